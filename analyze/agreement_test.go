@@ -42,7 +42,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 // outage.
 func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
-	answer, err := whatif.NewRemovable("", s, nil)
+	answer, err := whatif.NewRemovalReport("", s, nil)
 	if err != nil {
 		return // the stored nodes configuration was not captured
 	}
@@ -50,7 +50,7 @@ func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation
 		without := remediation.Diagnose(s, node.Node)
 		stops := len(without.Logs.Stopped) > len(status.Logs.Stopped) ||
 			len(without.Partitions.Stopped) > len(status.Partitions.Stopped) || without.Metadata.State == health.Stopped
-		if node.Verdict == whatif.Safe && stops {
+		if node.Verdict == whatif.RemovalSafe && stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
 		}
 	}
@@ -80,10 +80,10 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Di
 	investigatesNetwork := func(step remediation.Step) bool {
 		return step.Action == remediation.ProbeNodes || step.Action == remediation.RestoreNetwork
 	}
-	if answer, err := whatif.NewRemovable("", s, nil); err == nil {
+	if answer, err := whatif.NewRemovalReport("", s, nil); err == nil {
 		for _, node := range answer.Nodes {
 			plans = append(plans, node.Steps)
-			if node.Verdict != whatif.Safe &&
+			if node.Verdict != whatif.RemovalSafe &&
 				slices.ContainsFunc(node.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveNodes }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
@@ -97,7 +97,7 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Di
 		for _, id := range step.Args.Nodes {
 			touches := step.Action == remediation.StartNodes || step.Action == remediation.StartAnyNode ||
 				step.Action == remediation.KillHungProcess
-			if touches && status.Evidence().Node(id).Runs != sim.No {
+			if touches && status.Evidence().Node(id).Running != sim.No {
 				t.Errorf("%v may run, and a step is: %s", id, step.Do)
 			}
 		}
@@ -114,12 +114,12 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Dia
 			used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
 			continue // the nodes have cached a newer chain
 		}
-		described, err := analyze.Describe("", s, analyze.View{Loglet: &tail.Loglet})
+		described, err := analyze.Describe("", s, analyze.DescribeOptions{Loglet: &tail.Loglet})
 		if err != nil {
 			t.Fatal(err)
 		}
 		quorums := described.Loglet.Quorums
-		if quorums == nil || quorums.Now == nil {
+		if quorums == nil || quorums.Observed == nil {
 			continue
 		}
 		// the next write opens a new segment
@@ -127,8 +127,8 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Dia
 			node := s.Nodes.Get(id)
 			return node == nil || node.Removed || !node.IsNodesetCandidate()
 		})
-		if writes := status.Logs.State(log.ID) != health.Stopped; quorums.Now.WriteQuorum != writes && !(writes && moves) {
-			t.Errorf("log %d: the open segment takes records: %t, the log: %t", log.ID, quorums.Now.WriteQuorum, writes)
+		if writes := status.Logs.State(log.ID) != health.Stopped; quorums.Observed.WriteQuorum != writes && !(writes && moves) {
+			t.Errorf("log %d: the open segment takes records: %t, the log: %t", log.ID, quorums.Observed.WriteQuorum, writes)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Dia
 // layout forecasts an outage for a node failure that the status tolerates.
 func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
-	result := &analyze.Result{Snapshot: s, Condition: status}
+	result := &analyze.Result{Snapshot: s, Health: status}
 	result.FillLayout()
 	for _, p := range result.Layout.Partitions {
 		if state := status.Partitions.State(p.Partition); status.Partitions.Total > 0 && p.State != state {
@@ -159,7 +159,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !w.Stops() {
+	if !w.CausesOutage() {
 		t.Errorf("N1 may stop: %s", w.After.Headline)
 	}
 }
@@ -168,7 +168,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 	r := analyze.Check(testcapture.ReadFile(t, "health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems()[0].Causes[0]
-	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
+	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
 		!strings.Contains(output, "send requests to N3") {
 		t.Error(output)
@@ -177,11 +177,11 @@ func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 
 // The effect of losing N1 is unknown, so the survey must not claim that any one node can be lost.
 func TestSurvey_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
-	v, err := whatif.NewSurvey("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
+	v, err := whatif.NewFailureSurvey("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if gist := format.Survey(v).Gist(); !strings.HasPrefix(gist, "Losing 1 node") {
+	if gist := format.Survey(v).Summary(); !strings.HasPrefix(gist, "Losing 1 node") {
 		t.Error(gist)
 	}
 }

@@ -16,7 +16,7 @@ func TestCheck_ServiceRulesNotApplicableWithoutDeployments(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		files fstest.MapFS
-		want  analyze.State
+		want  analyze.OutcomeState
 	}{
 		{"null", fstest.MapFS{"nodes_config.json": nodes, "schema_registry.json": {Data: []byte("null\n")}}, analyze.NotApplicable},
 		{"not captured", fstest.MapFS{"nodes_config.json": nodes}, analyze.Undecided},

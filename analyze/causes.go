@@ -109,8 +109,8 @@ func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []
 	case link == lint.SameCluster:
 		return []any{lint.SameCluster}
 	case link == lint.SamePosition:
-		for _, related := range slices.Concat(f.Related, []lint.Related{{At: f.At}}) {
-			keys = append(keys, text.Position{File: related.At.File, Pointer: related.At.Pointer})
+		for _, related := range slices.Concat(f.Related, []lint.Related{{Pos: f.Pos}}) {
+			keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
 		}
 	case link == lint.SameNode && subject.Node != nil:
 		return []any{*subject.Node}
@@ -153,11 +153,11 @@ func segmentNodeset(log *snapshots.Log, index cluster.SegmentIndex) []cluster.No
 // insufficient. If no cause meets either test, all are recorded: for example, when any two of four
 // dead servers must return.
 func linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
-	allRepaired := scenarios.After(combinedRepair(rules, causes...))
+	allRepaired := scenarios.AfterRepair(combinedRepair(rules, causes...))
 	var onlyRepaired, othersRepaired []sim.Scenarios
 	for i := range causes {
-		onlyRepaired = append(onlyRepaired, scenarios.After(combinedRepair(rules, causes[i])))
-		othersRepaired = append(othersRepaired, scenarios.After(combinedRepair(rules, slices.Concat(causes[:i], causes[i+1:])...)))
+		onlyRepaired = append(onlyRepaired, scenarios.AfterRepair(combinedRepair(rules, causes[i])))
+		othersRepaired = append(othersRepaired, scenarios.AfterRepair(combinedRepair(rules, slices.Concat(causes[:i], causes[i+1:])...)))
 	}
 	for _, effect := range effects {
 		if mayBeAvailable(scenarios, effect) || !mayBeAvailable(allRepaired, effect) {

@@ -12,9 +12,9 @@ import (
 
 // A ConfigNotice warns about restate-lint's own configuration: an entry that has no effect, or a
 // file that was found inside a capture. It does not affect the exit code.
-type Remark struct {
-	Kind RemarkKind      `json:"kind"`
-	By   lint.Suppressor `json:"by"`
+type ConfigNotice struct {
+	Kind   ConfigNoticeKind       `json:"kind"`
+	Source lint.SuppressionSource `json:"by"`
 	// File is the base name of the configuration file. Line is the first line of the entry, or 0 if
 	// unknown.
 	File string `json:"file"`
@@ -26,26 +26,28 @@ type Remark struct {
 }
 
 // A ConfigNoticeKind is the reason for a ConfigNotice.
-type RemarkKind string
+type ConfigNoticeKind string
 
 // The reasons for a ConfigNotice.
 const (
 	// the entry matched no finding, although its rules were decided
-	UnusedEntry  RemarkKind = "unused"
-	ExpiredEntry RemarkKind = "expired" // the entry has expired and no longer suppresses findings
-	Brought      RemarkKind = "brought" // the file came with a capture, and could hide its problems
+	UnusedEntry ConfigNoticeKind = "unused"
+	// the entry has expired and no longer suppresses findings
+	ExpiredEntry ConfigNoticeKind = "expired"
+	// the file came with a capture, and could hide its problems
+	BundledWithCapture ConfigNoticeKind = "brought"
 )
 
-var configNoticeKinds = []RemarkKind{UnusedEntry, ExpiredEntry, Brought}
+var configNoticeKinds = []ConfigNoticeKind{UnusedEntry, ExpiredEntry, BundledWithCapture}
 
 // NewConfigNotice returns a notice about the configuration file at the path file. The notice keeps
 // only the base name.
-func NewRemark(kind RemarkKind, file string) Remark {
-	return Remark{Kind: kind, By: lint.ByConfiguration, File: path.Base(strings.ReplaceAll(file, `\`, "/"))}
+func NewConfigNotice(kind ConfigNoticeKind, file string) ConfigNotice {
+	return ConfigNotice{Kind: kind, Source: lint.ByConfiguration, File: path.Base(strings.ReplaceAll(file, `\`, "/"))}
 }
 
 // String formats the notice as one line. The line can contain untrusted text from a capture.
-func (r Remark) String() string {
+func (r ConfigNotice) String() string {
 	if r.Line > 0 {
 		return fmt.Sprintf("%s:%d: %s", r.File, r.Line, r.Message)
 	}
@@ -54,9 +56,9 @@ func (r Remark) String() string {
 
 // SortConfigNotices sorts notices in place, independently of the files' directories, and returns
 // them.
-func SortRemarks(notices []Remark) []Remark {
-	slices.SortStableFunc(notices, func(a, b Remark) int {
-		return cmp.Or(cmp.Compare(a.By, b.By), cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line),
+func SortConfigNotices(notices []ConfigNotice) []ConfigNotice {
+	slices.SortStableFunc(notices, func(a, b ConfigNotice) int {
+		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line),
 			cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Message, b.Message))
 	})
 	return notices

@@ -23,7 +23,7 @@ type SourceDescription struct {
 	Store string `json:"store,omitempty"`
 	// SupersededBy names the source that is used in place of this duplicate. It is empty if this
 	// source is used.
-	Instead text.Untrusted `json:"used_instead,omitempty"`
+	SupersededBy text.Untrusted `json:"used_instead,omitempty"`
 	// Complete is false if a part of the source could not be read. The gaps have the details.
 	Complete bool `json:"complete"`
 }
@@ -37,9 +37,9 @@ type StoreDescription struct {
 	Bytes  int64          `json:"bytes"`
 	// Values counts the keys of Restate's metadata, OlderValues the overwritten and deleted values
 	// that the store retains, and OtherKeys the keys that are not Restate's.
-	Values  int `json:"values"`
-	History int `json:"older_values"`
-	Others  int `json:"other_keys"`
+	Values      int `json:"values"`
+	OlderValues int `json:"older_values"`
+	OtherKeys   int `json:"other_keys"`
 	// Problems counts the unreadable or malformed parts of the store. Each is also listed as a gap.
 	Problems int `json:"problems"`
 	// Loglets counts the loglets in a log server's store.
@@ -63,15 +63,15 @@ type MetadataServerDescription struct {
 	Term      uint64 `json:"term"`
 	// EntriesBehind is the number of Raft log entries by which this member trails the used member.
 	// It is 0 if the two logs are not comparable.
-	Behind uint64 `json:"behind,omitempty"`
+	EntriesBehind uint64 `json:"behind,omitempty"`
 	// Used marks the member whose values are shown. OtherCluster marks a member of a different
 	// cluster, Diverged one whose log contradicts that of the used member, TornWAL one whose
 	// write-ahead log ends within a record, and Standby one that is not a voter.
-	Used    bool `json:"used,omitempty"`
-	Foreign bool `json:"foreign,omitempty"`
-	Differs bool `json:"differs,omitempty"`
-	Torn    bool `json:"torn,omitempty"`
-	Standby bool `json:"standby,omitempty"`
+	Used         bool `json:"used,omitempty"`
+	OtherCluster bool `json:"foreign,omitempty"`
+	Diverged     bool `json:"differs,omitempty"`
+	TornWAL      bool `json:"torn,omitempty"`
+	Standby      bool `json:"standby,omitempty"`
 }
 
 func describeSources(s *snapshots.Snapshot) []SourceDescription {
@@ -79,7 +79,7 @@ func describeSources(s *snapshots.Snapshot) []SourceDescription {
 	addDocument := func(d *documents.Document, supersededBy text.Untrusted) {
 		described := SourceDescription{
 			Source: d.Source.Name, Kind: d.Key(), Version: uint32(d.Version), Bytes: d.Source.Size,
-			Instead: supersededBy, Complete: d.Complete,
+			SupersededBy: supersededBy, Complete: d.Complete,
 		}
 		if store := s.StoreOf(d.Source); store != nil {
 			described.Store = string(store.Kind)
@@ -89,13 +89,13 @@ func describeSources(s *snapshots.Snapshot) []SourceDescription {
 	used := make(map[string]*documents.Document, len(s.Documents))
 	for _, d := range s.Documents {
 		addDocument(d, "")
-		if !d.Kind.Live() {
+		if !d.Kind.IsLive() {
 			used[d.Key()] = d
 		}
 	}
 	listed := make(map[*documents.Document]bool)
-	for _, duplicate := range s.Rivals {
-		for _, d := range []*documents.Document{duplicate.Kept, duplicate.Other} {
+	for _, duplicate := range s.Duplicates {
+		for _, d := range []*documents.Document{duplicate.Kept, duplicate.Discarded} {
 			if kept := used[d.Key()]; kept != nil && kept != d && !listed[d] {
 				listed[d] = true
 				addDocument(d, kept.Source.Name)
@@ -125,7 +125,8 @@ func describeStores(s *snapshots.Snapshot) []StoreDescription {
 	for _, store := range s.Stores {
 		d := StoreDescription{
 			Store: s.StoreName(store), Kind: string(store.Kind), Format: store.Format, Bytes: store.Size,
-			Values: len(store.Values), History: store.Older + len(store.Deleted), Others: store.Others, Problems: len(store.Problems),
+			Values: len(store.Values), OlderValues: store.SupersededCount + len(store.Deleted),
+			OtherKeys: store.UnrelatedKeyCount, Problems: len(store.Problems),
 		}
 		if store.LogServer != nil {
 			d.Loglets = len(store.LogServer.Loglets)
@@ -140,22 +141,22 @@ func describeStores(s *snapshots.Snapshot) []StoreDescription {
 
 func describeMetadataServers(s *snapshots.Snapshot, store *stores.Store) (described []MetadataServerDescription) {
 	raft := store.Raft
-	used := &raft.Members[raft.Used]
+	used := &raft.Members[raft.SourceMember]
 	for i := range raft.Members {
 		m := &raft.Members[i]
 		d := MetadataServerDescription{
 			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: text.Untrusted(m.NodeName),
-			ClusterName: text.Untrusted(m.Cluster), Fingerprint: m.Fingerprint,
-			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.Last.Index, Term: m.Last.Term,
-			Used: i == raft.Used, Torn: m.Torn != nil, Standby: m.Standby,
+			ClusterName: text.Untrusted(m.ClusterName), Fingerprint: m.Fingerprint,
+			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.LastEntry.Index, Term: m.LastEntry.Term,
+			Used: i == raft.SourceMember, TornWAL: m.TornWrite != nil, Standby: m.Standby,
 		}
 		for _, conflict := range raft.Conflicts {
 			if conflict.Member == i {
-				d.Foreign, d.Differs = conflict.Foreign, !conflict.Foreign
+				d.OtherCluster, d.Diverged = conflict.OtherCluster, !conflict.OtherCluster
 			}
 		}
-		if !d.Foreign && !d.Differs {
-			d.Behind = used.Last.Index - min(m.Last.Index, used.Last.Index)
+		if !d.OtherCluster && !d.Diverged {
+			d.EntriesBehind = used.LastEntry.Index - min(m.LastEntry.Index, used.LastEntry.Index)
 		}
 		described = append(described, d)
 	}

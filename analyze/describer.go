@@ -46,14 +46,14 @@ func (w *describer) describeSegment(log *snapshots.Log, i int) SegmentDescriptio
 		FromLSN: segment.BaseLSN,
 		State:   SealedSegment,
 		Kind:    segment.Kind,
-		Defect:  log.Defect(i),
+		Defect:  log.DefectReason(i),
 	}
 	if i+1 < len(log.Segments) {
 		described.ToLSN = new(max(log.Segments[i+1].BaseLSN, 1) - 1)
 	}
 	if segment.Kind == snapshots.SealMarker {
 		described.State = SealMarker
-	} else if log.Open(i) {
+	} else if log.IsOpen(i) {
 		described.State = OpenSegment
 	}
 	if hasLogletID(log, i) {
@@ -73,38 +73,38 @@ func hasLogletID(log *snapshots.Log, i int) bool {
 	if kind == snapshots.Replicated {
 		return log.Segments[i].Placement != nil
 	}
-	return (kind == snapshots.Local || kind == snapshots.InMemory) && log.Defect(i) == ""
+	return (kind == snapshots.Local || kind == snapshots.InMemory) && log.DefectReason(i) == ""
 }
 
 // formatReplication returns the replication property of placement as text, or the reason why the
 // property is invalid.
 func formatReplication(placement *snapshots.Placement) string {
-	if placement.Invalid != nil {
-		return "invalid: " + placement.Invalid.Error()
+	if placement.ReplicationErr != nil {
+		return "invalid: " + placement.ReplicationErr.Error()
 	}
 	return placement.Replication.String()
 }
 
 // describeGeneration compares a node generation, as named by a segment or an epoch, with the
 // generation in the nodes configuration.
-func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *SequencerDescription {
+func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *GenerationDescription {
 	if class := w.lookupMember(id.ID).Class; class != cluster.Active {
-		return &SequencerDescription{Node: id, Relation: Relation(class.String())}
+		return &GenerationDescription{Node: id, Relation: GenerationRelation(class.String())}
 	}
 	switch configured := w.snapshot.Nodes.Get(id.ID).Generation; {
 	case id.Generation < configured.Generation:
-		return &SequencerDescription{id, OlderGeneration, configured}
+		return &GenerationDescription{id, OlderGeneration, configured}
 	case id.Generation > configured.Generation:
-		return &SequencerDescription{id, NewerGeneration, configured}
+		return &GenerationDescription{id, NewerGeneration, configured}
 	}
-	return &SequencerDescription{Node: id, Relation: CurrentGeneration}
+	return &GenerationDescription{Node: id, Relation: CurrentGeneration}
 }
 
 // lookupMember returns the nodeset member with the given id. Its class is undetermined if the node
 // has no entry and the nodes configuration is missing or incomplete.
 func (w *describer) lookupMember(id cluster.NodeID) cluster.Member {
 	nodes := w.snapshot.Nodes
-	if nodes == nil || nodes.Get(id) == nil && !w.snapshot.Captured(documents.NodesConfig) {
+	if nodes == nil || nodes.Get(id) == nil && !w.snapshot.IsFullyCaptured(documents.NodesConfig) {
 		return cluster.Member{Node: id}
 	}
 	return nodes.Member(id)
@@ -129,8 +129,8 @@ func (w *describer) describeReplicas(ids []cluster.NodeID) []MemberDescription {
 	for i, id := range ids {
 		class, node := w.lookupMember(id).Class, w.snapshot.Nodes.Get(id)
 		described[i] = MemberDescription{Node: id, Class: class, Label: class.String()}
-		if class == cluster.Active && node.Worker != cluster.WorkerActive {
-			described[i].Label = "worker " + string(node.Worker)
+		if class == cluster.Active && node.WorkerState != cluster.WorkerActive {
+			described[i].Label = "worker " + string(node.WorkerState)
 		}
 	}
 	return described
@@ -162,7 +162,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	segment := w.describeSegment(log, i)
 	described := &LogletDescription{
 		Loglet:      id,
-		Raw:         uint64(id),
+		RawID:       uint64(id),
 		Kind:        segment.Kind,
 		Replication: segment.Replication,
 		Sequencer:   segment.Sequencer,
@@ -183,17 +183,17 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 			continue
 		}
 		m.Effective = new(slices.Contains(effective, m.Node))
-		m.AcceptsWrites, m.MayAnswer = new(writes(member)), new(member.MayAnswer())
+		m.AcceptsWrites, m.MayRespond = new(writes(member)), new(member.CanRespond())
 		if member.Class == cluster.Active {
 			m.Name, m.Location = w.snapshot.Nodes.Get(id).Name, member.Location
 		}
 	}
-	if known && placement.Invalid == nil {
+	if known && placement.ReplicationErr == nil {
 		described.Quorums = &QuorumDescription{
-			Effective: effective, Missing: ShortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes),
-			FMajority: checker.FMajority(cluster.Member.MayAnswer),
+			Effective: effective, Shortfalls: FormatShortfalls(checker.Shortfalls()), WriteQuorum: checker.WriteQuorum(writes),
+			FMajority: checker.FMajority(cluster.Member.CanRespond),
 		}
-		described.Quorums.Now = w.observedQuorums(log, i)
+		described.Quorums.Observed = w.observedQuorums(log, i)
 	}
 	return described
 }
@@ -201,19 +201,19 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 // observedQuorums evaluates the quorums of segment i of the log with the observed node liveness. An
 // open segment has no write quorum if its log is unwritable for any other reason, such as an
 // unfinished seal. The result is nil if the capture does not determine the quorums.
-func (w *describer) observedQuorums(log *snapshots.Log, i int) *QuorumsNow {
+func (w *describer) observedQuorums(log *snapshots.Log, i int) *ObservedQuorums {
 	scenarios, placement := w.evidence.Scenarios(), log.Segments[i].Placement
-	stopped := log.Open(i) && scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }) == sim.No
+	stopped := log.IsOpen(i) && scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }) == sim.No
 	writes := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.HasWriteQuorum(placement) })
 	seals := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanSeal(placement) })
-	if !w.evidence.Observed || w.snapshot.ClusterMismatch() != nil || writes == sim.Unknown || seals == sim.Unknown {
+	if !w.evidence.HasLivenessData || w.snapshot.ClusterMismatch() != nil || writes == sim.Unknown || seals == sim.Unknown {
 		return nil
 	}
-	return &QuorumsNow{OrEmpty(scenarios[0].Storing(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
+	return &ObservedQuorums{OrEmpty(scenarios[0].WritableMembers(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
 }
 
 // FormatShortfalls formats each shortfall as a phrase such as "1 of 2 zones".
-func ShortfallWords(shortfalls []cluster.Shortfall) []string {
+func FormatShortfalls(shortfalls []cluster.Shortfall) []string {
 	phrases := make([]string, len(shortfalls))
 	for i, shortfall := range shortfalls {
 		phrases[i] = fmt.Sprintf("%d of %s", shortfall.Have, wording.Count(shortfall.Want, shortfall.Scope.String()))

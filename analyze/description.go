@@ -8,7 +8,7 @@ import (
 
 // DescribeOptions select the parts of a Description. The zero value selects only the lists of
 // documents and gaps.
-type View struct {
+type DescribeOptions struct {
 	Nodes, Logs, Partitions, Services bool
 	// Documents selects the list of all sources and stores that were read.
 	Documents bool
@@ -20,7 +20,7 @@ type View struct {
 // evaluates nothing. A field is nil if it was not selected or its document was not captured. An
 // empty list means that the cluster has no such items.
 type Description struct {
-	Heading
+	Header
 	Documents []Document `json:"documents"`
 	Gaps      []Gap      `json:"gaps"`
 
@@ -72,11 +72,11 @@ type SegmentDescription struct {
 	State SegmentState         `json:"state"`
 	Kind  snapshots.LogletKind `json:"kind"`
 	// Loglet is nil for a seal marker and for a segment that cannot be decoded.
-	Loglet      *cluster.LogletID     `json:"loglet,omitempty"`
-	Replication string                `json:"replication,omitempty"`
-	Sequencer   *SequencerDescription `json:"sequencer,omitempty"`
-	Nodeset     []MemberDescription   `json:"nodeset,omitzero"`
-	Defect      string                `json:"defect,omitempty"`
+	Loglet      *cluster.LogletID      `json:"loglet,omitempty"`
+	Replication string                 `json:"replication,omitempty"`
+	Sequencer   *GenerationDescription `json:"sequencer,omitempty"`
+	Nodeset     []MemberDescription    `json:"nodeset,omitzero"`
+	Defect      string                 `json:"defect,omitempty"`
 }
 
 // A SegmentState distinguishes the open tail segment from sealed segments and seal markers.
@@ -91,21 +91,22 @@ const (
 
 // A GenerationRelation is the result of comparing a referenced node generation with the one in the
 // nodes configuration.
-type Relation string
+type GenerationRelation string
 
 // The relations for a registered node. For any other node, the value is the name of its
 // cluster.Class.
 const (
-	CurrentGeneration Relation = "current"
-	OlderGeneration   Relation = "older generation"
-	NewerGeneration   Relation = "newer generation" // newer than the captured nodes configuration
+	CurrentGeneration GenerationRelation = "current"
+	OlderGeneration   GenerationRelation = "older generation"
+	// newer than the captured nodes configuration
+	NewerGeneration GenerationRelation = "newer generation"
 )
 
 // A GenerationDescription describes the node generation that is a segment's sequencer or a
 // partition's leader.
-type SequencerDescription struct {
+type GenerationDescription struct {
 	Node     cluster.GenerationalNodeID `json:"node"`
-	Relation Relation                   `json:"relation"`
+	Relation GenerationRelation         `json:"relation"`
 	// Configured is the generation in the nodes configuration. It is zero unless it differs from
 	// Node.
 	Configured cluster.GenerationalNodeID `json:"configured,omitzero"`
@@ -127,20 +128,20 @@ type MemberDescription struct {
 	// what the member's storage state permits.
 	Effective     *bool `json:"effective,omitempty"`
 	AcceptsWrites *bool `json:"accepts_writes,omitempty"`
-	MayAnswer     *bool `json:"may_answer,omitempty"`
+	MayRespond    *bool `json:"may_answer,omitempty"`
 }
 
 // A LogletDescription describes a loglet, its nodeset and its quorums.
 type LogletDescription struct {
 	Loglet cluster.LogletID `json:"loglet"`
-	Raw    uint64           `json:"raw"`
+	RawID  uint64           `json:"raw"`
 	// Uses are the segments that reference this loglet. There is exactly one unless the metadata is
 	// corrupt.
-	Uses        []LogletUse           `json:"uses"`
-	Kind        snapshots.LogletKind  `json:"kind"`
-	Replication string                `json:"replication,omitempty"`
-	Sequencer   *SequencerDescription `json:"sequencer,omitempty"`
-	Nodeset     []MemberDescription   `json:"nodeset,omitzero"`
+	Uses        []LogletUse            `json:"uses"`
+	Kind        snapshots.LogletKind   `json:"kind"`
+	Replication string                 `json:"replication,omitempty"`
+	Sequencer   *GenerationDescription `json:"sequencer,omitempty"`
+	Nodeset     []MemberDescription    `json:"nodeset,omitzero"`
 	// nil without a nodes configuration
 	Quorums *QuorumDescription `json:"quorums,omitempty"`
 	Defect  string             `json:"defect,omitempty"`
@@ -161,22 +162,22 @@ type QuorumDescription struct {
 	Effective []cluster.NodeID `json:"effective_nodeset"`
 	// Shortfalls lists the scopes at which the effective nodeset cannot satisfy the replication
 	// property, such as "1 of 2 zones".
-	Missing []string `json:"missing"`
+	Shortfalls []string `json:"missing"`
 	// WriteQuorum is true if records can be written. FMajority is "success", "success-with-risk",
 	// "best-effort" or "none"; with the first two, the loglet can be sealed and its tail found.
 	WriteQuorum bool              `json:"write_quorum"`
 	FMajority   cluster.FMajority `json:"f_majority"`
 	// Observed has the quorums given the captured node liveness, or nil if the capture does not
 	// determine them.
-	Now *QuorumsNow `json:"now,omitempty"`
+	Observed *ObservedQuorums `json:"now,omitempty"`
 }
 
 // ObservedQuorums lists the quorums that a nodeset had when it was captured, and the members that
 // accepted writes.
-type QuorumsNow struct {
-	Storing     []cluster.NodeID `json:"storing"`
-	WriteQuorum bool             `json:"write_quorum"`
-	FMajority   bool             `json:"f_majority"`
+type ObservedQuorums struct {
+	WritableMembers []cluster.NodeID `json:"storing"`
+	WriteQuorum     bool             `json:"write_quorum"`
+	FMajority       bool             `json:"f_majority"`
 }
 
 // A PartitionDescription combines a partition's entry in the partition table with its epoch
@@ -191,7 +192,7 @@ type PartitionDescription struct {
 	// The following fields are unset if the epoch metadata was not captured.
 	Epoch cluster.LeaderEpoch `json:"epoch,omitempty"`
 	// the last node that claimed leadership; it may no longer lead
-	Leader *SequencerDescription `json:"leader,omitempty"`
+	Leader *GenerationDescription `json:"leader,omitempty"`
 	// Replication and ReplicaSet are unset if the epoch metadata has no current configuration. Next
 	// is set only during a reconfiguration.
 	Replication string              `json:"replication,omitempty"`

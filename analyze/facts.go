@@ -39,10 +39,10 @@ func (e Entity) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 
 // Facts maps property names to their values for one entity. Comparing the facts of two captures
 // yields the changes between them.
-type Facts map[string]Value
+type Facts map[string]FactValue
 
 // A FactValue is the value of one property of an entity.
-type Value struct {
+type FactValue struct {
 	// Text is the form that is displayed and stored in golden files. It is NoneText if the property
 	// is known to be empty.
 	Text string
@@ -52,30 +52,32 @@ type Value struct {
 	Number uint64
 	// ChangedOn lists the nodes on which a setting changed. It is empty if the setting changed on
 	// all nodes.
-	On []cluster.NodeID
+	ChangedOn []cluster.NodeID
 	// SecretHash distinguishes values whose Text is partly or fully redacted.
-	Secret uint64
+	SecretHash uint64
 }
 
 // NoneText is the text of a fact that is known to be empty.
-const None = "none"
+const NoneText = "none"
 
 // Equal reports whether the two values have the same text and the same secret hash.
-func (v Value) Same(other Value) bool { return v.Text == other.Text && v.Secret == other.Secret }
+func (v FactValue) Equal(other FactValue) bool {
+	return v.Text == other.Text && v.SecretHash == other.SecretHash
+}
 
 // String returns the text and any nodes in ChangedOn, as in "200" or "200 on N1".
-func (v Value) String() string {
-	if len(v.On) == 0 {
+func (v FactValue) String() string {
+	if len(v.ChangedOn) == 0 {
 		return v.Text
 	}
-	return v.Text + " on " + wording.Joined(v.On, ", ")
+	return v.Text + " on " + wording.Join(v.ChangedOn, ", ")
 }
 
 // MarshalText encodes the value in the form of String.
-func (v Value) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
+func (v FactValue) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
 // NodeSetValue returns the value for a set of nodes, sorted and without duplicates.
-func NodeSet(ids []cluster.NodeID) Value {
+func NodeSetValue(ids []cluster.NodeID) FactValue {
 	ids = slices.Clone(ids)
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
@@ -84,20 +86,20 @@ func NodeSet(ids []cluster.NodeID) Value {
 	for i, id := range ids {
 		names[i] = id.String()
 	}
-	return Value{Text: cmp.Or(strings.Join(names, " "), None), Nodes: ids}
+	return FactValue{Text: cmp.Or(strings.Join(names, " "), NoneText), Nodes: ids}
 }
 
 // Add sets the fact name to the printed form of value.
 func (f Facts) Add(name string, value any) {
-	f[name] = Value{Text: strings.ToValidUTF8(fmt.Sprint(value), "\uFFFD")}
+	f[name] = FactValue{Text: strings.ToValidUTF8(fmt.Sprint(value), "\uFFFD")}
 }
 
 // AddIfNotEmpty sets the fact name, unless value is empty and thus unknown.
-func (f Facts) Known(name, value string) {
+func (f Facts) AddIfNotEmpty(name, value string) {
 	if value != "" {
 		f.Add(name, value)
 	}
 }
 
 // AddCounter sets the fact name to the value n of an increasing counter.
-func (f Facts) Count(name string, n uint64) { f[name] = Value{Text: fmt.Sprint(n), Number: n} }
+func (f Facts) AddCounter(name string, n uint64) { f[name] = FactValue{Text: fmt.Sprint(n), Number: n} }

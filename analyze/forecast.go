@@ -27,29 +27,29 @@ func (r *Result) FillLayout() {
 		return
 	}
 	w := &describer{snapshot: s}
-	r.Layout = &Layout{Nodes: w.describeNodes(r.Condition), Partitions: partitionPlacements(s, r.Condition)}
-	responsive := LivingNodes(s, r.Condition)
+	r.Layout = &Layout{Nodes: w.describeNodes(r.Health), Partitions: partitionPlacements(s, r.Health)}
+	responsive := ResponsiveNodes(s, r.Health)
 	layoutSize := len(responsive)
 	for _, p := range r.Layout.Partitions {
 		layoutSize += 1 + len(p.Nodeset) + len(p.Replicas)
 	}
 	if len(responsive)*layoutSize <= maxForecastWork {
-		r.Layout.Failures = forecastFailures(s, r.Condition, responsive)
-		r.Layout.Returns = forecastRestarts(s, r.Condition)
+		r.Layout.Failures = forecastFailures(s, r.Health, responsive)
+		r.Layout.Restarts = forecastRestarts(s, r.Health)
 	}
 }
 
 // partitionPlacements returns the state, leader, replicas and nodeset of every partition. Without a
 // partition table, it assumes one partition per log.
-func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) []PlacedPartition {
-	list, metadata := []PlacedPartition{}, s.EffectiveMetadata()
+func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) []PartitionPlacement {
+	list, metadata := []PartitionPlacement{}, s.EffectiveMetadata()
 	if metadata.Partitions != nil {
 		for p := range metadata.Partitions.All() {
-			list = append(list, PlacedPartition{Partition: p.ID, Log: p.Log})
+			list = append(list, PartitionPlacement{Partition: p.ID, Log: p.Log})
 		}
 	} else {
 		for log := range metadata.Logs.All() {
-			list = append(list, PlacedPartition{Partition: cluster.PartitionID(log.ID), Log: log.ID})
+			list = append(list, PartitionPlacement{Partition: cluster.PartitionID(log.ID), Log: log.ID})
 		}
 	}
 	for i := range list {
@@ -58,7 +58,7 @@ func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) [
 		if status.Partitions.Total > 0 {
 			p.State = status.Partitions.State(p.Partition)
 		}
-		assignment := status.Evidence().Place(p.Partition)
+		assignment := status.Evidence().PartitionState(p.Partition)
 		if assignment.Leader != sim.NoNode {
 			p.Leader = assignment.Leader
 		}
@@ -118,7 +118,7 @@ func forecastRestarts(s *snapshots.Snapshot, status *remediation.Diagnosis) (lis
 		if node.Removed || !status.IsUnresponsive(node.ID) || len(status.Unresponsive) > maxRestartForecasts {
 			continue
 		}
-		after := current.After(&sim.Repair{Nodes: []cluster.NodeID{node.ID}})
+		after := current.AfterRepair(&sim.Repair{Nodes: []cluster.NodeID{node.ID}})
 		restored := health.Impact{Metadata: current.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No &&
 			after.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No}
 		for _, partition := range status.Evidence().EffectivePartitions {

@@ -14,7 +14,7 @@ import (
 const toolName = "restate-lint"
 
 // A Header identifies the tool and the capture at the top of a command's JSON output.
-type Heading struct {
+type Header struct {
 	SchemaVersion int            `json:"schema_version"`
 	Tool          Tool           `json:"tool"`
 	Name          text.Untrusted `json:"name"`
@@ -25,8 +25,8 @@ type Heading struct {
 }
 
 // NewHeader returns the header for output about the capture s. version is that of restate-lint.
-func NewHeading(version string, s *snapshots.Snapshot) Heading {
-	return Heading{
+func NewHeader(version string, s *snapshots.Snapshot) Header {
+	return Header{
 		SchemaVersion: SchemaVersion,
 		Tool:          Tool{Name: toolName, Version: version},
 		Name:          s.Name,
@@ -54,10 +54,10 @@ func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind)
 }
 
 // ListGaps returns the missing and unreadable documents of the capture, sorted by kind and source.
-func GapsOf(s *snapshots.Snapshot) []Gap {
+func ListGaps(s *snapshots.Snapshot) []Gap {
 	gaps := make([]Gap, len(s.Gaps))
 	for i, gap := range s.Gaps {
-		gaps[i] = Gap{Kind: gap.Key, Source: gap.Source, Reason: gap.Reason, Null: gap.Null, Damaged: gap.Damaged, Cause: gap.Cause}
+		gaps[i] = Gap{Kind: gap.Key, Source: gap.Source, Reason: gap.Reason, Null: gap.KeyNotFound, Damaged: gap.Damaged, Cause: gap.Cause}
 	}
 	slices.SortStableFunc(gaps, func(a, b Gap) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source)) })
 	return gaps
@@ -121,6 +121,6 @@ type TimelineReport struct {
 }
 
 // NewTimelineReport wraps the timeline t for JSON output. version is that of restate-lint.
-func NewHappened(version string, t *timeline.Timeline) *TimelineReport {
+func NewTimelineReport(version string, t *timeline.Timeline) *TimelineReport {
 	return &TimelineReport{SchemaVersion, Tool{Name: toolName, Version: version}, t}
 }

@@ -16,9 +16,9 @@ import (
 // nothing else.
 func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 	for _, c := range []testcluster.Cluster{
-		{Seed: 1, Nodes: 12, Zones: 3, Logs: 200, Segments: 30, Members: 5, Unknown: 300},
-		{Seed: 2, Nodes: 9, Removed: 3, Logs: 100, Segments: 25, Members: 7, Kept: 2, Unknown: 17},
-		{Seed: 3, Nodes: 9, Removed: 2, Logs: 50, Segments: 20, Members: 4, SealedEvery: 3, Unknown: 40},
+		{Seed: 1, Nodes: 12, Zones: 3, Logs: 200, Segments: 30, NodesetSize: 5, UnknownNodeSegments: 300},
+		{Seed: 2, Nodes: 9, RemovedNodes: 3, Logs: 100, Segments: 25, NodesetSize: 7, SegmentsPerNodeset: 2, UnknownNodeSegments: 17},
+		{Seed: 3, Nodes: 9, RemovedNodes: 2, Logs: 50, Segments: 20, NodesetSize: 4, SealedEvery: 3, UnknownNodeSegments: 40},
 	} {
 		t.Run(fmt.Sprintf("seed %d", c.Seed), func(t *testing.T) {
 			snapshot, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
@@ -26,7 +26,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 				t.Fatal(err)
 			}
 			// raise the limit so that no finding is dropped
-			snapshot.Size = lint.FindingsOfRule * lint.BytesOfFinding
+			snapshot.Size = lint.MaxFindingsPerRule * lint.CaptureBytesPerFinding
 			result := analyze.Check(snapshot,
 				[]*lint.Rule{rules.Find("nodeset-unknown-node"), rules.Find("nodeset-removed-node")}, analyze.Options{})
 			injected := make(map[string][]string)
@@ -35,7 +35,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 					for k := 0; segment.Placement != nil && k < len(segment.Placement.Nodeset); k++ {
 						// the id range determines a node's class
 						node, rule := int(segment.Placement.Nodeset[k]), ""
-						if node > c.Nodes+c.Removed {
+						if node > c.Nodes+c.RemovedNodes {
 							rule = "nodeset-unknown-node"
 						} else if node > c.Nodes {
 							rule = "nodeset-removed-node"
@@ -50,7 +50,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 				for _, f := range result.Findings {
 					if f.Rule == rule {
 						var place int
-						if _, err := fmt.Sscanf(f.At.Pointer[len("/logs/"):], "%d/1/chain/%d/1/params", new(int), &place); err != nil {
+						if _, err := fmt.Sscanf(f.Pos.Pointer[len("/logs/"):], "%d/1/chain/%d/1/params", new(int), &place); err != nil {
 							t.Fatal(err)
 						}
 						got = append(got, fmt.Sprintf("%d/%d/%s", *f.Subject.Log, place, f.Subject.Node))

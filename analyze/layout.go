@@ -15,17 +15,17 @@ type Layout struct {
 	Nodes []NodeDescription `json:"nodes"`
 	// Partitions is sorted by id. Without a partition table, there is one entry per log, with the
 	// log's id.
-	Partitions []PlacedPartition `json:"partitions"`
+	Partitions []PartitionPlacement `json:"partitions"`
 	// Failures has a forecast for each responsive node, each zone and region, and each pair of
 	// nodes that causes a larger outage than the two single failures. Forecasts exclude what is
 	// already unavailable. The list is nil for very large clusters.
 	Failures []Forecast `json:"failures,omitzero"`
 	// Restarts has, for each unresponsive node, what becomes available again if the node restarts.
-	Returns []Forecast `json:"returns,omitzero"`
+	Restarts []Forecast `json:"returns,omitzero"`
 }
 
 // A PartitionPlacement lists the nodes that hold a partition and its log.
-type PlacedPartition struct {
+type PartitionPlacement struct {
 	Partition cluster.PartitionID `json:"partition"`
 	Log       cluster.LogID       `json:"log"`
 	// State is the partition's health, or the log's if no partition table was captured.
@@ -65,11 +65,11 @@ type NodeDescription struct {
 	Release       cluster.Release             `json:"release,omitzero"`
 
 	// Usage counts the segments that reference the node. It is nil if the logs were not captured.
-	Use *NodeUse `json:"use,omitempty"`
+	Usage *NodeUsage `json:"use,omitempty"`
 }
 
 // A NodeUsage counts the segments that have a node in their nodeset or as their sequencer.
-type NodeUse struct {
+type NodeUsage struct {
 	Open   int `json:"open_segments"`
 	Sealed int `json:"sealed_segments"`
 	// Sequencer counts the open segments whose sequencer is any generation of the node.

@@ -34,7 +34,7 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 					alone = append(alone, f)
 				}
 			}
-			now := result.Condition
+			now := result.Health
 			for i, a := range alone {
 				for _, b := range alone[i:] {
 					// The HTML report combines the impact of each single failure with the
@@ -87,5 +87,5 @@ func TestFillLayout_ScalesLinearly(t *testing.T) {
 	if most >= 32*least {
 		t.Errorf("%d partitions take %v, and %d %v", few.Logs, least, many.Logs, most)
 	}
-	took(testcluster.Cluster{Nodes: 30, Members: 30, Segments: 1, Logs: 4000}, false)
+	took(testcluster.Cluster{Nodes: 30, NodesetSize: 30, Segments: 1, Logs: 4000}, false)
 }

@@ -21,17 +21,17 @@ var ErrNoNodes = errors.New("no answer without the whole nodes_config")
 
 // CheckNodesReadable returns an error that wraps ErrNoNodes if any entry of the nodes configuration
 // is unreadable.
-func ReadNodes(s *snapshots.Snapshot) error {
-	if ids, _ := s.Nodes.Unreadable(); len(ids) > 0 {
-		return fmt.Errorf("%w: %s", ErrNoNodes, CannotBeRead(ids))
+func CheckNodesReadable(s *snapshots.Snapshot) error {
+	if ids, _ := s.Nodes.UnreadableIDs(); len(ids) > 0 {
+		return fmt.Errorf("%w: %s", ErrNoNodes, UnreadableNodesMessage(ids))
 	}
 	return nil
 }
 
 // UnreadableNodesMessage returns the message that reports the nodes_config entries of ids as
 // unreadable.
-func CannotBeRead(ids []cluster.NodeID) string {
-	return "what nodes_config says of " + wording.And(ids) + " cannot be read"
+func UnreadableNodesMessage(ids []cluster.NodeID) string {
+	return "what nodes_config says of " + wording.JoinAnd(ids) + " cannot be read"
 }
 
 // A NodeList is a list of node ids in ascending order.
@@ -44,7 +44,7 @@ func (list NodeList) Has(id cluster.NodeID) bool {
 }
 
 // NodeIDs returns the ids of nodes, which must be sorted by id.
-func IdsOf(nodes []*snapshots.Node) (ids NodeList) {
+func NodeIDs(nodes []*snapshots.Node) (ids NodeList) {
 	for _, node := range nodes {
 		ids = append(ids, node.ID)
 	}
@@ -53,7 +53,7 @@ func IdsOf(nodes []*snapshots.Node) (ids NodeList) {
 
 // ConfiguredNodes returns the ids of all entries in the nodes configuration, including removed
 // nodes.
-func ListedNodes(s *snapshots.Snapshot) NodeList { return IdsOf(slices.Collect(s.Nodes.All())) }
+func ConfiguredNodes(s *snapshots.Snapshot) NodeList { return NodeIDs(slices.Collect(s.Nodes.All())) }
 
 // selectorScopes are the location scopes that a node selector can name.
 var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
@@ -63,10 +63,10 @@ var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 //
 // The error wraps ErrNoNodes if the nodes configuration is missing, or if a zone or region is
 // selected and an entry is unreadable. Any other error lists the selectors that match no node.
-func NodesOf(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error) {
+func ResolveNodeSelectors(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error) {
 	listed := false
 	if s.Nodes != nil {
-		_, listed = s.Nodes.Unreadable()
+		_, listed = s.Nodes.UnreadableIDs()
 	}
 	if !listed {
 		return nil, fmt.Errorf("%w, which was not captured", ErrNoNodes)
@@ -79,12 +79,12 @@ func NodesOf(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error
 		if !isDomain {
 			id, err := resolveNode(s.Nodes, selector)
 			if err != nil {
-				problems, knownNodesHint = append(problems, err.Error()), "; there are "+wording.And(ListedNodes(s))
+				problems, knownNodesHint = append(problems, err.Error()), "; there are "+wording.JoinAnd(ConfiguredNodes(s))
 			}
 			ids = append(ids, id)
 			continue
 		}
-		if err := ReadNodes(s); err != nil {
+		if err := CheckNodesReadable(s); err != nil {
 			return nil, err
 		}
 		domains := nodesByDomain(s.Nodes, scope)
@@ -92,7 +92,7 @@ func NodesOf(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error
 			problems = append(problems, fmt.Sprintf("%s: no node has a %v", selector, scope))
 		} else if len(domains[name]) == 0 {
 			problems = append(problems,
-				fmt.Sprintf("%s: no node is in that %v; there are %s", selector, scope, wording.And(slices.Sorted(maps.Keys(domains)))))
+				fmt.Sprintf("%s: no node is in that %v; there are %s", selector, scope, wording.JoinAnd(slices.Sorted(maps.Keys(domains)))))
 		}
 		ids = append(ids, domains[name]...)
 	}
@@ -103,7 +103,7 @@ func NodesOf(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error
 	ids = slices.Compact(ids)
 	if unknown := unreferencedUnknownNodes(s, ids); len(unknown) > 0 {
 		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s",
-			wording.And(unknown), wording.And(ListedNodes(s)))
+			wording.JoinAnd(unknown), wording.JoinAnd(ConfiguredNodes(s)))
 	}
 	return ids, nil
 }
@@ -133,14 +133,14 @@ func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.
 		}
 		return process.ID, nil
 	}
-	named := IdsOf(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }))
+	named := NodeIDs(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }))
 	switch len(named) {
 	case 0:
 		return 0, fmt.Errorf("%q is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one", selector)
 	case 1:
 		return named[0], nil
 	}
-	return 0, fmt.Errorf("%q is the name of %s: give one of these", selector, wording.And(named))
+	return 0, fmt.Errorf("%q is the name of %s: give one of these", selector, wording.JoinAnd(named))
 }
 
 // nodesByDomain groups the nodes by the name of their zone or region, depending on scope. Nodes
@@ -156,8 +156,8 @@ func nodesByDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map
 }
 
 // ResponsiveNodes returns the registered nodes that status does not consider unresponsive.
-func LivingNodes(s *snapshots.Snapshot, status *remediation.Diagnosis) NodeList {
-	return IdsOf(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }))
+func ResponsiveNodes(s *snapshots.Snapshot, status *remediation.Diagnosis) NodeList {
+	return NodeIDs(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }))
 }
 
 // Domains yields the nodes of the list by zone and then by region, with keys such as "zone:eu.a".
@@ -183,6 +183,6 @@ func unreferencedUnknownNodes(s *snapshots.Snapshot, ids NodeList) NodeList {
 	if len(unregistered) == 0 {
 		return nil
 	}
-	index := noderefs.To(s, unregistered...)
-	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Of(id).Used() })
+	index := noderefs.ForNodes(s, unregistered...)
+	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Lookup(id).IsInUse() })
 }

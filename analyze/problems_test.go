@@ -149,8 +149,8 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result := analyze.Check(readEditedCapture(t, "health/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
-			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Condition.Service != test.service {
-				t.Errorf("got %s, %s: %s", got, result.Condition.Service, result.Condition.Headline)
+			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Health.Service != test.service {
+				t.Errorf("got %s, %s: %s", got, result.Health.Service, result.Health.Headline)
 			}
 		})
 	}

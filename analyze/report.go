@@ -37,15 +37,15 @@ type ReportOf[R any] struct {
 	Tool          Tool `json:"tool"`
 	Captures      []R  `json:"snapshots"`
 	// Failures lists the captures that could not be checked.
-	Failures []Failure `json:"failures,omitempty"`
+	Failures []CaptureFailure `json:"failures,omitempty"`
 	// ConfigNotices lists warnings about restate-lint's configuration files.
-	Remarks []Remark `json:"remarks,omitempty"`
-	Summary Summary  `json:"summary"`
+	ConfigNotices []ConfigNotice `json:"remarks,omitempty"`
+	Summary       Summary        `json:"summary"`
 }
 
 // A CaptureFailure records a capture that could not be checked, because it was unreadable or
 // restate-lint crashed on it.
-type Failure struct {
+type CaptureFailure struct {
 	Capture text.Untrusted `json:"snapshot"`
 	// Path has the same meaning as Result.Path.
 	Path   string `json:"path,omitempty"`
@@ -55,8 +55,8 @@ type Failure struct {
 }
 
 // SortFailures sorts failures in place by capture name and reason, and returns them.
-func SortFailures(failures []Failure) []Failure {
-	slices.SortStableFunc(failures, func(a, b Failure) int {
+func SortFailures(failures []CaptureFailure) []CaptureFailure {
+	slices.SortStableFunc(failures, func(a, b CaptureFailure) int {
 		return cmp.Or(cmp.Compare(a.Capture, b.Capture), cmp.Compare(a.Reason, b.Reason))
 	})
 	return failures
@@ -92,7 +92,7 @@ type Result struct {
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
 	// unknown.
 	CapturedAt time.Time              `json:"captured_at,omitzero"`
-	Condition  *remediation.Diagnosis `json:"condition"`
+	Health     *remediation.Diagnosis `json:"condition"`
 	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
 	Layout *Layout `json:"layout,omitempty"`
 	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and
@@ -136,26 +136,26 @@ type Gap struct {
 }
 
 // An OutcomeState classifies the result of running one rule on one capture.
-type State string
+type OutcomeState string
 
 // The possible states of an Outcome.
 const (
-	Passed        State = "passed"
-	Found         State = "found"
-	Undecided     State = "undecided"
-	NotApplicable State = "not applicable"
-	Suppressed    State = "suppressed"
-	Crashed       State = "crashed"
+	Passed        OutcomeState = "passed"
+	Found         OutcomeState = "found"
+	Undecided     OutcomeState = "undecided"
+	NotApplicable OutcomeState = "not applicable"
+	Suppressed    OutcomeState = "suppressed"
+	Crashed       OutcomeState = "crashed"
 )
 
 // OutcomeStates lists all states in display order.
-var States = []State{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
+var OutcomeStates = []OutcomeState{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
 
 // An Outcome is the result of running one rule on one capture.
 type Outcome struct {
 	Rule     string        `json:"rule"`
 	Severity lint.Severity `json:"severity"`
-	State    State         `json:"state"`
+	State    OutcomeState  `json:"state"`
 	// Findings is the total number of findings, including those that were dropped from the report
 	// because of limits such as lint.MaxFindingsPerLog.
 	Findings   int `json:"findings"`
@@ -190,21 +190,21 @@ func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 
 // ResolvePositions fills in the line and column of every position in the findings. It reads each
 // source once, and returns the joined read errors.
-func (r *Result) Locate() error {
+func (r *Result) ResolvePositions() error {
 	var all []*text.Position
 	for i := range r.Findings {
-		all = append(all, Places(&r.Findings[i])...)
+		all = append(all, FindingPositions(&r.Findings[i])...)
 	}
-	_, err := Locate(all)
+	_, err := ResolvePositions(all)
 	return err
 }
 
 // FindingPositions returns pointers to the primary and related positions of the findings.
-func Places(findings ...*lint.Finding) (all []*text.Position) {
+func FindingPositions(findings ...*lint.Finding) (all []*text.Position) {
 	for _, f := range findings {
-		all = append(all, &f.At)
+		all = append(all, &f.Pos)
 		for i := range f.Related {
-			all = append(all, &f.Related[i].At)
+			all = append(all, &f.Related[i].Pos)
 		}
 	}
 	return all
@@ -213,7 +213,7 @@ func Places(findings ...*lint.Finding) (all []*text.Position) {
 // ResolvePositions fills in the line and column of the given positions, and returns their source
 // lines, keyed by the resolved position. It reads each source once. If a source is unreadable, the
 // other positions are still resolved, and the errors are joined.
-func Locate(all []*text.Position) (map[text.Position]text.Line, error) {
+func ResolvePositions(all []*text.Position) (map[text.Position]text.Line, error) {
 	bySource, found := make(map[*text.Source][]*text.Position), make(map[text.Position]text.Line)
 	for _, at := range all {
 		if at.Source != nil {
@@ -229,8 +229,8 @@ func Locate(all []*text.Position) (map[text.Position]text.Line, error) {
 		lines, err := source.Lines(wanted)
 		errs = errors.Join(errs, err)
 		for i, at := range positions {
-			if lines[i].At.Line > 0 {
-				*at = lines[i].At
+			if lines[i].Pos.Line > 0 {
+				*at = lines[i].Pos
 				found[*at] = lines[i]
 			}
 		}
@@ -240,7 +240,7 @@ func Locate(all []*text.Position) (map[text.Position]text.Line, error) {
 
 // HashSources fills in the SHA-256 hash of every document's source file, and returns the joined
 // errors of the sources that could not be read.
-func (r *Result) Hash() error {
+func (r *Result) HashSources() error {
 	var errs error
 	hashes := make(map[text.Untrusted]string)
 	for i, d := range r.Snapshot.Documents {

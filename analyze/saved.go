@@ -140,8 +140,8 @@ func (e *Entity) UnmarshalText(content []byte) error {
 
 // UnmarshalText parses a value from a saved report. It recovers Nodes from the node ids in the
 // text, and leaves Number zero.
-func (v *Value) UnmarshalText(content []byte) error {
-	*v = Value{Text: string(content)}
+func (v *FactValue) UnmarshalText(content []byte) error {
+	*v = FactValue{Text: string(content)}
 	for word := range strings.FieldsSeq(v.Text) {
 		if id, err := cluster.ParseNodeID(word); err == nil && word == id.String() {
 			v.Nodes = append(v.Nodes, id)
@@ -171,14 +171,14 @@ func ReadReport(r io.Reader, rules []*lint.Rule) (*Report, error) {
 			return nil, fmt.Errorf("%w: capture %d: %w", ErrNotReport, i, err)
 		}
 	}
-	for _, remark := range saved.Remarks {
+	for _, remark := range saved.ConfigNotices {
 		if !slices.Contains(configNoticeKinds, remark.Kind) || remark.Message == "" {
 			return nil, fmt.Errorf("%w: a remark has no kind or no text", ErrNotReport)
 		}
 	}
 	report := NewReport(saved.Tool.Version, saved.Captures...)
 	report.Tool = saved.Tool
-	report.Failures, report.Remarks = SortFailures(saved.Failures), SortRemarks(saved.Remarks)
+	report.Failures, report.ConfigNotices = SortFailures(saved.Failures), SortConfigNotices(saved.ConfigNotices)
 	return report, nil
 }
 
@@ -210,7 +210,7 @@ func (r *Result) validateAndNormalize() error {
 			return fmt.Errorf("a document of %d bytes", d.Bytes)
 		}
 	}
-	if r.Condition == nil || !r.Condition.IsValid() {
+	if r.Health == nil || !r.Health.IsValid() {
 		return errors.New("a condition that no cluster can have")
 	}
 	seen := make(map[string]bool)
@@ -220,7 +220,7 @@ func (r *Result) validateAndNormalize() error {
 		switch {
 		case !ruleIDPattern().MatchString(o.Rule):
 			return fmt.Errorf("%q is not the id of a rule", o.Rule)
-		case !slices.Contains(States, o.State):
+		case !slices.Contains(OutcomeStates, o.State):
 			return fmt.Errorf("%q is not a state of the rule %s", o.State, o.Rule)
 		case o.Severity == 0:
 			return fmt.Errorf("the rule %s has no severity", o.Rule)
@@ -236,7 +236,7 @@ func (r *Result) validateAndNormalize() error {
 		f.Related, f.Steps = OrEmpty(f.Related), OrEmpty(f.Steps)
 		if f.Title == "" || f.Message == "" {
 			return fmt.Errorf("the finding %q says nothing", f.Fingerprint)
-		} else if slices.ContainsFunc(Places(f), func(at *text.Position) bool { return at.Line < 0 || at.Column < 0 }) {
+		} else if slices.ContainsFunc(FindingPositions(f), func(at *text.Position) bool { return at.Line < 0 || at.Column < 0 }) {
 			return fmt.Errorf("the finding %q is on a line or column below 0", f.Fingerprint)
 		}
 	}

@@ -8,13 +8,13 @@ import (
 // A ServiceDescription names the deployment that receives new invocations of a service.
 type ServiceDescription struct {
 	Service text.Untrusted `json:"service"`
-	ServedBy
+	DeploymentRevision
 	// Older lists the previous deployments of the service, which only finish running invocations.
-	Older []ServedBy `json:"older_deployments"`
+	Older []DeploymentRevision `json:"older_deployments"`
 }
 
 // A DeploymentRevision is a deployment, and the revision of the service that it registered.
-type ServedBy struct {
+type DeploymentRevision struct {
 	Deployment text.Untrusted `json:"deployment"`
 	// Endpoint is the scheme, host and port of the deployment. It is empty for a Lambda function.
 	Endpoint text.Untrusted `json:"endpoint,omitempty"`
@@ -29,9 +29,9 @@ func DescribeServices(s *snapshots.Snapshot) []ServiceDescription {
 	}
 	described := []ServiceDescription{}
 	for _, service := range s.Registry.Services() {
-		revisions := make([]ServedBy, len(service.By))
-		for i, served := range service.By {
-			revisions[i] = ServedBy{served.ID, served.Endpoint, served.Revision}
+		revisions := make([]DeploymentRevision, len(service.Deployments))
+		for i, served := range service.Deployments {
+			revisions[i] = DeploymentRevision{served.ID, served.Endpoint, served.Revision}
 		}
 		described = append(described, ServiceDescription{service.Name, revisions[0], revisions[1:]})
 	}

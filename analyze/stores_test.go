@@ -57,8 +57,8 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 			// only an exported capture has a timestamp
 			result.Name, result.CapturedAt = "", time.Time{}
 			// data directories suggest that the cluster may be down
-			result.Condition.Headline, result.Condition.Topic, result.Condition.Steps = nil, "", nil
-			if err := result.Hash(); err != nil {
+			result.Health.Headline, result.Health.Topic, result.Health.Steps = nil, "", nil
+			if err := result.HashSources(); err != nil {
 				t.Fatal(err)
 			}
 			// a missing key is attributed to a file in one case and to the store in the other

@@ -45,7 +45,7 @@ func Compare(accepted, current *Golden) *Difference {
 	for name, facts := range current.Facts {
 		for fact, value := range facts { // goldens omit facts with empty values
 			// a newly created entity is reported as an event instead
-			if _, known := before.Facts[name][fact]; !known && value.Text != "" && accepted != nil && !before.Lacks(name) {
+			if _, known := before.Facts[name][fact]; !known && value.Text != "" && accepted != nil && !before.IsKnownAbsent(name) {
 				d.AddedFacts = append(d.AddedFacts, name.String()+": "+fact)
 			}
 		}
@@ -57,7 +57,7 @@ func Compare(accepted, current *Golden) *Difference {
 // HasChanges reports whether the current report differs from the golden, or there is no golden.
 // Data that is missing from the current capture counts as a change.
 func (d *Difference) HasChanges() bool {
-	return d.Accepted == nil || d.Headline != "" || len(d.Events)+len(d.Findings)+len(d.Unseen) > 0
+	return d.Accepted == nil || d.IdentityWarning != "" || len(d.Events)+len(d.Findings)+len(d.NoLongerCaptured) > 0
 }
 
 // Summary returns a one-line description of the difference.
@@ -73,15 +73,15 @@ func (d *Difference) Summary() string {
 		return text
 	}
 	text := "the cluster is as accepted"
-	if d.Headline != "" {
+	if d.IdentityWarning != "" {
 		text = "another cluster"
 	} else if len(d.Events) > 0 {
 		text = "the cluster changed"
-	} else if len(d.Unseen) > 0 {
+	} else if len(d.NoLongerCaptured) > 0 {
 		text = "less was captured"
 	}
 	for _, kind := range statediff.ChangeKinds {
-		if n := len(d.Of(kind)); n > 0 {
+		if n := len(d.FindingsOfKind(kind)); n > 0 {
 			text += fmt.Sprintf(", %d %s", n, kind)
 		}
 	}
@@ -100,8 +100,8 @@ const (
 )
 
 var changeKindsByFilter = map[ChangeFilter][]statediff.ChangeKind{
-	OnlyNew:  {statediff.New, statediff.Graver},
-	OnlyGone: {statediff.Gone, statediff.Milder},
+	OnlyNew:  {statediff.FindingNew, statediff.FindingEscalated},
+	OnlyGone: {statediff.FindingResolved, statediff.FindingDowngraded},
 }
 
 // ApplyFilter removes the changes that filter does not select. An empty or unknown filter removes
@@ -110,9 +110,9 @@ func (d *Difference) ApplyFilter(filter ChangeFilter) {
 	if kinds := changeKindsByFilter[filter]; kinds != nil {
 		d.filter = filter
 		if filter == OnlyGone || !d.clusterGotWorse() {
-			d.Headline = ""
+			d.IdentityWarning = ""
 			d.Events = []statediff.Event{}
-			d.Unseen = []string{}
+			d.NoLongerCaptured = []string{}
 		}
 		d.Findings = slices.DeleteFunc(d.Findings, func(c statediff.FindingChange) bool { return !slices.Contains(kinds, c.Kind) })
 	}
@@ -125,7 +125,7 @@ func (d *Difference) clusterGotWorse() bool {
 		string(health.Degraded): 1, string(health.Outage): 2,
 		string(health.AtRisk): 1, string(health.Lost): 2,
 	}
-	return d.Headline != "" || len(d.Unseen) > 0 || slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
+	return d.IdentityWarning != "" || len(d.NoLongerCaptured) > 0 || slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
 		return e.Kind == "condition" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
 	})
 }
@@ -134,7 +134,7 @@ func (d *Difference) clusterGotWorse() bool {
 // the golden. The commands require such a change to be accepted explicitly. It returns false if
 // there is no golden.
 func (d *Difference) IsNewError(c statediff.FindingChange) bool {
-	return d.Accepted != nil && (c.Kind == statediff.New || c.Kind == statediff.Graver) && c.Severity == lint.Error &&
+	return d.Accepted != nil && (c.Kind == statediff.FindingNew || c.Kind == statediff.FindingEscalated) && c.Severity == lint.Error &&
 		c.Finding.Suppressed == nil
 }
 
@@ -146,7 +146,8 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 		return d.Current
 	}
 	next := &Golden{d.Current.Capture, &statediff.State{Facts: d.Accepted.Facts}}
-	if clusterChanged := len(d.Events)+len(d.Unseen) > 0; clusterChanged && isAccepted(ClusterKey) || !clusterChanged && d.filter == "" {
+	if clusterChanged := len(d.Events)+len(d.NoLongerCaptured) > 0; clusterChanged && isAccepted(ClusterKey) ||
+		!clusterChanged && d.filter == "" {
 		next.Facts = d.Current.Facts
 	}
 	findings := make(map[string]lint.Finding)
@@ -163,7 +164,7 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	for _, c := range d.Findings {
 		switch {
 		case !isAccepted(c.Fingerprint):
-		case c.Kind == statediff.Gone || c.Kind == statediff.Unseen:
+		case c.Kind == statediff.FindingResolved || c.Kind == statediff.FindingUndecided:
 			delete(findings, c.Fingerprint)
 		default:
 			findings[c.Fingerprint] = *c.Finding
@@ -263,12 +264,12 @@ func (s VerdictCounts) String() string {
 
 // WriteJSON writes the JSON output of "golden check" to w: the verdicts, the names of orphaned
 // goldens, the remarks about configuration files, and the counts by state.
-func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.Remark) error {
+func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.ConfigNotice) error {
 	return format.EncodeJSON(w, struct {
-		SchemaVersion int              `json:"schema_version"`
-		Captures      []*Verdict       `json:"snapshots"`
-		Orphaned      []string         `json:"orphaned"`
-		Remarks       []analyze.Remark `json:"remarks,omitempty"`
-		Summary       VerdictCounts    `json:"summary"`
+		SchemaVersion int                    `json:"schema_version"`
+		Captures      []*Verdict             `json:"snapshots"`
+		Orphaned      []string               `json:"orphaned"`
+		Remarks       []analyze.ConfigNotice `json:"remarks,omitempty"`
+		Summary       VerdictCounts          `json:"summary"`
 	}{analyze.SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, CountVerdicts(verdicts)})
 }

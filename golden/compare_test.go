@@ -55,17 +55,17 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 			"the cluster is as accepted, 1 milder", false, true},
 		{"a node gone", func(g *golden.Golden) { delete(g.Facts, parseEntity("node N2")) }, "the cluster changed", false, false},
 		{"a node changed", func(g *golden.Golden) {
-			g.Facts[parseEntity("node N2")]["storage"] = analyze.Value{Text: "gone"}
+			g.Facts[parseEntity("node N2")]["storage"] = analyze.FactValue{Text: "gone"}
 		}, "the cluster changed", false, false},
 		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "less was captured", true, false},
 		{"service worse", func(g *golden.Golden) {
-			g.Facts[parseEntity("condition")]["service"] = analyze.Value{Text: "outage"}
+			g.Facts[parseEntity("condition")]["service"] = analyze.FactValue{Text: "outage"}
 		}, "the cluster changed", true, false},
 		{"service better", func(g *golden.Golden) {
-			g.Facts[parseEntity("condition")]["service"] = analyze.Value{Text: "working"}
+			g.Facts[parseEntity("condition")]["service"] = analyze.FactValue{Text: "working"}
 		}, "the cluster changed", false, false},
 		{"data worse", func(g *golden.Golden) {
-			g.Facts[parseEntity("condition")]["data"] = analyze.Value{Text: "at-risk"}
+			g.Facts[parseEntity("condition")]["data"] = analyze.FactValue{Text: "at-risk"}
 		}, "the cluster changed", true, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -158,7 +158,7 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 }
 
 func changeKeys(d *golden.Difference) (list []string) {
-	if len(d.Events)+len(d.Unseen) > 0 {
+	if len(d.Events)+len(d.NoLongerCaptured) > 0 {
 		list = append(list, golden.ClusterKey)
 	}
 	for _, c := range d.Findings {
@@ -224,8 +224,9 @@ func unifiedDiff(a, b *golden.Golden) string {
 // A newer version of the program may record facts and entity kinds that the golden lacks.
 func TestCompare_ListsAddedFacts(t *testing.T) {
 	current := exampleGolden()
-	current.Facts[parseEntity("node N2")]["colour"] = analyze.Value{Text: "red"}
-	current.Facts[parseEntity("node N2")]["shade"] = analyze.Value{} // goldens omit empty values
+	current.Facts[parseEntity("node N2")]["colour"] = analyze.FactValue{Text: "red"}
+	// goldens omit empty values
+	current.Facts[parseEntity("node N2")]["shade"] = analyze.FactValue{}
 	current.Facts[parseEntity("queue 1")] = newFacts(factTexts{"length": "3"})
 	// the golden has a node count, so this node is an event, not an added fact
 	current.Facts[parseEntity("node N3")] = newFacts(factTexts{"name": "n3"})
@@ -244,7 +245,7 @@ func parseEntity(name string) (e analyze.Entity) {
 func newFacts(values factTexts) analyze.Facts {
 	all := make(analyze.Facts)
 	for name, text := range values {
-		all[name] = analyze.Value{Text: text}
+		all[name] = analyze.FactValue{Text: text}
 	}
 	return all
 }

@@ -21,7 +21,7 @@ func ExampleCompare() {
 	}
 	difference := golden.Compare(report("3-disabled"), report("4-tombstone"))
 	for _, event := range difference.Events {
-		fmt.Println(event.Entities[0].Entity, event.What)
+		fmt.Println(event.Entities[0].Entity, event.Description)
 	}
 	// Output:
 	// N4 left the cluster

@@ -32,7 +32,7 @@ type Golden struct {
 // FromResult reduces a check result to a Golden. Suppressed findings are kept, marked as
 // suppressed.
 func FromResult(result *analyze.Result) *Golden {
-	g := &Golden{toValidUTF8(string(result.Name)), statediff.StateOf(result).Lasting()}
+	g := &Golden{toValidUTF8(string(result.Name)), statediff.StateOf(result).DurableState()}
 	g.Findings = slices.Clone(g.Findings)
 	for i := range g.Findings {
 		f := &g.Findings[i]

@@ -153,14 +153,14 @@ func TestFromResult_OmitsSourcePositions(t *testing.T) {
 		Outcomes:  []analyze.Outcome{{Rule: "r", State: analyze.Found, Findings: 1}},
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Error, Fingerprint: "r@log/1", Title: "log 1: bad",
-			At: text.Position{File: "a.json", Line: 3, Column: 4, Pointer: "/logs/0"},
+			Pos: text.Position{File: "a.json", Line: 3, Column: 4, Pointer: "/logs/0"},
 		}},
 	}
 	moved := base
 	moved.Documents = []analyze.Document{{Kind: "bifrost_config", Version: 3, Source: "b.json", SHA256: "00", Bytes: 99}}
 	moved.Gaps = []analyze.Gap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
 	moved.Findings = []lint.Finding{base.Findings[0]}
-	moved.Findings[0].At = text.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
+	moved.Findings[0].Pos = text.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
 	if d := golden.Compare(golden.FromResult(&base), golden.FromResult(&moved)); d.HasChanges() {
 		t.Error(d.Summary())
 	}

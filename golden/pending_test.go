@@ -31,7 +31,7 @@ func TestStore_PendingReportsShareDirectoryWithGoldens(t *testing.T) {
 		}
 	}
 	other := goldenNamed("b/c")
-	other.Facts[parseEntity("cluster")]["name"] = analyze.Value{Text: "other"}
+	other.Facts[parseEntity("cluster")]["name"] = analyze.FactValue{Text: "other"}
 	if err := pending.Write(other); err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 		want := goldenOf(t, capture)
 		again := simulateRecapture(t, capture, rand.New(rand.NewPCG(7, uint64(i))))
 		var archive bytes.Buffer
-		find := func() ([]load.Capture, error) { return load.FindWith(bytes.NewReader(archive.Bytes()), "-") }
+		find := func() ([]load.Capture, error) { return load.FindWithStdin(bytes.NewReader(archive.Bytes()), "-") }
 		extension := ".zip"
 		if i%2 == 0 {
 			extension = ".tar.gz"
@@ -79,7 +79,7 @@ func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
 			continue
 		}
 		together := load.Capture{Name: "dump", FS: documents, Files: slices.Sorted(maps.Keys(documents))}
-		found := func() ([]load.Capture, error) { return load.FindWith(bytes.NewReader(text.Bytes()), "-") }
+		found := func() ([]load.Capture, error) { return load.FindWithStdin(bytes.NewReader(text.Bytes()), "-") }
 		assertSameGolden(t, capture.Name, goldenOf(t, together), goldenOfSoleCapture(t, found))
 	}
 }

@@ -35,7 +35,7 @@ func mustDecodeRedactions(t interface{ Fatal(...any) }, list ...golden.Redaction
 func TestRedactions_ReplaceMatchesEverywhere(t *testing.T) {
 	report := func() *golden.Golden {
 		g := exampleGolden()
-		g.Facts[parseEntity("node N2")]["name"] = analyze.Value{Text: "db1.acme.corp"}
+		g.Facts[parseEntity("node N2")]["name"] = analyze.FactValue{Text: "db1.acme.corp"}
 		g.Findings[0].Title = "node db1.acme.corp and db2.acme.corp"
 		g.Findings[1].Fingerprint = "finds@part/db1.acme.corp"
 		g.Findings = append(g.Findings, lint.Finding{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
@@ -220,7 +220,7 @@ func TestRedactions_KeepFingerprintsDistinct(t *testing.T) {
 		r := mustDecodeRedactions(t, golden.Redaction{Match: match, Placeholder: "[node name]"})
 		before, after := r.Apply(with("acme-one", "acme-two")), r.Apply(with("acme-two", "acme-three"))
 		d := golden.Compare(before, after)
-		if len(d.Of(statediff.New)) != 1 || len(d.Of(statediff.Gone)) != 1 {
+		if len(d.FindingsOfKind(statediff.FindingNew)) != 1 || len(d.FindingsOfKind(statediff.FindingResolved)) != 1 {
 			t.Errorf("match %q: %s", match, d.Summary())
 		}
 		if text := string(before.Encode()); strings.Contains(text, "acme") {

@@ -60,7 +60,7 @@ func (r Redactions) Apply(g *Golden) *Golden {
 	if len(r) == 0 {
 		return g
 	}
-	redacted := &Golden{g.Capture, g.With(make(map[analyze.Entity]analyze.Facts), slices.Clone(g.Findings))}
+	redacted := &Golden{g.Capture, g.WithContents(make(map[analyze.Entity]analyze.Facts), slices.Clone(g.Findings))}
 	for name, facts := range g.Facts {
 		redacted.Facts[name] = make(analyze.Facts)
 		for fact, value := range facts {

@@ -85,7 +85,7 @@ func (s Store) captureNameOf(file string) (name string, ok bool) {
 func (s Store) Read(name string) (*Golden, error) {
 	text, err := s.readFile(s.relativePath(name), 1<<30)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: no golden %s; accept its report with: restate-lint golden accept --dir %s CAPTURE: %w", name, s.Path(name), wording.ShellPath(s.Dir), err)
+		return nil, fmt.Errorf("%s: no golden %s; accept its report with: restate-lint golden accept --dir %s CAPTURE: %w", name, s.Path(name), wording.ShellQuotePath(s.Dir), err)
 	}
 	var g *Golden
 	if err == nil {

@@ -28,9 +28,9 @@ var _ = register(lint.Rule{
 			address, ok := parseEndpoint(node.Address)
 			if strings.ContainsAny(string(node.Address), "$<>{}%") {
 				f := addressFinding(pass, node, 0, "A placeholder in the address was not filled in.")
-				if found := serverconfig.Placeholder.FindString(string(node.Address)); found != "" {
+				if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
 					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
-						serverconfig.ShownPlaceholder(found) + " in its address was not filled in"
+						serverconfig.FormatPlaceholder(found) + " in its address was not filled in"
 				}
 				pass.Report(f)
 				continue
@@ -70,7 +70,7 @@ func addressFinding(pass *lint.Pass, node *snapshots.Node, severity lint.Severit
 		Observed: "address " + node.Address.String(),
 		Expected: "an address that the other nodes reach, such as http://host:5122/",
 		Why:      why,
-		At:       node.AddressAt,
+		Pos:      node.AddressPos,
 		Steps:    []lint.Step{restartStep(pass, message.New("Set advertised-address of {} and restart it.", node), node)},
 	}
 }

@@ -25,7 +25,7 @@ var _ = register(lint.Rule{
 		reportClusterMismatch(pass)
 		reportUnreadableStores(pass)
 		reportOrphanedEpochs(pass)
-		titles := map[text.OddityKind]string{
+		titles := map[text.AnomalyKind]string{
 			text.DuplicateKey:     "the same key twice",
 			text.ControlCharacter: "a raw control character in a string",
 			text.InvalidUTF8:      "text that is not UTF-8",
@@ -44,9 +44,9 @@ var _ = register(lint.Rule{
 				Subject:  subject,
 				Title:    subject.Document + ": " + title,
 				Observed: anomaly.Value,
-				Expected: anomaly.Want,
+				Expected: anomaly.Expected,
 				Why:      "restatectl prints no such text. Somebody edited the file, or it is damaged.",
-				At:       anomaly.At,
+				Pos:      anomaly.Pos,
 				Steps:    []lint.Step{{Command: recaptureCommand(anomaly.Document)}},
 			}
 			switch anomaly.Kind {
@@ -62,14 +62,14 @@ var _ = register(lint.Rule{
 		for _, list := range groupBy(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
 			document := list[0].Document
 			// independent of the order in the file
-			first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.What, b.What) })
+			first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.Subject, b.Subject) })
 			pass.Report(lint.Finding{
 				Subject:  lint.Subject{Document: document.Key()},
-				Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.Counted(len(list), "integer", "was", "were")),
-				Observed: fmt.Sprintf("%s is %s", first.What, first.Value),
+				Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
+				Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
 				Expected: "exact 64-bit integers",
 				Why:      "The file went through jq 1.6 or older, or through JavaScript. Findings about keys and fingerprints may be wrong.",
-				At:       first.At,
+				Pos:      first.Pos,
 				Steps:    []lint.Step{{Command: recaptureCommand(document)}},
 			})
 		}
@@ -79,7 +79,7 @@ var _ = register(lint.Rule{
 // reportOrphanedEpochs reports epoch metadata of partitions that are not in the partition table.
 func reportOrphanedEpochs(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
-	if !pass.Snapshot.Captured(documents.PartitionTable) || table.Len() == 0 {
+	if !pass.Snapshot.IsFullyCaptured(documents.PartitionTable) || table.Len() == 0 {
 		return
 	}
 	for _, epoch := range pass.Snapshot.Epochs {
@@ -90,7 +90,7 @@ func reportOrphanedEpochs(pass *lint.Pass) {
 				Observed: "a partition that the partition table does not list",
 				Expected: "a partition of the table",
 				Why:      "It is of another cluster, or the partition table is older or was edited.",
-				At:       lint.WholeDocument(epoch.Document),
+				Pos:      lint.DocumentPos(epoch.Document),
 				Steps:    manualStep("Capture everything again, into an empty folder."),
 			})
 		}
@@ -102,8 +102,8 @@ func reportOrphanedEpochs(pass *lint.Pass) {
 func reportDuplicateDocuments(pass *lint.Pass) {
 	names := make(map[*documents.Document]text.Untrusted) // the cluster name in each document
 	duplicates := make(map[string][]*documents.Document)
-	for _, duplicate := range pass.Snapshot.Rivals {
-		for i, document := range []*documents.Document{duplicate.Kept, duplicate.Other} {
+	for _, duplicate := range pass.Snapshot.Duplicates {
+		for i, document := range []*documents.Document{duplicate.Kept, duplicate.Discarded} {
 			if _, known := names[document]; !known {
 				duplicates[document.Key()] = append(duplicates[document.Key()], document)
 			}
@@ -114,7 +114,7 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 		if len(duplicates[kept.Key()]) == 0 {
 			continue
 		}
-		others := kept.Differing(slices.DeleteFunc(duplicates[kept.Key()], func(d *documents.Document) bool { return d == kept })...)
+		others := kept.FindDifferent(slices.DeleteFunc(duplicates[kept.Key()], func(d *documents.Document) bool { return d == kept })...)
 		if len(others) == 0 {
 			continue
 		}
@@ -124,13 +124,13 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 			Observed: fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
 			Expected: "one document of each key",
 			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
-			At:       lint.WholeDocument(kept),
+			Pos:      lint.DocumentPos(kept),
 			Steps:    manualStep("Capture everything again, into an empty folder."),
 		}
 		for i, other := range others {
 			if i < maxListed {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
-				f.AddRelated(lint.WholeDocument(other), "another one, %v", other.Version)
+				f.AddRelated(lint.DocumentPos(other), "another one, %v", other.Version)
 			}
 			if names[other] != names[kept] {
 				f.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q", kept.Key(), names[kept], names[other])
@@ -145,13 +145,13 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 func reportClusterMismatch(pass *lint.Pass) {
 	if mixed := pass.Snapshot.ClusterMismatch(); mixed != nil {
 		pass.Report(lint.Finding{
-			Subject:  lint.SubjectDocument(documents.NodesConfig, "two-clusters"),
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
 			Title:    "nodes_config and the answers of the nodes are of two clusters",
-			Observed: mixed.What,
+			Observed: mixed.Description,
 			Expected: "documents of one cluster",
 			Why:      "What is concluded from both may be wrong.",
-			At:       mixed.Stored,
-			Related:  lint.See(mixed.Said, "what a node said"),
+			Pos:      mixed.StoredPos,
+			Related:  lint.RelatedAt(mixed.ReportedPos, "what a node said"),
 			Steps:    stepsFor(pass, remediation.CaptureSeparately, message.Args{}),
 		})
 	}
@@ -167,7 +167,7 @@ func reportUnreadableStores(pass *lint.Pass) {
 				continue
 			}
 			what, subject := string(store.Kind), lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
-			if stores.Known(problem.Key) {
+			if stores.IsMetadataKey(problem.Key) {
 				what, subject = problem.Key, lint.Subject{Document: problem.Key, Part: "store"}
 			}
 			reason := formatStorePosition(pass.Snapshot, store, problem) + ": " + problem.Reason
@@ -177,7 +177,7 @@ func reportUnreadableStores(pass *lint.Pass) {
 				Observed: reason,
 				Expected: "a store that can be read as a whole, as Restate writes it",
 				Why:      "What was read may be older than what the cluster had last, or incomplete.",
-				At:       pass.Snapshot.ProblemAt(store, problem),
+				Pos:      pass.Snapshot.ProblemPos(store, problem),
 				Steps:    manualStep("Copy the store again, as a whole and while nothing writes to it."),
 			})
 		}
@@ -194,7 +194,7 @@ func reportUnreadableStores(pass *lint.Pass) {
 
 // formatStorePosition returns the file and, if known, the byte offset of a problem in a store.
 func formatStorePosition(s *snapshots.Snapshot, store *stores.Store, problem stores.Problem) string {
-	place := s.SourceOf(store, problem).String()
+	place := s.ProblemFile(store, problem).String()
 	if problem.Offset > 0 {
 		place += fmt.Sprintf(", byte %d", problem.Offset)
 	}

@@ -24,7 +24,7 @@ func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 				t.Fatal(err)
 			}
 			result := analyze.Check(snapshot, rules.All(), analyze.Options{})
-			if err := result.Locate(); err != nil {
+			if err := result.ResolvePositions(); err != nil {
 				t.Fatal(err)
 			}
 			for _, f := range result.Findings {

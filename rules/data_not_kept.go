@@ -26,8 +26,8 @@ var _ = register(lint.Rule{
 					Title:    fmt.Sprintf("Each record is on one of %d nodes only", nodes),
 					Expected: "two copies",
 					Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
-					At:       config.At("default-replication"),
-					Steps:    manualStep("Set {} to 2 on all nodes.", config.Written("default-replication")),
+					Pos:      config.Pos("default-replication"),
+					Steps:    manualStep("Set {} to 2 on all nodes.", config.Spelling("default-replication")),
 				})
 			}
 		}
@@ -42,18 +42,18 @@ func checkDataVolume(pass *lint.Pass, config *serverconfig.Server) {
 	switch {
 	case c == nil:
 		return
-	case c.Lost != "":
-		f.Title, f.Why = serverName(config)+" keeps its data in "+c.Lost, "It is deleted with the container."
-		f.At = config.At("base-dir")
+	case c.EphemeralStorage != "":
+		f.Title, f.Why = serverName(config)+" keeps its data in "+c.EphemeralStorage, "It is deleted with the container."
+		f.Pos = config.Pos("base-dir")
 		directory, _ := config.Get("base-dir").(string)
 		f.Steps = manualStep("Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
-	case c.Volume != "" && c.Renamed && !c.Open && !config.Has("node-name"):
+	case c.DataVolume != "" && c.UnstableHostname && !c.HasExternalSettings && !config.Has("node-name"):
 		f.Title = serverName(config) + " does not find its data again in a new container"
 		f.Why = "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
-		f.Expected, f.At = "a name that stays", config.At("node-name")
-		f.Steps = manualStep("Set {}. If there is data already, use the name of its directory on the volume.", config.Written("node-name"))
-		if c.Nodes > 1 {
-			f.Steps = manualStep("Give each node a service of its own, with its own {}.", config.Written("node-name"))
+		f.Expected, f.Pos = "a name that stays", config.Pos("node-name")
+		f.Steps = manualStep("Set {}. If there is data already, use the name of its directory on the volume.", config.Spelling("node-name"))
+		if c.Replicas > 1 {
+			f.Steps = manualStep("Give each node a service of its own, with its own {}.", config.Spelling("node-name"))
 		}
 	default:
 		return
@@ -67,7 +67,7 @@ func checkDataVolume(pass *lint.Pass, config *serverconfig.Server) {
 func provisionsSingleCopy(config *serverconfig.Server) bool {
 	if !config.Has("default-replication") {
 		c := config.Container
-		return c != nil && !c.Open && (config.Provisions() || c.Provisioned)
+		return c != nil && !c.HasExternalSettings && (config.AutoProvisions() || c.OperatorProvisions)
 	}
 	return configuredCopies(config) == 1
 }

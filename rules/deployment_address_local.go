@@ -28,12 +28,13 @@ var _ = register(lint.Rule{
 		}
 		ids := mapSlice(local, func(d schema.Deployment) text.Untrusted { return d.ID })
 		pass.Report(lint.Finding{
-			Subject:  lint.Subject{Deployment: local[0].ID.String()},
-			Title:    fmt.Sprintf("%s means another machine on every node", local[0].Endpoint),
-			Observed: fmt.Sprintf("%s such an address: %s", wording.Counted(len(local), "deployment", "has", "have"), wording.And(ids)),
+			Subject: lint.Subject{Deployment: local[0].ID.String()},
+			Title:   fmt.Sprintf("%s means another machine on every node", local[0].Endpoint),
+			Observed: fmt.Sprintf("%s such an address: %s",
+				wording.CountWithVerb(len(local), "deployment", "has", "have"), wording.JoinAnd(ids)),
 			Expected: "an address that leads to the same service from every node",
 			Why:      "A request works or fails with the node that leads its partition.",
-			At:       local[0].EndpointAt,
+			Pos:      local[0].EndpointPos,
 			Steps: []lint.Step{{
 				Do:      message.New("Register the services again, with an address that all nodes reach."),
 				Command: message.New("restate deployments register URI"),

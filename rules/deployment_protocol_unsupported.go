@@ -38,7 +38,7 @@ var _ = register(lint.Rule{
 		if release.IsZero() {
 			name = "Restate 1.6"
 		}
-		latest := registry.Serving()
+		latest := registry.ServicesByDeployment()
 		for i := range registry.Deployments {
 			deployment := &registry.Deployments[i]
 			services, id := latest[deployment.ID], "ID"
@@ -48,7 +48,7 @@ var _ = register(lint.Rule{
 			f := lint.Finding{
 				Subject:  lint.Subject{Deployment: deployment.ID.String()},
 				Observed: fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
-				At:       deployment.ProtocolAt,
+				Pos:      deployment.ProtocolPos,
 				Steps: []lint.Step{{
 					Do:      message.New("Register the services with a newer SDK."),
 					Command: message.New("restate deployments register URI"),
@@ -58,9 +58,9 @@ var _ = register(lint.Rule{
 				}},
 			}
 			switch {
-			case !pass.Requires(deployment.ProtocolEnd > 0, documents.SchemaRegistry):
+			case !pass.Require(deployment.MaxProtocol > 0, documents.SchemaRegistry):
 				continue
-			case highest > 0 && deployment.ProtocolStart > highest:
+			case highest > 0 && deployment.MinProtocol > highest:
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
 				f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
 				f.Why = "All its requests fail."
@@ -68,7 +68,7 @@ var _ = register(lint.Rule{
 					Do:      message.New("Register the services with an older SDK."),
 					Command: message.New("restate deployments register URI"),
 				}}
-			case deployment.ProtocolEnd >= minServiceProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
+			case deployment.MaxProtocol >= minServiceProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
 				continue
 			default:
 				f.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
@@ -84,7 +84,7 @@ var _ = register(lint.Rule{
 					f.Why = "It gets no new requests from outside, and finishes what it has begun."
 				default:
 					f.Why = "New requests to " +
-						wording.And(mapSlice(services, func(s *schema.ServiceRevision) text.Untrusted {
+						wording.JoinAnd(mapSlice(services, func(s *schema.ServiceRevision) text.Untrusted {
 							return s.Name
 						})) + " fail with RT0020."
 				}
@@ -97,10 +97,10 @@ var _ = register(lint.Rule{
 // formatProtocolRange returns the service protocol versions that a deployment supports, as in "V1
 // to V4".
 func formatProtocolRange(d *schema.Deployment) string {
-	if d.ProtocolStart == d.ProtocolEnd {
-		return fmt.Sprintf("V%d", d.ProtocolEnd)
+	if d.MinProtocol == d.MaxProtocol {
+		return fmt.Sprintf("V%d", d.MaxProtocol)
 	}
-	return fmt.Sprintf("V%d to V%d", d.ProtocolStart, d.ProtocolEnd)
+	return fmt.Sprintf("V%d to V%d", d.MinProtocol, d.MaxProtocol)
 }
 
 // shellSafeIDPattern matches an id that can be inserted into a shell command without quoting.

@@ -21,22 +21,22 @@ var _ = register(lint.Rule{
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
 	Run: func(pass *lint.Pass) {
 		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-			return node.Storage == cluster.StorageReadOnly || isWorkerLeaving(node)
+			return node.StorageState == cluster.StorageReadOnly || isWorkerLeaving(node)
 		})
 		index := referencesTo(pass, leaving)
 		for _, node := range leaving {
-			references, uses := index.Of(node.ID), &noderefs.Node{ID: node.ID}
+			references, uses := index.Lookup(node.ID), &noderefs.NodeRefs{ID: node.ID}
 			if isWorkerLeaving(node) {
-				uses.Current, uses.Next = references.Current, references.Next
-				uses.PartitionAt = references.PartitionAt
+				uses.CurrentReplicaOf, uses.NextReplicaOf = references.CurrentReplicaOf, references.NextReplicaOf
+				uses.PartitionPos = references.PartitionPos
 				// the table lists the expected epochs
-				pass.Has(documents.EpochMetadata, documents.PartitionTable)
+				pass.RequireDocuments(documents.EpochMetadata, documents.PartitionTable)
 			}
-			if node.Storage == cluster.StorageReadOnly {
-				uses.Nodesets = references.Nodesets.Only(noderefs.Untrimmed)
-				pass.Has(documents.BifrostConfig)
+			if node.StorageState == cluster.StorageReadOnly {
+				uses.Nodesets = references.Nodesets.Filter(noderefs.Untrimmed)
+				pass.RequireDocuments(documents.BifrostConfig)
 			}
-			if uses.Needed() {
+			if uses.IsNeeded() {
 				pass.Report(drainIncompleteFinding(pass, node, index, uses))
 			}
 		}
@@ -45,26 +45,26 @@ var _ = register(lint.Rule{
 
 // drainIncompleteFinding returns the finding for a draining node that the segments or partitions in
 // uses still depend on.
-func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.Node) lint.Finding {
+func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.NodeRefs) lint.Finding {
 	listed, related := describeReferences(uses)
 	f := lint.Finding{
 		Subject:  nodeSubject(node),
 		Title:    "Do not remove " + node.String() + " yet: " + formatDependents(pass, uses, "it"),
-		Observed: fmt.Sprintf("log server %s, worker %s; listed by %s", node.Storage, node.Worker, listed),
+		Observed: fmt.Sprintf("log server %s, worker %s; listed by %s", node.StorageState, node.WorkerState, listed),
 		Expected: "nothing that needs a node on its way out",
 		Why:      "Its copies would be lost.",
-		At:       node.StorageAt,
+		Pos:      node.StorageStatePos,
 		Related:  related,
 	}
-	actions := remediation.RemovalActions(pass.Condition, index, uses, pass.Condition.IsUnresponsive(node.ID))
+	actions := remediation.RemovalActions(pass.Health, index, uses, pass.Health.IsUnresponsive(node.ID))
 	actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
-	if len(uses.Current)+len(uses.Next) > 0 {
-		f.At = node.WorkerAt
+	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
+		f.Pos = node.WorkerStatePos
 		if table := pass.Snapshot.Partitions; table != nil && isPartitionReplicationUnsatisfiable(pass, table) {
 			f.Why += fmt.Sprintf(" They cannot move: the other workers cannot hold the partition replication %v.", table.Replication)
 			actions = remediation.ActionSet{remediation.ReactivateWorker: message.Nodes(node.ID)}
 		}
-	} else if len(uses.Nodesets.Only(noderefs.Open)) == 0 {
+	} else if len(uses.Nodesets.Filter(noderefs.Open)) == 0 {
 		f.Severity = lint.Note
 	}
 	f.Steps = actions.Steps(pass.Snapshot)

@@ -30,30 +30,30 @@ var _ = register(lint.Rule{
 			}
 			f := lint.Finding{
 				Subject:  nodeSubject(same[0]),
-				Title:    fmt.Sprintf("%s have the same address, %s", wording.And(same), same[0].Address),
+				Title:    fmt.Sprintf("%s have the same address, %s", wording.JoinAnd(same), same[0].Address),
 				Observed: wording.Count(len(same), "node") + " at one address",
 				Expected: "an address of its own for every node",
 				Why:      "Only one of them answers there.",
-				At:       same[0].AddressAt,
+				Pos:      same[0].AddressPos,
 				Steps: []lint.Step{
 					{Do: message.New("See which of them runs."), Command: message.New("restatectl status")},
 					restartStep(pass, message.New("Set advertised-address of {} to its own address and restart it.", same[1]), same[1]),
 				},
 			}
-			down := filter(same, func(n *snapshots.Node) bool { return pass.Condition.IsUnresponsive(n.ID) })
-			if newest := same[len(same)-1]; len(down) == len(same)-1 && !pass.Condition.IsUnresponsive(newest.ID) &&
+			down := filter(same, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
+			if newest := same[len(same)-1]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(newest.ID) &&
 				down[0].Name != newest.Name {
 				f.Title = fmt.Sprintf("The server of %s started as a new node, %s", down[0].String(), newest.String())
 				f.Why = "Its node-name has changed. The data of " + down[0].ID.String() + " lies beside the new data directory."
 				f.Steps = stepsFor(pass, remediation.RestoreNodeName, remediation.RestoreNodeNameArgs(down[0], newest))
-			} else if oldest := same[0]; len(down) == len(same)-1 && !pass.Condition.IsUnresponsive(oldest.ID) &&
+			} else if oldest := same[0]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(oldest.ID) &&
 				down[0].Name != oldest.Name {
 				f.Title = fmt.Sprintf("%s was the server of %s under another name", down[0].String(), oldest.String())
 				f.Why = "Nobody starts it again."
 				f.Steps = stepsFor(pass, remediation.RemoveLeftoverNode, message.Nodes(down[0].ID))
 			}
 			for _, other := range truncateList(same)[1:] {
-				f.AddRelated(other.AddressAt, "%s has it, too", other.String())
+				f.AddRelated(other.AddressPos, "%s has it, too", other.String())
 			}
 			pass.Report(f)
 		}

@@ -26,12 +26,12 @@ var _ = register(lint.Rule{
 			pass.MarkMissing(documents.NodesConfig)
 		} else {
 			own = &disks.Marker{
-				Document:      nodes.Document,
-				ClusterName:   nodes.ClusterName,
-				Fingerprint:   nodes.Fingerprint,
-				FingerprintAt: nodes.FingerprintAt,
+				Document:       nodes.Document,
+				ClusterName:    nodes.ClusterName,
+				Fingerprint:    nodes.Fingerprint,
+				FingerprintPos: nodes.FingerprintPos,
 			}
-			if pass.Snapshot.Inexact(nodes.Document) {
+			if pass.Snapshot.HasInexactNumbers(nodes.Document) {
 				pass.MarkMissing(documents.NodesConfig)
 				own.Fingerprint = 0
 			}
@@ -53,13 +53,13 @@ var _ = register(lint.Rule{
 			sources := mapSlice(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
 			f := lint.Finding{
 				Subject:  lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
-				Title:    wording.Say(sources, "belongs", "belong") + " to another cluster",
+				Title:    wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
 				Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
 				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
 					own.Document.Source.Name),
 				Why:     "Or the cluster was set up anew under its old name.",
-				At:      first.FingerprintAt,
-				Related: lint.See(own.FingerprintAt, "the cluster"),
+				Pos:     first.FingerprintPos,
+				Related: lint.RelatedAt(own.FingerprintPos, "the cluster"),
 				Steps: []lint.Step{
 					{Do: message.New("Do not start a server with this data directory: give the node its own.")},
 					{Do: message.New("Find out whose it is, and keep it: it may be the only copy of its cluster.")},
@@ -67,7 +67,7 @@ var _ = register(lint.Rule{
 			}
 			if fingerprint == 0 {
 				f.Subject.Part = "cluster-name"
-				f.Why, f.At = "A server refuses to start with it.", first.ClusterNameAt
+				f.Why, f.Pos = "A server refuses to start with it.", first.ClusterNamePos
 			}
 			pass.Report(f)
 		}

@@ -10,7 +10,7 @@ import (
 
 // formatNodeIDs lists the ids in ascending order, as in "N1, N2 and N4".
 func formatNodeIDs(ids []cluster.NodeID) string {
-	return wording.And(slices.Sorted(slices.Values(ids)))
+	return wording.JoinAnd(slices.Sorted(slices.Values(ids)))
 }
 
 // formatShortfalls returns the available and the required counts of the shortfalls, as in "3 nodes
@@ -18,7 +18,7 @@ func formatNodeIDs(ids []cluster.NodeID) string {
 func formatShortfalls(missing []cluster.Shortfall) (have, want string) {
 	haves := mapSlice(missing, func(s cluster.Shortfall) string { return wording.Count(s.Have, s.Scope.String()) })
 	wants := mapSlice(missing, func(s cluster.Shortfall) string { return wording.Count(s.Want, s.Scope.String()) })
-	return wording.And(haves), wording.And(wants)
+	return wording.JoinAnd(haves), wording.JoinAnd(wants)
 }
 
 // subjectPart converts text into a value for lint.Subject.Part: "{node: 3, zone: 2}" becomes

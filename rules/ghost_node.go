@@ -36,7 +36,7 @@ var _ = register(lint.Rule{
 					Observed:     "it " + why,
 					Expected:     "a node that is in use, or none",
 					Why:          "Restate still picks it for logs and partitions. If it does not run, nobody answers there.",
-					At:           node.At,
+					Pos:          node.Pos,
 					Steps: []lint.Step{{Do: message.New("See whether it runs."), Command: message.New("restatectl status")}, {
 						Do:      message.New("If it does not, remove it."),
 						Command: remediation.RemoveNodes.Command(message.Nodes(node.ID)),
@@ -49,8 +49,8 @@ var _ = register(lint.Rule{
 					Observed: fmt.Sprintf("name %q", node.Name),
 					Expected: "a name that survives the container",
 					Why:      "If the container is replaced, it registers as a new node, and this one is left behind.",
-					At:       node.NameAt,
-					Steps:    manualStep("Set node-name = {} in the configuration of {}.", node.Name.Literal(), node.ID),
+					Pos:      node.NamePos,
+					Steps:    manualStep("Set node-name = {} in the configuration of {}.", node.Name.TOMLString(), node.ID),
 				})
 			}
 		}
@@ -61,7 +61,7 @@ var _ = register(lint.Rule{
 // uses, each with a phrase that states the evidence. It returns nil if the capture cannot show
 // which nodes are used.
 func findAbandonedNodes(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.NodeID]string {
-	if !pass.Has(documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata) {
+	if !pass.RequireDocuments(documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata) {
 		return nil
 	}
 	if slices.ContainsFunc(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
@@ -71,13 +71,13 @@ func findAbandonedNodes(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.No
 	}
 	evidence := findStaleNodes(nodes)
 	for _, node := range nodes {
-		if pass.Condition.IsUnresponsive(node.ID) {
+		if pass.Health.IsUnresponsive(node.ID) {
 			evidence[node.ID] = "does not run"
 		}
 	}
 	index := referencesTo(pass, filter(nodes, func(node *snapshots.Node) bool { return evidence[node.ID] != "" }))
 	maps.DeleteFunc(evidence, func(id cluster.NodeID, _ string) bool {
-		return index.Of(id).Used() || !isActiveDataNode(pass.Snapshot.Nodes.Get(id)) || !pass.IsComplete(documents.BifrostConfig)
+		return index.Lookup(id).IsInUse() || !isActiveDataNode(pass.Snapshot.Nodes.Get(id)) || !pass.IsComplete(documents.BifrostConfig)
 	})
 	return evidence
 }
@@ -85,8 +85,8 @@ func findAbandonedNodes(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.No
 // isActiveDataNode reports whether node is a log server or a worker that is not being
 // decommissioned and is not a member of the metadata store.
 func isActiveDataNode(node *snapshots.Node) bool {
-	leaving := isWorkerLeaving(node) || node.Storage != cluster.StorageReadWrite && node.Storage != cluster.StorageProvisioning
-	return (node.Has(cluster.RoleLogServer) || isWorker(node)) && !leaving && !node.IsMetadataMember()
+	leaving := isWorkerLeaving(node) || node.StorageState != cluster.StorageReadWrite && node.StorageState != cluster.StorageProvisioning
+	return (node.HasRole(cluster.RoleLogServer) || isWorker(node)) && !leaving && !node.IsMetadataMember()
 }
 
 // findStaleNodes returns the nodes that appear not to have been started for a long time, judged by

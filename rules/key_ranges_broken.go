@@ -20,7 +20,7 @@ var _ = register(lint.Rule{
 	Explains: []lint.Explanation{splitsMetadataViews, lint.Explain(lint.SameLog, "snapshot-unusable")},
 	Run: func(pass *lint.Pass) {
 		table := pass.Snapshot.Partitions
-		if !pass.Requires(!pass.Snapshot.Inexact(table.Document), documents.PartitionTable) || table.Len() == 0 {
+		if !pass.Require(!pass.Snapshot.HasInexactNumbers(table.Document), documents.PartitionTable) || table.Len() == 0 {
 			return
 		}
 		var ranges []*snapshots.Partition
@@ -58,13 +58,13 @@ func reportHolesAndOverlaps(pass *lint.Pass, ranges []*snapshots.Partition) {
 					furthest.End, partition.ID, partition.Start, partition.End))
 			f.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", furthest.ID, partition.ID,
 				formatKeyCount(partition.Start, min(partition.End, furthest.End), "keys"))
-			f.AddRelated(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
+			f.AddRelated(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
 			overlaps = append(overlaps, f)
 		case partition.Start > next:
 			f := keyHoleFinding(next, partition.Start-1, fmt.Sprintf("before partition %d", partition.ID))
-			f.Subject, f.At = lint.Subject{Partition: &partition.ID}, partition.At
+			f.Subject, f.Pos = lint.Subject{Partition: &partition.ID}, partition.Pos
 			if furthest != nil {
-				f.AddRelated(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
+				f.AddRelated(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
 			}
 			holes = append(holes, f)
 		}
@@ -76,11 +76,11 @@ func reportHolesAndOverlaps(pass *lint.Pass, ranges []*snapshots.Partition) {
 	case furthest == nil:
 		f := keyHoleFinding(0, math.MaxUint64, "anywhere")
 		f.Title = "No partition owns any key"
-		f.Subject, f.At = lint.SubjectDocument(documents.PartitionTable, ""), lint.WholeDocument(pass.Snapshot.Partitions.Document)
+		f.Subject, f.Pos = lint.DocumentSubject(documents.PartitionTable, ""), lint.DocumentPos(pass.Snapshot.Partitions.Document)
 		holes = append(holes, f)
 	case furthest.End < math.MaxUint64:
 		f := keyHoleFinding(next, math.MaxUint64, fmt.Sprintf("behind partition %d", furthest.ID))
-		f.Subject, f.At = lint.Subject{Partition: &furthest.ID, Part: "behind"}, furthest.At
+		f.Subject, f.Pos = lint.Subject{Partition: &furthest.ID, Part: "behind"}, furthest.Pos
 		holes = append(holes, f)
 	}
 	reportOrSummarize(pass, "holes", holes)
@@ -93,7 +93,7 @@ func reportOrSummarize(pass *lint.Pass, noun string, findings []lint.Finding) {
 	if more := len(findings) - 1; more >= maxListed {
 		findings = findings[:1]
 		findings[0].Title += fmt.Sprintf("; there are %d more such %s", more, noun)
-		findings[0].Subject = lint.SubjectDocument(documents.PartitionTable, "many-"+noun)
+		findings[0].Subject = lint.DocumentSubject(documents.PartitionTable, "many-"+noun)
 	}
 	reportWithTableRepair(pass, findings...)
 }
@@ -121,7 +121,7 @@ func invalidPartitionFinding(partition *snapshots.Partition, part, phrase, obser
 		Observed: observed,
 		Expected: "one partition for every key",
 		Why:      "No server can read this table. All use the older one in their memory.",
-		At:       partition.At,
+		Pos:      partition.Pos,
 	}
 }
 

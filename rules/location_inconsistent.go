@@ -18,7 +18,7 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		holders := filter(registeredNodes(pass), func(node *snapshots.Node) bool {
-			return node.Has(cluster.RoleLogServer) || isWorker(node)
+			return node.HasRole(cluster.RoleLogServer) || isWorker(node)
 		})
 		with := filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
 		without := filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone == "" })
@@ -28,16 +28,16 @@ var _ = register(lint.Rule{
 			return
 		}
 		pass.Report(lint.Finding{
-			Subject: lint.SubjectDocument(documents.NodesConfig, "locations"),
-			Title: fmt.Sprintf("%s no zone, %s one", wording.Counted(len(without), "node", "has", "have"),
-				wording.Counted(len(with), "node", "has", "have")),
-			Observed: "without a zone: " + wording.And(without),
+			Subject: lint.DocumentSubject(documents.NodesConfig, "locations"),
+			Title: fmt.Sprintf("%s no zone, %s one", wording.CountWithVerb(len(without), "node", "has", "have"),
+				wording.CountWithVerb(len(with), "node", "has", "have")),
+			Observed: "without a zone: " + wording.JoinAnd(without),
 			Expected: "a zone for every node, or for none",
 			Why:      "Copies cannot be spread over zones before every node has one.",
-			At:       without[0].LocationAt,
-			Related:  lint.See(with[0].LocationAt, "%v has the location %q", with[0].ID, with[0].Location.String()),
+			Pos:      without[0].LocationPos,
+			Related:  lint.RelatedAt(with[0].LocationPos, "%v has the location %q", with[0].ID, with[0].Location.String()),
 			Steps: []lint.Step{restartStep(pass,
-				message.New("Set the option `location` of {} and restart them.", wording.And(without)), without...)},
+				message.New("Set the option `location` of {} and restart them.", wording.JoinAnd(without)), without...)},
 		})
 	},
 })

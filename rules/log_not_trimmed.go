@@ -34,15 +34,15 @@ var _ = register(lint.Rule{
 		}
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
 		pass.Report(lint.Finding{
-			Subject: lint.SubjectDocument(documents.BifrostConfig, ""),
+			Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
 			Title: fmt.Sprintf("%s never trimmed: log %d has %d segments",
-				wording.Counted(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
-			Observed: wording.And(mapSlice(long, func(log *snapshots.Log) string {
+				wording.CountWithVerb(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
+			Observed: wording.JoinAnd(mapSlice(long, func(log *snapshots.Log) string {
 				return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))
 			})),
 			Expected: fmt.Sprintf("at most %d segments", maxSegments),
 			Why:      "The disks fill up. Nodes that old segments list cannot be removed.",
-			At:       long[0].At(),
+			Pos:      long[0].Pos(),
 			Steps:    trimSteps(pass, long[0].ID),
 		})
 	},
@@ -52,7 +52,7 @@ var _ = register(lint.Rule{
 // interval.
 func reportOverdueSnapshots(pass *lint.Pass) {
 	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
-		leader, records := pass.Condition.Evidence().Overdue(partition.ID)
+		leader, records := pass.Health.Evidence().OverdueSnapshot(partition.ID)
 		if leader == nil {
 			continue
 		}
@@ -63,7 +63,7 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 			Observed:     wording.Count(int(min(records, 1<<40)), "record") + " since the last snapshot",
 			Expected:     "a snapshot after the configured interval",
 			Why:          "Its log is not trimmed any further. If the snapshot repository does not answer, new copies cannot start either.",
-			At:           leader.At(),
+			Pos:          leader.Pos(),
 			Steps: []lint.Step{
 				{Do: message.New("See whether {} can write to worker.snapshots.destination. Its log says what is wrong.", leader.Node.ID)},
 				{Command: createSnapshotCommand(partition.ID)},
@@ -89,7 +89,7 @@ func reportStaleSnapshots(pass *lint.Pass) {
 	for _, latest := range repo.Latest {
 		// the LSN is a lower bound
 		nodes, captured := nodesAppliedUpTo(pass, latest.Partition, latest.MinAppliedLSN+2)
-		if overdue, _ := pass.Condition.Evidence().Overdue(latest.Partition); overdue != nil {
+		if overdue, _ := pass.Health.Evidence().OverdueSnapshot(latest.Partition); overdue != nil {
 			continue // reportOverdueSnapshots covers this partition
 		}
 		if idle := captured && len(nodes) == 0; idle || latest.CreatedAt.IsZero() || median.Sub(latest.CreatedAt) <= maxLag {
@@ -102,7 +102,7 @@ func reportStaleSnapshots(pass *lint.Pass) {
 			Observed: latest.CreatedAt.UTC().Format(time.RFC3339),
 			Expected: "about " + median.UTC().Format(time.RFC3339),
 			Why:      "Its log is not trimmed any further, and a new copy has much to read.",
-			At:       latest.At,
+			Pos:      latest.Pos,
 			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
 		})
 	}

@@ -22,8 +22,8 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Outage: true},
 	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
-		status := pass.Condition
-		pass.Requires(len(status.Logs.Undecided) == 0, documents.BifrostConfig)
+		status := pass.Health
+		pass.Require(len(status.Logs.Undecided) == 0, documents.BifrostConfig)
 		for log := range pass.Snapshot.EffectiveMetadata().Logs.All() {
 			stopped := status.Logs.State(log.ID) == health.Stopped
 			if tail := log.Tail(); tail != nil && (stopped || tail.Kind == snapshots.SealMarker) {
@@ -38,13 +38,13 @@ var _ = register(lint.Rule{
 func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lint.Finding {
 	i := len(log.Segments) - 1
 	tail := log.Tail()
-	status := pass.Condition
+	status := pass.Health
 	f := lint.Finding{
 		Subject:      lint.Subject{Log: &log.ID, Loglet: new(segmentLogletID(log, i))},
 		Phrase:       "cannot be written",
 		PluralPhrase: "cannot be written",
 		Expected:     "a log that takes records",
-		At:           log.SegmentAt(i),
+		Pos:          log.SegmentPos(i),
 		Steps: []lint.Step{{Do: message.New("Give the log a new segment."), Command: reconfigureLogsCommand(log.ID)}, {
 			Do:      message.New("See whether it has an open one."),
 			Command: describeLogCommand(log.ID),
@@ -64,14 +64,14 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)
 		ids := cluster.IDs(writable)
-		missing := cluster.NewChecker(writable, tail.Placement.Replication).Missing()
+		missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
 		_, needed := formatShortfalls(missing)
-		f.Nodeset = cluster.Describe(members)
-		f.Observed = "members that take writes: " + wording.And(ids)
+		f.Nodeset = cluster.FormatMembers(members)
+		f.Observed = "members that take writes: " + wording.JoinAnd(ids)
 		if len(writable) == 0 {
 			f.Why = fmt.Sprintf("Each record needs %s. None is left.", needed)
 		} else if len(missing) > 0 {
-			f.Why = fmt.Sprintf("Each record needs %s. Only %s left.", needed, wording.Say(ids, "is", "are"))
+			f.Why = fmt.Sprintf("Each record needs %s. Only %s left.", needed, wording.ListWithVerb(ids, "is", "are"))
 		}
 		f.Related = relatedMembers(pass, members, isUnwritable)
 		restartable := filter(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && status.IsUnresponsive(m.Node) })

@@ -22,35 +22,35 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		emptied, _ := pass.Snapshot.WipedLogServers()
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-			return node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone || emptied[node.ID] != nil
+			return node.StorageState == cluster.StorageDataLoss || node.StorageState == cluster.StorageGone || emptied[node.ID] != nil
 		})
 		index := referencesTo(pass, lost)
 		for _, node := range lost {
-			named := index.Of(node.ID).Nodesets
+			named := index.Lookup(node.ID).Nodesets
 			f := lint.Finding{
 				Subject:      nodeSubject(node),
 				Phrase:       "lost its log data",
 				PluralPhrase: "lost their log data",
-				Observed:     fmt.Sprintf("storage state %s; %s", node.Storage, formatNodesetMembership(pass, named)),
+				Observed:     fmt.Sprintf("storage state %s; %s", node.StorageState, formatNodesetMembership(pass, named)),
 				Expected:     "a log server with its data",
 				Why:          "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
-				At:           node.StorageAt,
+				Pos:          node.StorageStatePos,
 			}
 			actions := replaceSegmentsActions(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
-			switch node.Storage {
+			switch node.StorageState {
 			case cluster.StorageGone:
 				f.Severity = lint.Warning
 				f.Why = "Every log segment that lists it has one copy fewer."
 				actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
 			case cluster.StorageDataLoss:
-				actions.AddEmptyDisk(pass.Condition, node)
+				actions.AddEmptyDisk(pass.Health, node)
 				if len(named) > 0 {
 					actions[remediation.RestoreOldDisk] = message.Nodes(node.ID)
 				}
 			default:
 				segments := emptied[node.ID]
 				f.Phrase, f.PluralPhrase = "runs, but its older log data is gone", "run, but their older log data is gone"
-				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.And(segments))
+				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
 				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.",
 					wording.Count(len(segments), "log segment"))
 				actions = remediation.ActionSet{}

@@ -20,14 +20,14 @@ var _ = register(lint.Rule{
 		var single, local, inMemory noderefs.Segments
 		for log := range pass.Snapshot.Logs.All() {
 			for i := range log.Segments {
-				switch segment, at := &log.Segments[i], noderefs.At(log, i, snapshots.TrimPoint{}); {
+				switch segment, at := &log.Segments[i], noderefs.NewSegment(log, i, snapshots.TrimPoint{}); {
 				case segment.Kind == snapshots.InMemory:
 					inMemory = append(inMemory, at)
 				case segment.Kind == snapshots.Local:
 					local = append(local, at)
-				case segment.Undecodable():
+				case segment.IsUndecodable():
 					pass.MarkMissing(documents.BifrostConfig)
-				case log.Open(i) && segment.Placement != nil && segment.Placement.Replication.Copies() == 1:
+				case log.IsOpen(i) && segment.Placement != nil && segment.Placement.Replication.Copies() == 1:
 					single = append(single, at)
 				}
 			}
@@ -37,16 +37,16 @@ var _ = register(lint.Rule{
 			if len(segments) == 0 && !byDefault {
 				return
 			}
-			f.Subject = lint.SubjectDocument(documents.BifrostConfig, part)
+			f.Subject = lint.DocumentSubject(documents.BifrostConfig, part)
 			f.Observed = summarizeSegments(segments)
 			f.Expected = "two copies of each record"
-			open := segments.Only(noderefs.Open)
+			open := segments.Filter(noderefs.Open)
 			if byDefault {
-				f.At, f.Observed = provider.At, "the default for new segments; "+f.Observed
-			} else if first := slices.Concat(open, segments)[0]; first.Get().Placement != nil {
-				f.At = first.Log.ReplicationAt(first.Place)
+				f.Pos, f.Observed = provider.Pos, "the default for new segments; "+f.Observed
+			} else if first := slices.Concat(open, segments)[0]; first.Metadata().Placement != nil {
+				f.Pos = first.Log.ReplicationPos(first.ChainIndex)
 			} else {
-				f.At = first.Log.SegmentAt(first.Place)
+				f.Pos = first.Log.SegmentPos(first.ChainIndex)
 			}
 			if logs := open.Logs(); len(logs) > 0 {
 				f.Steps = append(f.Steps, stepsFor(pass, remediation.MoveLogWrites, message.Logs(logs...))...)
@@ -60,7 +60,7 @@ var _ = register(lint.Rule{
 			Why:   "Every restart loses what they hold. This is for tests only.",
 			Steps: []lint.Step{{Command: toReplicated}},
 		})
-		switch open := local.Only(noderefs.Open); {
+		switch open := local.Filter(noderefs.Open); {
 		case len(open) > 0 || kind(snapshots.Local):
 			if len(registeredNodes(pass)) < 2 {
 				return // a single node has nowhere to replicate to

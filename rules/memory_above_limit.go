@@ -14,23 +14,23 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Run: func(pass *lint.Pass) {
 		for _, config := range pass.Snapshot.Configs {
-			if config.Container == nil || config.Container.Memory == 0 {
+			if config.Container == nil || config.Container.MemoryLimit == 0 {
 				continue
 			}
-			limit := config.Container.Memory
-			rocksdb, given := serverconfig.ParseSize(config.Value(rocksdbMemorySetting))
-			if !given && (config.Container.Open || config.Has(rocksdbMemorySetting)) {
+			limit := config.Container.MemoryLimit
+			rocksdb, given := serverconfig.ParseSize(config.FormatValue(rocksdbMemorySetting))
+			if !given && (config.Container.HasExternalSettings || config.Has(rocksdbMemorySetting)) {
 				continue
 			} else if !given {
 				rocksdb = 2 << 30
 			}
 			sum, parts := rocksdb, []string{serverconfig.FormatSize(rocksdb) + " for RocksDB"}
-			names := []string{config.Written(rocksdbMemorySetting)}
+			names := []string{config.Spelling(rocksdbMemorySetting)}
 			for _, setting := range otherMemorySettings {
-				if bytes, given := serverconfig.ParseSize(config.Value(setting)); given {
+				if bytes, given := serverconfig.ParseSize(config.FormatValue(setting)); given {
 					sum += min(bytes, 1<<50)
 					parts = append(parts, serverconfig.FormatSize(bytes)+" by "+setting)
-					names = append(names, config.Written(setting))
+					names = append(names, config.Spelling(setting))
 				}
 			}
 			if rocksdb <= limit/10*9 && sum <= limit {
@@ -40,11 +40,11 @@ var _ = register(lint.Rule{
 				Subject: serverSubject(config, rocksdbMemorySetting),
 				Title: fmt.Sprintf("%s may use %s of memory, and its container has %s", serverName(config),
 					serverconfig.FormatSize(sum), serverconfig.FormatSize(limit)),
-				Observed: wording.And(parts),
+				Observed: wording.JoinAnd(parts),
 				Expected: "at most three quarters of the limit for RocksDB",
 				Why:      "The server is killed when it reaches the limit.",
-				At:       config.At(rocksdbMemorySetting),
-				Steps:    manualStep("Lower {}, or raise the limit.", wording.And(names)),
+				Pos:      config.Pos(rocksdbMemorySetting),
+				Steps:    manualStep("Lower {}, or raise the limit.", wording.JoinAnd(names)),
 			}
 			// round down to whole MiB
 			rocksdbBudget := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20

@@ -20,17 +20,17 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		members := nodes.Registered((*snapshots.Node).IsMetadataMember)
-		reported := pass.Snapshot.Live.SettingsOf(snapshots.MetadataAddresses)
+		reported := pass.Snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses)
 		if len(members) < 2 || len(reported) == 0 {
 			return
 		}
-		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Has(cluster.RoleMetadataServer) }) {
-			setting := liveSetting(pass, node.ID, snapshots.MetadataAddresses)
+		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
+			setting := liveSetting(pass, node.ID, snapshots.SettingMetadataAddresses)
 			if setting == nil && !allMatch(reported, func(s *snapshots.Setting) bool { return s.Hash == reported[0].Hash }) {
 				continue
 			}
 			setting = cmp.Or(setting, reported[0])
-			addresses := setting.Texts()
+			addresses := setting.StringList()
 			if len(addresses) != 1 {
 				continue
 			}
@@ -46,12 +46,12 @@ var _ = register(lint.Rule{
 				Observed:     "metadata-client.addresses names one metadata server",
 				Expected:     "the addresses of all metadata servers",
 				Why:          "If it restarts while " + only.ID.String() + " is down, it does not come back.",
-				At:           setting.At(),
+				Pos:          setting.Pos(),
 				Steps: []lint.Step{restartStep(pass,
 					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart it.",
-						wording.And(others), node), node)},
+						wording.JoinAnd(others), node), node)},
 			}
-			if pass.Condition.IsUnresponsive(node.ID) && pass.Condition.IsUnresponsive(only.ID) {
+			if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
 				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."
 			}
 			pass.Report(f)

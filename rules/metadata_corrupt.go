@@ -24,7 +24,7 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		reportNodeIDZero(pass)
 		reportInvalidValues(pass)
-		pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
 		reportCorruptChains(pass)
 	},
 })
@@ -37,13 +37,13 @@ func reportInvalidValues(pass *lint.Pass) {
 		f := lint.Finding{
 			Subject:  subject,
 			Observed: anomaly.Value,
-			Expected: anomaly.Want,
-			At:       anomaly.At,
+			Expected: anomaly.Expected,
+			Pos:      anomaly.Pos,
 		}
-		what := subject.Document + ": " + anomaly.What
+		what := subject.Document + ": " + anomaly.Subject
 		switch anomaly.Kind {
 		case text.InvalidValue:
-			f.Title = what + " is " + anomaly.Value + ", not " + anomaly.Want
+			f.Title = what + " is " + anomaly.Value + ", not " + anomaly.Expected
 			f.Why = "No server can read this document. All use the older version in their memory."
 			f.Steps = []lint.Step{{Command: recaptureCommand(anomaly.Document)},
 				metadataRepairStep(remediation.RiskRestart, "Do not restart any node")}
@@ -76,10 +76,10 @@ func reportNodeIDZero(pass *lint.Pass) {
 		Observed: "node id 0",
 		Expected: "node ids from 1 on",
 		Why:      "0 stands for no node: other nodes refuse to talk to it.",
-		At:       nodes.Get(0).At,
+		Pos:      nodes.Get(0).Pos,
 		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
 	}
-	if nodes.Release().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
+	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
 		f.Why = "Restate 1.0 and 1.1 counted nodes from 0. Restate 1.2 and 1.3 give the node another id."
 		f.Steps = manualStep("Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
@@ -107,7 +107,7 @@ func reportCorruptChains(pass *lint.Pass) {
 					log.Segments[i].Kind),
 				Expected: "a chain as Restate writes it",
 				Why:      corruptSegmentImpact(log, i),
-				At:       at(i),
+				Pos:      at(i),
 				SortKey:  i,
 				Steps:    chainRepairSteps(pass.Snapshot),
 			})
@@ -122,7 +122,7 @@ func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expe
 		Observed: observed,
 		Expected: expected,
 		Why:      "Restate and restatectl panic on it.",
-		At:       log.At(),
+		Pos:      log.Pos(),
 		Steps:    chainRepairSteps(pass.Snapshot),
 	}
 }
@@ -130,7 +130,7 @@ func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expe
 // chainRepairSteps returns the remediation for a corrupt log chain. It depends on whether the
 // servers have already loaded the corrupt version.
 func chainRepairSteps(s *snapshots.Snapshot) []lint.Step {
-	if view := s.Live.View(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
+	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
 		return manualStep("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
 	return remediation.RepairDocumentSteps(s, documents.BifrostConfig)
@@ -141,9 +141,9 @@ func chainRepairSteps(s *snapshots.Snapshot) []lint.Step {
 func corruptSegmentImpact(log *snapshots.Log, i int) string {
 	segment := &log.Segments[i]
 	switch {
-	case log.Defect(i) != "":
+	case log.DefectReason(i) != "":
 		return "No server can read it. All use the older version in their memory."
-	case segment.Placement != nil && errors.Is(segment.Placement.Invalid, cluster.ErrNoScope):
+	case segment.Placement != nil && errors.Is(segment.Placement.ReplicationErr, cluster.ErrNoScope):
 		return "A server that uses this segment panics."
 	case segment.Placement != nil && segment.Placement.Replication.Copies() == 0:
 		return "It is not known what a server does with it."
@@ -167,47 +167,47 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 	}
 	segment := &log.Segments[i]
 	if segment.BaseLSN == 0 {
-		report(log.SegmentAt, "base LSN is 0")
+		report(log.SegmentPos, "base LSN is 0")
 	}
 	if i > 0 && log.Segments[i-1].Kind == snapshots.SealMarker {
-		report(log.SegmentAt, "it follows a seal marker")
+		report(log.SegmentPos, "it follows a seal marker")
 	} else if i > 0 {
 		before := &log.Segments[i-1]
 		switch {
 		case segment.BaseLSN <= before.BaseLSN:
-			report(log.SegmentAt, "base LSN %d does not follow %d", segment.BaseLSN, before.BaseLSN)
+			report(log.SegmentPos, "base LSN %d does not follow %d", segment.BaseLSN, before.BaseLSN)
 		case segment.BaseLSN-before.BaseLSN > math.MaxUint32:
-			report(log.SegmentAt, "the segment before it would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
+			report(log.SegmentPos, "the segment before it would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
 		}
 		switch marker := segment.Kind == snapshots.SealMarker; {
 		// a marker that replaced an empty segment has a higher index
 		case marker && segment.Index < before.Index:
-			report(log.SegmentAt, "the seal marker has index %d, the segment before it has %d", segment.Index, before.Index)
+			report(log.SegmentPos, "the seal marker has index %d, the segment before it has %d", segment.Index, before.Index)
 		case !marker && segment.Index <= before.Index:
-			report(log.SegmentAt, "index %d does not follow %d", segment.Index, before.Index)
+			report(log.SegmentPos, "index %d does not follow %d", segment.Index, before.Index)
 		}
 	}
-	if defect := log.Defect(i); defect != "" {
-		report(log.ParamsAt, "its parameters cannot be decoded: %s", defect)
+	if defect := log.DefectReason(i); defect != "" {
+		report(log.ParamsPos, "its parameters cannot be decoded: %s", defect)
 	}
 	placement := segment.Placement
 	if placement == nil {
 		return at, problems
 	}
 	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
-		report(log.LogletAt, "its loglet id is %v, not %v", segment.Loglet, want)
+		report(log.LogletPos, "its loglet id is %v, not %v", segment.Loglet, want)
 	}
-	if placement.Invalid != nil {
-		report(log.ReplicationAt, "replication is not usable: %s", placement.Invalid)
+	if placement.ReplicationErr != nil {
+		report(log.ReplicationPos, "replication is not usable: %s", placement.ReplicationErr)
 	}
 	switch wanted := placement.Replication.Copies(); {
 	case len(placement.Nodeset) == 0:
-		report(log.ReplicationAt, "its nodeset is empty")
-	case placement.Count.Distinct < len(placement.Nodeset):
-		report(log.ReplicationAt, "its nodeset names a node twice")
-	case placement.Invalid == nil && wanted > placement.Count.Distinct:
-		report(log.ReplicationAt, "replication %v wants %d copies on %s", placement.Replication, wanted,
-			wording.Count(placement.Count.Distinct, "node"))
+		report(log.ReplicationPos, "its nodeset is empty")
+	case placement.MemberCounts.Distinct < len(placement.Nodeset):
+		report(log.ReplicationPos, "its nodeset names a node twice")
+	case placement.ReplicationErr == nil && wanted > placement.MemberCounts.Distinct:
+		report(log.ReplicationPos, "replication %v wants %d copies on %s", placement.Replication, wanted,
+			wording.Count(placement.MemberCounts.Distinct, "node"))
 	}
 	return at, problems
 }

@@ -40,7 +40,7 @@ var _ = register(lint.Rule{
 			documents.SchemaRegistry} {
 			d := pass.Snapshot.Document(kind)
 			if d == nil {
-				pass.Requires(wasQueried(pass.Snapshot, kind), kind)
+				pass.Require(wasQueried(pass.Snapshot, kind), kind)
 				continue
 			}
 			bytes := documentSize(pass.Snapshot, d)
@@ -55,7 +55,7 @@ var _ = register(lint.Rule{
 				Observed: fmt.Sprintf("%s of JSON, about %s as stored", formatMiB(bytes), formatMiB(estimate)),
 				Expected: fmt.Sprintf("well below %s", formatMiB(limit)),
 				Why:      "If it grows further, Restate can neither write it nor send it to the nodes.",
-				At:       lint.WholeDocument(d),
+				Pos:      lint.DocumentPos(d),
 			}
 			if percent < 95 {
 				f.Severity = lint.Warning

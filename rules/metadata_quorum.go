@@ -23,28 +23,28 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Outage: true},
 	Explains: []lint.Explanation{blocksReconfiguration},
 	SimulateRepair: func(_ *lint.Finding, repair *sim.Repair) {
-		repair.Majority = true
+		repair.MetadataQuorum = true
 	},
 	Run: func(pass *lint.Pass) {
-		store := pass.Condition.Metadata
+		store := pass.Health.Metadata
 		if store.State != health.Stopped {
 			return
 		}
 		nodes := registeredNodes(pass)
 		members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
 		f := lint.Finding{
-			Subject:  lint.SubjectDocument(documents.NodesConfig, "metadata-servers"),
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "metadata-servers"),
 			Title:    "The metadata store did not answer",
-			Observed: "members: " + wording.And(members),
+			Observed: "members: " + wording.JoinAnd(members),
 			Expected: "a majority of members that answer",
 			Why:      "Nothing in the cluster can be changed. If a leader fails now, nobody replaces it.",
-			At:       lint.WholeDocument(pass.Snapshot.Nodes.Document),
+			Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
 			Steps:    []lint.Step{{Command: message.New("restatectl metadata-server list-servers")}},
 		}
 		if len(members) > 0 {
-			f.At = members[0].MetadataAt
+			f.Pos = members[0].MetadataServerStatePos
 		}
-		unresponsive := filter(members, func(n *snapshots.Node) bool { return pass.Condition.IsUnresponsive(n.ID) })
+		unresponsive := filter(members, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 		switch {
 		case store.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Steps = manualStep("Start the metadata store, or repair the way to it.")
@@ -52,17 +52,17 @@ var _ = register(lint.Rule{
 			f.Title = "No metadata server is alive"
 		case store.Members > 0:
 			f.Title = fmt.Sprintf("Only %d of %s %s alive, and %d are needed", store.Alive,
-				wording.Count(store.Members, "metadata server"), wording.Agree(store.Alive, "is", "are"), store.Quorum)
+				wording.Count(store.Members, "metadata server"), wording.Plural(store.Alive, "is", "are"), store.Quorum)
 		case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Title = "No metadata server is a member of the metadata store"
-			f.At = nodes[0].MetadataAt
-			if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.Has(cluster.RoleMetadataServer) }); server != nil {
+			f.Pos = nodes[0].MetadataServerStatePos
+			if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
 				f.Steps = stepsFor(pass, remediation.AddMetadataMember, message.Nodes(server.ID))
 			}
 		}
 		if len(unresponsive) > 0 {
 			f.Steps = startNodesSteps(pass, nodeIDs(unresponsive))
-		} else if slices.ContainsFunc(members, func(n *snapshots.Node) bool { return !n.Has(cluster.RoleMetadataServer) }) {
+		} else if slices.ContainsFunc(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
 			f.Steps = manualStep("Add metadata-server to the roles of the members and restart them.")
 		}
 		pass.Report(f)

@@ -40,15 +40,15 @@ func reportOutdatedViews(pass *lint.Pass) {
 		{documents.BifrostConfig, documents.LiveLogs},
 		{documents.PartitionTable, documents.LivePartitions},
 	} {
-		document, view := s.Document(pair.stored), s.Live.View(pair.stored)
-		stored := pass.Requires(document != nil && document.Version > 0, pair.stored)
-		if pass.Requires(view != nil, pair.asked) && stored && document.Version > view.Version {
-			pass.Report(outdatedViewFinding(document, view, s.Unreadable(pair.stored)))
+		document, view := s.Document(pair.stored), s.Live.ReportedVersion(pair.stored)
+		stored := pass.Require(document != nil && document.Version > 0, pair.stored)
+		if pass.Require(view != nil, pair.asked) && stored && document.Version > view.Version {
+			pass.Report(outdatedViewFinding(document, view, s.IsUndecodable(pair.stored)))
 		}
 	}
 }
 
-func outdatedViewFinding(document *documents.Document, view *snapshots.View, unreadable bool) lint.Finding {
+func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedVersion, unreadable bool) lint.Finding {
 	key := document.Key()
 	f := lint.Finding{
 		Severity: lint.Warning,
@@ -57,8 +57,8 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.View, unr
 		Observed: fmt.Sprintf("the node is %s behind the store", wording.Count(int(document.Version-view.Version), "version")),
 		Expected: "the same version, once the cluster is at rest",
 		Why:      "The cluster changed between the two captures, or the nodes cannot read the newer version.",
-		At:       lint.WholeDocument(document),
-		Related:  lint.See(view.At(), "%v, as the node saw it", view.Version),
+		Pos:      lint.DocumentPos(document),
+		Related:  lint.RelatedAt(view.Pos(), "%v, as the node saw it", view.Version),
 		Steps:    []lint.Step{{Do: message.New("Capture the document again, and then the tables."), Command: recaptureCommand(document)}},
 	}
 	if unreadable {
@@ -73,19 +73,19 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.View, unr
 // directories of the metadata servers.
 func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
 	raft := store.Raft
-	used := &raft.Members[raft.Used]
+	used := &raft.Members[raft.SourceMember]
 	for _, conflict := range raft.Conflicts {
 		// otherwise Raft truncates the member's log when it starts
-		if conflict.Foreign || conflict.Agreed {
+		if conflict.OtherCluster || conflict.SafetyViolation {
 			pass.Report(raftConflictFinding(pass, store, conflict))
 		}
 	}
-	if raft.Committed < used.Last.Index {
+	if raft.CommitIndex < used.LastEntry.Index {
 		pass.Report(uncommittedEntriesFinding(pass, store))
 	}
 	for i := range raft.Members {
 		member := &raft.Members[i]
-		if member.Torn == nil {
+		if member.TornWrite == nil {
 			continue
 		}
 		pass.Report(lint.Finding{
@@ -93,10 +93,10 @@ func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
 			Subject:  metadataServerSubject(member, "torn"),
 			Title:    fmt.Sprintf("The log of metadata server %s ends within a record", uniqueMemberName(raft, member)),
 			Observed: fmt.Sprintf("%s is sound up to byte %d; the last entry before is %d",
-				path.Base(member.Torn.Source), member.Torn.Offset, member.Last.Index),
+				path.Base(member.TornWrite.Source), member.TornWrite.Offset, member.LastEntry.Index),
 			Expected: "a log that ends with a whole record",
 			Why:      "A killed server leaves it so. If the copy was cut off, later writes are missing as well.",
-			At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Torn.Source}),
+			Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.TornWrite.Source}),
 			Steps:    manualStep("Compare the size of the file with that on the node, and copy it again if it differs."),
 		})
 	}
@@ -106,7 +106,7 @@ func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
 // the server whose values are used, or that belongs to another cluster.
 func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
 	raft := store.Raft
-	used, member := &raft.Members[raft.Used], &raft.Members[conflict.Member]
+	used, member := &raft.Members[raft.SourceMember], &raft.Members[conflict.Member]
 	f := lint.Finding{
 		Subject: metadataServerSubject(member, "conflict"),
 		Title:   fmt.Sprintf("Metadata servers %s and %s disagree", memberDisplayName(member), memberDisplayName(used)),
@@ -114,8 +114,8 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 			conflict.Index, conflict.Terms[1], uniqueMemberName(raft, member), conflict.Terms[0], uniqueMemberName(raft, used)),
 		Expected: "the same entries on all members",
 		Why:      "That cannot happen by itself. One directory is of another cluster, an old copy, or damaged.",
-		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Directory}),
-		Related: lint.See(pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
+		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.Directory}),
+		Related: lint.RelatedAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
 			"%s is used, whose log is the most advanced", uniqueMemberName(raft, used)),
 		Steps: []lint.Step{{Do: message.New("Do not start these servers together.")},
 			{Do: message.New("Find out which of the directories is of another cluster or an old copy, and check without it.")}},
@@ -127,7 +127,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 		f.Observed = fmt.Sprintf("entry %d is of term %d on both, with other contents: %s, and %s, which is used",
 			conflict.Index, conflict.Terms[0], uniqueMemberName(raft, member), uniqueMemberName(raft, used))
 	}
-	if conflict.Foreign {
+	if conflict.OtherCluster {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
 		f.Title = fmt.Sprintf("Metadata server %s is of another cluster", memberDisplayName(member))
 		f.Observed = fmt.Sprintf("%s is of %s, and %s, which is used, of %s", uniqueMemberName(raft, member),
@@ -144,8 +144,8 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 // committed and may still be discarded.
 func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Finding {
 	raft := store.Raft
-	used := &raft.Members[raft.Used]
-	first, last := raft.Committed+1, used.Last.Index
+	used := &raft.Members[raft.SourceMember]
+	first, last := raft.CommitIndex+1, used.LastEntry.Index
 	entries := fmt.Sprintf("entries %d to %d", first, last)
 	if first == last {
 		entries = fmt.Sprintf("entry %d", first)
@@ -154,20 +154,20 @@ func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Findin
 		Severity: lint.Warning,
 		Subject:  lint.Subject{Part: "uncommitted"},
 		Title:    fmt.Sprintf("No majority of the metadata servers has %s of the log", entries),
-		Observed: fmt.Sprintf("agreed on up to entry %d, the log of %s ends with %d", raft.Committed, uniqueMemberName(raft, used), last),
+		Observed: fmt.Sprintf("agreed on up to entry %d, the log of %s ends with %d", raft.CommitIndex, uniqueMemberName(raft, used), last),
 		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
 		Why:      "What was written there was never acknowledged. It may be dropped when the servers start again.",
-		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
+		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
 		Steps: []lint.Step{
 			{Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
 			{Do: message.New("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.",
 				cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
 		},
 	}
-	if keys := keysChangedAfter(store, raft.Committed); len(keys) > 0 {
+	if keys := keysChangedAfter(store, raft.CommitIndex); len(keys) > 0 {
 		f.Observed += "; later: " + strings.Join(keys, ", ")
 	}
-	if !raft.Settled {
+	if !raft.CommitIndexExact {
 		f.Severity = lint.Note
 		f.Title = fmt.Sprintf("Too few disks were captured to tell whether the metadata servers agreed on %s", entries)
 		f.Expected = "the directories of a majority of the metadata servers"
@@ -179,7 +179,7 @@ func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Findin
 
 // formatVoters lists the node ids of the Raft voters in ascending order.
 func formatVoters(voters []uint64) string {
-	return wording.And(mapSlice(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
+	return wording.JoinAnd(mapSlice(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
 }
 
 // keysChangedAfter describes up to maxListed keys that were written or deleted by Raft log entries
@@ -203,7 +203,7 @@ func keysChangedAfter(store *stores.Store, index uint64) (keys []string) {
 // metadata server.
 func isTornTail(store *stores.Store, problem stores.Problem) bool {
 	return store.Raft != nil && slices.ContainsFunc(store.Raft.Members, func(m stores.Member) bool {
-		return m.Torn != nil && *m.Torn == problem
+		return m.TornWrite != nil && *m.TornWrite == problem
 	})
 }
 
@@ -217,7 +217,7 @@ func metadataServerSubject(member *stores.Member, part string) lint.Subject {
 // formatMemberCluster returns the name and, if known, the fingerprint of the cluster that a
 // metadata server belongs to.
 func formatMemberCluster(member *stores.Member) string {
-	name := cmp.Or(member.Cluster, "a cluster without a name")
+	name := cmp.Or(member.ClusterName, "a cluster without a name")
 	if member.Fingerprint != 0 {
 		name += fmt.Sprintf(" (fingerprint %d)", member.Fingerprint)
 	}
@@ -226,7 +226,7 @@ func formatMemberCluster(member *stores.Member) string {
 
 // uniqueMemberName returns the display name of a metadata server, such as "N1 (n1)". It adds the
 // data directory if another member has the same name.
-func uniqueMemberName(raft *stores.Raft, member *stores.Member) string {
+func uniqueMemberName(raft *stores.RaftState, member *stores.Member) string {
 	name := memberDisplayName(member)
 	for i := range raft.Members {
 		if other := &raft.Members[i]; other != member && name != member.Directory && memberDisplayName(other) == name {
@@ -240,5 +240,5 @@ func memberDisplayName(member *stores.Member) string {
 	if member.NodeID == 0 {
 		return cmp.Or(member.NodeName, member.Directory)
 	}
-	return wording.Node(cluster.NodeID(member.NodeID), member.NodeName)
+	return wording.NodeLabel(cluster.NodeID(member.NodeID), member.NodeName)
 }

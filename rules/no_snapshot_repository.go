@@ -23,10 +23,10 @@ var _ = register(lint.Rule{
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
 		var with, without []*snapshots.Setting
 		for _, node := range workers {
-			switch setting := liveSetting(pass, node.ID, snapshots.SnapshotDestination); {
+			switch setting := liveSetting(pass, node.ID, snapshots.SettingSnapshotDestination); {
 			case setting == nil:
 				pass.MarkMissing(documents.LiveConfig)
-			case setting.Off():
+			case setting.IsDisabled():
 				without = append(without, setting)
 			default:
 				with = append(with, setting)
@@ -41,9 +41,9 @@ var _ = register(lint.Rule{
 		}
 		f := lint.Finding{
 			Severity: lint.Warning,
-			Subject:  lint.SubjectDocument(documents.NodesConfig, "snapshots"),
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
 			Expected: "one destination on all workers",
-			At:       slices.Concat(without, with)[0].At(),
+			Pos:      slices.Concat(without, with)[0].Pos(),
 			Steps: []lint.Step{restartStep(pass,
 				message.New("Set destination in [worker.snapshots] of all workers and restart them one by one.")),
 				{Command: message.New("restatectl snapshots create")}},

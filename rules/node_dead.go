@@ -36,8 +36,8 @@ var _ = register(lint.Rule{
 			switch reported := live.Node(node.ID); {
 			case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
 				pass.MarkMissing(documents.LiveNodes)
-			case reported.State == snapshots.Dead && pass.Condition.IsUnresponsive(node.ID) &&
-				!isDecommissioned(node) && !pass.Condition.IsImpaired(node.ID):
+			case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
+				!isDecommissioned(node) && !pass.Health.IsImpaired(node.ID):
 				dead = append(dead, node)
 			case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
 				pass.MarkMissing(documents.LiveNodes)
@@ -45,36 +45,36 @@ var _ = register(lint.Rule{
 		}
 		index, severity := referencesTo(pass, dead), lint.Warning
 		// the observer itself may be the isolated node
-		if pass.Condition.Basis == health.SingleObserver {
+		if pass.Health.Basis == health.SingleObserver {
 			severity = lint.Error
 		}
 		for _, node := range dead {
-			phrase, pluralPhrase := pass.Condition.DownPhrases(node.ID)
+			phrase, pluralPhrase := pass.Health.DownPhrases(node.ID)
 			f := lint.Finding{
 				Subject:      nodeSubject(node),
 				Severity:     severity,
 				Phrase:       phrase,
 				PluralPhrase: pluralPhrase,
-				Observed:     formatNodesetMembership(pass, index.Of(node.ID).Nodesets),
+				Observed:     formatNodesetMembership(pass, index.Lookup(node.ID).Nodesets),
 				Expected:     "a node that lives",
 				Why:          nodeLossImpact(pass),
-				At:           live.Node(node.ID).At(),
+				Pos:          live.Node(node.ID).Pos(),
 				Related:      relatedNode(pass, node.ID),
 			}
 			if zone := failedZoneOf(pass, node, dead); zone != "" {
 				f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
 			}
 			switch {
-			case node.Storage == cluster.StorageDataLoss:
+			case node.StorageState == cluster.StorageDataLoss:
 				f.Why = "Its log server lost its data and refuses to start."
 				f.Steps = []lint.Step{{Command: message.New("restate-lint explain log-server-data-loss")}}
-			case node.Storage == cluster.StorageDisabled:
+			case node.StorageState == cluster.StorageDisabled:
 				f.Steps = stepsFor(pass, remediation.RemoveDisabledNode, message.Nodes(node.ID))
 			default:
 				actions := remediation.ActionSet{remediation.VerifyNodesOnline: {}}
-				actions.AddStart(pass.Condition, node.ID)
+				actions.AddStart(pass.Health, node.ID)
 				// during an outage, no data can be moved off the node
-				if pass.Condition.Service != health.Outage {
+				if pass.Health.Service != health.Outage {
 					actions[remediation.ReplaceLostNode] = message.Nodes(node.ID)
 				}
 				f.Steps = actions.Steps(pass.Snapshot)
@@ -89,12 +89,12 @@ var _ = register(lint.Rule{
 // nodes, and which further failure would cause an outage.
 func nodeLossImpact(pass *lint.Pass) string {
 	switch critical := criticalNodes(pass); {
-	case pass.Condition.Service == health.Outage:
+	case pass.Health.Service == health.Outage:
 		return "A part of the cluster does not work."
-	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Condition.ImpactOfLosing(n.ID).IsCertain() }):
-		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster may stop."
+	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Health.ImpactOfLosing(n.ID).IsCertain() }):
+		return "The cluster works without it. If " + wording.JoinOr(critical) + " stops too, a part of the cluster may stop."
 	case len(critical) > 0:
-		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster stops."
+		return "The cluster works without it. If " + wording.JoinOr(critical) + " stops too, a part of the cluster stops."
 	}
 	return "The cluster works without it."
 }
@@ -112,6 +112,6 @@ func failedZoneOf(pass *lint.Pass, node *snapshots.Node, dead []*snapshots.Node)
 
 // isDecommissioned reports whether node has given up all its work and only awaits removal.
 func isDecommissioned(node *snapshots.Node) bool {
-	out := node.Storage == cluster.StorageGone || node.Storage == cluster.StorageDisabled
-	return out && node.Worker != cluster.WorkerActive && !node.IsMetadataMember()
+	out := node.StorageState == cluster.StorageGone || node.StorageState == cluster.StorageDisabled
+	return out && node.WorkerState != cluster.WorkerActive && !node.IsMetadataMember()
 }

@@ -17,7 +17,7 @@ var _ = register(lint.Rule{
 		for _, configs := range plannedClusters(pass) {
 			first := slices.IndexFunc(configs, func(c *serverconfig.Server) bool {
 				_, shared := describeServers(c)
-				return c.Provisions() && !shared
+				return c.AutoProvisions() && !shared
 			})
 			owners := make(map[endpoint]int)
 			for _, config := range configs {
@@ -33,14 +33,14 @@ var _ = register(lint.Rule{
 				if !onlyItself && !noSource || usesExternalMetadataStore(config) {
 					continue
 				}
-				written := config.Written(snapshots.MetadataAddresses)
+				written := config.Spelling(snapshots.SettingMetadataAddresses)
 				f := lint.Finding{
-					Subject:  serverSubject(config, snapshots.MetadataAddresses),
+					Subject:  serverSubject(config, snapshots.SettingMetadataAddresses),
 					Title:    name + " would not find the other nodes",
-					Observed: "no address in " + snapshots.MetadataAddresses + " but its own",
+					Observed: "no address in " + snapshots.SettingMetadataAddresses + " but its own",
 					Expected: "the addresses of all metadata servers",
 					Why:      "It waits for a cluster, and looks for it only at itself.",
-					At:       config.At(snapshots.MetadataAddresses),
+					Pos:      config.Pos(snapshots.SettingMetadataAddresses),
 					Steps:    manualStep("Set {} to the addresses of all metadata servers.", written),
 				}
 				if noSource {
@@ -65,14 +65,14 @@ var _ = register(lint.Rule{
 // the address of a metadata server.
 func lacksMetadataSource(config *serverconfig.Server) bool {
 	return config.Container != nil && settingMatches(config, "roles", "!none|metadata-") && !config.Has("metadata-client.address") &&
-		settingMatches(config, snapshots.MetadataAddresses, "^none$")
+		settingMatches(config, snapshots.SettingMetadataAddresses, "^none$")
 }
 
 func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[endpoint]int) bool {
-	if !config.Has(snapshots.MetadataAddresses) {
-		return config.Container != nil && !config.Container.Open
+	if !config.Has(snapshots.SettingMetadataAddresses) {
+		return config.Container != nil && !config.Container.HasExternalSettings
 	}
-	addresses := config.Texts(snapshots.MetadataAddresses)
+	addresses := config.Strings(snapshots.SettingMetadataAddresses)
 	return len(addresses) > 0 && allMatch(addresses, func(address string) bool { return isOwnAddress(config, address, shared, owners) })
 }
 
@@ -82,7 +82,7 @@ func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[en
 func isOwnAddress(config *serverconfig.Server, address string, shared bool, owners map[endpoint]int) bool {
 	at, ok := parseEndpoint(text.Untrusted(address))
 	port := "5122"
-	for _, own := range slices.Concat(config.Texts("bind-address"), config.Texts("advertised-address")) {
+	for _, own := range slices.Concat(config.Strings("bind-address"), config.Strings("advertised-address")) {
 		if own, ok := parseEndpoint(text.Untrusted(own)); ok {
 			port = own.port
 			if own.host == at.host && own.port == at.port && !shared && owners[own] < 2 {

@@ -27,17 +27,17 @@ var _ = register(lint.Rule{
 				return false
 			}
 			highest[generation.ID] = generation.Generation
-			return pass.Requires(node.Generation.Generation > 0, documents.NodesConfig)
+			return pass.Require(node.Generation.Generation > 0, documents.NodesConfig)
 		}
 		for _, epoch := range pass.Snapshot.Epochs {
 			if leader := epoch.Leader; leader != nil && isAhead(leader.Node) {
 				ahead[leader.Node.ID] = generationAheadFinding(nodes, leader.Node,
-					fmt.Sprint("leader of partition ", epoch.Partition), leader.At)
+					fmt.Sprint("leader of partition ", epoch.Partition), leader.Pos)
 			}
 		}
-		for _, reported := range cmp.Or(pass.Snapshot.Live, new(snapshots.Live)).Nodes {
+		for _, reported := range cmp.Or(pass.Snapshot.Live, new(snapshots.LiveState)).Nodes {
 			if generation := (cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}); isAhead(generation) {
-				ahead[generation.ID] = generationAheadFinding(nodes, generation, "node that the cluster knows", reported.At())
+				ahead[generation.ID] = generationAheadFinding(nodes, generation, "node that the cluster knows", reported.Pos())
 			}
 		}
 		reused := make(map[cluster.NodeID]bool)
@@ -50,7 +50,7 @@ var _ = register(lint.Rule{
 				sequencer := log.Segments[i].Sequencer
 				if isAhead(sequencer) {
 					ahead[sequencer.ID] = generationAheadFinding(nodes, sequencer,
-						fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerAt(i))
+						fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerPos(i))
 				}
 				before, again := latest[sequencer.ID]
 				latest[sequencer.ID] = i
@@ -62,7 +62,7 @@ var _ = register(lint.Rule{
 			}
 		}
 		for id, f := range ahead {
-			if !reused[id] && !pass.Snapshot.Observations.Restarted(id) {
+			if !reused[id] && !pass.Snapshot.Observations.RestartedDuringCapture(id) {
 				pass.Report(f)
 			}
 		}
@@ -79,10 +79,10 @@ func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *s
 		Observed: fmt.Sprintf("%v, then %v as sequencers of one log", before, after),
 		Expected: "a number of starts that only grows",
 		Why:      "Two processes can pass for this node. Somebody restored an old nodes configuration, or gave the id to a second machine.",
-		At:       log.SequencerAt(later),
+		Pos:      log.SequencerPos(later),
 		Related: []lint.Related{
-			{Message: fmt.Sprintf("an earlier segment names %v", before), At: log.SequencerAt(earlier)},
-			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), At: node.GenerationAt},
+			{Message: fmt.Sprintf("an earlier segment names %v", before), Pos: log.SequencerPos(earlier)},
+			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), Pos: node.GenerationPos},
 		},
 		Steps: []lint.Step{
 			{Command: remediation.DrainLogServer.Command(message.Nodes(node.ID))},
@@ -103,8 +103,8 @@ func generationAheadFinding(
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why:      "The node restarted while the capture was made. Or somebody restored an old nodes configuration, and two processes can pass for this node.",
-		At:       pos,
-		Related:  lint.See(node.At, "%v is registered as %v", node.ID, node.Generation),
+		Pos:      pos,
+		Related:  lint.RelatedAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
 		Steps:    []lint.Step{recaptureNodesStep},
 	}
 }

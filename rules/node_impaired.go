@@ -14,8 +14,8 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Priority: 10},
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
-		for i := range pass.Condition.Impaired {
-			impairment := &pass.Condition.Impaired[i]
+		for i := range pass.Health.Impaired {
+			impairment := &pass.Health.Impaired[i]
 			node := pass.Snapshot.Nodes.Get(impairment.Node)
 			if impairment.Fault == health.FaultNoLogServerRole || node == nil {
 				continue
@@ -27,16 +27,16 @@ var _ = register(lint.Rule{
 				Observed:     "fault: " + string(impairment.Fault),
 				Expected:     "a node that does its part",
 				Why:          nodeLossImpact(pass),
-				At:           node.At,
-				Steps:        pass.Condition.StepsFor(impairment),
+				Pos:          node.Pos,
+				Steps:        pass.Health.StepsFor(impairment),
 			}
 			if live := pass.Snapshot.Live.Node(node.ID); live != nil {
-				f.At = live.At()
+				f.Pos = live.Pos()
 			}
 			if impairment.Fault == health.FaultUnreachable {
 				f.Observed = "address " + node.Address.String()
-				f.AddRelated(node.AddressAt, "its address")
-				if pass.Condition.HasSingleBrokenLink() {
+				f.AddRelated(node.AddressPos, "its address")
+				if pass.Health.HasSingleBrokenLink() {
 					f.Phrase, f.PluralPhrase = "runs, but not every node reaches it", "run, but not every node reaches them"
 				}
 			}

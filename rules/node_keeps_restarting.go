@@ -40,7 +40,7 @@ var _ = register(lint.Rule{
 				Observed: fmt.Sprintf("it is registered as %v", node.Generation),
 				Expected: "about as many starts as the others",
 				Why:      "It may crash again and again.",
-				At:       node.GenerationAt,
+				Pos:      node.GenerationPos,
 				Steps:    []lint.Step{readLogStep(node, nil)},
 			}
 			if i < len(nodes)-1 {

@@ -28,12 +28,12 @@ var _ = register(lint.Rule{
 		}
 		if len(nodes.NameLookup) == 0 && len(owners) > 0 {
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(documents.NodesConfig, "name_lookup"),
+				Subject:  lint.DocumentSubject(documents.NodesConfig, "name_lookup"),
 				Title:    "No node name leads to a node",
 				Observed: "name_lookup is empty, without " + wording.Count(len(owners), "name"),
 				Expected: "the names of all registered nodes",
 				Why:      "Every node registers as a new one when it starts again.",
-				At:       lint.WholeDocument(nodes.Document),
+				Pos:      lint.DocumentPos(nodes.Document),
 				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
 			})
 		}
@@ -45,12 +45,12 @@ var _ = register(lint.Rule{
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
+				Subject:  lint.DocumentSubject(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
 				Title:    fmt.Sprintf("The name %q leads to %v, but no node has this name", entry.Name, entry.Node),
 				Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
 				Expected: "names of registered nodes only",
 				Why:      fmt.Sprintf("If a node of this name starts, it finds the entry of %v.", entry.Node),
-				At:       entry.At,
+				Pos:      entry.Pos,
 				Related:  relatedNode(pass, entry.Node),
 				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep("", fmt.Sprintf("Do not start a node called %q", entry.Name))},
 			})
@@ -69,16 +69,16 @@ var _ = register(lint.Rule{
 func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 	f := lint.Finding{
 		Subject:  nodeSubject(nodes[0]),
-		Title:    fmt.Sprintf("%s have the same name, %q", wording.And(nodeIDs(nodes)), nodes[0].Name),
+		Title:    fmt.Sprintf("%s have the same name, %q", wording.JoinAnd(nodeIDs(nodes)), nodes[0].Name),
 		Observed: wording.Count(len(nodes), "node") + " of one name",
 		Expected: "a name of its own for every node",
 		Why:      "A node finds its entry by its name, so only one of them can run.",
-		At:       nodes[0].NameAt,
+		Pos:      nodes[0].NamePos,
 		Steps: []lint.Step{{Do: message.New("See which of them runs."), Command: message.New("restatectl status")},
 			{Do: message.New("Give every machine its own node-name.")}},
 	}
 	for _, other := range truncateList(nodes)[1:] {
-		f.AddRelated(other.NameAt, "%v has the same name", other.ID)
+		f.AddRelated(other.NamePos, "%v has the same name", other.ID)
 	}
 	return f
 }
@@ -92,15 +92,15 @@ func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapsh
 		Observed: "no entry in name_lookup",
 		Expected: fmt.Sprintf("%q leads to %v", node.Name, node.ID),
 		Why:      fmt.Sprintf("%v registers as a new node when it starts again, and this entry stays behind.", node.ID),
-		At:       node.NameAt,
+		Pos:      node.NamePos,
 		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart "+node.String())},
 	}
 	if entry != nil {
 		f.Title = fmt.Sprintf("The name %q leads to %v instead of %v", node.Name, entry.Node, node.ID)
 		f.Observed = fmt.Sprintf("%q leads to %v", node.Name, entry.Node)
 		f.Why = fmt.Sprintf("%v does not start again: it finds the entry of another node.", node.ID)
-		f.At = entry.At
-		f.AddRelated(node.NameAt, "%v has this name", node.ID)
+		f.Pos = entry.Pos
+		f.AddRelated(node.NamePos, "%v has this name", node.ID)
 		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Active {
 			f.Related = append(f.Related, relatedNode(pass, entry.Node)...)
 		}

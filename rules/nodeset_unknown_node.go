@@ -19,11 +19,11 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		for log, i := range replicatedSegments(pass) {
 			placement := log.Segments[i].Placement
-			if unknown := placement.Count.Unknown; unknown == 0 || pass.SkipIfAtLimit(log, unknown) {
+			if unknown := placement.MemberCounts.Unknown; unknown == 0 || pass.SkipIfAtLimit(log, unknown) {
 				continue
 			}
 			members := pass.Snapshot.Nodes.Members(placement.Nodeset)
-			answering := len(filter(members, cluster.Member.MayAnswer))
+			answering := len(filter(members, cluster.Member.CanRespond))
 			for _, member := range members {
 				if member.Class != cluster.Unknown {
 					continue
@@ -31,7 +31,7 @@ var _ = register(lint.Rule{
 				f := nodesetMemberFinding(pass, log, i, member)
 				f.Phrase = fmt.Sprintf("lists %v, which never existed", member.Node)
 				f.Observed = fmt.Sprintf("%d of %s can answer, replication %v", answering,
-					wording.Count(placement.Count.Effective(), "member"), placement.Replication)
+					wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)
 				f.Expected = "a nodeset of registered nodes"
 				f.Why = "One node fewer can fail before the segment is stuck."
 				f.Steps = append([]lint.Step{recaptureNodesStep}, replaceSegmentSteps(pass, log, i)...)

@@ -22,25 +22,27 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Outage: true},
 	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
 	Run: func(pass *lint.Pass) {
-		pass.Requires(len(pass.Condition.Partitions.Undecided) == 0, documents.LiveProcessors)
+		pass.Require(len(pass.Health.Partitions.Undecided) == 0, documents.LiveProcessors)
 		for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 			processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
-			leaders := filter(processors, func(p snapshots.ProcessorStatus) bool { return p.Effective == cluster.Leader && p.Broken == "" })
+			leaders := filter(processors, func(p snapshots.ProcessorStatus) bool {
+				return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
+			})
 			f := lint.Finding{
 				Subject:  lint.Subject{Partition: &partition.ID},
 				Expected: "one leader that works",
-				At:       partition.At,
+				Pos:      partition.Pos,
 				Steps:    []lint.Step{listPartitionsStep},
 			}
 			if len(processors) > 0 {
-				f.At = processors[0].At()
+				f.Pos = processors[0].Pos()
 			}
-			if leader, waiting := pass.Snapshot.Live.Stalled(partition.ID,
+			if leader, waiting := pass.Snapshot.Live.StalledLeader(partition.ID,
 				pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)); leader != nil {
 				f.Phrase, f.PluralPhrase = "has a leader that stopped working", "have leaders that stopped working"
 				f.Observed = fmt.Sprintf("applied up to LSN %d of %d", leader.LastAppliedLSN, leader.LastAppliedLSN+waiting)
 				f.Why = fmt.Sprintf("%v leads it, but %d records wait.", leader.Node.ID, waiting)
-				f.At = leader.At()
+				f.Pos = leader.Pos()
 				f.Steps = stalledPartitionSteps(pass, leader.Node.ID)
 			} else if isPartitionDown(pass, partition.ID) {
 				explainUnavailable(pass, partition, processors, &f)
@@ -59,15 +61,15 @@ var _ = register(lint.Rule{
 
 // isAheadOfLog reports whether the partition processor has applied records that its log does not
 // contain.
-func isAheadOfLog(p snapshots.ProcessorStatus) bool { return p.Broken == "ahead_of_log" }
+func isAheadOfLog(p snapshots.ProcessorStatus) bool { return p.BrokenReason == "ahead_of_log" }
 
 // explainUnavailable fills in f with the reason why the partition is unavailable, and with the
 // remediation. processors are the captured statuses of the partition's replicas.
 func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) {
 	var reasons []string
 	for _, p := range processors {
-		if p.Broken != "" && !slices.Contains(reasons, p.Broken) {
-			reasons = append(reasons, p.Broken)
+		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {
+			reasons = append(reasons, p.BrokenReason)
 		}
 	}
 	f.Phrase, f.PluralPhrase = "has no working leader", "have no working leader"
@@ -93,7 +95,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		)...)
 	case len(reasons) > 0:
 		f.Why = "Its copies are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
-	case pass.Condition.Logs.State(partition.Log) == health.Stopped:
+	case pass.Health.Logs.State(partition.Log) == health.Stopped:
 		f.Phrase, f.PluralPhrase = "is down", "are down"
 		f.Why = fmt.Sprintf("Log %d cannot be written. %s", partition.Log, f.Why)
 		f.Steps = []lint.Step{{Command: describeLogCommand(partition.Log)}}

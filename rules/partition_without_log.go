@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 					Observed:     fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
 					Expected:     "a log for every partition",
 					Why:          "All requests for its keys wait.",
-					At:           partition.At,
+					Pos:          partition.Pos,
 					Steps: []lint.Step{{Command: metadataGetCommand(documents.BifrostConfig)},
 						{Do: message.New("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
 				})
@@ -44,11 +44,11 @@ var _ = register(lint.Rule{
 				ids := mapSlice(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
 				pass.Report(lint.Finding{
 					Subject:  lint.Subject{Partition: &ids[0], Part: "shared"},
-					Title:    fmt.Sprintf("Log %d belongs to %s", log, wording.Numbered("partition", ids)),
+					Title:    fmt.Sprintf("Log %d belongs to %s", log, wording.NounWithIDs("partition", ids)),
 					Observed: fmt.Sprintf("log %d in %d entries", log, len(ids)),
 					Expected: "a log for every partition",
 					Why:      "Each of them would process the records of the others.",
-					At:       table.Get(ids[0]).At,
+					Pos:      table.Get(ids[0]).Pos,
 				})
 			}
 		}
@@ -58,9 +58,9 @@ var _ = register(lint.Rule{
 
 // noProcessorStarted reports whether the workers have partition processors, and all of them are
 // still starting.
-func noProcessorStarted(live *snapshots.Live) bool {
+func noProcessorStarted(live *snapshots.LiveState) bool {
 	return live != nil && len(live.Processors) > 0 &&
-		allMatch(live.Processors, func(p snapshots.ProcessorStatus) bool { return isStarting(p) && p.Broken == "" })
+		allMatch(live.Processors, func(p snapshots.ProcessorStatus) bool { return isStarting(p) && p.BrokenReason == "" })
 }
 
 // reportOrphanedLogs reports the logs that belong to no partition.
@@ -74,12 +74,13 @@ func reportOrphanedLogs(pass *lint.Pass) {
 	}
 	pass.Report(lint.Finding{
 		Severity: lint.Warning,
-		Subject:  lint.SubjectDocument(documents.PartitionTable, ""),
-		Title:    fmt.Sprintf("%s to no partition: %s", wording.Counted(len(orphans), "log", "belongs", "belong"), wording.And(orphans)),
+		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
+		Title: fmt.Sprintf("%s to no partition: %s",
+			wording.CountWithVerb(len(orphans), "log", "belongs", "belong"), wording.JoinAnd(orphans)),
 		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
 		Expected: "a partition for every log",
 		Why:      "Nobody trims them, and the nodes that they list cannot be removed.",
-		At:       pass.Snapshot.Logs.Get(orphans[0]).At(),
+		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
 		Steps:    []lint.Step{{Command: metadataGetCommand(documents.PartitionTable)}},
 	})
 }

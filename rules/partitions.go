@@ -21,7 +21,7 @@ func partitionConfigurations(epoch *snapshots.Epoch) []*snapshots.PartitionConfi
 func nodesAppliedUpTo(pass *lint.Pass, id cluster.PartitionID, lsn cluster.LSN) (nodes []cluster.NodeID, captured bool) {
 	all := pass.Snapshot.Live.ProcessorsOf(id)
 	return processorNodeIDs(filter(all, func(p snapshots.ProcessorStatus) bool {
-		return p.LastAppliedLSN >= lsn && p.Broken == ""
+		return p.LastAppliedLSN >= lsn && p.BrokenReason == ""
 	})), len(all) > 0
 }
 
@@ -34,5 +34,5 @@ func isStarting(p snapshots.ProcessorStatus) bool { return p.ReplayStatus == clu
 
 // isPartitionDown reports whether the health status considers the partition unavailable.
 func isPartitionDown(pass *lint.Pass, id cluster.PartitionID) bool {
-	return pass.Condition.Partitions.State(id) == health.Stopped
+	return pass.Health.Partitions.State(id) == health.Stopped
 }

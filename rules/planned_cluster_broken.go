@@ -23,10 +23,10 @@ var _ = register(lint.Rule{
 				checkPlannedCluster(pass, all)
 			}
 			withVolume = append(withVolume,
-				filter(configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.Volume != "" })...)
+				filter(configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.DataVolume != "" })...)
 		}
 		volumeOf := func(c *serverconfig.Server) [3]string {
-			return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.Volume}
+			return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.DataVolume}
 		}
 		for _, all := range groupBy(withVolume, volumeOf) {
 			reportDuplicateSetting(pass, all, "node-name", "They are on one volume, and would use the same data directory.")
@@ -44,7 +44,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 		for _, at := range own {
 			ports[at.port] = true
 		}
-		ports[config.Value("bind-port")] = true
+		ports[config.FormatValue("bind-port")] = true
 		for _, at := range append(own, metadataServerEndpoints(config)...) {
 			hosts[at.host] = !at.isHostLocal()
 		}
@@ -54,10 +54,10 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 	for _, role := range []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin} {
 		without := func(config *serverconfig.Server) bool {
 			return settingMatches(config, "roles", "!none|"+string(role)) &&
-				(role != cluster.RoleLogServer || config.Value("bifrost.default-provider") != "local")
+				(role != cluster.RoleLogServer || config.FormatValue("bifrost.default-provider") != "local")
 		}
 		if nodes > 0 && len(hosts) <= nodes && allMatch(all, without) {
-			written := all[0].Written("roles")
+			written := all[0].Spelling("roles")
 			reportSetting(pass, all[0], "roles", lint.Finding{
 				Title:    "No node has the role " + string(role),
 				Expected: written + " with " + string(role) + " on some nodes",
@@ -77,14 +77,14 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 					Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.host).String(),
 					Expected: "an address that the other nodes reach",
 					Why:      "They connect to themselves there, and consider this node dead.",
-					Steps:    manualStep("Set {} to an address that the other nodes reach.", config.Written("advertised-address")),
+					Steps:    manualStep("Set {} to an address that the other nodes reach.", config.Spelling("advertised-address")),
 				})
 			}
 		}
 		for _, at := range metadataServerEndpoints(config) {
 			if (at.port == "8080" || at.port == "9070") && !ports[at.port] {
-				written := config.Written(snapshots.MetadataAddresses)
-				reportSetting(pass, config, snapshots.MetadataAddresses, lint.Finding{
+				written := config.Spelling(snapshots.SettingMetadataAddresses)
+				reportSetting(pass, config, snapshots.SettingMetadataAddresses, lint.Finding{
 					Title:    written + " has port " + at.port + ", which is not for nodes",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node waits for the cluster, and does not find it there.",
@@ -93,7 +93,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 			}
 		}
 		if copies := configuredCopies(config); copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
-			written := config.Written("default-replication")
+			written := config.Spelling("default-replication")
 			reportSetting(pass, config, "default-replication", lint.Finding{
 				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),
 				Expected: "no more copies than nodes",
@@ -101,20 +101,20 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 				Steps:    manualStep("Lower {}, or add nodes.", written),
 			})
 		}
-		if c := config.Container; c != nil && c.Nowhere != "" {
+		if c := config.Container; c != nil && c.UnresolvableHost != "" {
 			setting := "advertised-address"
 			if !config.Has(setting) {
 				setting = "advertised-host"
 			}
 			reportSetting(pass, config, setting, lint.Finding{
-				Title:    "Nothing is called " + c.Nowhere.String() + ", where " + name + " shall be",
+				Title:    "Nothing is called " + c.UnresolvableHost.String() + ", where " + name + " shall be",
 				Expected: "the name of a service",
 				Why:      "Nobody reaches the node there.",
-				Steps:    manualStep("Write the name of the node's service in {}.", config.Written(setting)),
+				Steps:    manualStep("Write the name of the node's service in {}.", config.Spelling(setting)),
 			})
 		}
-		if c := config.Container; c != nil && c.Provisioned && config.NoTOML.Source == nil &&
-			(!config.Off(autoProvisionSetting) || !config.InFile(autoProvisionSetting)) {
+		if c := config.Container; c != nil && c.OperatorProvisions && config.SyntaxErrorPos.Source == nil &&
+			(!config.IsDisabled(autoProvisionSetting) || !config.IsSetInFile(autoProvisionSetting)) {
 			reportSetting(pass, config, autoProvisionSetting, lint.Finding{
 				Title:    "The operator refuses " + name + ": its config needs auto-provision = false",
 				Expected: "auto-provision = false in spec.config",
@@ -129,16 +129,16 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 // per node. why explains the consequence.
 func reportDuplicateSetting(pass *lint.Pass, all []*serverconfig.Server, setting, why string) {
 	set := filter(all, func(c *serverconfig.Server) bool { return c.Get(setting) != nil })
-	for _, same := range groupBy(set, func(c *serverconfig.Server) string { return c.Value(setting) }) {
-		last, value := same[len(same)-1], same[0].Value(setting)
-		written := last.Written(setting)
+	for _, same := range groupBy(set, func(c *serverconfig.Server) string { return c.FormatValue(setting) }) {
+		last, value := same[len(same)-1], same[0].FormatValue(setting)
+		written := last.Spelling(setting)
 		// a Kubernetes operator may override a file
-		copied := last.Container != nil && last.Container.Nodes > 1 && !last.Container.Open && written != setting
-		if len(same) == 1 && !copied || serverconfig.Placeholder.MatchString(value) {
+		copied := last.Container != nil && last.Container.Replicas > 1 && !last.Container.HasExternalSettings && written != setting
+		if len(same) == 1 && !copied || serverconfig.PlaceholderPattern.MatchString(value) {
 			continue
 		}
 		reportSetting(pass, last, setting, lint.Finding{
-			Title:    wording.And(mapSlice(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
+			Title:    wording.JoinAnd(mapSlice(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
 			Expected: "another one for each node",
 			Why:      why,
 			Steps:    manualStep("Give each node a {} of its own.", written),

@@ -33,12 +33,12 @@ var _ = register(lint.Rule{
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
 					f.Phrase, f.PluralPhrase = "was stopped on purpose", "were stopped on purpose"
 					f.Why = "It is frozen without any node to run on."
-				} else if epoch.Current != nil && allMatch(epoch.Current.ReplicaSet, pass.Condition.IsUnresponsive) {
+				} else if epoch.Current != nil && allMatch(epoch.Current.ReplicaSet, pass.Health.IsUnresponsive) {
 					on := epoch.Current.ReplicaSet
 					f.Severity = lint.Warning
-					one, several := pass.Condition.DownPhrases(on...)
+					one, several := pass.Health.DownPhrases(on...)
 					f.Phrase, f.PluralPhrase = fmt.Sprintf("is down: it is frozen on %s, and %s", formatNodeIDs(on),
-						wording.Agree(len(on), formatNodeIDs(on)+" "+one, "they "+several)), ""
+						wording.Plural(len(on), formatNodeIDs(on)+" "+one, "they "+several)), ""
 					f.Why = "No other node may take over."
 					f.Steps[0].Do = message.New("If that is not possible, let other nodes run the partition.")
 					f.Steps = append(startNodesSteps(pass, on), f.Steps...)
@@ -68,7 +68,7 @@ var _ = register(lint.Rule{
 					Observed: "copies on " + formatNodeIDs(replicas),
 					Expected: "a pin that a copy can meet",
 					Why:      "The pin has no effect. Any copy may lead.",
-					At:       pin.At,
+					Pos:      pin.Pos,
 					Steps:    stepsFor(pass, remediation.UnpinLeader, message.Partitions(id)),
 				})
 			}
@@ -85,7 +85,7 @@ func freezeFinding(
 		Subject:  lint.Subject{Partition: &id, Part: part},
 		Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
 		Expected: "no freeze, once the maintenance is over",
-		At:       freeze.At,
+		Pos:      freeze.Pos,
 		Steps:    stepsFor(pass, unfreeze, message.Partitions(id)),
 	}
 }
@@ -121,11 +121,11 @@ func leaderLossReason(pass *lint.Pass, epoch *snapshots.Epoch) string {
 		return leader.ID.String() + " has left"
 	case node.Generation.Generation > leader.Generation:
 		return leader.ID.String() + " was restarted"
-	case pass.Condition.IsUnresponsive(leader.ID):
-		down, _ := pass.Condition.DownPhrases(leader.ID)
+	case pass.Health.IsUnresponsive(leader.ID):
+		down, _ := pass.Health.DownPhrases(leader.ID)
 		return leader.ID.String() + " " + down
 	case len(processors) > 0 && !slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
-		return p.Effective == cluster.Leader
+		return p.EffectiveMode == cluster.Leader
 	}):
 		return "nobody leads it"
 	}

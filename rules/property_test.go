@@ -270,7 +270,7 @@ func (s modelSegment) params(log uint32, indent string) string {
 func runRules(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*lint.Rule) *analyze.Result {
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
 	result := analyze.Check(snapshot, selected, analyze.Options{})
-	if err := result.Locate(); err != nil {
+	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}
 	for _, outcome := range result.Outcomes {
@@ -292,7 +292,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 		w := drawModelCluster(t)
 		files := w.render(drawRenderStyle(t, w))
 		result := runRules(t, files, selected)
-		if err := result.Locate(); err != nil {
+		if err := result.ResolvePositions(); err != nil {
 			t.Fatal(err)
 		}
 		var got []string
@@ -301,7 +301,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 			if f.Subject.Node == nil {
 				continue
 			}
-			text := string(files[string(f.At.File)].Data[f.At.Offset:])
+			text := string(files[string(f.Pos.File)].Data[f.Pos.Offset:])
 			id := strings.TrimPrefix(f.Subject.Node.String(), "N")
 			if rest, ok := strings.CutPrefix(text, id); !ok || rest[0] >= '0' && rest[0] <= '9' {
 				t.Errorf("%s points at %.20q", f.Fingerprint, text)

@@ -32,7 +32,7 @@ func TestReadme_ListsEveryRule(t *testing.T) {
 		}
 	}
 	addRows("docs", rules.All())
-	addRows("../analyze/upgrade/docs", upgrade.Gates())
+	addRows("../analyze/upgrade/docs", upgrade.GateRules())
 
 	readme, err := os.ReadFile("README.md")
 	if err != nil {

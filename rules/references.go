@@ -18,20 +18,20 @@ func referencesTo(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 	if len(nodes) == 0 {
 		return new(noderefs.Index)
 	}
-	index := noderefs.To(pass.Snapshot, nodeIDs(nodes)...)
-	pass.Requires(index.Undecodable == 0, documents.BifrostConfig)
+	index := noderefs.ForNodes(pass.Snapshot, nodeIDs(nodes)...)
+	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
 	return index
 }
 
 // formatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
 // object. The phrase begins with "at least" if the metadata is incomplete.
-func formatDependents(pass *lint.Pass, n *noderefs.Node, pronoun string) string {
-	count, noun := len(n.Nodesets.Only(noderefs.Untrimmed)), "log segment"
+func formatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) string {
+	count, noun := len(n.Nodesets.Filter(noderefs.Untrimmed)), "log segment"
 	if count == 0 {
-		count = cmp.Or(max(len(n.Current), len(n.Next), len(n.Pinned), len(n.Frozen)), len(n.Sequences.Only(noderefs.Open)))
+		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.PinnedLeaderOf), len(n.FrozenLeaderOf)), len(n.SequencerOf.Filter(noderefs.Open)))
 		noun = "partition"
 	}
-	actions := wording.Counted(count, noun, "still needs ", "still need ") + pronoun
+	actions := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
 	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {
 		return "at least " + actions
 	}
@@ -40,43 +40,46 @@ func formatDependents(pass *lint.Pass, n *noderefs.Node, pronoun string) string 
 
 // describeReferences summarizes the segments and partitions that reference a node, and returns the
 // position of the first reference of each kind.
-func describeReferences(n *noderefs.Node) (text string, related []lint.Related) {
+func describeReferences(n *noderefs.NodeRefs) (text string, related []lint.Related) {
 	var uses []string
-	if open := n.Nodesets.Only(noderefs.Open); len(open) > 0 {
+	if open := n.Nodesets.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", ""))
-		related = append(related, lint.Related{Message: "an open segment that lists it", At: open[0].MemberAt(n.ID)})
+		related = append(related, lint.Related{Message: "an open segment that lists it", Pos: open[0].MemberPos(n.ID)})
 	}
-	if sealed := n.Nodesets.Only(noderefs.Sealed); len(sealed) > 0 {
+	if sealed := n.Nodesets.Filter(noderefs.Sealed); len(sealed) > 0 {
 		uses = append(uses, formatSegments(sealed, "sealed segment", ""))
-		related = append(related, lint.Related{Message: "a sealed segment that lists it", At: sealed[0].MemberAt(n.ID)})
+		related = append(related, lint.Related{Message: "a sealed segment that lists it", Pos: sealed[0].MemberPos(n.ID)})
 	}
-	if open := n.Sequences.Only(noderefs.Open); len(open) > 0 {
+	if open := n.SequencerOf.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", " that it sequences"))
-		related = append(related, lint.Related{Message: "an open segment that it sequences", At: open[0].Log.SequencerAt(open[0].Place)})
+		related = append(related, lint.Related{
+			Message: "an open segment that it sequences",
+			Pos:     open[0].Log.SequencerPos(open[0].ChainIndex),
+		})
 	}
 	formatPartitions := func(what string, ids []cluster.PartitionID) string {
-		return textIfAny(ids, what+" of "+wording.Numbered("partition", ids))
+		return textIfAny(ids, what+" of "+wording.NounWithIDs("partition", ids))
 	}
 	uses = append(uses, nonEmpty(
-		formatPartitions("the replica set", n.Current), formatPartitions("the pending replica set", n.Next),
-		formatPartitions("the leadership pin", n.Pinned), formatPartitions("the frozen leadership", n.Frozen),
+		formatPartitions("the replica set", n.CurrentReplicaOf), formatPartitions("the pending replica set", n.NextReplicaOf),
+		formatPartitions("the leadership pin", n.PinnedLeaderOf), formatPartitions("the frozen leadership", n.FrozenLeaderOf),
 	)...)
-	if n.PartitionAt.Source != nil {
-		related = append(related, lint.Related{Message: "a partition that names it", At: n.PartitionAt})
+	if n.PartitionPos.Source != nil {
+		related = append(related, lint.Related{Message: "a partition that names it", Pos: n.PartitionPos})
 	}
-	return wording.And(uses), related
+	return wording.JoinAnd(uses), related
 }
 
 // formatSegments returns a phrase such as "2 open segments (1_1 and 3_1)", with suffix after the
 // noun. It returns "" if there are no segments.
 func formatSegments(segments noderefs.Segments, noun, suffix string) string {
-	return textIfAny(segments, formatCount(segments, noun)+suffix+" ("+wording.And(segments)+")")
+	return textIfAny(segments, formatCount(segments, noun)+suffix+" ("+wording.JoinAnd(segments)+")")
 }
 
 // summarizeSegments returns a phrase such as "2 open tails (1_1 and 3_1) and 9 sealed segments
 // (0_0, 1_0 and 7 more)".
 func summarizeSegments(segments noderefs.Segments) string {
-	open, sealed := segments.Only(noderefs.Open), segments.Only(noderefs.Sealed|noderefs.Trimmed)
+	open, sealed := segments.Filter(noderefs.Open), segments.Filter(noderefs.Sealed|noderefs.Trimmed)
 	parts := nonEmpty(formatSegments(open, "open tail", ""), formatSegments(sealed, "sealed segment", ""))
 	return cmp.Or(strings.Join(parts, " and "), "no segment")
 }

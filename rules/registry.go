@@ -28,7 +28,7 @@ var docs embed.FS
 
 // register loads the rule's documentation and adds the rule to the list that All returns.
 func register(rule lint.Rule) *lint.Rule { //nolint:unparam // a declaration needs a value
-	registry = append(registry, lint.Documented(docs, rule))
+	registry = append(registry, lint.WithDocs(docs, rule))
 	return registry[len(registry)-1]
 }
 

@@ -31,18 +31,18 @@ var _ = register(lint.Rule{
 			}
 			f := lint.Finding{
 				Severity: bug.severity,
-				Subject:  lint.SubjectDocument(documents.NodesConfig, "issue-"+bug.issue),
+				Subject:  lint.DocumentSubject(documents.NodesConfig, "issue-"+bug.issue),
 				Title:    fmt.Sprintf(bug.titleFormat, formatNodeRelease(affected[0])),
 				Observed: bug.exposure(pass),
 				Expected: "a repaired release, once there is one",
 				Why:      bug.why,
-				At:       affected[0].ReleaseAt,
+				Pos:      affected[0].ReleasePos,
 				Steps:    bug.workaround,
 			}
 			if !bug.fixed.IsZero() {
 				f.Expected = fmt.Sprintf("Restate %v or newer", bug.fixed)
 				f.Steps = append(slices.Clip(f.Steps),
-					lint.Step{Do: message.New("Restart {} with Restate {} or newer{}.", wording.And(affected),
+					lint.Step{Do: message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
 						bug.fixed, rollingRestartSuffix(affected))})
 			}
 			if f.Observed != "" {
@@ -100,7 +100,7 @@ var knownBugs = []knownBug{
 		titleFormat: "%s can consider running nodes dead",
 		why:         "A node that starts slowly counts that time against the others. Check whether the process runs before you act.",
 		exposure: func(pass *lint.Pass) string {
-			return textIfAny(pass.Condition.Unresponsive, "reported dead: "+wording.And(pass.Condition.Unresponsive))
+			return textIfAny(pass.Health.Unresponsive, "reported dead: "+wording.JoinAnd(pass.Health.Unresponsive))
 		},
 	},
 	{
@@ -132,7 +132,7 @@ var knownBugs = []knownBug{
 		workaround:  manualStep("If you used restate state edit, patch or clear, do it again after the upgrade."),
 		exposure: func(pass *lint.Pass) string {
 			return describeProcessors(pass, "copies with vqueues: ", func(p snapshots.ProcessorStatus) bool {
-				return p.Effective == cluster.Follower && slices.Contains(p.Features, "vqueues")
+				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
 			})
 		},
 	},
@@ -175,7 +175,7 @@ var knownBugs = []knownBug{
 				return ""
 			}
 			return describeProcessors(pass, "signals are not recorded: ", func(p snapshots.ProcessorStatus) bool {
-				return p.Effective == cluster.Leader && !slices.Contains(p.Features, "preflight_signal_recording")
+				return p.EffectiveMode == cluster.Leader && !slices.Contains(p.Features, "preflight_signal_recording")
 			})
 		},
 	},
@@ -184,27 +184,27 @@ var knownBugs = []knownBug{
 // describeProcessors returns prefix followed by the partition processors for which want is true. It
 // returns "" if none match or no processor status was captured.
 func describeProcessors(pass *lint.Pass, prefix string, want func(snapshots.ProcessorStatus) bool) string {
-	if !pass.Has(documents.LiveProcessors) {
+	if !pass.RequireDocuments(documents.LiveProcessors) {
 		return ""
 	}
 	found := mapSlice(filter(pass.Snapshot.Live.Processors, want), func(p snapshots.ProcessorStatus) string {
 		return fmt.Sprintf("partition %d on %v", p.Partition, p.Node.ID)
 	})
-	return textIfAny(found, prefix+wording.And(found))
+	return textIfAny(found, prefix+wording.JoinAnd(found))
 }
 
 func describeLogs(pass *lint.Pass, prefix string, want func(*snapshots.Log) bool) string {
-	if !pass.Has(documents.BifrostConfig) {
+	if !pass.RequireDocuments(documents.BifrostConfig) {
 		return ""
 	}
 	found := logIDs(filterLogs(pass.Snapshot.Logs, want))
-	return textIfAny(found, prefix+"log "+wording.And(cluster.Ranges(found)))
+	return textIfAny(found, prefix+"log "+wording.JoinAnd(cluster.FormatRanges(found)))
 }
 
 // capturedDeployments returns the deployments in the schema registry, or nil if the registry is
 // absent or was not captured.
 func capturedDeployments(pass *lint.Pass) []schema.Deployment {
-	if pass.Snapshot.HasNoSchema() || !pass.Has(documents.SchemaRegistry) {
+	if pass.Snapshot.HasNoSchema() || !pass.RequireDocuments(documents.SchemaRegistry) {
 		return nil
 	}
 	return pass.Snapshot.Registry.Deployments
@@ -222,12 +222,12 @@ func describeAmbiguousRevisions(pass *lint.Pass) string {
 	}
 	var found []string
 	for _, service := range pass.Snapshot.Registry.Services() {
-		if newest := service.Newest(); len(newest) > 1 {
-			ids := mapSlice(newest, func(by schema.ServedBy) string { return by.ID.String() })
-			found = append(found, fmt.Sprintf("%v at revision %d in %s", service.Name, newest[0].Revision, wording.And(ids)))
+		if newest := service.NewestDeployments(); len(newest) > 1 {
+			ids := mapSlice(newest, func(by schema.ServiceDeployment) string { return by.ID.String() })
+			found = append(found, fmt.Sprintf("%v at revision %d in %s", service.Name, newest[0].Revision, wording.JoinAnd(ids)))
 		}
 	}
-	return textIfAny(found, wording.And(found))
+	return textIfAny(found, wording.JoinAnd(found))
 }
 
 // describeLazyStateServices lists the services that load their state lazily. It skips those that
@@ -236,10 +236,10 @@ func describeLazyStateServices(pass *lint.Pass) string {
 	var found []string
 	for _, deployment := range capturedDeployments(pass) {
 		for _, service := range deployment.Services {
-			if service.Lazy && !strings.Contains(string(deployment.SDK), "java") && !slices.Contains(found, service.Name.String()) {
+			if service.LazyState && !strings.Contains(string(deployment.SDK), "java") && !slices.Contains(found, service.Name.String()) {
 				found = append(found, service.Name.String())
 			}
 		}
 	}
-	return textIfAny(found, "services with lazy state: "+wording.And(found))
+	return textIfAny(found, "services with lazy state: "+wording.JoinAnd(found))
 }

@@ -22,12 +22,12 @@ var _ = register(lint.Rule{
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		left := filter(slices.Collect(pass.Snapshot.Nodes.All()), func(n *snapshots.Node) bool {
-			return n.Removed || n.Storage == cluster.StorageDisabled
+			return n.Removed || n.StorageState == cluster.StorageDisabled
 		})
 		index := referencesTo(pass, left)
 		for _, node := range left {
-			pass.Has(documents.EpochMetadata)
-			if n := index.Of(node.ID); node.Removed && n.Needed() || len(n.Nodesets.Only(noderefs.Untrimmed)) > 0 {
+			pass.RequireDocuments(documents.EpochMetadata)
+			if n := index.Lookup(node.ID); node.Removed && n.IsNeeded() || len(n.Nodesets.Filter(noderefs.Untrimmed)) > 0 {
 				pass.Report(removedTooEarlyFinding(pass, node, index))
 			}
 		}
@@ -35,9 +35,9 @@ var _ = register(lint.Rule{
 })
 
 func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index) lint.Finding {
-	n := index.Of(node.ID)
+	n := index.Lookup(node.ID)
 	listed, related := describeReferences(n)
-	actions, left := remediation.RemovalActions(pass.Condition, index, n, true), "removed"
+	actions, left := remediation.RemovalActions(pass.Health, index, n, true), "removed"
 	if !node.Removed {
 		left = "disabled"
 		actions[remediation.EnableLogServerReads] = message.Nodes(n.ID)
@@ -49,13 +49,13 @@ func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		Observed:     "still listed by " + listed,
 		Expected:     "a node that leaves when nothing lists it any more",
 		Why:          "The copies on it are gone. Their records have fewer copies than configured.",
-		At:           node.At,
+		Pos:          node.Pos,
 		Related:      related,
 		Steps:        actions.Steps(pass.Snapshot),
 	}
 	if !node.Removed {
 		finding.Why = "Restate does not read the copies on it any more. Their records have fewer copies than configured."
-		finding.At = node.StorageAt
+		finding.Pos = node.StorageStatePos
 	}
 	return finding
 }

@@ -31,7 +31,7 @@ var _ = register(lint.Rule{
 		report := func(id cluster.PartitionID, node cluster.NodeID, phrase, pluralPhrase, observed, why string, at text.Position) {
 			f := lint.Finding{
 				Subject: lint.Subject{Partition: &id}, Phrase: phrase, PluralPhrase: pluralPhrase, Observed: observed,
-				Expected: "copies that are ready on all their nodes", Why: why, At: at,
+				Expected: "copies that are ready on all their nodes", Why: why, Pos: at,
 				Steps: []lint.Step{listPartitionsStep},
 			}
 			if node != 0 {
@@ -48,19 +48,19 @@ var _ = register(lint.Rule{
 			if recordsReplicaSets && (!hasReplicaSet(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
 				report(id, 0, "has no nodes in the metadata", "have no nodes in the metadata", "no replica set",
 					"The cluster has to choose them anew. A node of Restate 1.3 or older may have dropped them.",
-					lint.WholeDocument(epoch.Document))
+					lint.DocumentPos(epoch.Document))
 			}
 			if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > maxWait {
 				waited := fmt.Sprintf(" waited %s for new copies", wording.Count(int(now.Sub(next.ModifiedAt).Minutes()), "minute"))
 				report(id, 0, "has"+waited, "have"+waited, "pending: "+formatNodeIDs(next.ReplicaSet),
-					"They do not get ready. They may have no snapshot to start from, or not run.", next.At)
+					"They do not get ready. They may have no snapshot to start from, or not run.", next.Pos)
 			}
 			for _, configuration := range partitionConfigurations(epoch) {
 				for _, member := range configuration.ReplicaSet {
 					if node := s.Nodes.Get(member); node != nil && !node.Removed && !node.Unreadable && !isWorker(node) {
 						report(id, member, fmt.Sprintf("has no copy on %v: it is no worker", node),
 							fmt.Sprintf("have no copy on %v: it is no worker", node), fmt.Sprintf("roles %v", node.Roles),
-							"The partition has one copy fewer than it seems.", configuration.At)
+							"The partition has one copy fewer than it seems.", configuration.Pos)
 					}
 				}
 			}
@@ -69,14 +69,14 @@ var _ = register(lint.Rule{
 			}
 			for _, p := range s.Live.ProcessorsOf(id) {
 				state := string(p.ReplayStatus)
-				if p.Broken != "" {
-					state = "parked: " + p.Broken
-				} else if late, known := sim.IsLate(s, id, p.Node.ID); !isStarting(p) || known && !late {
+				if p.BrokenReason != "" {
+					state = "parked: " + p.BrokenReason
+				} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !isStarting(p) || known && !late {
 					continue
 				}
 				report(id, p.Node.ID, fmt.Sprintf("has a copy on %v that does not get ready", p.Node.ID),
 					fmt.Sprintf("have copies on %v that do not get ready", p.Node.ID), state,
-					"The partition works with one copy fewer.", p.At())
+					"The partition works with one copy fewer.", p.Pos())
 			}
 		}
 	},
@@ -87,7 +87,7 @@ var _ = register(lint.Rule{
 func captureTime(s *snapshots.Snapshot) time.Time {
 	times := []time.Time{{}}
 	if s.Live != nil {
-		times = append(times, s.Live.At)
+		times = append(times, s.Live.Time)
 	}
 	if s.Nodes != nil {
 		at, _ := s.Nodes.ModifiedAt.Time()

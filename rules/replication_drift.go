@@ -19,9 +19,9 @@ var _ = register(lint.Rule{
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
-		pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig)
-		if pass.Requires(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
-			pass.Has(documents.EpochMetadata)
+		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+		if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
+			pass.RequireDocuments(documents.EpochMetadata)
 		}
 		checkLogDrift(pass)
 		checkPartitionDrift(pass)
@@ -38,31 +38,31 @@ func checkDeclaredReplication(pass *lint.Pass) {
 	}
 	report := func(value string, at text.Position) bool {
 		declared, err := cluster.ParseReplication(value)
-		if err != nil || !configured.Weaker(declared) || !selectNodeset(pass, declared).Possible() {
+		if err != nil || !configured.IsWeakerThan(declared) || !selectNodeset(pass, declared).Possible() {
 			return false
 		}
 		argument := replicationArgument(declared)
 		pass.Report(lint.Finding{
-			Subject:  lint.SubjectSetting("default-replication"),
+			Subject:  lint.SettingSubject("default-replication"),
 			Title:    fmt.Sprintf("The settings ask for replication %v, and the cluster has %v", declared, configured),
 			Observed: "default-replication = " + declared.String(),
 			Expected: "the same replication in the settings and in the cluster",
 			Why:      "Restate reads this setting only when it creates a cluster. New records have fewer copies than somebody relies on.",
-			At:       at,
-			Related:  lint.See(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
+			Pos:      at,
+			Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
 			Steps: []lint.Step{
 				{Command: message.New("restatectl config set --log-replication {} --partition-replication {}", argument, argument)},
 			},
 		})
 		return true
 	}
-	for _, setting := range pass.Snapshot.Live.Set("default-replication") {
-		if report(setting.Value, setting.At()) {
+	for _, setting := range pass.Snapshot.Live.EnabledSettings("default-replication") {
+		if report(setting.Value, setting.Pos()) {
 			return
 		}
 	}
 	for _, config := range pass.Snapshot.Configs {
-		if report(config.Value("default-replication"), config.At("default-replication")) {
+		if report(config.FormatValue("default-replication"), config.Pos("default-replication")) {
 			return
 		}
 	}
@@ -73,16 +73,16 @@ func checkLogDrift(pass *lint.Pass) {
 	if !selectNodeset(pass, configured).Possible() {
 		return
 	}
-	pass.Has(documents.BifrostConfig)
+	pass.RequireDocuments(documents.BifrostConfig)
 	several := len(nodesetCandidates(pass)) > 1
 	var behind []*snapshots.Log
 	var observed []string
 	for log := range pass.Snapshot.Logs.All() {
 		switch tail := log.Tail(); {
-		case tail == nil || tail.Placement == nil && !tail.Undecodable():
+		case tail == nil || tail.Placement == nil && !tail.IsUndecodable():
 		case tail.Placement == nil || tail.Placement.Replication.Copies() == 0:
 			pass.MarkMissing(documents.BifrostConfig)
-		case tail.Placement.Replication.Weaker(configured) && (!several || tail.Placement.Replication.Copies() > 1):
+		case tail.Placement.Replication.IsWeakerThan(configured) && (!several || tail.Placement.Replication.Copies() > 1):
 			behind = append(behind, log)
 			observed = append(observed, fmt.Sprintf("log %d with %v", log.ID, tail.Placement.Replication))
 		}
@@ -91,13 +91,13 @@ func checkLogDrift(pass *lint.Pass) {
 		return
 	}
 	pass.Report(lint.Finding{
-		Subject:  lint.SubjectDocument(documents.BifrostConfig, ""),
-		Title:    wording.Counted(len(observed), "log", "is", "are") + " replicated less than configured",
-		Observed: wording.And(observed),
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
+		Title:    wording.CountWithVerb(len(observed), "log", "is", "are") + " replicated less than configured",
+		Observed: wording.JoinAnd(observed),
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than somebody relies on.",
-		At:       behind[0].ReplicationAt(len(behind[0].Segments) - 1),
-		Related:  lint.See(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
+		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
+		Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
 		Steps:    []lint.Step{{Command: reconfigureLogsCommand(logIDs(behind)...)}},
 	})
 }
@@ -108,22 +108,22 @@ func checkPartitionDrift(pass *lint.Pass) {
 		return // not captured, "everywhere", unset or unsatisfiable
 	}
 	behind := filter(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
-		current, pending := epoch.Current, epoch.Next != nil && !epoch.Next.Replication.Weaker(table.Replication)
+		current, pending := epoch.Current, epoch.Next != nil && !epoch.Next.Replication.IsWeakerThan(table.Replication)
 		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 &&
-			current.Replication.Weaker(table.Replication) && !pending
+			current.Replication.IsWeakerThan(table.Replication) && !pending
 	})
 	for _, epochs := range groupBy(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
 		first, ids := epochs[0], mapSlice(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := lint.Finding{
-			Subject: lint.SubjectDocument(documents.PartitionTable, ""),
-			Title:   wording.Counted(len(ids), "partition", "is", "are") + " replicated less than configured",
-			Observed: wording.And(mapSlice(epochs, func(epoch *snapshots.Epoch) string {
+			Subject: lint.DocumentSubject(documents.PartitionTable, ""),
+			Title:   wording.CountWithVerb(len(ids), "partition", "is", "are") + " replicated less than configured",
+			Observed: wording.JoinAnd(mapSlice(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
 			})),
 			Expected: "the partition replication " + table.Replication.String(),
 			Why:      "They have fewer copies, or copies in fewer zones, than somebody relies on.",
-			At:       first.Current.ReplicationAt,
-			Related:  lint.See(table.ReplicationAt, "the partition replication is %v", table.Replication),
+			Pos:      first.Current.ReplicationPos,
+			Related:  lint.RelatedAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
 			Steps: []lint.Step{{
 				Do:      message.New("Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves."),
 				Command: message.New("restatectl partitions reconfigure --id {}", first.Partition),
@@ -133,7 +133,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 			f.Subject.Part = "frozen"
 			f.Why = "Nothing changes that until somebody unfreezes the placement."
 			for _, epoch := range truncateList(epochs) {
-				f.AddRelated(epoch.PlacementFreeze.At, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
+				f.AddRelated(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
 			f.Steps = stepsFor(pass, remediation.UnfreezePlacement, message.Partitions(ids...))
 		}

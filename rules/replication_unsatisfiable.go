@@ -29,13 +29,13 @@ var _ = register(lint.Rule{
 		}
 	},
 	Run: func(pass *lint.Pass) {
-		if pass.Condition.SelfProvisioned() {
+		if pass.Health.SelfProvisioned() {
 			return // the real problem is that the other nodes never joined
 		}
-		if pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
+		if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
 			checkLogReplication(pass)
 		}
-		if pass.Requires(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
+		if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
 			checkPartitionReplication(pass)
 		}
 	},
@@ -49,16 +49,16 @@ func checkLogReplication(pass *lint.Pass) {
 	}
 	candidates := nodesetCandidates(pass)
 	f := lint.Finding{
-		Subject:  lint.SubjectDocument(documents.BifrostConfig, ""),
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
 		Title:    "No log can get a new segment: ",
-		Observed: "log servers in state read-write: " + wording.And(candidates),
+		Observed: "log servers in state read-write: " + wording.JoinAnd(candidates),
 		Expected: "log servers that can hold the default replication " + replication.String(),
 		Why:      "Restate accepted this setting. It closes every log sooner or later, and cannot open it again.",
-		At:       logs.DefaultProvider.At,
+		Pos:      logs.DefaultProvider.Pos,
 		Steps:    eitherOrSteps(replicationRemedies(pass, cluster.RoleLogServer, replication, candidates)...),
 	}
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
-		return node.IsNodesetCandidate() || node.Has(cluster.RoleLogServer) && node.Storage == cluster.StorageProvisioning
+		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState == cluster.StorageProvisioning
 	})
 	if cluster.SelectNodeset(withProvisioning, replication, 0).Possible() {
 		f.Severity = lint.Warning
@@ -74,14 +74,14 @@ func checkLogReplication(pass *lint.Pass) {
 			f.Title = fmt.Sprintf("%d of %s cannot be written: ", n, wording.Count(logs.Len(), "log"))
 		}
 		f.Why = "Restate accepted this setting, then closed the logs."
-		f.AddRelated(closed[0].SegmentAt(len(closed[0].Segments)-1), "log %d is closed", closed[0].ID)
+		f.AddRelated(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is closed", closed[0].ID)
 		f.Steps = append(f.Steps, lint.Step{
 			Do:      message.New("Open logs that are still closed then."),
 			Command: reconfigureLogsCommand(logIDs(closed)...),
 		})
 	}
-	if len(selection.Missing) > 0 {
-		f.Title += formatShortage(selection.Missing)
+	if len(selection.Shortfalls) > 0 {
+		f.Title += formatShortage(selection.Shortfalls)
 	} else {
 		f.Title += formatNodeIDs(selection.Unlocated) + " has no zone, and the default replication needs one"
 		f.Steps = eitherOrSteps(
@@ -101,7 +101,7 @@ func formatShortage(missing []cluster.Shortfall) string {
 	if len(missing) == 1 {
 		have = strconv.Itoa(missing[0].Have)
 	}
-	return "each needs " + want + ", and there " + wording.Agree(missing[0].Have, "is ", "are ") + have
+	return "each needs " + want + ", and there " + wording.Plural(missing[0].Have, "is ", "are ") + have
 }
 
 func checkPartitionReplication(pass *lint.Pass) {
@@ -109,20 +109,20 @@ func checkPartitionReplication(pass *lint.Pass) {
 	if !isPartitionReplicationUnsatisfiable(pass, table) {
 		return
 	}
-	takes := pass.Snapshot.Nodes.TakesPartitions()
+	takes := pass.Snapshot.Nodes.ReplicaCandidateFilter()
 	candidates := pass.Snapshot.Nodes.Registered(takes)
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
-		return takes(node) || isWorker(node) && node.Worker == cluster.WorkerProvisioning
+		return takes(node) || isWorker(node) && node.WorkerState == cluster.WorkerProvisioning
 	})
 	left := pass.Snapshot.Nodes.Registered(isWorkerLeaving)
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := lint.Finding{
-		Subject:  lint.SubjectDocument(documents.PartitionTable, ""),
-		Title:    "No partition can get new copies: " + formatShortage(selection.Missing),
-		Observed: "workers in state active: " + wording.And(candidates),
+		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
+		Title:    "No partition can get new copies: " + formatShortage(selection.Shortfalls),
+		Observed: "workers in state active: " + wording.JoinAnd(candidates),
 		Expected: "workers that can hold the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their nodes, even if those are lost or being drained.",
-		At:       table.ReplicationAt,
+		Pos:      table.ReplicationPos,
 	}
 	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
 	alternatives := replicationRemedies(pass, cluster.RoleWorker, table.Replication, candidates)
@@ -142,7 +142,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 // partition replication.
 func isPartitionReplicationUnsatisfiable(pass *lint.Pass, table *snapshots.Partitions) bool {
 	return table.Replication.Copies() > 0 && hasWorkerStates(pass) &&
-		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.TakesPartitions()), table.Replication).Possible()
+		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.ReplicaCandidateFilter()), table.Replication).Possible()
 }
 
 // replicationRemedies returns the alternatives that make a replication property satisfiable by the
@@ -177,7 +177,7 @@ func replicationRemedies(
 	}
 	return append(alternatives, alternative{"have more " + server, []lint.Step{
 		{Do: message.New("Add {} where there are none yet: there {} in {} and {}.", server,
-			wording.Agree(len(candidates), "is ", "are ")+wording.Count(len(candidates), "node"),
+			wording.Plural(len(candidates), "is ", "are ")+wording.Count(len(candidates), "node"),
 			formatDomains(candidates, cluster.ZoneScope), formatDomains(candidates, cluster.RegionScope))},
 	}})
 }
@@ -203,5 +203,5 @@ func formatDomains(nodes []*snapshots.Node, scope cluster.Scope) string {
 		return "no " + scope.String()
 	}
 	names = sortedUnion(names)
-	return wording.Count(len(names), scope.String()) + " (" + wording.And(names) + ")"
+	return wording.Count(len(names), scope.String()) + " (" + wording.JoinAnd(names) + ")"
 }

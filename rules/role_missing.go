@@ -25,17 +25,17 @@ var _ = register(lint.Rule{
 		if isMigratingMetadata(nodes) {
 			pass.Report(lint.Finding{
 				Severity: lint.Warning,
-				Subject:  lint.SubjectDocument(documents.NodesConfig, "migration"),
+				Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),
 				Title:    "The metadata store is being migrated: no request is processed",
-				Observed: "only the roles admin and metadata-server on " + wording.And(nodes),
+				Observed: "only the roles admin and metadata-server on " + wording.JoinAnd(nodes),
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
-				At:       nodes[0].RolesAt,
+				Pos:      nodes[0].RolesPos,
 				Steps:    manualStep("Start the nodes without --metadata-migration-mode once the migration is done."),
 			})
 			return
 		}
-		pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
 		newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
 		for _, duty := range []struct {
 			role   cluster.Role
@@ -47,16 +47,16 @@ var _ = register(lint.Rule{
 			{cluster.RoleWorker, true, "No request is processed."},
 			{cluster.RoleLogServer, defaultReplication(pass).Copies() > 0, "No log can get a new segment."},
 		} {
-			if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.Has(duty.role) }) {
+			if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(duty.role) }) {
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(documents.NodesConfig, string(duty.role)),
+				Subject:  lint.DocumentSubject(documents.NodesConfig, string(duty.role)),
 				Title:    fmt.Sprintf("No node has the role %s", duty.role),
 				Observed: wording.Count(len(nodes), "node") + " without it",
 				Expected: fmt.Sprintf("nodes with the role %s", duty.role),
 				Why:      duty.why,
-				At:       nodes[0].RolesAt,
+				Pos:      nodes[0].RolesPos,
 				Steps:    manualStep("Add {} to the roles of some nodes and restart them.", duty.role),
 			})
 		}

@@ -27,28 +27,29 @@ var _ = register(lint.Rule{
 					Observed: observed,
 					Expected: "roles and states that fit together",
 					Why:      why,
-					At:       at,
-					Related:  lint.See(node.RolesAt, "the roles of %v", node.ID),
+					Pos:      at,
+					Related:  lint.RelatedAt(node.RolesPos, "the roles of %v", node.ID),
 					Steps:    manualStep(remedy, node),
 				})
 			}
-			logServer, read := node.Has(cluster.RoleLogServer), message.Template("Read the log of {}. It says why the role does not start.")
+			logServer, read := node.HasRole(cluster.RoleLogServer), message.Template("Read the log of {}. It says why the role does not start.")
 			switch {
-			case logServer && node.Storage == cluster.StorageProvisioning:
+			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning",
-					"It has the role, but no log writes to it.", node.StorageAt, read)
-			case logServer && node.Storage == cluster.StorageDisabled && (node.Worker == cluster.WorkerActive || node.IsMetadataMember()):
+					"It has the role, but no log writes to it.", node.StorageStatePos, read)
+			case logServer && node.StorageState == cluster.StorageDisabled &&
+				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
 				report("cannot start again: its log server is disabled", "storage state disabled",
 					"The log server refuses to start, and the whole process with it.",
-					node.StorageAt, "Take log-server from the roles of {} before its next restart.")
-			case !logServer && node.Storage == cluster.StorageReadWrite:
+					node.StorageStatePos, "Take log-server from the roles of {} before its next restart.")
+			case !logServer && node.StorageState == cluster.StorageReadWrite:
 				report("is picked for new log segments, but is no log server", "storage state read-write",
 					"It never answers as a log server.",
-					node.StorageAt, "Add log-server to the roles of {} and restart it.")
+					node.StorageStatePos, "Add log-server to the roles of {} and restart it.")
 			}
-			if isWorker(node) && node.Worker == cluster.WorkerProvisioning && workers {
+			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
 				report("never started as a worker", "worker state provisioning",
-					"It has the role, but takes no partitions.", node.WorkerAt, read)
+					"It has the role, but takes no partitions.", node.WorkerStatePos, read)
 			}
 		}
 	},

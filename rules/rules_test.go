@@ -134,19 +134,19 @@ func raftDirectory(t *testing.T, dir string, lines []string) fstest.MapFS {
 		}
 		voters = append(voters, n)
 	}
-	server := new(testrocksdb.MetadataServer).Start(node, 1, 1, commit, voters...)
-	server.Snapshot(1, 1, "nodes_config", 1, value(1))
+	server := new(testrocksdb.MetadataServer).Bootstrap(node, 1, 1, commit, voters...)
+	server.SetSnapshot(1, 1, "nodes_config", 1, value(1))
 	for _, line := range lines[1:] {
 		var term, version uint64
 		var key string
-		if _, err := fmt.Sscanf(line, "cut %d", &server.Torn); err == nil {
+		if _, err := fmt.Sscanf(line, "cut %d", &server.TruncateBytes); err == nil {
 			continue
 		}
 		switch n, err := fmt.Sscanf(line, "%d %s v%d", &term, &key, &version); n {
 		case 1:
-			server.Entry(term, nil)
+			server.AppendEntry(term, nil)
 		case 3:
-			server.Entry(term, testrocksdb.MetadataWrite(key, version, value(version), 0))
+			server.AppendEntry(term, testrocksdb.MetadataWrite(key, version, value(version), 0))
 		default:
 			t.Fatal(line, err)
 		}
@@ -175,7 +175,7 @@ func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.R
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
 	result := analyze.Check(snapshot, []*lint.Rule{rule},
 		analyze.Options{Target: target, Settings: map[string]lint.Settings{rule.ID: {Options: set}}})
-	if err := result.Locate(); err != nil {
+	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}
 	var lines []string
@@ -184,7 +184,7 @@ func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.R
 	}
 	if len(lines) == 0 {
 		outcome := result.Outcomes[0]
-		lines = append(lines, strings.TrimSpace(string(outcome.State)+" "+wording.Joined(outcome.Missing, " ")))
+		lines = append(lines, strings.TrimSpace(string(outcome.State)+" "+wording.Join(outcome.Missing, " ")))
 	}
 	return result, lines
 }
@@ -247,7 +247,7 @@ func TestRules_Cases(t *testing.T) {
 
 // findingText returns all user-visible text of a finding.
 func findingText(f lint.Finding) string {
-	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.At.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
+	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
 	for _, related := range f.Related {
 		lines = append(lines, "see: "+related.Message)
 	}
@@ -261,8 +261,8 @@ func checkFindingComplete(t *testing.T, f lint.Finding) {
 	switch {
 	case f.Title == "" || f.Message == "" || f.Expected == "" && f.Observed == "":
 		t.Errorf("%s: title, message, observed or expected is missing: %+v", f.Fingerprint, f)
-	case f.At.File == "" || f.At.Line == 0 || f.At.Column == 0:
-		t.Errorf("%s: it has no source position: %+v", f.Fingerprint, f.At)
+	case f.Pos.File == "" || f.Pos.Line == 0 || f.Pos.Column == 0:
+		t.Errorf("%s: it has no source position: %+v", f.Fingerprint, f.Pos)
 	case strings.Contains(f.Title, "\n") || strings.HasSuffix(f.Title, ".") || strings.Contains(f.Message, "%!"):
 		t.Errorf("%s: bad text: %q", f.Fingerprint, f.Message)
 	}
@@ -279,7 +279,7 @@ func checkFindingComplete(t *testing.T, f lint.Finding) {
 		}
 	}
 	for _, related := range f.Related {
-		if related.Message == "" || related.At.Line == 0 {
+		if related.Message == "" || related.Pos.Line == 0 {
 			t.Errorf("%s: related position without message or line: %+v", f.Fingerprint, related)
 		}
 	}
@@ -337,7 +337,7 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 func containsDocument(t *testing.T, name string, file *fstest.MapFile, kind documents.Kind) bool {
 	t.Helper()
 	s, _ := load.Read("", fstest.MapFS{name: file}, name)
-	return s.Document(kind) != nil || s.Remembered(kind) || kind == documents.ServerConfigs && s.Captured(kind)
+	return s.Document(kind) != nil || s.IsFromCache(kind) || kind == documents.ServerConfigs && s.IsFullyCaptured(kind)
 }
 
 var kebabCasePattern = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$`)
@@ -353,13 +353,13 @@ func TestRules_AreDocumented(t *testing.T) {
 		}
 		doc := rule.Doc
 		if rule.Severity == 0 || rule.Category == "" || rule.Summary == "" || rule.Run == nil ||
-			doc.Checks == "" || doc.Why == "" || doc.Legal == "" || doc.Fix == "" || len(doc.Evidence) == 0 {
+			doc.Checks == "" || doc.Why == "" || doc.WhenHarmless == "" || doc.Fix == "" || len(doc.Evidence) == 0 {
 			t.Errorf("%s: the documentation is incomplete", rule.ID)
 		}
 		if strings.HasSuffix(rule.Summary, ".") || strings.Contains(rule.Summary, "\n") {
 			t.Errorf("%s: the summary is one line without a full stop: %q", rule.ID, rule.Summary)
 		}
-		for _, text := range []string{doc.Checks, doc.Why, doc.Legal, doc.Fix} {
+		for _, text := range []string{doc.Checks, doc.Why, doc.WhenHarmless, doc.Fix} {
 			if !strings.HasSuffix(text, ".") {
 				t.Errorf("%s: a text of the documentation ends without a full stop: …%q", rule.ID, text[max(0, len(text)-20):])
 			}
@@ -436,35 +436,35 @@ func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list
 // Findings beyond the limit per rule are dropped but counted. The limit grows with the size of the
 // capture.
 func TestReport_CountsFindingsBeyondRuleLimit(t *testing.T) {
-	const each = lint.FindingsOfLog / 2
+	const each = lint.MaxFindingsPerLog / 2
 	var logs []string
-	for id := range 2 * lint.FindingsOfRule / each {
+	for id := range 2 * lint.MaxFindingsPerRule / each {
 		logs = append(logs, fmt.Sprintf(`[%d,{"chain":[%s]}]`, id, strings.Repeat(`,[]`, each)[1:]))
 	}
 	text := `{"version":1,"logs":[` + strings.Join(logs, ",") + `]}`
 	small, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
-	if most := 2*lint.FindingsOfLog + len(text)/lint.BytesOfFinding; len(small.Findings) != most {
+	if most := 2*lint.MaxFindingsPerLog + len(text)/lint.CaptureBytesPerFinding; len(small.Findings) != most {
 		t.Errorf("%d findings are kept of %d bytes, want %d", len(small.Findings), len(text), most)
 	}
-	text += strings.Repeat(" ", lint.FindingsOfRule*lint.BytesOfFinding)
+	text += strings.Repeat(" ", lint.MaxFindingsPerRule*lint.CaptureBytesPerFinding)
 	result, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
-	if total := result.Outcomes[0].Findings; total != 2*lint.FindingsOfRule || len(result.Findings) != lint.FindingsOfRule {
+	if total := result.Outcomes[0].Findings; total != 2*lint.MaxFindingsPerRule || len(result.Findings) != lint.MaxFindingsPerRule {
 		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
 	}
 }
 
 // For a thoroughly corrupt log, the first findings are kept in chain order, and all are counted.
 func TestReport_CountsFindingsBeyondLogLimit(t *testing.T) {
-	const segments = 3 * lint.FindingsOfLog
+	const segments = 3 * lint.MaxFindingsPerLog
 	chain := strings.Repeat(`,[]`, segments)[1:]
 	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}]]}`, chain)
 	result, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
-	if total := result.Outcomes[0].Findings; total != 2*segments || len(result.Findings) != 2*lint.FindingsOfLog {
+	if total := result.Outcomes[0].Findings; total != 2*segments || len(result.Findings) != 2*lint.MaxFindingsPerLog {
 		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
 	}
 	for i, f := range result.Findings {
-		if want := fmt.Sprintf("/logs/%d/1/chain/%d", 1-i/lint.FindingsOfLog, i%lint.FindingsOfLog); !strings.HasPrefix(f.At.Pointer, want) {
-			t.Errorf("finding %d is at %s, not %s", i, f.At.Pointer, want)
+		if want := fmt.Sprintf("/logs/%d/1/chain/%d", 1-i/lint.MaxFindingsPerLog, i%lint.MaxFindingsPerLog); !strings.HasPrefix(f.Pos.Pointer, want) {
+			t.Errorf("finding %d is at %s, not %s", i, f.Pos.Pointer, want)
 		}
 	}
 }

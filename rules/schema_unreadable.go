@@ -19,20 +19,20 @@ var _ = register(lint.Rule{
 	},
 	Run: func(pass *lint.Pass) {
 		s, release := pass.Snapshot, effectiveRelease(pass)
-		f := lint.Finding{Subject: lint.SubjectDocument(documents.SchemaRegistry, ""), At: lint.WholeDocument(s.Nodes.Document)}
+		f := lint.Finding{Subject: lint.DocumentSubject(documents.SchemaRegistry, ""), Pos: lint.DocumentPos(s.Nodes.Document)}
 		if s.Schema != nil {
-			f.At = lint.WholeDocument(s.Schema)
+			f.Pos = lint.DocumentPos(s.Schema)
 		}
-		incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.ReadsSchema(node.Release) })
+		incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.CanReadSchema(node.Release) })
 		switch {
-		case s.CompactSchema && !s.ReadsSchema(release) && (!pass.Target.IsZero() || len(incompatible) > 0):
+		case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target.IsZero() || len(incompatible) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the service registry", release)
 			f.Steps = manualStep("Start all nodes with Restate 1.8.1 or newer again.")
 			if pass.Target.IsZero() && len(incompatible) < len(registeredNodes(pass)) {
 				f.Severity = lint.Warning
-				f.Steps = manualStep("Start {} with Restate 1.8.1 or newer again.", wording.And(incompatible))
+				f.Steps = manualStep("Start {} with Restate 1.8.1 or newer again.", wording.JoinAnd(incompatible))
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry",
-					wording.And(incompatible), release)
+					wording.JoinAnd(incompatible), release)
 			}
 			f.Observed, f.Expected = "the compact form of Restate 1.8", "a form that all nodes can read"
 			f.Why = "Restate 1.8 wrote it in a new form."
@@ -45,7 +45,7 @@ var _ = register(lint.Rule{
 				f.Severity = lint.Warning
 			}
 		default:
-			pass.Requires(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), documents.SchemaRegistry)
+			pass.Require(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), documents.SchemaRegistry)
 			return
 		}
 		pass.Report(f)

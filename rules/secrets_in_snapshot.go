@@ -18,14 +18,14 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
 		report := func(subject lint.Subject, owner string, secrets []schema.Secret) {
-			fields := slices.Compact(mapSlice(secrets, func(secret schema.Secret) string { return secret.What }))
+			fields := slices.Compact(mapSlice(secrets, func(secret schema.Secret) string { return secret.Description }))
 			pass.Report(lint.Finding{
 				Subject:  subject,
-				Title:    fmt.Sprintf("The capture seems to contain a secret of %s: %s", owner, wording.And(fields)),
-				Observed: wording.And(fields) + " (the value is not shown)",
+				Title:    fmt.Sprintf("The capture seems to contain a secret of %s: %s", owner, wording.JoinAnd(fields)),
+				Observed: wording.JoinAnd(fields) + " (the value is not shown)",
 				Expected: "a capture without secrets",
 				Why:      "Whoever gets the capture gets it, too.",
-				At:       secrets[0].At,
+				Pos:      secrets[0].Pos,
 				Steps:    manualStep("Remove the value before you share the capture; if you have shared it, renew it."),
 			})
 		}
@@ -34,8 +34,8 @@ var _ = register(lint.Rule{
 				report(lint.Subject{Deployment: d.ID.String()}, "deployment "+d.ID.String(), d.Secrets)
 			}
 		}
-		for _, secrets := range groupBy(registry.Secrets, func(secret schema.Secret) string { return secret.Of }) {
-			report(lint.SubjectDocument(documents.SchemaRegistry, subjectPart(secrets[0].Of)), secrets[0].Of, secrets)
+		for _, secrets := range groupBy(registry.Secrets, func(secret schema.Secret) string { return secret.Owner }) {
+			report(lint.DocumentSubject(documents.SchemaRegistry, subjectPart(secrets[0].Owner)), secrets[0].Owner, secrets)
 		}
 	},
 })

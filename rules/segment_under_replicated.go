@@ -18,16 +18,16 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		for log, i := range replicatedSegments(pass) {
 			placement := log.Segments[i].Placement
-			if copies := placement.Replication.Copies(); !pass.Requires(copies > 0, documents.BifrostConfig) ||
-				placement.Count.Distinct < copies {
+			if copies := placement.Replication.Copies(); !pass.Require(copies > 0, documents.BifrostConfig) ||
+				placement.MemberCounts.Distinct < copies {
 				continue // the nodeset was always too small, which metadata-corrupt reports
 			}
-			if placement.Count.Lost == 0 || pass.SkipIfAtLimit(log, 1) {
+			if placement.MemberCounts.Lost == 0 || pass.SkipIfAtLimit(log, 1) {
 				continue
 			}
 			members := pass.Snapshot.Nodes.Members(placement.Nodeset)
-			left := slices.DeleteFunc(slices.Clone(members), cluster.Member.Lost)
-			missing := cluster.NewChecker(left, placement.Replication).Missing()
+			left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
+			missing := cluster.NewChecker(left, placement.Replication).Shortfalls()
 			if len(missing) == 0 {
 				continue
 			}
@@ -35,13 +35,13 @@ var _ = register(lint.Rule{
 			f := lint.Finding{
 				Subject:  segmentSubject(log, i),
 				Phrase:   "has too few copies left",
-				Nodeset:  cluster.Describe(members),
+				Nodeset:  cluster.FormatMembers(members),
 				Observed: have + " with its records",
 				Expected: "at least " + want,
 				Why: fmt.Sprintf("The segment needs replication %v. The next lost disk may take the last copy of a record.",
 					placement.Replication),
-				At:      log.ReplicationAt(i),
-				Related: relatedMembers(pass, members, cluster.Member.Lost),
+				Pos:     log.ReplicationPos(i),
+				Related: relatedMembers(pass, members, cluster.Member.IsLost),
 				Steps:   replaceSegmentSteps(pass, log, i),
 			}
 			if len(left) == 0 {

@@ -16,8 +16,8 @@ import (
 // of each record.
 func describeServers(c *serverconfig.Server) (name string, several bool) {
 	switch {
-	case c.Container != nil && c.Container.Nodes > 1:
-		return fmt.Sprintf("%s (%d nodes)", c.Container.Name, c.Container.Nodes), true
+	case c.Container != nil && c.Container.Replicas > 1:
+		return fmt.Sprintf("%s (%d nodes)", c.Container.Name, c.Container.Replicas), true
 	case c.Container != nil && c.Container.Name != "":
 		return c.Container.Name.String(), false
 	case c.NodeName != "":
@@ -36,7 +36,7 @@ func serverName(c *serverconfig.Server) string {
 func countContainerNodes(all []*serverconfig.Server) (nodes int) {
 	for _, config := range all {
 		if config.Container != nil {
-			nodes += config.Container.Nodes
+			nodes += config.Container.Replicas
 		}
 	}
 	return nodes
@@ -49,20 +49,20 @@ func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
 	if c.Container != nil {
 		name = cmp.Or(c.Container.Name, name)
 	}
-	return lint.SubjectSetting(subjectPart(cmp.Or(string(name), setting)))
+	return lint.SettingSubject(subjectPart(cmp.Or(string(name), setting)))
 }
 
 // reportSetting reports the finding f about a setting of a server. Servers can share files and
 // variables, so each position is reported only once. It sets the subject, and fills in defaults for
 // an empty position, title, explanation or list of steps.
 func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
-	f.At = cmp.Or(f.At, config.At(setting))
-	if pass.Places[f.At] {
+	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
+	if pass.ReportedPositions[f.Pos] {
 		return
 	}
-	pass.Places[f.At] = true
-	written := config.Written(setting)
-	f.Subject = lint.SubjectSetting(subjectPart(setting))
+	pass.ReportedPositions[f.Pos] = true
+	written := config.Spelling(setting)
+	f.Subject = lint.SettingSubject(subjectPart(setting))
 	f.Title = cmp.Or(f.Title, written+" "+f.Phrase)
 	f.Why = cmp.Or(f.Why, "The server does not start with it.")
 	if f.Steps == nil {
@@ -74,7 +74,7 @@ func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string,
 // configuredCopies returns the number of copies that default-replication asks for, or 0 if that
 // setting is absent or invalid.
 func configuredCopies(c *serverconfig.Server) int {
-	replication, _ := cluster.ParseReplication(c.Value("default-replication"))
+	replication, _ := cluster.ParseReplication(c.FormatValue("default-replication"))
 	return replication.Copies()
 }
 
@@ -83,12 +83,12 @@ func configuredCopies(c *serverconfig.Server) int {
 // metadata server address. The result is nil if the capture contains a real cluster, whose nodes
 // are the better source.
 func plannedClusters(pass *lint.Pass) (clusters [][]*serverconfig.Server) {
-	if !pass.Snapshot.OnlySettings() {
+	if !pass.Snapshot.HasOnlySettings() {
 		return nil
 	}
 	related := make(map[any]int)
 	for _, config := range pass.Snapshot.Configs {
-		if config.Mounted || config.Container != nil && config.Container.Nodes == 0 {
+		if config.Mounted || config.Container != nil && config.Container.Replicas == 0 {
 			continue
 		}
 		var keys []any
@@ -142,7 +142,7 @@ type discoveryAddress struct {
 // usesExternalMetadataStore reports whether the configuration selects a metadata store other than
 // the built-in one.
 func usesExternalMetadataStore(c *serverconfig.Server) bool {
-	return c.Has(snapshots.MetadataStore) && !isBuiltinMetadataStore(c.Value(snapshots.MetadataStore))
+	return c.Has(snapshots.SettingMetadataClientType) && !isBuiltinMetadataStore(c.FormatValue(snapshots.SettingMetadataClientType))
 }
 
 // isBuiltinMetadataStore reports whether kind selects Restate's built-in metadata store, which is
@@ -157,7 +157,7 @@ func metadataServerEndpoints(c *serverconfig.Server) []endpoint {
 	if usesExternalMetadataStore(c) {
 		return nil
 	}
-	return settingEndpoints(c, snapshots.MetadataAddresses)
+	return settingEndpoints(c, snapshots.SettingMetadataAddresses)
 }
 
 // maxAddresses limits the addresses that are parsed per setting, because many servers can share one
@@ -165,7 +165,7 @@ func metadataServerEndpoints(c *serverconfig.Server) []endpoint {
 const maxAddresses = 100
 
 func settingEndpoints(c *serverconfig.Server, setting string) (list []endpoint) {
-	texts := c.Texts(setting)
+	texts := c.Strings(setting)
 	for _, address := range texts[:min(len(texts), maxAddresses)] {
 		if at, ok := parseEndpoint(text.Untrusted(address)); ok {
 			list = append(list, at)

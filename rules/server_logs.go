@@ -16,8 +16,8 @@ import (
 
 // stepsByLoggedReason maps the failure reasons that servers log to their remediation.
 var stepsByLoggedReason = map[serverlog.Reason]lint.Step{
-	serverlog.DiskFull:      {Do: message.New("Free space on its disk, then restart the server.")},
-	serverlog.NewerMetadata: {Do: message.New("Start the newer release on all nodes again.")},
+	serverlog.ReasonDiskFull:      {Do: message.New("Free space on its disk, then restart the server.")},
+	serverlog.ReasonNewerMetadata: {Do: message.New("Start the newer release on all nodes again.")},
 }
 
 // readLogStep returns the step to read a node's server log. hint, which may be nil, is appended as
@@ -33,23 +33,23 @@ func readLogStep(node fmt.Stringer, hint message.Message) lint.Step {
 func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
 	i := slices.IndexFunc(p.Snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
 		if partition != nil {
-			return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(*partition) && (node == 0 || t.By.Node.ID == node)
+			return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(*partition) && (node == 0 || t.Process.Node.ID == node)
 		}
-		return t.Kind != serverlog.ProcessorFailed && t.By.Node.ID == node
+		return t.Kind != serverlog.ProcessorFailed && t.Process.Node.ID == node
 	})
 	if i < 0 {
 		return
 	}
 	t := &p.Snapshot.UnresolvedErrors[i]
-	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.By.Node.ID,
-		t.At.UTC().Format(time.DateTime), t.Reason, f.Why))
-	f.AddRelated(t.Source.At(t.Offset, ""), "the log says why")
+	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.Process.Node.ID,
+		t.Time.UTC().Format(time.DateTime), t.Reason, f.Why))
+	f.AddRelated(t.Source.Pos(t.Offset, ""), "the log says why")
 	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s lint.Step) bool { return s.Action == remediation.DiagnoseCrashLoop })
-	if t.Reason == serverlog.ForeignSnapshots {
+	if t.Reason == serverlog.ReasonForeignSnapshots {
 		f.Steps = append(stepsFor(p, remediation.ChangeSnapshotDestination, message.Args{}), f.Steps...)
 	}
-	if t.About != "" {
-		f.Steps = stepsFor(p, remediation.KillInvocation, message.Args{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
+	if t.Subject != "" {
+		f.Steps = stepsFor(p, remediation.KillInvocation, message.Args{Partitions: []cluster.PartitionID{*partition}, Text: t.Subject})
 	}
 	if remedy, known := stepsByLoggedReason[t.Reason]; known {
 		f.Steps = append([]lint.Step{remedy}, f.Steps...)

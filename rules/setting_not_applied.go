@@ -61,13 +61,13 @@ var _ = register(lint.Rule{
 				}
 				pass.Report(lint.Finding{
 					Subject:      lint.Subject{Node: &id, NodeName: config.NodeName},
-					Phrase:       "runs without the new " + wording.And(settings) + " of restate.toml",
-					PluralPhrase: "run without the new " + wording.And(settings) + " of restate.toml",
-					Observed:     id.String() + " has another value of " + wording.And(settings),
+					Phrase:       "runs without the new " + wording.JoinAnd(settings) + " of restate.toml",
+					PluralPhrase: "run without the new " + wording.JoinAnd(settings) + " of restate.toml",
+					Observed:     id.String() + " has another value of " + wording.JoinAnd(settings),
 					Expected:     "the values of " + config.Source.Name.String(),
 					Why:          "The server did not take over the file, or reads another one.",
-					At:           config.At(settings[0]),
-					Related:      lint.See(liveSetting(pass, id, settings[0]).At(), "what %v runs with", id),
+					Pos:          config.Pos(settings[0]),
+					Related:      lint.RelatedAt(liveSetting(pass, id, settings[0]).Pos(), "what %v runs with", id),
 					Steps:        []lint.Step{restartStep(pass, sentence, pass.Snapshot.Nodes.Get(id))},
 				})
 			}
@@ -79,19 +79,20 @@ var _ = register(lint.Rule{
 // configuration file, allowing for different spellings of sizes and durations. known is false if
 // the two cannot be compared.
 func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known bool) {
-	if running.Is(serverconfig.Redacted) {
+	if running.HasValue(serverconfig.Redacted) {
 		return false, false
 	}
 	switch value := value.(type) {
 	case bool:
-		return running.Is(strconv.FormatBool(value)), true
+		return running.HasValue(strconv.FormatBool(value)), true
 	case int64:
-		return running.Is(strconv.FormatInt(value, 10)) || value >= 0 && running.Is(serverconfig.FormatSize(uint64(value))), true
+		return running.HasValue(strconv.FormatInt(value, 10)) ||
+			value >= 0 && running.HasValue(serverconfig.FormatSize(uint64(value))), true
 	case []any:
-		known = running.Key == snapshots.MetadataAddresses
-		return known && maps.Equal(endpointSet(value), endpointSet(running.Texts())), known
+		known = running.Key == snapshots.SettingMetadataAddresses
+		return known && maps.Equal(endpointSet(value), endpointSet(running.StringList())), known
 	case string:
-		if running.Is(value) {
+		if running.HasValue(value) {
 			return true, true
 		}
 		forms := []string{value} // 5m can mean five minutes or five megabytes
@@ -103,15 +104,15 @@ func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known 
 		}
 		if slices.Contains(comparableStringSettings, running.Key) {
 			// captures omit credentials
-			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), snapshots.WithoutLogin(value))
+			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), snapshots.StripURLCredentials(value))
 		}
-		return slices.ContainsFunc(forms, running.Is), len(forms) > 1
+		return slices.ContainsFunc(forms, running.HasValue), len(forms) > 1
 	}
 	return false, false
 }
 
 // comparableStringSettings are the string settings whose values have only one spelling.
-var comparableStringSettings = []string{snapshots.SnapshotDestination, snapshots.MetadataStore, "metadata-client.path",
+var comparableStringSettings = []string{snapshots.SettingSnapshotDestination, snapshots.SettingMetadataClientType, "metadata-client.path",
 	"bifrost.default-provider"}
 
 func endpointSet[T any](addresses []T) map[endpoint]bool {
@@ -128,8 +129,8 @@ func endpointSet[T any](addresses []T) map[endpoint]bool {
 func loggedConfigFile(s *snapshots.Snapshot, id cluster.NodeID) (file string) {
 	for _, log := range s.ServerLogs {
 		for _, process := range log.Processes {
-			if process.Node.ID == id && process.Config != "" {
-				file = process.Config
+			if process.Node.ID == id && process.ConfigPath != "" {
+				file = process.ConfigPath
 			}
 		}
 	}
@@ -144,15 +145,15 @@ var perNodeSettings = []string{"node-name", "cluster-name", "force-node-id", "lo
 
 // configAppliesTo reports whether config belongs to the node id. A configuration without a node
 // name applies to all nodes.
-func configAppliesTo(live *snapshots.Live, config *serverconfig.Server, id cluster.NodeID) bool {
+func configAppliesTo(live *snapshots.LiveState, config *serverconfig.Server, id cluster.NodeID) bool {
 	return config.NodeName == "" || slices.ContainsFunc(live.SettingsOf("node-name"), func(s *snapshots.Setting) bool {
-		return s.Node == id && s.Is(string(config.NodeName))
+		return s.Node == id && s.HasValue(string(config.NodeName))
 	})
 }
 
 // isOverridden reports whether an environment variable, a compose file or a Kubernetes manifest in
 // the capture overrides the setting.
 func isOverridden(s *snapshots.Snapshot, setting string) bool {
-	return slices.Contains(s.Overridden, setting) ||
+	return slices.Contains(s.EnvOverrides, setting) ||
 		slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Has(setting) })
 }

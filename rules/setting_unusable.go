@@ -28,11 +28,11 @@ var _ = register(lint.Rule{
 
 func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 	release := releaseForConfig(pass, config)
-	if config.NoTOML.Source != nil {
+	if config.SyntaxErrorPos.Source != nil {
 		reportSetting(pass, config, "syntax", lint.Finding{
 			Title:    "The configuration is not valid TOML",
 			Expected: "TOML",
-			At:       config.NoTOML,
+			Pos:      config.SyntaxErrorPos,
 			Steps:    manualStep("Correct this line. Texts need quotes, and a name may stand only once."),
 		})
 	}
@@ -40,19 +40,19 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 		if slices.Contains(placeholderProneSettings, setting) && reportPlaceholder(pass, config, setting) {
 			continue
 		}
-		if known := serverconfig.Find(setting); config.Refused(setting) && known.ReadBy(release) {
-			expected := cmp.Or(known.Instead(value, !config.InFile(setting)), known.Takes())
+		if known := serverconfig.LookupSetting(setting); config.HasInvalidValue(setting) && known.IsReadBy(release) {
+			expected := cmp.Or(known.SuggestValue(value, !config.IsSetInFile(setting)), known.ExpectedValues())
 			reportSetting(pass, config, setting,
 				addStoreFallbackWarning(config, setting, lint.Finding{Phrase: "must be " + expected, Expected: expected}))
 		}
 	}
-	if config.Container != nil && config.Container.Open {
+	if config.Container != nil && config.Container.HasExternalSettings {
 		return
 	}
-	missing := config.Missing()
+	missing := config.MissingRequired()
 	for _, setting := range slices.Sorted(maps.Keys(missing)) {
-		if serverconfig.Ignored(setting, release) == "" {
-			names := wording.And(mapSlice(missing[setting], func(name string) string { return config.Spelt(name, setting) }))
+		if serverconfig.IgnoredPrefix(setting, release) == "" {
+			names := wording.JoinAnd(mapSlice(missing[setting], func(name string) string { return config.SpellingLike(name, setting) }))
 			f := lint.Finding{Phrase: "needs " + names, Expected: names + " as well", Steps: manualStep("Set {} as well.", names)}
 			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, f))
 		}
@@ -68,9 +68,9 @@ var externalStoreSettingPattern = regexp.MustCompile(`^metadata-client\.(?:type|
 // built-in store.
 func addStoreFallbackWarning(config *serverconfig.Server, setting string, f lint.Finding) lint.Finding {
 	if externalStoreSettingPattern.MatchString(setting) && usesExternalMetadataStore(config) &&
-		config.Get(snapshots.MetadataStore) != "etcd" {
+		config.Get(snapshots.SettingMetadataClientType) != "etcd" {
 		f.Phrase += ", or the server keeps its metadata on its own disk"
-		f.Why = "It ignores " + snapshots.MetadataStore + " after any mistake beside it, without a word."
+		f.Why = "It ignores " + snapshots.SettingMetadataClientType + " after any mistake beside it, without a word."
 	}
 	return f
 }
@@ -80,16 +80,17 @@ const placeholderImpact = "The server does not start with it, or nobody reaches 
 // reportPlaceholder reports an unexpanded placeholder or an example domain in a setting, and
 // returns whether it found one.
 func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting string) bool {
-	for _, text := range config.Texts(setting) {
-		if found := serverconfig.Placeholder.FindString(text); found != "" {
+	for _, text := range config.Strings(setting) {
+		if found := serverconfig.PlaceholderPattern.FindString(text); found != "" {
 			f := lint.Finding{
-				Phrase:   "has a placeholder that nobody filled in: " + serverconfig.ShownPlaceholder(found),
+				Phrase:   "has a placeholder that nobody filled in: " + serverconfig.FormatPlaceholder(found),
 				Expected: "the real value",
 				Why:      placeholderImpact,
 			}
-			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.InFile(setting) && serverconfig.Searchable.MatchString(found) {
+			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.IsSetInFile(setting) &&
+				serverconfig.ShellSafePlaceholderPattern.MatchString(found) {
 				f.Steps = manualStep("Declare {} in env, and {} below it. Kubernetes fills in variables only there.",
-					strings.TrimSuffix(variable, ")"), config.Written(setting))
+					strings.TrimSuffix(variable, ")"), config.Spelling(setting))
 			}
 			reportSetting(pass, config, setting, f)
 			return true
@@ -111,7 +112,7 @@ func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting str
 
 // placeholderProneSettings are the settings that documentation shows with placeholder values.
 var placeholderProneSettings = []string{"node-name", "cluster-name", "advertised-address", "advertised-host",
-	snapshots.MetadataAddresses, "metadata-client.path", snapshots.SnapshotDestination,
+	snapshots.SettingMetadataAddresses, "metadata-client.path", snapshots.SettingSnapshotDestination,
 	"admin.advertised-admin-endpoint", "ingress.advertised-ingress-endpoint"}
 
 var exampleDomainPattern = regexp.MustCompile(`\bexample\.(?:com|org|net)\b`)

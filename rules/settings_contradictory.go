@@ -23,7 +23,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Run: func(pass *lint.Pass) {
-		if !pass.Snapshot.OnlySettings() {
+		if !pass.Snapshot.HasOnlySettings() {
 			return // the nodes of a real cluster are the better source
 		}
 		for _, config := range pass.Snapshot.Configs {
@@ -87,21 +87,21 @@ func (c contradiction) appliesTo(config *serverconfig.Server) bool {
 func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
 	value, wanted := "none", true
 	switch {
-	case config.Refused(setting):
+	case config.HasInvalidValue(setting):
 		return false // an invalid value allows no conclusion
 	case config.Get(setting) != nil:
-		value = config.Value(setting)
-	case strings.HasSuffix(setting, "aws-allow-http") && config.Reads("AWS_ALLOW_HTTP"):
+		value = config.FormatValue(setting)
+	case strings.HasSuffix(setting, "aws-allow-http") && config.HasVariable("AWS_ALLOW_HTTP"):
 		value = "true"
-	case config.Has(setting) || config.Reads(setting) || config.Container != nil && config.Container.Open:
+	case config.Has(setting) || config.HasVariable(setting) || config.Container != nil && config.Container.HasExternalSettings:
 		return false // the value comes from a source that was not captured
-	case config.Container == nil && serverconfig.Find(setting) == nil:
+	case config.Container == nil && serverconfig.LookupSetting(setting) == nil:
 		return false // a TOML file does not show environment variables
 	}
 	if rest, ok := strings.CutPrefix(pattern, "!"); ok {
 		pattern, wanted = rest, false
 	}
-	return !serverconfig.Placeholder.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
+	return !serverconfig.PlaceholderPattern.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
 }
 
 const (
@@ -151,46 +151,46 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 // interval is the name of the setting within worker.snapshots.
 func needsDestination(interval string) contradiction {
 	return contradiction{
-		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{snapshots.SnapshotDestination: unsetPattern},
+		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{snapshots.SettingSnapshotDestination: unsetPattern},
 		phrase: "needs a destination", expected: "worker.snapshots.destination as well",
 		fix: message.New("Set worker.snapshots.destination, or take the interval out."),
 	}
 }
 
 var contradictions = slices.Concat(
-	s3Contradictions(snapshotSettingsPrefix, settingPatterns{snapshots.SnapshotDestination: s3URLPattern}),
+	s3Contradictions(snapshotSettingsPrefix, settingPatterns{snapshots.SettingSnapshotDestination: s3URLPattern}),
 	s3Contradictions(metadataClientPrefix, settingPatterns{
-		snapshots.MetadataStore:       "^object-store$",
-		metadataClientPrefix + "path": s3URLPattern,
+		snapshots.SettingMetadataClientType: "^object-store$",
+		metadataClientPrefix + "path":       s3URLPattern,
 	}),
 	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
-		setting: snapshots.SnapshotDestination, valuePattern: "!" + bucketURLPattern,
+		setting: snapshots.SettingSnapshotDestination, valuePattern: "!" + bucketURLPattern,
 		phrase: "leads to no bucket", expected: "an address that begins with s3://, gs:// or az://",
 		fix: message.New("Write the address of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: snapshots.SnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
+		setting: snapshots.SettingSnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
 		conditions: settingPatterns{azureAccountVariable: unsetPattern},
 		phrase:     "needs " + azureAccountVariable,
 		expected:   "the name of the storage account in " + azureAccountVariable,
 		fix:        message.New("Set {} in the environment of the container.", azureAccountVariable),
 	}, {
 		setting: metadataClientPrefix + "path", valuePattern: "!^(s3|gs)://.",
-		conditions: settingPatterns{snapshots.MetadataStore: "^object-store$"},
+		conditions: settingPatterns{snapshots.SettingMetadataClientType: "^object-store$"},
 		phrase:     "leads to no bucket", expected: "an address that begins with s3:// or gs://",
 		fix: message.New("Write the address of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: metadataClientPrefix + "path", conditions: settingPatterns{snapshots.MetadataStore: unsetPattern},
+		setting: metadataClientPrefix + "path", conditions: settingPatterns{snapshots.SettingMetadataClientType: unsetPattern},
 		phrase:   "is ignored without metadata-client.type: the server keeps its metadata on its own disk",
 		expected: `metadata-client.type = "object-store"`,
 		why:      "Without a type, the server takes its own store, and says nothing.",
 		fix:      message.New(`Set metadata-client.type to "object-store", or take the path out.`),
 	}, {
-		setting: snapshots.MetadataStore, valuePattern: "^(object-store|etcd|dynamo-db)$",
+		setting: snapshots.SettingMetadataClientType, valuePattern: "^(object-store|etcd|dynamo-db)$",
 		conditions: settingPatterns{"roles": "none|metadata-server"},
 		phrase:     "does not go with the role metadata-server, which nodes have by default", expected: "roles without metadata-server",
 		fix: message.New(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
 	}, {
-		setting: metadataClientPrefix + "address", conditions: settingPatterns{snapshots.MetadataAddresses: "!" + unsetPattern},
+		setting: metadataClientPrefix + "address", conditions: settingPatterns{snapshots.SettingMetadataAddresses: "!" + unsetPattern},
 		phrase: "stands beside metadata-client.addresses", expected: "one of them", fix: message.New("Take metadata-client.address out."),
 	}, {
 		setting: "tls.require-client-auth", valuePattern: "true", conditions: settingPatterns{"tls.allowed-subject-names": unsetPattern},
@@ -251,9 +251,9 @@ func (l listener) bindAddress(config *serverconfig.Server) (setting, host, port 
 		if !config.Has(setting) {
 			continue
 		}
-		address, err := netip.ParseAddrPort(config.Value(setting))
+		address, err := netip.ParseAddrPort(config.FormatValue(setting))
 		if err != nil {
-			return setting, "", config.Value(setting)
+			return setting, "", config.FormatValue(setting)
 		}
 		if !address.Addr().IsUnspecified() {
 			host = address.Addr().String()
@@ -316,7 +316,7 @@ func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
 				Observed: fmt.Sprintf("Restate %v does not know the path there", release),
 				Expected: l.healthPath + " at port " + probe.Port,
 				Why:      "The container never counts as healthy. It is restarted again and again, or gets no requests.",
-				At:       config.Source.At(probe.Start, ""),
+				Pos:      config.Source.Pos(probe.Offset, ""),
 				Steps:    manualStep("Ask for {} at port {} instead.", l.healthPath, probe.Port),
 			})
 		}

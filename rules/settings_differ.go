@@ -22,17 +22,17 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Run: func(pass *lint.Pass) {
-		if pass.Snapshot.OnlySettings() {
+		if pass.Snapshot.HasOnlySettings() {
 			for _, configs := range plannedClusters(pass) {
 				compareSettings(pass, collectConfigSettings(configs))
 			}
 			return
 		}
-		if !pass.Has(documents.NodesConfig) {
+		if !pass.RequireDocuments(documents.NodesConfig) {
 			return
 		}
 		nodes := collectNodeSettings(pass)
-		pass.Requires(len(nodes) > 0, documents.LiveConfig)
+		pass.Require(len(nodes) > 0, documents.LiveConfig)
 		compareSettings(pass, nodes)
 	},
 })
@@ -49,13 +49,13 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 			checkAutoProvision(pass, nodes)
 		} else if len(groups) > 1 && len(minors) < 2 {
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectSetting(key),
+				Subject:  lint.SettingSubject(key),
 				Title:    "The nodes have different values of " + key,
 				Observed: "one value on " + strings.Join(mapSlice(groups, nodeNames), ", another one on "),
 				Expected: "one value on all nodes",
 				Why:      "Nodes that must work in the same way do not.",
 				// the last group has a non-empty value
-				At: groups[len(groups)-1][0].position(key),
+				Pos: groups[len(groups)-1][0].position(key),
 				Steps: []lint.Step{restartStep(pass,
 					message.New("Set {} to the same value on all nodes, and restart them one after the other.", key))},
 			})
@@ -78,24 +78,24 @@ func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
 		return
 	}
 	if len(groupBySettingValue(nodes, "metadata-client.path")) < 2 &&
-		!isBuiltinMetadataStore(provisioners[0].values[snapshots.MetadataStore]) {
+		!isBuiltinMetadataStore(provisioners[0].values[snapshots.SettingMetadataClientType]) {
 		return // nodes that share an etcd or a bucket form one cluster in any start order
 	}
 	written := cmp.Or(provisioners[0].autoProvisionName, autoProvisionSetting)
 	f := lint.Finding{
-		Subject:  lint.SubjectSetting(autoProvisionSetting),
+		Subject:  lint.SettingSubject(autoProvisionSetting),
 		Title:    nodeNames(provisioners) + " may each start a cluster of their own",
 		Observed: "auto-provision = true on each",
 		Expected: "auto-provision on one node at most",
 		Why:      "A node that starts with an empty disk does not join the others then.",
-		At:       provisioners[0].position(autoProvisionSetting),
+		Pos:      provisioners[0].position(autoProvisionSetting),
 		Steps:    manualStep("Set {} = false on all nodes but one.", written),
 	}
 	if provisioners[0].shared {
 		f.Steps = []lint.Step{{Do: message.New("Set {} = false.", written)},
 			{Do: message.New("Once all nodes run, make the cluster."), Command: message.New("restatectl provision")}}
 	}
-	if pass.Snapshot.OnlySettings() && len(pass.Snapshot.DeploymentFiles) > 0 {
+	if pass.Snapshot.HasOnlySettings() && len(pass.Snapshot.DeploymentFiles) > 0 {
 		f.Severity = lint.Error
 	}
 	pass.Report(f)
@@ -119,7 +119,7 @@ type nodeSettings struct {
 }
 
 func nodeNames(nodes []nodeSettings) string {
-	return wording.And(mapSlice(nodes, func(n nodeSettings) string { return n.name }))
+	return wording.JoinAnd(mapSlice(nodes, func(n nodeSettings) string { return n.name }))
 }
 
 // isComparedSetting reports whether the rule compares the setting key across nodes.
@@ -131,7 +131,7 @@ func isComparedSetting(key string) bool {
 // captured, it falls back to the configuration files that name a node.
 func collectNodeSettings(pass *lint.Pass) (nodes []nodeSettings) {
 	s := pass.Snapshot
-	if !s.Captured(documents.LiveConfig) {
+	if !s.IsFullyCaptured(documents.LiveConfig) {
 		return collectConfigSettings(filter(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
 	}
 	indexByNode := make(map[cluster.NodeID]int)
@@ -141,7 +141,7 @@ func collectNodeSettings(pass *lint.Pass) (nodes []nodeSettings) {
 		if !known {
 			place = len(nodes)
 			indexByNode[setting.Node] = place
-			at := func(key string) text.Position { return liveSetting(pass, setting.Node, key).At() }
+			at := func(key string) text.Position { return liveSetting(pass, setting.Node, key).Pos() }
 			nodes = append(nodes, nodeSettings{name: setting.Node.String(), values: make(map[string]string), position: at})
 		}
 		if isComparedSetting(setting.Key) {
@@ -155,13 +155,13 @@ func collectNodeSettings(pass *lint.Pass) (nodes []nodeSettings) {
 func collectConfigSettings(configs []*serverconfig.Server) (nodes []nodeSettings) {
 	for _, config := range configs {
 		name, several := describeServers(config)
-		node := nodeSettings{name, make(map[string]string), config.At, several, config.Written(autoProvisionSetting)}
+		node := nodeSettings{name, make(map[string]string), config.Pos, several, config.Spelling(autoProvisionSetting)}
 		for key := range config.All() {
 			if isComparedSetting(key) {
-				node.values[key] = config.Value(key)
+				node.values[key] = config.FormatValue(key)
 			}
 		}
-		if config.Provisions() && (config.Container == nil || !config.Container.Provisioned) {
+		if config.AutoProvisions() && (config.Container == nil || !config.Container.OperatorProvisions) {
 			node.values[autoProvisionSetting] = "true"
 		}
 		nodes = append(nodes, node)

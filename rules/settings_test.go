@@ -18,7 +18,7 @@ func TestRules_NameOnlyKnownSettings(t *testing.T) {
 		names = slices.AppendSeq(append(names, c.setting), maps.Keys(c.conditions))
 	}
 	for _, name := range names {
-		if isVariable := name == strings.ToUpper(name); serverconfig.Find(name) == nil && !isVariable {
+		if isVariable := name == strings.ToUpper(name); serverconfig.LookupSetting(name) == nil && !isVariable {
 			t.Errorf("%s is not a known setting", name)
 		}
 	}

@@ -20,7 +20,7 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
-			pass.Requires(s.Document(kind) != nil, kind)
+			pass.Require(s.Document(kind) != nil, kind)
 		}
 		foreign := make(map[cluster.PartitionID]bool)
 		checkOrigin := func(o *repository.Origin, more func() lint.Finding) {
@@ -30,8 +30,8 @@ var _ = register(lint.Rule{
 			}
 			if id := o.Partition; f.Phrase != "" && !foreign[id] {
 				foreign[id] = true
-				if o.Under {
-					id = o.Labelled
+				if o.HasPathPartition {
+					id = o.PathPartition
 				}
 				f.Subject = lint.Subject{Partition: &id}
 				f.Why = "No new copy can start from it, or it starts with wrong data."
@@ -39,7 +39,7 @@ var _ = register(lint.Rule{
 					{Do: message.New("Check worker.snapshots.destination: each cluster needs a prefix of its own.")},
 					{Command: createSnapshotCommand(id)},
 				}
-				if name, fingerprint := s.Foreign(o); name || fingerprint {
+				if name, fingerprint := s.OriginMismatch(o); name || fingerprint {
 					f.Steps[0] = lint.Step{
 						Do:      message.New("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."),
 						Warning: message.New("Delete no snapshot: the other cluster needs them."),
@@ -63,14 +63,14 @@ var _ = register(lint.Rule{
 // cluster, partition or log. Otherwise it returns the zero Finding.
 func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (f lint.Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
-	switch name, fingerprint := pass.Snapshot.Foreign(o); {
+	switch name, fingerprint := pass.Snapshot.OriginMismatch(o); {
 	case name:
 		return lint.Finding{
 			Phrase:       fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
 			PluralPhrase: fmt.Sprintf("have snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
 			Observed:     fmt.Sprintf("cluster name %q", o.ClusterName),
 			Expected:     fmt.Sprintf("cluster name %q", nodes.ClusterName),
-			At:           o.ClusterAt,
+			Pos:          o.ClusterNamePos,
 		}
 	case fingerprint:
 		return lint.Finding{
@@ -78,23 +78,23 @@ func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (f lint.Findi
 			PluralPhrase: "have snapshots of another cluster",
 			Observed:     fmt.Sprintf("fingerprint %v", o.Fingerprint),
 			Expected:     fmt.Sprintf("fingerprint %v", nodes.Fingerprint),
-			At:           o.FingerprintAt,
-			Related:      lint.See(nodes.FingerprintAt, "the cluster has the fingerprint %v", nodes.Fingerprint),
+			Pos:          o.FingerprintPos,
+			Related:      lint.RelatedAt(nodes.FingerprintPos, "the cluster has the fingerprint %v", nodes.Fingerprint),
 		}
-	case o.Under && o.Labelled != o.Partition:
+	case o.HasPathPartition && o.PathPartition != o.Partition:
 		return lint.Finding{
 			Phrase:   fmt.Sprintf("has a snapshot of partition %d", o.Partition),
 			Observed: fmt.Sprintf("partition %d", o.Partition),
-			Expected: fmt.Sprintf("partition %d", o.Labelled),
-			At:       lint.WholeDocument(o.Document),
+			Expected: fmt.Sprintf("partition %d", o.PathPartition),
+			Pos:      lint.DocumentPos(o.Document),
 		}
 	case partition != nil && o.HasLog && partition.Log != o.Log:
 		return lint.Finding{
 			Phrase:   fmt.Sprintf("has a snapshot that goes on with log %d, not %d", o.Log, partition.Log),
 			Observed: fmt.Sprintf("log %d", o.Log),
 			Expected: fmt.Sprintf("log %d", partition.Log),
-			At:       o.LogAt,
-			Related:  lint.See(partition.At, "the partition in the table"),
+			Pos:      o.LogPos,
+			Related:  lint.RelatedAt(partition.Pos, "the partition in the table"),
 		}
 	}
 	return f
@@ -105,15 +105,15 @@ func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (f lint.Findi
 func keyRangeMismatchFinding(pass *lint.Pass, stored *repository.StoredSnapshot) (f lint.Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
 	if partition == nil || !stored.HasRange || partition.Start == stored.Start && partition.End == stored.End ||
-		pass.Snapshot.Inexact(stored.Document) || pass.Snapshot.Inexact(pass.Snapshot.Partitions.Document) {
+		pass.Snapshot.HasInexactNumbers(stored.Document) || pass.Snapshot.HasInexactNumbers(pass.Snapshot.Partitions.Document) {
 		return f
 	}
 	return lint.Finding{
 		Phrase:   "has a snapshot with other keys",
 		Observed: fmt.Sprintf("keys %d to %d", stored.Start, stored.End),
 		Expected: fmt.Sprintf("keys %d to %d", partition.Start, partition.End),
-		At:       stored.RangeAt,
-		Related:  lint.See(partition.At, "the partition in the table"),
+		Pos:      stored.RangePos,
+		Related:  lint.RelatedAt(partition.Pos, "the partition in the table"),
 	}
 }
 
@@ -133,8 +133,8 @@ func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapsho
 		Phrase:   "has a snapshot with more records than its log",
 		Observed: fmt.Sprintf("min_applied_lsn %d", latest.MinAppliedLSN),
 		Expected: fmt.Sprintf("an LSN below %d", end),
-		At:       latest.At,
-		Related:  lint.See(log.SegmentAt(len(log.Segments)-1), "log %d is sealed at LSN %d", log.ID, end),
+		Pos:      latest.Pos,
+		Related:  lint.RelatedAt(log.SegmentPos(len(log.Segments)-1), "log %d is sealed at LSN %d", log.ID, end),
 	}
 }
 
@@ -144,8 +144,8 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 	repo := pass.Snapshot.Repository
 	missing := func(s *repository.PartitionSnapshot) bool {
 		folder, known := repo.Folder(latest, s.Path)
-		return s.Path != "" && pass.Requires(known, documents.SnapshotRepository) && !folder.Metadata &&
-			pass.Snapshot.Captured(documents.SnapshotRepository)
+		return s.Path != "" && pass.Require(known, documents.SnapshotRepository) && !folder.HasMetadata &&
+			pass.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
 	}
 	finding := func(which, phrase, pluralPhrase string, s *repository.PartitionSnapshot) lint.Finding {
 		return lint.Finding{
@@ -155,7 +155,7 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 			Observed:     fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
 			Expected:     "the folder of the snapshot, with its metadata.json",
 			Why:          "No new copy of the partition can start from it.",
-			At:           s.At,
+			Pos:          s.Pos,
 			Steps: []lint.Step{{
 				Do:      message.New("Create a snapshot while a node that holds the partition runs."),
 				Command: createSnapshotCommand(latest.Partition),
@@ -164,14 +164,14 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 	}
 	if missing(&latest.PartitionSnapshot) {
 		pass.Report(finding("latest", "is without its newest snapshot", "are without their newest snapshots", &latest.PartitionSnapshot))
-	} else if of, file, size := repo.Cut(latest.Partition, latest.Path); of != nil {
+	} else if of, file, size := repo.FindDamagedFile(latest.Partition, latest.Path); of != nil {
 		f := finding("latest", "has a damaged newest snapshot", "have damaged newest snapshots", &latest.PartitionSnapshot)
 		f.Observed = fmt.Sprintf("%s has %d bytes", file.Name, size)
 		f.Expected = fmt.Sprintf("%d bytes, as its metadata.json says", file.Size)
 		if size == 0 {
 			f.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
 		}
-		f.AddRelated(of.FilesAt, "the files of the snapshot")
+		f.AddRelated(of.FilesPos, "the files of the snapshot")
 		pass.Report(f)
 	}
 	for i := range latest.Retained {
@@ -197,7 +197,7 @@ func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 			Observed: fmt.Sprintf("snapshot %s, up to LSN %d, in place %d", s.ID, s.MinAppliedLSN, i+1),
 			Expected: "the latest snapshot first, and then older ones",
 			Why:      "Somebody edited latest.json, or two clusters write it.",
-			At:       s.At,
+			Pos:      s.Pos,
 			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
 		})
 		return

@@ -18,7 +18,7 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
 		services := make(map[text.Untrusted]*schema.ServiceRevision)
-		for _, list := range registry.Serving() {
+		for _, list := range registry.ServicesByDeployment() {
 			for _, service := range list {
 				services[service.Name] = service
 			}
@@ -27,21 +27,21 @@ var _ = register(lint.Rule{
 			subscription := &registry.Subscriptions[i]
 			service, missing := services[subscription.Service], "service "+subscription.Service.String()
 			switch {
-			case !pass.Requires(subscription.Service != "", documents.SchemaRegistry):
+			case !pass.Require(subscription.Service != "", documents.SchemaRegistry):
 				continue
 			case service == nil:
-			case subscription.Handler != "" && len(service.Handlers) > 0 && !service.Has(subscription.Handler):
+			case subscription.Handler != "" && len(service.Handlers) > 0 && !service.HasHandler(subscription.Handler):
 				missing = fmt.Sprintf("handler %s of service %s", subscription.Handler, subscription.Service)
 			default:
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(documents.SchemaRegistry, subscription.ID.String()),
+				Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()),
 				Title:    fmt.Sprintf("Kafka subscription %s delivers to the %s, which does not exist", subscription.ID, missing),
 				Observed: "no " + missing,
 				Expected: "a service and handler that are registered",
 				Why:      "The records of the topic are not delivered.",
-				At:       subscription.At,
+				Pos:      subscription.Pos,
 				Steps:    []lint.Step{{Command: message.New("restate subscriptions list")}},
 			})
 		}

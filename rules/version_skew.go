@@ -20,7 +20,7 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
-		running := filter(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Condition.IsUnresponsive(n.ID) })
+		running := filter(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Health.IsUnresponsive(n.ID) })
 		unversioned := filter(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		if len(running) == 0 {
@@ -32,26 +32,26 @@ var _ = register(lint.Rule{
 		oldest, newest := first.Release, last.Release
 		behind := slices.Concat(releases[:len(releases)-1]...)
 		runs := mapSlice(truncateList(releases), func(of []*snapshots.Node) string {
-			return fmt.Sprint(wording.Say(of, "runs ", "run "), of[0].Release)
+			return fmt.Sprint(wording.ListWithVerb(of, "runs ", "run "), of[0].Release)
 		})
 		f := lint.Finding{
-			Subject:  lint.SubjectDocument(documents.NodesConfig, "releases"),
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "releases"),
 			Title:    strings.Join(runs, "; "),
 			Observed: wording.Count(len(releases), "release"),
 			Expected: "one release on all nodes",
-			At:       first.ReleaseAt,
-			Related:  lint.See(last.ReleaseAt, "%v runs %v", last.ID, newest),
+			Pos:      first.ReleasePos,
+			Related:  lint.RelatedAt(last.ReleasePos, "%v runs %v", last.ID, newest),
 			Steps: []lint.Step{restartStep(pass,
-				message.New("Upgrade {} to {}{}.", wording.And(behind), newest, rollingRestartSuffix(behind)), behind...)},
+				message.New("Upgrade {} to {}{}.", wording.JoinAnd(behind), newest, rollingRestartSuffix(behind)), behind...)},
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.",
 				oldest, strings.Join(nodes.Features, ", "))
-			f.AddRelated(nodes.FeaturesAt, "the features of the cluster")
+			f.AddRelated(nodes.FeaturesPos, "the features of the cluster")
 			old := releases[0]
 			f.Steps = []lint.Step{restartStep(pass,
-				message.New("Restart {} with Restate 1.7 or later{}.", wording.And(old), rollingRestartSuffix(old)), old...)}
+				message.New("Restart {} with Restate 1.7 or later{}.", wording.JoinAnd(old), rollingRestartSuffix(old)), old...)}
 		case newest.Major != oldest.Major || apart > 1:
 			f.Why = "They may not understand each other. Older nodes can delete settings of the cluster."
 		case apart == 1:
@@ -59,9 +59,9 @@ var _ = register(lint.Rule{
 			f.Why = "That is fine during an upgrade, but not for long."
 		case len(unversioned) > 0:
 			f.Severity = lint.Note
-			f.Title = fmt.Sprintf("%s no release; others run %v", wording.Say(unversioned, "states", "state"), newest)
+			f.Title = fmt.Sprintf("%s no release; others run %v", wording.ListWithVerb(unversioned, "states", "state"), newest)
 			f.Why = "Such a node runs 1.5 or older, or a node of 1.5 wrote the nodes configuration last."
-			f.At = unversioned[0].ReleaseAt
+			f.Pos = unversioned[0].ReleasePos
 			f.Steps = []lint.Step{{
 				Do:      message.New("On each of these nodes, see which release it runs."),
 				Command: message.New("restate-server --version"),

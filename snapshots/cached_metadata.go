@@ -54,13 +54,13 @@ func buildCachedMetadata(results map[*documents.Document]*cachedRows) (cached Ca
 			cmp.Compare(b.table.Source.Name, a.table.Source.Name))
 	}) {
 		d := m.document(m.version)
-		at := d.At(d.Offset, "")
+		at := d.Pos(d.Offset, "")
 		switch d.Kind {
 		case documents.LiveNodes:
-			cached.Nodes = &NodesConfiguration{Document: d, FingerprintAt: at, FeaturesAt: at, allListed: d.Complete}
+			cached.Nodes = &NodesConfiguration{Document: d, FingerprintPos: at, FeaturesPos: at, allListed: d.Complete}
 			cached.Nodes.nodes = sortUnique(m.nodes, compareNodeIDs)
 			for _, node := range cached.Nodes.nodes {
-				cached.Nodes.NameLookup = append(cached.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
+				cached.Nodes.NameLookup = append(cached.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
 			}
 		case documents.LiveLogs:
 			cached.Logs = &Logs{Document: d}
@@ -79,7 +79,7 @@ func buildCachedMetadata(results map[*documents.Document]*cachedRows) (cached Ca
 			// A result with only tail segments does not describe the whole chains.
 			d.Complete = d.Complete && (cached.Logs.Len() < len(segments) || segments[0].BaseLSN == cluster.OldestLSN)
 		case documents.LivePartitions:
-			cached.Partitions = &Partitions{Document: d, Count: uint64(len(m.partitions)), ReplicationAt: at}
+			cached.Partitions = &Partitions{Document: d, Count: uint64(len(m.partitions)), ReplicationPos: at}
 			cached.Partitions.partitions = sortUnique(m.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
 			cached.Partitions.buildIndex()
 			cached.Epochs = sortUnique(m.epochs, func(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) })
@@ -97,7 +97,7 @@ func (n *NodesConfiguration) addTombstones(all ...*Logs) {
 	if !n.allListed {
 		return // a missing node may be in the unreadable part
 	}
-	at, missing := n.Document.At(n.Document.Offset, ""), make(map[cluster.NodeID]*Node)
+	at, missing := n.Document.Pos(n.Document.Offset, ""), make(map[cluster.NodeID]*Node)
 	for _, logs := range all {
 		for log := range logs.All() {
 			for i := range log.Segments {
@@ -106,7 +106,7 @@ func (n *NodesConfiguration) addTombstones(all ...*Logs) {
 				}
 				for _, id := range log.Segments[i].Placement.Nodeset {
 					if n.Get(id) == nil {
-						missing[id] = &Node{ID: id, Removed: true, At: at}
+						missing[id] = &Node{ID: id, Removed: true, Pos: at}
 					}
 				}
 			}
@@ -120,7 +120,7 @@ func (n *NodesConfiguration) addTombstones(all ...*Logs) {
 // n was captured.
 func (n *NodesConfiguration) addJoinedNodes(newer *NodesConfiguration) {
 	for _, node := range newer.Registered(func(node *Node) bool { return n.Get(node.ID) == nil }) {
-		n.nodes, n.NameLookup = append(n.nodes, node), append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
+		n.nodes, n.NameLookup = append(n.nodes, node), append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
 	}
 	slices.SortFunc(n.nodes, compareNodeIDs)
 }

@@ -45,7 +45,7 @@ func (s *Snapshot) WipedLogServers() (wiped, possiblyAbsent map[cluster.NodeID][
 					restored[worker.Node.ID] = append(restored[worker.Node.ID], segment.Loglet)
 				}
 				switch {
-				case log.Open(i):
+				case log.IsOpen(i):
 				case worker.LocalTail > 1:
 					written = written || segment.Placement.Replication.Copies() > 1
 					hasOldRecords[worker.Node.ID] = hasOldRecords[worker.Node.ID] || !lacks[worker.Node.ID]
@@ -86,7 +86,7 @@ func (scanner *LogletWorker) isRestoredFromOlderCopy() bool {
 
 // HasRestoredDisk reports whether the log store of node id was evidently restored from an older
 // copy. See WipedLogServers.
-func (s *Snapshot) Restored(id cluster.NodeID) bool {
+func (s *Snapshot) HasRestoredDisk(id cluster.NodeID) bool {
 	return s.Live != nil && slices.ContainsFunc(s.Live.Loglets, func(scanner LogletWorker) bool {
 		return scanner.Node.ID == id && scanner.isRestoredFromOlderCopy()
 	})
@@ -95,24 +95,28 @@ func (s *Snapshot) Restored(id cluster.NodeID) bool {
 // A Contradiction is a pair of incompatible statements: one in a document of the metadata store
 // (StoredPos), the other in the response of a running node (ReportedPos).
 type Contradiction struct {
-	What         string
-	Stored, Said text.Position
+	Description            string
+	StoredPos, ReportedPos text.Position
 }
 
 // ClusterMismatch returns evidence that the captured nodes configuration and the responding nodes
 // belong to different clusters, or nil if there is none. It relies on two invariants: a node
 // changes its name and address only when it starts, and its generation never decreases.
 func (s *Snapshot) ClusterMismatch() *Contradiction {
-	if s.Nodes == nil || s.Live == nil || s.Remembered(documents.NodesConfig) {
+	if s.Nodes == nil || s.Live == nil || s.IsFromCache(documents.NodesConfig) {
 		return nil
 	}
 	for _, setting := range s.Live.SettingsOf("cluster-name") {
-		if s.Nodes.ClusterName != "" && !setting.Is(string(s.Nodes.ClusterName)) {
+		if s.Nodes.ClusterName != "" && !setting.HasValue(string(s.Nodes.ClusterName)) {
 			description := fmt.Sprintf("nodes_config is of cluster %v, %v of another one", s.Nodes.ClusterName, setting.Node)
-			return &Contradiction{What: description, Stored: s.Nodes.Document.At(s.Nodes.Document.Offset, ""), Said: setting.At()}
+			return &Contradiction{
+				Description: description,
+				StoredPos:   s.Nodes.Document.Pos(s.Nodes.Document.Offset, ""),
+				ReportedPos: setting.Pos(),
+			}
 		}
 	}
-	live := s.Live.Memory.Nodes
+	live := s.Live.CachedMetadata.Nodes
 	if live == nil || s.Nodes.Document.Version == 0 || live.Document.Version == 0 {
 		return nil
 	}
@@ -128,33 +132,33 @@ func (s *Snapshot) ClusterMismatch() *Contradiction {
 			generationOrder == 0 && (reported.Name != node.Name || reported.Address != node.Address) {
 			description := fmt.Sprintf("%v (%v) at %v in nodes_config, %v (%v) at %v in sql/nodes", node.Generation,
 				node.Name, node.Address, reported.Generation, reported.Name, reported.Address)
-			return &Contradiction{What: description, Stored: node.At, Said: reported.At}
+			return &Contradiction{Description: description, StoredPos: node.Pos, ReportedPos: reported.Pos}
 		}
 	}
 	return nil
 }
 
 // A SnapshotDefect is a reason why Restate cannot bootstrap a replica from a partition snapshot.
-type Flaw string
+type SnapshotDefect string
 
 // The defects of partition snapshots. Each value completes a sentence about the snapshot.
 const (
-	ForeignSnapshot Flaw = "belongs to another cluster"
-	MissingSnapshot Flaw = "is missing in the repository"
-	DamagedSnapshot Flaw = "is damaged"
+	ForeignSnapshot SnapshotDefect = "belongs to another cluster"
+	MissingSnapshot SnapshotDefect = "is missing in the repository"
+	DamagedSnapshot SnapshotDefect = "is damaged"
 )
 
 // SnapshotDefect returns the defect of the partition snapshot that latest points to, or "" if none
 // is known.
-func (s *Snapshot) Flaw(latest *repository.LatestSnapshot) Flaw {
-	if name, fingerprint := s.Foreign(&latest.Origin); name || fingerprint {
+func (s *Snapshot) SnapshotDefect(latest *repository.LatestSnapshot) SnapshotDefect {
+	if name, fingerprint := s.OriginMismatch(&latest.Origin); name || fingerprint {
 		return ForeignSnapshot
 	}
-	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.Metadata &&
-		s.Captured(documents.SnapshotRepository) {
+	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.HasMetadata &&
+		s.IsFullyCaptured(documents.SnapshotRepository) {
 		return MissingSnapshot
 	}
-	if damaged, _, _ := s.Repository.Cut(latest.Partition, latest.Path); damaged != nil {
+	if damaged, _, _ := s.Repository.FindDamagedFile(latest.Partition, latest.Path); damaged != nil {
 		return DamagedSnapshot
 	}
 	return ""
@@ -163,12 +167,12 @@ func (s *Snapshot) Flaw(latest *repository.LatestSnapshot) Flaw {
 // OriginMismatch reports whether the cluster name and the fingerprint in a file of the snapshot
 // repository differ from those in the nodes configuration. Missing values and rounded fingerprints
 // never differ.
-func (s *Snapshot) Foreign(o *repository.Origin) (name, fingerprint bool) {
+func (s *Snapshot) OriginMismatch(o *repository.Origin) (name, fingerprint bool) {
 	if s.Nodes == nil {
 		return false, false
 	}
 	name = s.Nodes.ClusterName != "" && o.ClusterName != "" && o.ClusterName != s.Nodes.ClusterName
-	exact := !s.Inexact(s.Nodes.Document) && !text.LooksRounded(uint64(o.Fingerprint))
+	exact := !s.HasInexactNumbers(s.Nodes.Document) && !text.LooksRounded(uint64(o.Fingerprint))
 	fingerprint = exact && s.Nodes.Fingerprint != 0 && o.Fingerprint != 0 && o.Fingerprint != s.Nodes.Fingerprint
 	return name, fingerprint
 }

@@ -54,7 +54,7 @@ func readDump(tables *resultReader) (*dumpReader, error) {
 		"metadata_servers": func() error { return d.eachNode(d.addMetadataServerError) },
 		"tables":           func() error { return d.readTables(tables) },
 		"warnings":         d.valueHandler(d.addWarnings),
-		"samples":          func() error { return d.scanner.Each('[', text.MaxElements, d.readSample) },
+		"samples":          func() error { return d.scanner.EachElement('[', text.MaxElements, d.readSample) },
 	})
 	tables.addMissingTables(d.sampled)
 	d.gaps = append(d.gaps, d.manifest.gaps(d.source.Name)...)
@@ -70,7 +70,7 @@ func (d *dumpReader) addGap(kind documents.Kind, reason string) {
 // readFields reads the next JSON object, calling the handler registered for each field. Fields
 // without a handler are skipped.
 func (d *dumpReader) readFields(handlers map[string]func() error) error {
-	return d.scanner.Fields(func(name string, _ int64) error {
+	return d.scanner.EachField(func(name string, _ int64) error {
 		if handlers[name] == nil {
 			return d.scanner.Skip()
 		}
@@ -82,7 +82,7 @@ func (d *dumpReader) readFields(handlers map[string]func() error) error {
 // byte offset. Invalid JSON is ignored.
 func (d *dumpReader) valueHandler(use func(v gjson.Result, at int64)) func() error {
 	return func() error {
-		raw, at, err := d.scanner.Value()
+		raw, at, err := d.scanner.ReadValue()
 		if err == nil && gjson.ValidBytes(raw) {
 			use(gjson.ParseBytes(raw), at)
 		}
@@ -98,14 +98,14 @@ func (d *dumpReader) documentHandler(kind documents.Kind) func() error {
 		}
 		document := readPendingDocument(d.scanner, d.source)
 		d.documents = append(d.documents, document)
-		return document.Broken
+		return document.ReadErr
 	}
 }
 
 // readTables reads an object that maps table names to query results, each either {"Ok": rows} or
 // {"Err": text}.
 func (d *dumpReader) readTables(tables *resultReader) error {
-	return d.scanner.Fields(func(name string, _ int64) error {
+	return d.scanner.EachField(func(name string, _ int64) error {
 		return d.readFields(map[string]func() error{
 			"Ok": func() error { _, err := tables.readArray(); return err },
 			"Err": d.valueHandler(func(v gjson.Result, at int64) {
@@ -113,8 +113,8 @@ func (d *dumpReader) readTables(tables *resultReader) error {
 				d.observations = append(d.observations, parsePartialResults(d.source, at, problem)...)
 				key := documents.LivePrefix + text.Untrusted(name).String()
 				d.manifest.Requests = append(d.manifest.Requests, Request{
-					Key: key, Kind: documents.Kind(key), Failed: true, Absent: notFoundPattern().MatchString(problem),
-					Problem: text.Shorten(problem, 80),
+					Key: key, Kind: documents.Kind(key), Failed: true, NotFound: notFoundPattern().MatchString(problem),
+					ErrorText: text.Truncate(problem, 80),
 				})
 			}),
 		})
@@ -124,7 +124,7 @@ func (d *dumpReader) readTables(tables *resultReader) error {
 // eachNode reads an object keyed by node id and calls use for each entry with a valid id.
 func (d *dumpReader) eachNode(use func(id cluster.NodeID, v gjson.Result, at rowRef)) error {
 	document, n := &documents.Document{Kind: kindStatus, Source: d.source, Complete: true}, -1
-	return d.scanner.Fields(func(name string, _ int64) error {
+	return d.scanner.EachField(func(name string, _ int64) error {
 		n++
 		id, parseErr := cluster.ParseNodeID("N" + strings.TrimPrefix(name, "N"))
 		return d.valueHandler(func(v gjson.Result, at int64) {
@@ -166,7 +166,7 @@ func (d *dumpReader) addMetadataServerError(id cluster.NodeID, v gjson.Result, a
 		return
 	}
 	observation := manifestFile(at, id, problem)
-	observation.State = NoMetadata
+	observation.State = MetadataServerUnresponsive
 	d.observations = append(d.observations, observation)
 	d.addGap(kindStatus, fmt.Sprintf("the metadata server of %v did not answer: %v", id, text.Untrusted(problem)))
 }
@@ -212,7 +212,7 @@ func (d *dumpReader) readSample(n int) error {
 
 // runModes and replayStates map protobuf enum values to their spellings in the SQL tables.
 var (
-	runModes     = map[uint64]cluster.Mode{1: "leader", 2: "follower"}
+	runModes     = map[uint64]cluster.ProcessorMode{1: "leader", 2: "follower"}
 	replayStates = map[uint64]cluster.ReplayStatus{1: "starting", 2: "active", 3: "catching_up"}
 )
 
@@ -248,13 +248,13 @@ func (r *resultReader) addClusterState(encoded []byte, at int64) {
 				rowRef:         rowRef{document: res.Document, offset: at},
 				Partition:      cluster.PartitionID(entry.Number(1)),
 				Node:           cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
-				Effective:      runModes[status.Number(3)],
+				EffectiveMode:  runModes[status.Number(3)],
 				ReplayStatus:   replayStates[status.Number(9)],
 				LeaderEpoch:    cluster.LeaderEpoch(status.Message(4).Number(1)),
 				LastAppliedLSN: cluster.LSN(status.Message(6).Number(1)),
 				ArchivedLSN:    cluster.LSN(status.Message(12).Number(1)),
-				Reported:       decodeTimestamp(status.Message(1)),
-				Idle:           r.live.recordReport(decodeTimestamp(status.Message(1)), decodeTimestamp(status.Message(7))),
+				ReportTime:     decodeTimestamp(status.Message(1)),
+				IdleDuration:   r.live.recordReport(decodeTimestamp(status.Message(1)), decodeTimestamp(status.Message(7))),
 			})
 		}
 	}

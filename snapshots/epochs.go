@@ -41,7 +41,7 @@ type Affinity struct {
 	// Node is the preferred node. It is unset if Location is set.
 	Node     cluster.NodeID
 	Location text.Untrusted
-	At       text.Position
+	Pos      text.Position
 }
 
 // String formats the affinity as "N4" or "location eu.a".
@@ -56,13 +56,13 @@ func (a *Affinity) String() string {
 type Freeze struct {
 	// Reason is the operator's explanation for the freeze. It may be empty.
 	Reason text.Untrusted
-	At     text.Position
+	Pos    text.Position
 }
 
 // A Leader is a node's claim to the leadership of a partition.
 type Leader struct {
 	Node cluster.GenerationalNodeID
-	At   text.Position
+	Pos  text.Position
 }
 
 // A PartitionConfiguration is the replica set of a partition, with its replication property.
@@ -75,36 +75,36 @@ type PartitionConfiguration struct {
 	ModifiedAt time.Time
 	// Pos and ReplicationPos are the positions of the replica set and of the replication property.
 	// For an omitted field they are the position of the configuration.
-	At, ReplicationAt text.Position
+	Pos, ReplicationPos text.Position
 }
 
 // decodeEpoch decodes an epoch metadata document. It returns nil if the partition is unknown: until
 // the first leader is elected, only the store key or the file name identifies it.
 func decodeEpoch(d *documents.RawDocument) *Epoch {
-	stored, isStored := documents.EpochKey(d.StoreKey)
-	named, isNamed := documents.EpochKey(documents.KeyOf(string(d.Source.Name)))
+	stored, isStored := documents.ParseEpochKey(d.StoreKey)
+	named, isNamed := documents.ParseEpochKey(documents.KeyFromFileName(string(d.Source.Name)))
 	if isStored {
 		named, isNamed = stored, true
 	}
 	e := &Epoch{Document: d.Document, Partition: named, Epoch: cluster.LeaderEpoch(d.Version)}
 	leader := d.Fields.Get("leader_metadata", "leader")
 	if leader.IsObject() {
-		id, ok := text.Exact(leader.Get("partition_id"), math.MaxUint16)
+		id, ok := text.ExactUint(leader.Get("partition_id"), math.MaxUint16)
 		switch {
 		case isStored && (!ok || cluster.PartitionID(id) != stored):
-			leader.Invalid(fmt.Sprintf("a leader of partition %d, whose epoch metadata this is", stored))
+			leader.ReportInvalid(fmt.Sprintf("a leader of partition %d, whose epoch metadata this is", stored))
 		case ok:
 			e.Partition, isNamed = cluster.PartitionID(id), true
 		default:
-			leader.Invalid("a leader with a partition id of 0 to 65535")
+			leader.ReportInvalid("a leader with a partition id of 0 to 65535")
 		}
 	}
 	d.Partition = e.Partition
 	if !isNamed {
-		d.Gap("it does not say which partition it belongs to")
+		d.AddGap("it does not say which partition it belongs to")
 		return nil
 	}
-	d.Fields.Of = " of partition " + strconv.FormatUint(uint64(e.Partition), 10)
+	d.Fields.NameSuffix = " of partition " + strconv.FormatUint(uint64(e.Partition), 10)
 	e.decode(d.Fields)
 	return e
 }
@@ -116,7 +116,7 @@ func (e *Epoch) decode(fields *text.Object) {
 	}
 	node := fields.Optional("leader_metadata", "leader", nil).Object().Get("node_id", "leader")
 	if id, ok := decodeGenerationalNodeID(node); ok {
-		e.Leader = &Leader{Node: id, At: node.At()}
+		e.Leader = &Leader{Node: id, Pos: node.Pos()}
 	}
 	e.Current = decodeConfiguration(fields.Optional("current", "current configuration", nil).Object())
 	e.Next = decodeConfiguration(fields.Optional("next", "next configuration", nil).Object())
@@ -138,11 +138,11 @@ func decodeLeaderEpoch(v text.Value) cluster.LeaderEpoch {
 
 func decodeAffinity(fields *text.Object) *Affinity {
 	if node := fields.Get("Node", "leadership affinity"); !node.IsNull() {
-		if id, ok := node.UpTo(math.MaxUint32); ok {
-			return &Affinity{Node: cluster.NodeID(id), At: fields.At()}
+		if id, ok := node.UintUpTo(math.MaxUint32); ok {
+			return &Affinity{Node: cluster.NodeID(id), Pos: fields.Pos()}
 		}
 	} else if location := fields.Get("Location", "leadership affinity").Text(); location != "" {
-		return &Affinity{Location: location, At: fields.At()}
+		return &Affinity{Location: location, Pos: fields.Pos()}
 	}
 	return nil
 }
@@ -151,33 +151,33 @@ func decodeFreeze(v text.Value) *Freeze {
 	if v.IsNull() {
 		return nil
 	}
-	return &Freeze{Reason: v.Object().Optional("reason", "", nil).Called("reason of the " + v.Name()).Text(), At: v.At()}
+	return &Freeze{Reason: v.Object().Optional("reason", "", nil).WithName("reason of the " + v.Name()).Text(), Pos: v.Pos()}
 }
 
 func decodeConfiguration(fields *text.Object) *PartitionConfiguration {
 	if !fields.Found {
 		return nil
 	}
-	fields.Of = " of the " + fields.Name()
+	fields.NameSuffix = " of the " + fields.Name()
 	c := &PartitionConfiguration{
-		Version:       text.Uint[cluster.Version](fields.Get("version", "version")),
-		At:            fields.At(),
-		ReplicationAt: fields.At(),
+		Version:        text.Uint[cluster.Version](fields.Get("version", "version")),
+		Pos:            fields.Pos(),
+		ReplicationPos: fields.Pos(),
 	}
-	if ms, _ := fields.Optional("modified_at", "modification time", nil).UpTo(math.MaxInt64); ms > 0 {
+	if ms, _ := fields.Optional("modified_at", "modification time", nil).UintUpTo(math.MaxInt64); ms > 0 {
 		c.ModifiedAt = time.UnixMilli(int64(ms)).UTC()
 	}
 	// Version 0 is a placeholder, whose replication property is not worth checking.
 	if c.Version != 0 {
-		c.Replication = decodeReplication(fields.Optional("replication", "replication", &c.ReplicationAt))
+		c.Replication = decodeReplication(fields.Optional("replication", "replication", &c.ReplicationPos))
 	}
-	replicas := fields.Optional("replica_set", "replica set", &c.At)
+	replicas := fields.Optional("replica_set", "replica set", &c.Pos)
 	if replicas.InRow() {
-		c.ReplicaSet = text.Parsed(replicas, parseNodeList, "")
+		c.ReplicaSet = text.ParseString(replicas, parseNodeList, "")
 		return c
 	}
 	for member := range replicas.Elements(text.MaxElements) {
-		if id, ok := member.UpTo(math.MaxUint32); ok {
+		if id, ok := member.UintUpTo(math.MaxUint32); ok {
 			c.ReplicaSet = append(c.ReplicaSet, cluster.NodeID(id))
 		}
 	}

@@ -13,7 +13,7 @@ func ExampleReader() {
 		[2, "Tombstone"]
 	]}`
 	reader := snapshots.NewReader("example")
-	reader.File(text.FromBytes("nodes_config.json", []byte(nodesConfig)), "", true)
+	reader.ReadFile(text.FromBytes("nodes_config.json", []byte(nodesConfig)), "", true)
 	snapshot := reader.Snapshot()
 
 	fmt.Println("cluster", snapshot.ClusterName())

@@ -19,11 +19,11 @@ const (
 	Offline NodeState = "offline"
 	// MetadataServerUnresponsive means that the node's metadata server did not respond to
 	// restatectl. The node itself may have responded.
-	NoMetadata NodeState = "no-metadata"
+	MetadataServerUnresponsive NodeState = "no-metadata"
 )
 
 // IsRunning reports whether the state shows a running process: Alive or FailingOver.
-func (l NodeState) Lives() bool { return l == Alive || l == FailingOver }
+func (l NodeState) IsRunning() bool { return l == Alive || l == FailingOver }
 
 // A FailureReason classifies the error of a failed request to a node.
 type FailureReason string
@@ -34,21 +34,21 @@ const (
 	// ShutDown means that the process exited gracefully, at an operator's request or on its own.
 	ShutDown FailureReason = "shut down"
 	// ConnectionRefused means that the host is up but no process listens on the port.
-	Refused FailureReason = "connection refused"
+	ConnectionRefused FailureReason = "connection refused"
 	// Unreachable means that connecting timed out or found no route: the host is down or the
 	// network is partitioned.
 	Unreachable FailureReason = "not reachable"
 	// ConnectFailed means that connecting failed for an unspecified reason. Errors between nodes do
 	// not show whether the connection was refused.
-	Unconnected FailureReason = "no connection"
+	ConnectFailed FailureReason = "no connection"
 	// TimedOut means that the node accepted the connection but did not respond in time: it is hung,
 	// or the network drops packets.
 	TimedOut FailureReason = "timeout"
 	// CaptureTimedOut means that the capture script stopped waiting. Whether a connection was
 	// established is unknown.
-	GivenUp FailureReason = "waited in vain"
+	CaptureTimedOut FailureReason = "waited in vain"
 	// ConnectionClosed means that the connection was closed before a response arrived.
-	Closed FailureReason = "connection closed"
+	ConnectionClosed FailureReason = "connection closed"
 	// NotReady means that the process is running but does not serve requests yet.
 	NotReady FailureReason = "not ready"
 	// NoLeader is the response of a metadata server that has no quorum or cannot reach it.
@@ -59,9 +59,9 @@ const (
 	// UnknownHost means that the host name did not resolve on the machine that took the capture.
 	UnknownHost FailureReason = "no such host"
 	// TLSMismatch means that the server requires TLS and restatectl did not use it.
-	TLS FailureReason = "TLS"
+	TLSMismatch FailureReason = "TLS"
 	// WrongPort means that a different service listens at the address, such as a node's ingress.
-	OtherPort FailureReason = "no node"
+	WrongPort FailureReason = "no node"
 	// Unprovisioned means that the server has never been part of a cluster.
 	Unprovisioned FailureReason = "not provisioned"
 	// Joining means that the server cannot reach enough peers to join the cluster. It has been a
@@ -72,7 +72,7 @@ const (
 	NoControlPlane FailureReason = "headless"
 	// UnknownReason classifies an unrecognized error, which proves nothing about the node's
 	// liveness.
-	OtherReason FailureReason = "unknown reason"
+	UnknownReason FailureReason = "unknown reason"
 )
 
 // errorFragments maps lower-case substrings of restatectl's errors to the node state and failure
@@ -83,27 +83,29 @@ var errorFragments = []struct {
 	reason FailureReason
 }{
 	{"was shut down or removed", Offline, ShutDown},
-	{"without tls enabled", "", TLS}, {"frame_size_error", "", TLS},
+	{"without tls enabled", "", TLSMismatch}, {"frame_size_error", "", TLSMismatch},
 	{"connect throttled", Offline, Throttled},
-	{"connection refused", Offline, Refused}, {"code: 111,", Offline, Refused}, {"kind: connectionrefused", Offline, Refused},
+	{"connection refused", Offline, ConnectionRefused}, {"code: 111,", Offline, ConnectionRefused},
+	{"kind: connectionrefused", Offline, ConnectionRefused},
 	{"kind: timedout", Offline, Unreachable}, {"unreachable", Offline, Unreachable},
-	{"tcp connect error", Offline, Unconnected}, {"dns error", Offline, UnknownHost},
+	{"tcp connect error", Offline, ConnectFailed}, {"dns error", Offline, UnknownHost},
 	{"http2 error", Offline, TimedOut}, {"timed out", Offline, TimedOut}, {"timeout expired", Offline, TimedOut},
 	{"handshake timeout", Offline, TimedOut},
-	{"exceeded deadline", Offline, TimedOut}, {"no answer within", Offline, GivenUp},
-	{"connection closed", Offline, Closed}, {"connection lost", Offline, Closed}, {"connection reset", Offline, Closed},
+	{"exceeded deadline", Offline, TimedOut}, {"no answer within", Offline, CaptureTimedOut},
+	{"connection closed", Offline, ConnectionClosed}, {"connection lost", Offline, ConnectionClosed},
+	{"connection reset", Offline, ConnectionClosed},
 	{"svc is not ready yet", Alive, NotReady}, {"has not started serving requests", Alive, NotReady},
 	{"cluster been provisioned yet", Alive, NotReady}, {"appears to not be provisioned", Alive, NotReady},
 	{"not leader", Alive, NoLeader},
 	// These errors come from the node itself, so it is alive. A node without the admin role serves
 	// no queries.
 	{"no such scanner", Alive, ""}, {"the peer dropped the reply port", Alive, ""}, {"404 not found", Alive, ""},
-	{"not implemented or not supported", "", OtherPort},
+	{"not implemented or not supported", "", WrongPort},
 }
 
 // ErrorFragment returns a substring of a restatectl error that is classified as r, or "" if there
 // is none.
-func (r FailureReason) Said() string {
+func (r FailureReason) ErrorFragment() string {
 	for _, known := range errorFragments {
 		if known.reason == r && r != "" {
 			return known.part
@@ -121,5 +123,5 @@ func classifyError(errorText string) (NodeState, FailureReason) {
 			return known.state, known.reason
 		}
 	}
-	return "", OtherReason
+	return "", UnknownReason
 }

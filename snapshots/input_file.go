@@ -24,7 +24,7 @@ func explainUnrecognizedFile(f *inputFile) string {
 		return reasonNotJSON
 	}
 	start := f.Head(512)
-	kind := GapIn(string(f.Name), "").Kind
+	kind := GapForFile(string(f.Name), "").Kind
 	switch base := path.Base(string(f.Name)); {
 	case bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff")):
 		return "UTF-16, as PowerShell writes it: save it as UTF-8"
@@ -33,7 +33,7 @@ func explainUnrecognizedFile(f *inputFile) string {
 	case restatectlHeadingPattern().Match(ansiEscapePattern().ReplaceAll(start, nil)):
 		return reasonPartialOutput + captureHint
 	case path.Ext(base) == ".toml" && f.Size <= maxAuxiliaryFileSize:
-		return serverconfig.Problem(f.Source.Head(maxAuxiliaryFileSize))
+		return serverconfig.RejectionReason(f.Source.Head(maxAuxiliaryFileSize))
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
 		return fmt.Sprintf("neither JSON nor a value as Restate keeps it: it starts with % x", start[:min(len(start), 8)])
 	case kind == "" && path.Ext(base) != ".json":
@@ -72,7 +72,7 @@ func newInputFile(source *text.Source, key string, explicit bool) *inputFile {
 	return &inputFile{
 		Source:   source,
 		key:      key,
-		expected: explicit || key != "" || documents.NamesDocument(name) || path.Ext(name) == ".json" || textFileKind(name) != "",
+		expected: explicit || key != "" || documents.IsDocumentFileName(name) || path.Ext(name) == ".json" || textFileKind(name) != "",
 	}
 }
 
@@ -94,7 +94,7 @@ func textFileKind(name string) documents.Kind {
 
 // TableForFile returns the kind of SQL table that `restate-lint capture` stores under the given
 // file name (sql-TABLE.json), or "" for any other name.
-func TableIn(name string) documents.Kind {
+func TableForFile(name string) documents.Kind {
 	for i := range tableSpecs {
 		if table, _ := tableSpecs[i].kind.Table(); path.Base(name) == "sql-"+table+".json" {
 			return tableSpecs[i].kind
@@ -106,7 +106,7 @@ func TableIn(name string) documents.Kind {
 // shouldHaveRows reports whether it is an error that no rows were found in the file. Most tables
 // may be empty, but a responding node always lists itself.
 func (f *inputFile) shouldHaveRows() bool {
-	kind := TableIn(string(f.Name))
+	kind := TableForFile(string(f.Name))
 	empty := string(bytes.Join(bytes.Fields(f.Head(64)), nil)) == "[]"
 	return kind == documents.LiveNodes || kind != "" && !empty || textFileKind(string(f.Name)) == kindStatus
 }
@@ -132,19 +132,19 @@ func (f *inputFile) newGap(reason string) documents.Gap {
 	if f.key != "" {
 		return documents.Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
 	}
-	return GapIn(string(f.Name), reason)
+	return GapForFile(string(f.Name), reason)
 }
 
 // GapForFile returns a gap for an unreadable file. The key and kind of the gap are inferred from
 // the file name.
-func GapIn(name, reason string) documents.Gap {
-	key, kind := documents.KeyOf(name), textFileKind(name)
+func GapForFile(name, reason string) documents.Gap {
+	key, kind := documents.KeyFromFileName(name), textFileKind(name)
 	switch {
 	case documents.KindOf(key) != "":
 		return documents.Gap{Key: key, Kind: documents.KindOf(key), Source: text.Untrusted(name), Reason: reason}
 	case path.Base(name) == documents.MarkerFile:
 		kind = documents.ClusterMarker
-	case repository.HasPath(name):
+	case repository.IsRepositoryPath(name):
 		kind = documents.SnapshotRepository
 	}
 	return documents.Gap{Key: string(kind), Kind: kind, Source: text.Untrusted(name), Reason: reason}

@@ -41,7 +41,7 @@ func (res *queryResult) addError(reason string) {
 type resultReader struct {
 	scanner      *text.Scanner
 	source       *text.Source
-	live         *Live
+	live         *LiveState
 	results      []*queryResult
 	cells        rowCells   // the current row; reused
 	table        *tableSpec // the table of the current row
@@ -57,7 +57,7 @@ const rowSniffSize = 4 << 10
 // fields in its first rowSniffSize bytes.
 func nextHasAnyField(scanner *text.Scanner, names ...string) bool {
 	c, _ := scanner.Peek()
-	head := scanner.Ahead(rowSniffSize)
+	head := scanner.Lookahead(rowSniffSize)
 	head = head[:min(len(head), rowSniffSize)]
 	return c == '{' && slices.ContainsFunc(names, func(name string) bool {
 		// bytes.Contains is a fast prefilter
@@ -78,7 +78,7 @@ func (r *resultReader) readArray() (ok bool, err error) {
 	start := r.scanner.Offset()
 	rows := true
 	next := 0
-	err = r.scanner.Each('[', math.MaxInt, func(n int) error {
+	err = r.scanner.EachElement('[', math.MaxInt, func(n int) error {
 		rows = rows && (n > 0 || nextIsRow(r.scanner))
 		if !rows {
 			return r.scanner.Skip()
@@ -106,7 +106,7 @@ func (r *resultReader) readLine() (kept, ok bool) {
 	}
 	at := r.scanner.Offset()
 	if err := r.scanRow(r.lineRowCount); err != nil {
-		r.scanner.Line() // resume at the next line
+		r.scanner.ReadLine() // resume at the next line
 	} else if r.cells.Cell("version").Exists() { // every document has this field, and no table
 		r.scanner.Advance(int(at - r.scanner.Offset()))
 		return false, false
@@ -188,7 +188,7 @@ func (r *resultReader) addMissingTables(other *resultReader) {
 			r.live.Nodes = append(r.live.Nodes, other.live.Nodes...)
 		case documents.LiveProcessors:
 			r.live.Processors = append(r.live.Processors, other.live.Processors...)
-			r.live.recordReport(other.live.At, time.Time{})
+			r.live.recordReport(other.live.Time, time.Time{})
 		case documents.LiveLoglets:
 			r.live.Loglets = append(r.live.Loglets, other.live.Loglets...)
 		default:

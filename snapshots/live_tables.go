@@ -23,9 +23,9 @@ type tableSpec struct {
 	// noneOf.
 	allOf, anyOf, noneOf []string
 	// columns maps fields of the corresponding metadata document to differently named columns.
-	columns text.Columns
+	columns text.ColumnMap
 	// add stores a row in the LiveState. It returns false if the row lacks a valid id.
-	add func(*Live, *rowCells) bool
+	add func(*LiveState, *rowCells) bool
 }
 
 var tableSpecs = []tableSpec{
@@ -35,45 +35,45 @@ var tableSpecs = []tableSpec{
 		anyOf:   []string{"has_worker_role", "has_log_server_role", "has_admin_role", "nodes_configuration_version", "state", "status"},
 		noneOf:  []string{"log_id", "loglet_id", "partition_id"},
 		columns: nodeColumns,
-		add:     (*Live).addNode,
+		add:     (*LiveState).addNode,
 	},
 	{
 		kind:  documents.LiveProcessors,
 		allOf: []string{"partition_id", "plain_node_id"},
 		anyOf: []string{"effective_mode", "replay_status", "applied_log_lsn", "broken_reason"},
-		add:   (*Live).addProcessor,
+		add:   (*LiveState).addProcessor,
 	},
 	{
 		kind:  documents.LiveReplicaSets,
 		allOf: []string{"partition_id", "plain_node_id"},
 		anyOf: []string{"membership", "membership_version"},
-		add:   func(_ *Live, c *rowCells) bool { _, ok := c.partitionID(); return ok },
+		add:   func(_ *LiveState, c *rowCells) bool { _, ok := c.partitionID(); return ok },
 	},
 	{
 		kind:  documents.LiveLoglets,
 		allOf: []string{"plain_node_id", "loglet_id"},
 		anyOf: []string{"trim_point", "local_tail", "known_global_tail"},
-		add:   (*Live).addLogletWorker,
+		add:   (*LiveState).addLogletWorker,
 	},
 	{
 		kind:  documents.LiveConfig,
 		allOf: []string{"plain_node_id", "key", "value"},
 		anyOf: []string{"gen_node_id"},
-		add:   (*Live).addSetting,
+		add:   (*LiveState).addSetting,
 	},
 	{
 		kind:    documents.LiveLogs,
 		allOf:   []string{"log_id"},
 		anyOf:   []string{"logs_metadata_version", "base_lsn"},
 		columns: segmentColumns,
-		add:     (*Live).addSegment,
+		add:     (*LiveState).addSegment,
 	},
 	{
 		kind:    documents.LivePartitions,
 		allOf:   []string{"partition_id"},
 		anyOf:   []string{"partition_table_version", "start_key"},
 		columns: partitionColumns,
-		add:     (*Live).addPartition,
+		add:     (*LiveState).addPartition,
 	},
 }
 
@@ -93,7 +93,7 @@ func tableOfKind(kind documents.Kind) *tableSpec {
 	return &tableSpecs[slices.IndexFunc(tableSpecs, func(t tableSpec) bool { return t.kind == kind })]
 }
 
-func (l *Live) addProcessor(c *rowCells) bool {
+func (l *LiveState) addProcessor(c *rowCells) bool {
 	node, isNode := c.nodeID()
 	partition, isPartition := c.partitionID()
 	if !isNode || !isPartition {
@@ -101,26 +101,26 @@ func (l *Live) addProcessor(c *rowCells) bool {
 	}
 	reported := c.time("updated_at")
 	l.Processors = append(l.Processors, ProcessorStatus{
-		rowRef:         c.rowRef,
-		Partition:      partition,
-		Node:           node,
-		Effective:      cluster.Mode(c.Cell("effective_mode").Word()),
-		ReplayStatus:   cluster.ReplayStatus(c.Cell("replay_status").Word()),
-		Broken:         c.Cell("broken_reason").Word(),
-		Features:       c.stringList("enabled_features"),
-		LeaderEpoch:    decodeLeaderEpoch(c.Cell("leader_epoch")),
-		LastAppliedLSN: text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
-		Durable:        text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
-		ArchivedLSN:    text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
-		Reported:       reported,
-		Idle:           l.recordReport(reported, c.time("last_record_applied_at")),
-		Rules:          text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
-		Services:       text.Uint[cluster.Version](c.Cell("applied_schema_version")),
+		rowRef:          c.rowRef,
+		Partition:       partition,
+		Node:            node,
+		EffectiveMode:   cluster.ProcessorMode(c.Cell("effective_mode").LowerWord()),
+		ReplayStatus:    cluster.ReplayStatus(c.Cell("replay_status").LowerWord()),
+		BrokenReason:    c.Cell("broken_reason").LowerWord(),
+		Features:        c.stringList("enabled_features"),
+		LeaderEpoch:     decodeLeaderEpoch(c.Cell("leader_epoch")),
+		LastAppliedLSN:  text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
+		DurableLSN:      text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
+		ArchivedLSN:     text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
+		ReportTime:      reported,
+		IdleDuration:    l.recordReport(reported, c.time("last_record_applied_at")),
+		RuleBookVersion: text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
+		SchemaVersion:   text.Uint[cluster.Version](c.Cell("applied_schema_version")),
 	})
 	return true
 }
 
-func (l *Live) addLogletWorker(c *rowCells) bool {
+func (l *LiveState) addLogletWorker(c *rowCells) bool {
 	node, isNode := c.nodeID()
 	id, err := cluster.ParseLogletID(c.Cell("loglet_id").Str)
 	if !isNode || err != nil {
@@ -128,16 +128,16 @@ func (l *Live) addLogletWorker(c *rowCells) bool {
 	}
 	sequencer, _ := decodeGenerationalNodeID(c.Cell("sequencer"))
 	l.Loglets = append(l.Loglets, LogletWorker{
-		rowRef:        c.rowRef,
-		Loglet:        id,
-		Node:          node,
-		LocalTail:     text.Uint[LogletOffset](c.Cell("local_tail")),
-		GlobalTail:    text.Uint[LogletOffset](c.Cell("known_global_tail")),
-		TrimPoint:     text.Uint[LogletOffset](c.Cell("trim_point")),
-		Sealed:        c.Cell("is_sealed").Flag(),
-		RejectsWrites: c.hasColumn("accepting_writes") && !c.Cell("accepting_writes").Flag(),
-		Sequencer:     sequencer,
-		LastRequest:   c.time("last_request_at"),
+		rowRef:          c.rowRef,
+		Loglet:          id,
+		Node:            node,
+		LocalTail:       text.Uint[LogletOffset](c.Cell("local_tail")),
+		GlobalTail:      text.Uint[LogletOffset](c.Cell("known_global_tail")),
+		TrimPoint:       text.Uint[LogletOffset](c.Cell("trim_point")),
+		Sealed:          c.Cell("is_sealed").CheckedBool(),
+		RejectsWrites:   c.hasColumn("accepting_writes") && !c.Cell("accepting_writes").CheckedBool(),
+		Sequencer:       sequencer,
+		LastRequestTime: c.time("last_request_at"),
 	})
 	return true
 }
@@ -148,14 +148,14 @@ var urlCredentialsPattern = text.LazyRegexp(`((?:^|")(?:[\w+.-]+://)?)[^"\s?]*@|
 
 // StripURLCredentials removes the user, the password and the query from a URL, or from each URL in
 // a JSON array.
-func WithoutLogin(urls string) string {
+func StripURLCredentials(urls string) string {
 	if !strings.ContainsAny(urls, "@?") {
 		return urls
 	}
 	return urlCredentialsPattern().ReplaceAllString(urls, "$1")
 }
 
-func (l *Live) addSetting(c *rowCells) bool {
+func (l *LiveState) addSetting(c *rowCells) bool {
 	node, ok := c.nodeID()
 	if !ok {
 		return false
@@ -164,7 +164,7 @@ func (l *Live) addSetting(c *rowCells) bool {
 	key := l.settingGroupFor(c.Cell("key").Str)
 	setting := Setting{rowRef: c.rowRef, Node: node.ID, Key: key.name, Hash: hashSettingValue(value)}
 	if !key.shouldRedact(value) {
-		setting.Value = string(text.Kept(WithoutLogin(value)))
+		setting.Value = string(text.CloneUntrusted(StripURLCredentials(value)))
 	}
 	key.settings = append(key.settings, setting)
 	l.otherRowCount++
@@ -172,22 +172,22 @@ func (l *Live) addSetting(c *rowCells) bool {
 }
 
 // rowCount returns the number of rows stored so far, for comparison with maxRows.
-func (l *Live) rowCount() int {
+func (l *LiveState) rowCount() int {
 	return len(l.Nodes) + len(l.observations) + len(l.Processors) + len(l.Loglets) + l.otherRowCount
 }
 
 // recordVersion records the version of a metadata document that a row reports, if it is the highest
 // so far.
-func (l *Live) recordVersion(kind documents.Kind, c *rowCells, version cluster.Version) {
+func (l *LiveState) recordVersion(kind documents.Kind, c *rowCells, version cluster.Version) {
 	known := l.versions[kind]
 	if version > 0 && (known == nil || version > known.Version || version == known.Version && c.comparePos(&known.rowRef) < 0) {
-		l.versions[kind] = &View{rowRef: c.rowRef, Version: version}
+		l.versions[kind] = &ReportedVersion{rowRef: c.rowRef, Version: version}
 	}
 }
 
 // cachedRowsFor returns the accumulator for the query result that the row belongs to, creating it
 // if needed, and counts the row.
-func (l *Live) cachedRowsFor(c *rowCells, version cluster.Version) *cachedRows {
+func (l *LiveState) cachedRowsFor(c *rowCells, version cluster.Version) *cachedRows {
 	m := l.cachedResults[c.document]
 	if m == nil {
 		m = &cachedRows{table: c.document}
@@ -202,13 +202,13 @@ func (l *Live) cachedRowsFor(c *rowCells, version cluster.Version) *cachedRows {
 // queried node.
 const seenByColumn = "seen_by"
 
-func (l *Live) addNode(c *rowCells) bool {
+func (l *LiveState) addNode(c *rowCells) bool {
 	id, ok := c.nodeID()
 	if !ok {
 		return false
 	}
 	// the table node_state of Restate 1.3 calls it status
-	state := NodeState(cmp.Or(c.Cell("state").Word(), c.Cell("status").Word()))
+	state := NodeState(cmp.Or(c.Cell("state").LowerWord(), c.Cell("status").LowerWord()))
 	if c.hasColumn(seenByColumn) {
 		observer, err := cluster.ParseNodeID(c.Cell(seenByColumn).Str)
 		l.observations = append(l.observations, Observation{rowRef: c.rowRef, Observer: observer, Target: id, State: state})
@@ -218,11 +218,11 @@ func (l *Live) addNode(c *rowCells) bool {
 	l.recordVersion(documents.NodesConfig, c, version)
 	l.Nodes = append(l.Nodes, NodeStatus{rowRef: c.rowRef, ID: id.ID, Generation: id.Generation, State: state, configVersion: version})
 	if c.hasColumn("has_worker_role") { // the table node_state has no metadata columns
-		node := newNode(id.ID, c.At())
+		node := newNode(id.ID, c.Pos())
 		node.decode(&c.Object)
 		node.Generation = id
-		if node.Metadata == "" && !node.Has(cluster.RoleMetadataServer) {
-			node.Metadata = cluster.MetadataProvisioning
+		if node.MetadataServerState == "" && !node.HasRole(cluster.RoleMetadataServer) {
+			node.MetadataServerState = cluster.MetadataProvisioning
 		}
 		m := l.cachedRowsFor(c, version)
 		m.nodes = append(m.nodes, node)
@@ -230,7 +230,7 @@ func (l *Live) addNode(c *rowCells) bool {
 	return true
 }
 
-func (l *Live) addSegment(c *rowCells) bool {
+func (l *LiveState) addSegment(c *rowCells) bool {
 	version := c.metadataVersion("logs_metadata_version")
 	l.recordVersion(documents.BifrostConfig, c, version)
 	if !c.hasColumn("base_lsn") || !c.hasColumn("kind") {
@@ -239,14 +239,14 @@ func (l *Live) addSegment(c *rowCells) bool {
 	s := logSegment{text.Uint[cluster.LogID](c.Cell("log_id")),
 		Segment{BaseLSN: text.Uint[cluster.LSN](c.Cell("base_lsn")), offset: c.offset, row: int32(c.number)}}
 	if err := s.decode(&c.Object, nil); err != nil {
-		c.addProblem(text.Shorten(err.Error(), 200))
+		c.addProblem(text.Truncate(err.Error(), 200))
 	}
 	m := l.cachedRowsFor(c, version)
 	m.segments = append(m.segments, s)
 	return true
 }
 
-func (l *Live) addPartition(c *rowCells) bool {
+func (l *LiveState) addPartition(c *rowCells) bool {
 	version := c.metadataVersion("partition_table_version")
 	l.recordVersion(documents.PartitionTable, c, version)
 	id, ok := c.partitionID()
@@ -285,7 +285,7 @@ func (c *rowCells) metadataVersion(column string) cluster.Version {
 func (c *rowCells) stringList(column string) (list []string) {
 	c.Cell(column).ForEach(func(_, word gjson.Result) bool {
 		if word.Type == gjson.String {
-			list = append(list, text.Kept(text.Shorten(word.Str, 80)).String())
+			list = append(list, text.CloneUntrusted(text.Truncate(word.Str, 80)).String())
 		}
 		return len(list) < 100
 	})
@@ -302,7 +302,7 @@ func (c *rowCells) time(column string) (at time.Time) {
 
 // partitionID returns the row's partition id, and whether it is present and valid.
 func (c *rowCells) partitionID() (cluster.PartitionID, bool) {
-	id, ok := c.Cell("partition_id").UpTo(math.MaxUint16)
+	id, ok := c.Cell("partition_id").UintUpTo(math.MaxUint16)
 	return cluster.PartitionID(id), ok
 }
 
@@ -315,7 +315,7 @@ func (c *rowCells) nodeID() (node cluster.GenerationalNodeID, ok bool) {
 	plain := c.Cell("plain_node_id")
 	id, err := cluster.ParseNodeID(plain.Str)
 	if err != nil {
-		plain.Invalid("a node id")
+		plain.ReportInvalid("a node id")
 	}
 	return cluster.GenerationalNodeID{ID: id}, err == nil
 }

@@ -23,15 +23,15 @@ func describeLogs(document []byte, general bool) string {
 	fmt.Fprintln(&b, s.Gaps)
 	for log := range s.Logs.All() {
 		fmt.Fprintln(&b, "log", log.ID, log.offset, log.Defects, log.Seal)
-		for _, anomaly := range log.Oddities {
-			fmt.Fprintln(&b, anomaly.Kind, anomaly.At.Offset, anomaly.At.Pointer, anomaly.What, anomaly.Value, anomaly.Want)
+		for _, anomaly := range log.Anomalies {
+			fmt.Fprintln(&b, anomaly.Kind, anomaly.Pos.Offset, anomaly.Pos.Pointer, anomaly.Subject, anomaly.Value, anomaly.Expected)
 		}
 		for _, segment := range log.Segments {
 			placement := segment.Placement
 			segment.Placement = nil
 			fmt.Fprintf(&b, "%+v", segment)
 			if placement != nil {
-				fmt.Fprint(&b, placement.Replication, placement.Invalid, placement.Nodeset)
+				fmt.Fprint(&b, placement.Replication, placement.ReplicationErr, placement.Nodeset)
 			}
 			fmt.Fprintln(&b)
 		}
@@ -63,10 +63,12 @@ func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 			continue
 		}
 		for _, change := range [][2]string{
-			{`"index": 0`, `"index": 00`}, {`"index": 0`, `"index": -0`}, {`"index": 0`, `"index": 4294967296`}, {`"index": 0`, `"index": 1e0`}, {`"index": 0`, `"index": null`},
+			{`"index": 0`, `"index": 00`}, {`"index": 0`, `"index": -0`}, {`"index": 0`, `"index": 4294967296`},
+			{`"index": 0`, `"index": 1e0`}, {`"index": 0`, `"index": null`},
 			{`"index": 0`, `"index": 0, "index": 1`}, {`"index": 0`, `"index": 0, "created_at": 1`}, {`"index": 0`,
 				`"index": 0, "created_at": -1`}, {`"index": 0`, `"index": 0, "new": {}`},
-			{`"replicated"`, `"replicated "`}, {`"kind"`, `"kin\u0064"`}, {`N1:`, `N01:`}, {`N1:`, `N4294967296:`}, {`N1:`, `N:`}, {`:1\"`, `:\"`}, {`:1\"`, `:4294967296\"`},
+			{`"replicated"`, `"replicated "`}, {`"kind"`, `"kin\u0064"`}, {`N1:`, `N01:`}, {`N1:`, `N4294967296:`},
+			{`N1:`, `N:`}, {`:1\"`, `:\"`}, {`:1\"`, `:4294967296\"`},
 			{`\"nodeset\":[`, `\"nodeset\":[01,`}, {`\"nodeset\":[`, `\"nodeset\":[1,1,`}, {`\"nodeset\":[`,
 				`\"nodeset\":[\"N1\",`}, {`\"nodeset\":[`, `\"nodeset\":[],\"x\":[`}, {`\"nodeset\":[`, `\"nodeset\":[4294967296,`},
 			{`\"nodeset\":[`, `\"nodeset\":[9007199254740993,`},
@@ -105,8 +107,8 @@ func BenchmarkLongNodesets(b *testing.B) {
 		}
 		source := text.FromBytes("bifrost_config.json", []byte(`{"version":1,"logs":[[0,{"chain":[`+strings.Join(chain, ",")+`]}]]}`))
 		start, r := time.Now(), NewReader("")
-		r.File(source, "", true)
-		if got := r.Snapshot().Logs.Get(0).Tail().Placement.Count.Distinct; got != 100_000/nodesets {
+		r.ReadFile(source, "", true)
+		if got := r.Snapshot().Logs.Get(0).Tail().Placement.MemberCounts.Distinct; got != 100_000/nodesets {
 			b.Fatalf("%d members", got)
 		}
 		return time.Since(start)

@@ -27,7 +27,7 @@ type Manifest struct {
 	Requests []Request
 	// StoreResponses holds the results of reading a small document from the metadata store through
 	// each node.
-	Store []StoreAnswer
+	StoreResponses []StoreResponse
 	// NoSnapshots is set if the snapshot repository was listed and found empty.
 	NoSnapshots bool
 
@@ -47,19 +47,19 @@ type Request struct {
 	Kind   documents.Kind
 	Failed bool
 	// NotFound is set if the key or table does not exist.
-	Absent bool
+	NotFound bool
 	// ErrorText is restatectl's error output, truncated. It can be set for a successful query that
 	// lacks the rows of some nodes.
-	Problem string
+	ErrorText string
 
 	missingNodes []cluster.NodeID // nodes whose rows are missing
 }
 
 // A StoreResponse is the result of reading from the metadata store through one node.
-type StoreAnswer struct {
-	Node     cluster.NodeID
-	Answered bool
-	Took     time.Duration // in whole seconds; high if the node cannot reach the store
+type StoreResponse struct {
+	Node      cluster.NodeID
+	Succeeded bool
+	Latency   time.Duration // in whole seconds; high if the node cannot reach the store
 }
 
 // manifestSniffSize is the number of bytes inspected to recognize a file as a manifest.
@@ -83,7 +83,7 @@ var nodeProbePattern = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenByColumn + `
 
 // LegacyErrorLength is the number of bytes to which older captures truncated restatectl's error
 // output. Their manifests are recognizable by the lack of request durations.
-const CutLength = 250
+const LegacyErrorLength = 250
 
 // parseManifest parses capture.json, and returns the liveness observations that its command results
 // imply. It returns nil if the text is not a manifest.
@@ -92,7 +92,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 		return nil, nil
 	}
 	m = &Manifest{nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
-	for address := range strings.SplitSeq(text.Shorten(gjson.GetBytes(manifest, "address").String(), 300), ",") {
+	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(manifest, "address").String(), 300), ",") {
 		if address != "" {
 			m.Addresses = append(m.Addresses, text.Untrusted(address))
 		}
@@ -105,14 +105,14 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 		command, problem := entry.Get("command").String(), entry.Get("error").String()
 		latency := time.Duration(min(entry.Get("seconds").Uint(), 3600)) * time.Second
 		request := Request{
-			Failed:  entry.Get("exit").Int() != 0,
-			Absent:  notFoundPattern().MatchString(problem),
-			Problem: text.Shorten(problem, 80),
+			Failed:    entry.Get("exit").Int() != 0,
+			NotFound:  notFoundPattern().MatchString(problem),
+			ErrorText: text.Truncate(problem, 80),
 		}
 		if request.Failed {
 			_, reason := classifyError(problem)
 			m.failureReasons[reason] = true
-			if reason == TLS {
+			if reason == TLSMismatch {
 				continue // the request never reached a node
 			}
 		} else {
@@ -123,8 +123,8 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			observations = append(observations, m.extractObservations(&request, entry, statusDocument)...)
 		}
 		if key := metadataGetPattern().FindStringSubmatch(command); key != nil {
-			if by, err := cluster.ParseNodeID(entry.Get("through").String()); err == nil && len(m.Store) < text.MaxElements {
-				m.Store = append(m.Store, StoreAnswer{Node: by, Answered: !request.Failed, Took: latency})
+			if by, err := cluster.ParseNodeID(entry.Get("through").String()); err == nil && len(m.StoreResponses) < text.MaxElements {
+				m.StoreResponses = append(m.StoreResponses, StoreResponse{Node: by, Succeeded: !request.Failed, Latency: latency})
 				if !request.Failed && strings.Contains(command, " --single-address ") {
 					m.relayingNodes = append(m.relayingNodes, by)
 				}
@@ -142,7 +142,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			m.NoSnapshots = true
 		}
 		m.hasEmptyOutput = m.hasEmptyOutput || entry.Get("empty").Bool()
-		if at, err := time.Parse(time.RFC3339, entry.Get("at").String()); err == nil && request.Kind.Stored() {
+		if at, err := time.Parse(time.RFC3339, entry.Get("at").String()); err == nil && request.Kind.IsStored() {
 			m.storeSlow = m.storeSlow || latency >= slowStoreLatency
 			if !entry.Get("seconds").Exists() {
 				storeRequestTimes = append(storeRequestTimes, at)
@@ -187,7 +187,7 @@ func (m *Manifest) extractObservations(request *Request, entry gjson.Result, sta
 		observations = append(observations, manifestFile(at, id, problem))
 	} else if !request.Failed && node[2] != seenByColumn {
 		// a truncated error may have named more nodes
-		complete := len(problem) < CutLength || entry.Get("seconds").Exists()
+		complete := len(problem) < LegacyErrorLength || entry.Get("seconds").Exists()
 		// and so may an error in an unknown format
 		complete = complete && (problem == "" || len(observations) > 0)
 		observations = append(observations, Observation{
@@ -213,9 +213,9 @@ func (m *Manifest) describePartialResult(request *Request) string {
 		nodes = append(nodes, node)
 	}
 	if len(nodes) == 0 {
-		return "restatectl warns: " + strings.TrimPrefix(request.Problem, partialResultsPrefix+" ")
+		return "restatectl warns: " + strings.TrimPrefix(request.ErrorText, partialResultsPrefix+" ")
 	}
-	return "no answer from " + wording.And(nodes)
+	return "no answer from " + wording.JoinAnd(nodes)
 }
 
 // reasonStoreUnresponsive is the reason of a gap for a document that is missing because the
@@ -228,15 +228,15 @@ const slowStoreLatency = 4 * time.Second
 
 // IsMetadataStoreSlow reports whether a metadata store request was slow, which indicates broken
 // links or packet loss. The receiver may be nil.
-func (m *Manifest) SlowStore() bool { return m != nil && m.storeSlow }
+func (m *Manifest) IsMetadataStoreSlow() bool { return m != nil && m.storeSlow }
 
 // NodesWithoutStoreAccess returns the nodes through which reading from the metadata store failed or
 // was slow. It returns nil unless some other node got a prompt response. The receiver may be nil.
-func (m *Manifest) WithoutStore() (nodes []cluster.NodeID) {
-	if m == nil || !slices.ContainsFunc(m.Store, StoreAnswer.isPrompt) {
+func (m *Manifest) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
+	if m == nil || !slices.ContainsFunc(m.StoreResponses, StoreResponse.isPrompt) {
 		return nil
 	}
-	for _, response := range m.Store {
+	for _, response := range m.StoreResponses {
 		if !response.isPrompt() {
 			nodes = append(nodes, response.Node)
 		}
@@ -246,7 +246,7 @@ func (m *Manifest) WithoutStore() (nodes []cluster.NodeID) {
 
 // RelayingNodes returns the nodes that themselves relayed a response from the metadata store, when
 // addressed with --single-address. The receiver may be nil.
-func (m *Manifest) Relayed() []cluster.NodeID {
+func (m *Manifest) RelayingNodes() []cluster.NodeID {
 	if m == nil {
 		return nil
 	}
@@ -255,24 +255,24 @@ func (m *Manifest) Relayed() []cluster.NodeID {
 
 // QueriedStoreThrough reports whether the capture tried to read from the metadata store through
 // node id. The receiver may be nil.
-func (m *Manifest) AskedStore(id cluster.NodeID) bool {
-	return m != nil && slices.ContainsFunc(m.Store, func(a StoreAnswer) bool { return a.Node == id })
+func (m *Manifest) QueriedStoreThrough(id cluster.NodeID) bool {
+	return m != nil && slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Node == id })
 }
 
-func (a StoreAnswer) isPrompt() bool { return a.Answered && a.Took < slowStoreLatency }
+func (a StoreResponse) isPrompt() bool { return a.Succeeded && a.Latency < slowStoreLatency }
 
 // MetadataStoreUnresponsive reports whether the capture queried the metadata store and every
 // request failed. The receiver may be nil.
 func (m *Manifest) MetadataStoreUnresponsive() bool {
-	return m != nil && !m.StoreAnswered() &&
-		(len(m.Store) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.Stored() }))
+	return m != nil && !m.MetadataStoreResponded() &&
+		(len(m.StoreResponses) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() }))
 }
 
 // MetadataStoreResponded reports whether the metadata store returned a document or reported a
 // missing key. Either proves that it had a quorum at that time. The receiver may be nil.
-func (m *Manifest) StoreAnswered() bool {
-	return m != nil && (slices.ContainsFunc(m.Store, func(a StoreAnswer) bool { return a.Answered }) ||
-		slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.Stored() && (!r.Failed || r.Absent) }))
+func (m *Manifest) MetadataStoreResponded() bool {
+	return m != nil && (slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Succeeded }) ||
+		slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() && (!r.Failed || r.NotFound) }))
 }
 
 // gaps returns a gap for each requested document that is missing or partial. Reasons omit details
@@ -282,31 +282,32 @@ func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
 	for _, request := range m.Requests {
 		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
 		switch {
-		case !request.Failed && (request.Problem == "" || request.Kind.Stored()):
+		case !request.Failed && (request.ErrorText == "" || request.Kind.IsStored()):
 			continue
-		case request.Absent && request.Kind.Live(): // older releases have fewer tables
+		case request.NotFound && request.Kind.IsLive(): // older releases have fewer tables
 			continue
-		case request.Absent:
-			gap.Reason, gap.Null = reasonKeyNotFound, true
+		case request.NotFound:
+			gap.Reason, gap.KeyNotFound = reasonKeyNotFound, true
 		case !request.Failed:
 			gap.Reason = m.describePartialResult(&request)
-		case request.Kind.Stored() && unresponsive:
-			gap.Reason, gap.Cause = reasonStoreUnresponsive, documents.SilentStore
-		case strings.Contains(request.Problem, compactEncodingError):
-			gap.Reason, gap.Compact = reasonCompactEncoding, true
+		case request.Kind.IsStored() && unresponsive:
+			gap.Reason, gap.Cause = reasonStoreUnresponsive, documents.StoreUnresponsive
+		case strings.Contains(request.ErrorText, compactEncodingError):
+			gap.Reason, gap.CompactEncoding = reasonCompactEncoding, true
 		default:
-			gap.Reason, gap.Cause = "restatectl failed: "+request.Problem, documents.FailedRequest
+			gap.Reason, gap.Cause = "restatectl failed: "+request.ErrorText, documents.FailedRequest
 		}
 		gaps = append(gaps, gap)
 	}
-	for _, kind := range documents.Expected { // the capture stops querying an unresponsive store
+	// the capture stops querying an unresponsive store
+	for _, kind := range documents.ExpectedKinds {
 		if unresponsive && !slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }) {
 			gaps = append(gaps, documents.Gap{
 				Key:    string(kind),
 				Kind:   kind,
 				Source: source,
 				Reason: reasonStoreUnresponsive,
-				Cause:  documents.SilentStore,
+				Cause:  documents.StoreUnresponsive,
 			})
 		}
 	}

@@ -44,14 +44,14 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 		},
 		"a key that does not exist": {
 			manifestFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "Error: key 'schema_registry' does not exist")),
-			documents.Gap{Key: "schema_registry", Reason: "null: the key does not exist in the metadata store", Null: true},
+			documents.Gap{Key: "schema_registry", Reason: "null: the key does not exist in the metadata store", KeyNotFound: true},
 		},
 		"a document that restatectl cannot decode": {
 			manifestFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "unknown discriminant '8'")),
 			documents.Gap{
-				Key:     "schema_registry",
-				Reason:  "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory",
-				Compact: true,
+				Key:             "schema_registry",
+				Reason:          "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory",
+				CompactEncoding: true,
 			},
 		},
 		"node responds with an error": {
@@ -115,12 +115,12 @@ func TestManifest_RecordsStoreResponsePerNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := []snapshots.StoreAnswer{{Node: 2, Took: 3 * time.Second}, {Node: 3}}
+		want := []snapshots.StoreResponse{{Node: 2, Latency: 3 * time.Second}, {Node: 3}}
 		if !unresponsive {
-			want = append([]snapshots.StoreAnswer{{Node: 1, Answered: true}}, want...)
+			want = append([]snapshots.StoreResponse{{Node: 1, Succeeded: true}}, want...)
 		}
-		if !slices.Equal(s.Manifest.Store, want) || s.Manifest.MetadataStoreUnresponsive() != unresponsive {
-			t.Errorf("store unresponsive: %v, %+v, not %+v", s.Manifest.MetadataStoreUnresponsive(), s.Manifest.Store, want)
+		if !slices.Equal(s.Manifest.StoreResponses, want) || s.Manifest.MetadataStoreUnresponsive() != unresponsive {
+			t.Errorf("store unresponsive: %v, %+v, not %+v", s.Manifest.MetadataStoreUnresponsive(), s.Manifest.StoreResponses, want)
 		}
 	}
 }

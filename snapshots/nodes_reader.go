@@ -12,34 +12,34 @@ import (
 
 // decodeNodes decodes a nodes_config document.
 func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
-	n := &NodesConfiguration{Document: d.Document, FingerprintAt: d.Fields.At(), FeaturesAt: d.Fields.At()}
+	n := &NodesConfiguration{Document: d.Document, FingerprintPos: d.Fields.Pos(), FeaturesPos: d.Fields.Pos()}
 	if !d.HasList("nodes") {
-		d.Lacks("list of nodes")
+		d.ReportMissing("list of nodes")
 	}
 	// Keep an undecodable entry if its id is readable. Otherwise references to it would look like
 	// references to a node that was never registered.
-	failed := d.Each("nodes", func(entry text.Value) bool {
+	failed := d.DecodeList("nodes", func(entry text.Value) bool {
 		node, ok := decodeNode(entry)
 		if node != nil {
 			n.nodes = append(n.nodes, node)
 		}
 		return ok
 	})
-	unread, _ := n.Unreadable()
-	n.allListed = d.Whole["nodes"] && failed == len(unread)
+	unread, _ := n.UnreadableIDs()
+	n.allListed = d.ListComplete["nodes"] && failed == len(unread)
 	n.sortAndDeduplicate(d.Fields)
 
-	n.ClusterName = d.Needed("cluster_name", "cluster name").Text()
-	fingerprint := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintAt)
+	n.ClusterName = d.Required("cluster_name", "cluster name").Text()
+	fingerprint := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintPos)
 	modified := d.Fields.Optional("modified_at", "modification time", nil)
 	n.Fingerprint, n.ModifiedAt = text.Uint[cluster.Fingerprint](fingerprint), text.Uint[cluster.HLC](modified)
 	text.ReportRounded(fingerprint, modified)
-	for feature := range d.Fields.Optional("features", "feature", &n.FeaturesAt).Elements(text.MaxElements) {
+	for feature := range d.Fields.Optional("features", "feature", &n.FeaturesPos).Elements(text.MaxElements) {
 		n.Features = append(n.Features, feature.Text().String())
 	}
 	for name, entry := range d.Fields.Optional("name_lookup", "name lookup", nil).Object().All() {
-		if id, ok := entry.Called("id of node " + text.Untrusted(name).Quoted()).UpTo(math.MaxUint32); ok {
-			n.NameLookup = append(n.NameLookup, NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), At: entry.At()})
+		if id, ok := entry.WithName("id of node " + text.Untrusted(name).Quoted()).UintUpTo(math.MaxUint32); ok {
+			n.NameLookup = append(n.NameLookup, NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()})
 		}
 	}
 	return n
@@ -54,16 +54,17 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 	}
 	n.nodes = mergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
 		return -cmp.Or(cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),
-			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Storage, b.Storage),
-			cmp.Compare(a.Worker, b.Worker),
-			cmp.Compare(a.Metadata, b.Metadata), a.Location.Compare(b.Location), cmp.Compare(a.At.Offset, b.At.Offset))
+			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.StorageState, b.StorageState),
+			cmp.Compare(a.WorkerState, b.WorkerState),
+			cmp.Compare(a.MetadataServerState, b.MetadataServerState), a.Location.Compare(b.Location),
+			cmp.Compare(a.Pos.Offset, b.Pos.Offset))
 	}, func(_ **Node, other *Node) {
-		fields.Add(text.Anomaly{
-			Kind:  text.InvalidValue,
-			At:    other.At,
-			What:  "node id " + other.ID.String(),
-			Value: "registered twice",
-			Want:  "one entry for each node id",
+		fields.AddAnomaly(text.Anomaly{
+			Kind:     text.InvalidValue,
+			Pos:      other.Pos,
+			Subject:  "node id " + other.ID.String(),
+			Value:    "registered twice",
+			Expected: "one entry for each node id",
 		})
 	})
 }
@@ -75,12 +76,12 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	id, ok := key.Called("node id").UpTo(math.MaxUint32)
+	id, ok := key.WithName("node id").UintUpTo(math.MaxUint32)
 	if !ok {
 		return nil, false
 	}
-	node = newNode(cluster.NodeID(id), config.At())
-	config = config.Called("entry of " + node.ID.String())
+	node = newNode(cluster.NodeID(id), config.Pos())
+	config = config.WithName("entry of " + node.ID.String())
 	switch {
 	case config.Str == "Tombstone":
 		node.Removed = true
@@ -88,13 +89,13 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 		node.decode(config.Object().Get("Node", config.Name()).Object())
 	default:
 		node.Unreadable = true
-		config.Invalid(`"Tombstone" or {"Node": …}`)
+		config.ReportInvalid(`"Tombstone" or {"Node": …}`)
 	}
 	return node, !node.Unreadable
 }
 
 // nodeColumns maps the fields of a node entry to the columns of the table nodes.
-var nodeColumns = text.Columns{
+var nodeColumns = text.ColumnMap{
 	{"", "current_generation"}: "gen_node_id", {"roles", "http-ingress"}: "has_ingress_role",
 	{"roles", "admin"}: "has_admin_role", {"roles", "worker"}: "has_worker_role",
 	{"roles", "log-server"}: "has_log_server_role", {"roles", "metadata-server"}: "has_metadata_server_role",
@@ -103,14 +104,14 @@ var nodeColumns = text.Columns{
 // decode fills a registered node from its entry in the nodes configuration or from its row in the
 // table nodes.
 func (node *Node) decode(fields *text.Object) {
-	fields.Of = " of " + node.ID.String()
+	fields.NameSuffix = " of " + node.ID.String()
 	name := fields.Get("name", "name")
-	node.Name, node.NameAt = name.Text(), name.At()
-	node.Address = fields.Optional("address", "address", &node.AddressAt).Text()
+	node.Name, node.NamePos = name.Text(), name.Pos()
+	node.Address = fields.Optional("address", "address", &node.AddressPos).Text()
 	generation := fields.Get("current_generation", "generation")
-	node.GenerationAt = generation.At()
+	node.GenerationPos = generation.Pos()
 	if run, ok := decodeGenerationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
-		generation.Invalid("a run" + fields.Of + ", counted from 1")
+		generation.ReportInvalid("a run" + fields.NameSuffix + ", counted from 1")
 	} else {
 		node.Generation = run
 	}
@@ -119,16 +120,16 @@ func (node *Node) decode(fields *text.Object) {
 	state := func(outer, inner, what string, at *text.Position) text.Value {
 		return fields.Optional(outer, what, nil).Object().Optional(inner, what, at)
 	}
-	node.Storage = text.Enum(state("log_server_config", "storage_state", "storage state", &node.StorageAt),
+	node.StorageState = text.Enum(state("log_server_config", "storage_state", "storage state", &node.StorageStatePos),
 		cluster.StorageStates, cluster.StorageProvisioning)
-	node.Worker = text.Enum(state("worker_config", "worker_state", "worker state", &node.WorkerAt),
+	node.WorkerState = text.Enum(state("worker_config", "worker_state", "worker state", &node.WorkerStatePos),
 		cluster.WorkerStates, cluster.WorkerProvisioning)
-	metadataState := state("metadata_server_config", "metadata_server_state", "metadata server state", &node.MetadataAt)
-	node.Metadata = text.Enum(metadataState, cluster.MetadataServerStates, "")
-	node.Roles = decodeRoles(fields.Optional("roles", "role", &node.RolesAt))
-	node.Location = text.Parsed(fields.Optional("location", "location", &node.LocationAt), cluster.ParseLocation,
+	metadataState := state("metadata_server_config", "metadata_server_state", "metadata server state", &node.MetadataServerStatePos)
+	node.MetadataServerState = text.Enum(metadataState, cluster.MetadataServerStates, "")
+	node.Roles = decodeRoles(fields.Optional("roles", "role", &node.RolesPos))
+	node.Location = text.ParseString(fields.Optional("location", "location", &node.LocationPos), cluster.ParseLocation,
 		"a location such as region.zone")
-	node.Release = documents.Release(fields.Optional("binary_version", "binary version", &node.ReleaseAt))
+	node.Release = documents.DecodeRelease(fields.Optional("binary_version", "binary version", &node.ReleasePos))
 }
 
 // decodeRoles decodes a node's roles: an array in a document, or one boolean column per role in a
@@ -136,7 +137,9 @@ func (node *Node) decode(fields *text.Object) {
 func decodeRoles(v text.Value) (list []cluster.Role) {
 	if v.InRow() {
 		columns := v.Object()
-		return slices.DeleteFunc(slices.Clone(cluster.Roles), func(role cluster.Role) bool { return !columns.Get(string(role), "").Flag() })
+		return slices.DeleteFunc(slices.Clone(cluster.Roles), func(role cluster.Role) bool {
+			return !columns.Get(string(role), "").CheckedBool()
+		})
 	}
 	for element := range v.Elements(text.MaxElements) {
 		role := cluster.Role(element.Str).Canonical()
@@ -151,14 +154,14 @@ func decodeRoles(v text.Value) (list []cluster.Role) {
 // decodeGenerationalNodeID decodes [id, generation] in a document, or "N1:2" in a table.
 func decodeGenerationalNodeID(v text.Value) (id cluster.GenerationalNodeID, ok bool) {
 	if v.InRow() {
-		id = text.Parsed(v, cluster.ParseGenerationalNodeID, "")
+		id = text.ParseString(v, cluster.ParseGenerationalNodeID, "")
 		return id, id.ID > 0
 	}
-	two, isPair := v.Two()
-	node, isNode := text.Exact(two[0], math.MaxUint32)
-	generation, isGeneration := text.Exact(two[1], math.MaxUint32)
+	two, isPair := v.TwoElements()
+	node, isNode := text.ExactUint(two[0], math.MaxUint32)
+	generation, isGeneration := text.ExactUint(two[1], math.MaxUint32)
 	if !isPair || !isNode || !isGeneration {
-		v.Invalid("a pair [node id, generation]")
+		v.ReportInvalid("a pair [node id, generation]")
 		return id, false
 	}
 	return cluster.GenerationalNodeID{ID: cluster.NodeID(node), Generation: uint32(generation)}, true

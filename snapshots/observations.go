@@ -20,7 +20,7 @@ type rowRef struct {
 
 // Pos returns the source position of the row. Its JSON pointer is the zero-based row index, even if
 // the result is not a JSON array.
-func (r *rowRef) At() text.Position { return r.document.At(r.offset, "/"+strconv.Itoa(r.number)) }
+func (r *rowRef) Pos() text.Position { return r.document.Pos(r.offset, "/"+strconv.Itoa(r.number)) }
 
 // comparePos orders rows by source name, then by byte offset.
 func (r *rowRef) comparePos(other *rowRef) int {
@@ -50,15 +50,15 @@ type Observation struct {
 	Direct bool
 	// IsMetadataMember is set if the target reports being a member of the metadata cluster. For an
 	// offline target it is inferred from the metadata-server role.
-	Metadata bool
+	IsMetadataMember bool
 	// MetadataMembers lists the members of the metadata cluster according to the target's metadata
 	// server.
-	Members        []cluster.NodeID
-	membersVersion uint64 // configuration version of MetadataMembers
+	MetadataMembers []cluster.NodeID
+	membersVersion  uint64 // configuration version of MetadataMembers
 	// IsStandby is set if the target's metadata server reports that it is not a voter.
-	Standby bool
+	IsStandby bool
 	// AtCaptureEnd is set for an observation made at the end of the capture.
-	Last bool
+	AtCaptureEnd bool
 	// Uptime is the uptime of the target's process, or 0 if unknown. It may be rounded to its
 	// largest unit.
 	Uptime time.Duration
@@ -76,13 +76,13 @@ const kindWarnings documents.Kind = "warnings"
 type Observations []Observation
 
 // ForTarget returns the observations of node id.
-func (s Observations) Of(id cluster.NodeID) Observations {
+func (s Observations) ForTarget(id cluster.NodeID) Observations {
 	return equalRange(s, func(observation *Observation) int { return cmp.Compare(observation.Target.ID, id) })
 }
 
 // Uptime returns the uptime of node id at capture time, or 0 if no observation reports it.
 func (s Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
-	for _, observation := range s.Of(id) {
+	for _, observation := range s.ForTarget(id) {
 		uptime = max(uptime, observation.Uptime)
 	}
 	return uptime
@@ -90,11 +90,11 @@ func (s Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
 
 // IsMetadataServerUnresponsive reports whether node id responded to restatectl while its metadata
 // server did not.
-func (s Observations) NoMetadata(id cluster.NodeID) bool {
+func (s Observations) IsMetadataServerUnresponsive(id cluster.NodeID) bool {
 	responded, unresponsive := false, false
-	for _, observation := range s.Of(id) {
-		responded = responded || observation.FromClient && observation.State.Lives()
-		unresponsive = unresponsive || observation.State == NoMetadata
+	for _, observation := range s.ForTarget(id) {
+		responded = responded || observation.FromClient && observation.State.IsRunning()
+		unresponsive = unresponsive || observation.State == MetadataServerUnresponsive
 	}
 	return responded && unresponsive
 }
@@ -102,11 +102,11 @@ func (s Observations) NoMetadata(id cluster.NodeID) bool {
 // MetadataMembers returns the newest membership of the metadata cluster that any metadata server
 // reported, or nil if none did. It can include nodes that were removed from the nodes
 // configuration.
-func (s Observations) Members() (members []cluster.NodeID) {
+func (s Observations) MetadataMembers() (members []cluster.NodeID) {
 	newest := uint64(0)
 	for i := range s {
 		if s[i].membersVersion > newest {
-			newest, members = s[i].membersVersion, s[i].Members
+			newest, members = s[i].membersVersion, s[i].MetadataMembers
 		}
 	}
 	return members
@@ -114,27 +114,27 @@ func (s Observations) Members() (members []cluster.NodeID) {
 
 // IsStandby reports whether the metadata server of node id reports that it is not a voter. Its
 // peers may still consider it a member.
-func (s Observations) Standby(id cluster.NodeID) bool {
-	return slices.ContainsFunc(s.Of(id), func(observation Observation) bool { return observation.Standby })
+func (s Observations) IsStandby(id cluster.NodeID) bool {
+	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsStandby })
 }
 
 // HasUnparsedStatus reports whether a status row of node id could not be parsed and no other row
 // shows the node as a metadata member. The row may have reported it as a standby.
-func (s Observations) Unread(id cluster.NodeID) bool {
-	return slices.ContainsFunc(s.Of(id), func(observation Observation) bool {
+func (s Observations) HasUnparsedStatus(id cluster.NodeID) bool {
+	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool {
 		return observation.document.Kind == kindStatus && observation.State == ""
 	}) &&
-		!slices.ContainsFunc(s.Of(id), func(observation Observation) bool { return observation.Metadata })
+		!slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsMetadataMember })
 }
 
 // RestartedDuringCapture reports whether the generation of node id increased between the start and
 // the end of the capture.
-func (s Observations) Restarted(id cluster.NodeID) bool {
+func (s Observations) RestartedDuringCapture(id cluster.NodeID) bool {
 	var first, last uint32
 	for i := range s {
 		switch {
 		case s[i].Target.ID != id:
-		case s[i].Last:
+		case s[i].AtCaptureEnd:
 			last = max(last, s[i].Target.Generation)
 		default:
 			first = max(first, s[i].Target.Generation)
@@ -149,7 +149,7 @@ func (s Observations) finalize(queriedNode cluster.NodeID) {
 	s.inferObservers(queriedNode)
 	slices.SortFunc(s, func(a, b Observation) int {
 		return cmp.Or(cmp.Compare(a.Target.ID, b.Target.ID), cmp.Compare(a.Observer, b.Observer),
-			cmp.Compare(boolToInt(a.Last), boolToInt(b.Last)), a.comparePos(&b.rowRef))
+			cmp.Compare(boolToInt(a.AtCaptureEnd), boolToInt(b.AtCaptureEnd)), a.comparePos(&b.rowRef))
 	})
 }
 
@@ -167,7 +167,7 @@ func (s Observations) inferObservers(queriedNode cluster.NodeID) {
 		switch observation := &s[i]; {
 		case observation.document.Kind == kindWarnings:
 			unreached[observation.Target.ID] = unreached[observation.Target.ID] || observation.State == Offline
-		case observation.document.Kind == documents.LiveNodes && observation.State.Lives():
+		case observation.document.Kind == documents.LiveNodes && observation.State.IsRunning():
 			key := view{observation.document, observation.Observer}
 			if aliveNodes[key] == nil && key.by == 0 {
 				unnamed++

@@ -105,7 +105,8 @@ func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
 		"Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n": down,
 	} {
 		s, err := load.Read("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
-		if said := s.NoDocumentsError(true, health.SummarizeNodeTable(s.Observations)); err == nil || !strings.Contains(said.Error(), want) {
+		if said := s.NoDocumentsError(true, health.SummarizeNodeTable(s.Observations)); err == nil ||
+			!strings.Contains(said.Error(), want) {
 			t.Errorf("%v, not %q, for\n%s", said, want, pasted)
 		}
 	}
@@ -136,8 +137,8 @@ func TestObservations_AttributedToQueriedNodes(t *testing.T) {
 	if slices.Sort(got); !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
-	if !s.Observations.Restarted(2) || s.Observations.Restarted(1) {
-		t.Errorf("N2 restarted: %v, N1: %v", s.Observations.Restarted(2), s.Observations.Restarted(1))
+	if !s.Observations.RestartedDuringCapture(2) || s.Observations.RestartedDuringCapture(1) {
+		t.Errorf("N2 restarted: %v, N1: %v", s.Observations.RestartedDuringCapture(2), s.Observations.RestartedDuringCapture(1))
 	}
 }
 
@@ -207,7 +208,7 @@ func TestStatusOutput_ParsesMetadataMembers(t *testing.T) {
 			t.Errorf("%q is missing from\n%s", want, strings.Join(got, "\n"))
 		}
 	}
-	if members := s.Observations.Members(); !slices.Equal(members, []cluster.NodeID{1, 2, 7}) {
+	if members := s.Observations.MetadataMembers(); !slices.Equal(members, []cluster.NodeID{1, 2, 7}) {
 		t.Errorf("the members are %v", members)
 	}
 }
@@ -222,7 +223,7 @@ func TestObservations_TruncatedErrorDoesNotProveReachability(t *testing.T) {
 		manifestFile(strings.Replace(commandResult(reaches, 0, stderr[:250]), "{", `{"seconds": 1, `, 1)): true,
 	} {
 		s, _ := readObservations(t, map[string]string{"capture.json": string(asked.Data), "nodes.json": nodesWithN2Dead})
-		for _, observation := range s.Observations.Of(1) {
+		for _, observation := range s.Observations.ForTarget(1) {
 			if observation.Observer == 1 && observation.Target.Generation == 0 && observation.Direct != want {
 				t.Errorf("N1 was asked for all nodes: %v, not %v", observation.Direct, want)
 			}

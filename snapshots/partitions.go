@@ -27,7 +27,7 @@ type Partitions struct {
 	Replication cluster.Replication
 	// ReplicationPos is the position of the replication, or of the document if the field is
 	// omitted.
-	ReplicationAt text.Position
+	ReplicationPos text.Position
 
 	partitions []*Partition // sorted by id
 	byLog      map[cluster.LogID]*Partition
@@ -40,7 +40,7 @@ type Partition struct {
 	Start, End uint64
 	// Log is the id of the partition's log, which defaults to the partition id.
 	Log cluster.LogID
-	At  text.Position
+	Pos text.Position
 }
 
 // emptyPartitions substitutes for a nil *Partitions in methods that accept a nil receiver.
@@ -96,22 +96,22 @@ func (p *Partitions) ids() (ids []cluster.PartitionID) {
 // decodePartitions decodes a partition_table document. Its entries are [id, {"key_range": …,
 // "log_id": …}]; Restate 1.0 wrote no entries.
 func decodePartitions(d *documents.RawDocument) *Partitions {
-	p := &Partitions{Document: d.Document, ReplicationAt: d.Fields.At()}
+	p := &Partitions{Document: d.Document, ReplicationPos: d.Fields.Pos()}
 	var ends []text.Value // only ends reveal rounding: a start may be a power of two
-	d.Each("partitions", func(entry text.Value) bool {
+	d.DecodeList("partitions", func(entry text.Value) bool {
 		key, config, ok := entry.Pair()
 		if !ok {
 			return false
 		}
-		key = key.Called("partition id")
-		id, ok := key.UpTo(math.MaxUint32)
+		key = key.WithName("partition id")
+		id, ok := key.UintUpTo(math.MaxUint32)
 		if !ok {
 			return false
 		}
 		if id > math.MaxUint16 {
-			key.Invalid("a partition id of 0 to 65535")
+			key.ReportInvalid("a partition id of 0 to 65535")
 		}
-		fields := config.Called("partition " + strconv.FormatUint(id, 10)).Object()
+		fields := config.WithName("partition " + strconv.FormatUint(id, 10)).Object()
 		if fields.Found {
 			partition, end := decodePartition(cluster.PartitionID(id), fields)
 			p.partitions, ends = append(p.partitions, partition), append(ends, end)
@@ -120,23 +120,23 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 	})
 	p.buildIndex()
 	text.ReportRounded(ends...)
-	count := d.Needed("num_partitions", "number of partitions")
+	count := d.Required("num_partitions", "number of partitions")
 	p.Count = text.Uint[uint64](count)
 	if p.Count > math.MaxUint16+1 {
-		count.Invalid("a number of partitions of 0 to 65536")
+		count.ReportInvalid("a number of partitions of 0 to 65536")
 	}
-	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationAt); v.IsObject() {
+	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationPos); v.IsObject() {
 		limit := v.Object().Get("limit", v.Name())
-		p.Replication, p.ReplicationAt = decodeReplication(limit), limit.At()
+		p.Replication, p.ReplicationPos = decodeReplication(limit), limit.Pos()
 	} else if v.Str != "everywhere" {
-		v.Invalid(`"everywhere" or {"limit": …}`)
+		v.ReportInvalid(`"everywhere" or {"limit": …}`)
 	}
 	return p
 }
 
 // partitionColumns maps the fields of partitions and of epoch metadata to the columns of the table
 // partitions, which combines both.
-var partitionColumns = text.Columns{
+var partitionColumns = text.ColumnMap{
 	{"key_range", "start"}: "start_key", {"key_range", "end"}: "end_key", {"", "epoch"}: "leader_epoch",
 	{"leader_metadata", "node_id"}: "leader_gen_node_id",
 	{"", "current"}:                "current_replica_set", {"current", "replica_set"}: "current_replica_set",
@@ -147,7 +147,7 @@ var partitionColumns = text.Columns{
 // decodePartition decodes an entry of the partition table or a row of the SQL table partitions. end
 // is the JSON value of the last key, for detecting rounded numbers.
 func decodePartition(id cluster.PartitionID, fields *text.Object) (p *Partition, end text.Value) {
-	fields.Of = " of " + fields.Name()
+	fields.NameSuffix = " of " + fields.Name()
 	keys := fields.Get("key_range", "key range").Object()
 	end = keys.Get("end", "last key")
 	p = &Partition{
@@ -155,9 +155,9 @@ func decodePartition(id cluster.PartitionID, fields *text.Object) (p *Partition,
 		Start: text.Uint[uint64](keys.Get("start", "first key")),
 		End:   text.Uint[uint64](end),
 		Log:   cluster.LogID(id),
-		At:    fields.At(),
+		Pos:   fields.Pos(),
 	}
-	if log, ok := fields.Optional("log_id", "log", nil).UpTo(math.MaxUint32); ok {
+	if log, ok := fields.Optional("log_id", "log", nil).UintUpTo(math.MaxUint32); ok {
 		p.Log = cluster.LogID(log)
 	}
 	return p, end
@@ -179,7 +179,7 @@ func decodeReplication(v text.Value) cluster.Replication {
 		}
 	}
 	if err != nil {
-		v.Invalid("a replication property such as {node: 2}")
+		v.ReportInvalid("a replication property such as {node: 2}")
 		return cluster.Replication{}
 	}
 	return property
@@ -190,16 +190,16 @@ func decodeReplication(v text.Value) cluster.Replication {
 // does not check that the factors are consistent.
 func decodeReplicationObject(result gjson.Result) (property cluster.Replication, problem error) {
 	for key, factor := range result.ForEach {
-		name, scope := strings.ToLower(key.Str), property.Given(key.Str)
+		name, scope := strings.ToLower(key.Str), property.FactorByName(key.Str)
 		if name == "replication_factor" {
 			scope = &property.Node
 		}
-		switch n, ok := text.Exact(factor, math.MaxUint8); {
+		switch n, ok := text.ExactUint(factor, math.MaxUint8); {
 		case name == "extra_copies" || name == "durability":
 		case scope == nil:
-			problem = fmt.Errorf("%s is not a scope (node, zone, region)", text.Shown(key))
+			problem = fmt.Errorf("%s is not a scope (node, zone, region)", text.Excerpt(key))
 		case !ok || n < 1:
-			problem = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Shown(factor), key.Str)
+			problem = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Excerpt(factor), key.Str)
 		default:
 			*scope = uint8(n)
 		}

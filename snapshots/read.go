@@ -28,7 +28,7 @@ import (
 // errors: whatever cannot be read is recorded in Snapshot.Gaps.
 type Reader struct {
 	snapshot *Snapshot
-	live     *Live // becomes snapshot.Live once a table has been read
+	live     *LiveState // becomes snapshot.Live once a table has been read
 	scanner  text.Scanner
 }
 
@@ -58,9 +58,9 @@ func (r *Reader) Snapshot() *Snapshot {
 
 // UnreadMounts returns the paths of the configuration files that compose files refer to and that
 // have not been read yet.
-func (r *Reader) Mounted() (names []string) {
+func (r *Reader) UnreadMounts() (names []string) {
 	for _, config := range r.snapshot.Configs {
-		for _, name := range config.Mounts() {
+		for _, name := range config.MountedFiles() {
 			read := slices.ContainsFunc(r.snapshot.Configs, func(c *serverconfig.Server) bool { return string(c.Source.Name) == name })
 			if fs.ValidPath(name) && !read && !slices.Contains(names, name) {
 				names = append(names, name)
@@ -72,15 +72,15 @@ func (r *Reader) Mounted() (names []string) {
 
 // AddGap records a gap. It marks the gap as Damaged unless it is for a nonexistent key, a schema
 // registry in the compact encoding, or the rule book.
-func (r *Reader) Gap(gap documents.Gap) {
-	gap.Damaged = !gap.Null && !gap.Compact && gap.Kind != documents.RuleBook
+func (r *Reader) AddGap(gap documents.Gap) {
+	gap.Damaged = !gap.KeyNotFound && !gap.CompactEncoding && gap.Kind != documents.RuleBook
 	r.snapshot.Gaps = append(r.snapshot.Gaps, gap)
 }
 
 // ReadFile detects the type of source and adds its contents to the snapshot. key is the metadata
 // key if source is a value from a metadata store, and otherwise "". explicit is set if the user
 // named this file, which makes unrecognized content a gap.
-func (r *Reader) File(source *text.Source, key string, explicit bool) {
+func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 	f := newInputFile(source, key, explicit)
 	defer func() {
 		if crash := recover(); crash != nil {
@@ -89,29 +89,29 @@ func (r *Reader) File(source *text.Source, key string, explicit bool) {
 	}()
 	content, err := source.OpenRegular()
 	if err != nil {
-		r.addFileGap(f, text.Underlying(err).Error())
+		r.addFileGap(f, text.UnwrapPathError(err).Error())
 		return
 	}
 	defer content.Close()
 	scanner := &r.scanner
 	scanner.Reset(content)
-	if isManifest(scanner.Ahead(manifestSniffSize)) && source.Size <= maxAuxiliaryFileSize {
-		if m, observations := parseManifest(source, scanner.Ahead(int(source.Size))); m != nil {
+	if isManifest(scanner.Lookahead(manifestSniffSize)) && source.Size <= maxAuxiliaryFileSize {
+		if m, observations := parseManifest(source, scanner.Lookahead(int(source.Size))); m != nil {
 			r.snapshot.Manifest = m
 			r.snapshot.Observations = append(r.snapshot.Observations, observations...)
 			r.snapshot.Gaps = append(r.snapshot.Gaps, m.gaps(source.Name)...)
 			return
-		} else if path.Base(string(source.Name)) == "capture.json" && !gjson.ValidBytes(scanner.Ahead(int(source.Size))) {
+		} else if path.Base(string(source.Name)) == "capture.json" && !gjson.ValidBytes(scanner.Lookahead(int(source.Size))) {
 			r.addFileGap(f, reasonNotJSON)
 			return
 		}
 	}
-	if key == "" && (serverlog.IsLog(scanner.Ahead(manifestSniffSize)) ||
+	if key == "" && (serverlog.IsLog(scanner.Lookahead(manifestSniffSize)) ||
 		path.Ext(string(source.Name)) == ".log" && serverlog.HasLog(source)) {
 		logs, err := serverlog.Read(source)
 		r.snapshot.ServerLogs = append(r.snapshot.ServerLogs, logs...)
 		if err != nil {
-			r.addFileGap(f, text.Underlying(err).Error())
+			r.addFileGap(f, text.UnwrapPathError(err).Error())
 		}
 		return
 	}
@@ -124,23 +124,23 @@ func (r *Reader) File(source *text.Source, key string, explicit bool) {
 	r.readJSONValues(f)
 	switch found := f.documentCount + f.nullCount; {
 	case scanner.Err() != nil:
-		r.addFileGap(f, text.Underlying(scanner.Err()).Error())
+		r.addFileGap(f, text.UnwrapPathError(scanner.Err()).Error())
 	case found > 0 || f.hasGap || !f.expected:
 	case source.Size == 0 && path.Ext(string(source.Name)) == ".toml":
 	case source.Size == 0:
 		gap := f.newGap("empty")
 		gap.Empty = true
-		r.Gap(gap)
+		r.AddGap(gap)
 	case f.unrecognizedCount == 0:
 		r.addFileGap(f, explainUnrecognizedFile(f))
-	case explicit || documents.NamesDocument(string(source.Name)) || key != "":
+	case explicit || documents.IsDocumentFileName(string(source.Name)) || key != "":
 		r.addFileGap(f, "not a document of Restate's metadata")
 	case f.shouldHaveRows():
 		r.addFileGap(f, "not what restatectl prints")
 	}
 }
 
-func (r *Reader) addFileGap(f *inputFile, reason string) { r.Gap(f.newGap(reason)) }
+func (r *Reader) addFileGap(f *inputFile, reason string) { r.AddGap(f.newGap(reason)) }
 
 // readJSONValues reads all documents, table rows and status dumps in the file.
 func (r *Reader) readJSONValues(f *inputFile) {
@@ -173,22 +173,22 @@ func (r *Reader) readJSONValues(f *inputFile) {
 		case c == '{':
 			d := readPendingDocument(scanner, f.Source)
 			d.StoreKey = f.key
-			if !r.addIfDocument(f, d) && d.Broken != nil && f.expected {
-				reason := d.Broken.Error()
-				if _, isSyntax := d.Broken.(*text.SyntaxError); isSyntax && len(d.Seen) == 0 { //nolint:errorlint // it is never wrapped
+			if !r.addIfDocument(f, d) && d.ReadErr != nil && f.expected {
+				reason := d.ReadErr.Error()
+				if _, isSyntax := d.ReadErr.(*text.SyntaxError); isSyntax && len(d.SeenFields) == 0 { //nolint:errorlint // it is never wrapped
 					reason = explainUnrecognizedFile(f) // not JSON, despite the opening brace
 				}
 				r.addFileGap(f, reason)
 			}
-			if d.Broken != nil {
+			if d.ReadErr != nil {
 				f.unrecognizedCount++
 				return
 			}
 			if nonJSONOffset >= 0 && f.documentCount > 0 {
-				s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{
-					Kind: text.ForeignText,
-					At:   d.At(nonJSONOffset, ""),
-					What: "the text before " + d.Key(),
+				s.Anomalies = append(s.Anomalies, Anomaly{text.Anomaly{
+					Kind:    text.ForeignText,
+					Pos:     d.Pos(nonJSONOffset, ""),
+					Subject: "the text before " + d.Key(),
 				}, d.Document})
 				nonJSONOffset = -1
 			}
@@ -203,15 +203,15 @@ func (r *Reader) readJSONValues(f *inputFile) {
 				}
 				return
 			}
-		case isNull(scanner.Ahead(5)):
+		case isNull(scanner.Lookahead(5)):
 			scanner.Advance(4)
 			f.nullCount++
 			if f.nullCount == 1 {
 				gap := f.newGap(reasonKeyNotFound)
-				gap.Null = true
-				r.Gap(gap)
+				gap.KeyNotFound = true
+				r.AddGap(gap)
 			}
-		case bytes.HasPrefix(scanner.Ahead(3), byteOrderMark):
+		case bytes.HasPrefix(scanner.Lookahead(3), byteOrderMark):
 			scanner.Advance(len(byteOrderMark))
 		case !f.expected:
 			return
@@ -245,7 +245,7 @@ func (r *Reader) addDump(f *inputFile, results *resultReader) error {
 	s.Observations = append(s.Observations, d.observations...)
 	s.Gaps = append(s.Gaps, d.gaps...)
 	if err != nil {
-		r.Gap(documents.Gap{Key: string(kindStatus), Kind: kindStatus, Source: f.Name, Reason: err.Error()})
+		r.AddGap(documents.Gap{Key: string(kindStatus), Kind: kindStatus, Source: f.Name, Reason: err.Error()})
 	}
 	return err
 }
@@ -268,17 +268,17 @@ func (r *Reader) addResults(f *inputFile, results *resultReader) {
 		r.snapshot.Live = results.live
 		f.documentCount++
 		r.snapshot.Documents = append(r.snapshot.Documents, res.Document)
-		res.Source.Secret = res.Source.Secret || res.Kind == documents.LiveConfig
+		res.Source.HasSecrets = res.Source.HasSecrets || res.Kind == documents.LiveConfig
 		if more := res.errorCount - maxRowErrors; more > 0 {
 			res.gaps = append(res.gaps, fmt.Sprintf("%d more places of its rows cannot be used", more))
 		}
 		for _, reason := range res.gaps {
-			r.Gap(documents.Gap{Key: res.Key(), Kind: res.Kind, Source: f.Name, Reason: reason})
+			r.AddGap(documents.Gap{Key: res.Key(), Kind: res.Kind, Source: f.Name, Reason: reason})
 		}
 	}
 	if f.expected {
 		for _, reason := range results.unattributedErrors {
-			r.Gap(documents.Gap{Source: f.Name, Reason: reason})
+			r.AddGap(documents.Gap{Source: f.Name, Reason: reason})
 		}
 	}
 }
@@ -294,7 +294,7 @@ func isNull(next []byte) bool {
 // "{".
 func skipNonJSONLines(scanner *text.Scanner) {
 	for {
-		if scanner.Line(); len(scanner.Ahead(1)) == 0 || scanner.Ahead(1)[0] == '{' {
+		if scanner.ReadLine(); len(scanner.Lookahead(1)) == 0 || scanner.Lookahead(1)[0] == '{' {
 			return
 		}
 	}
@@ -306,36 +306,36 @@ const documentSniffSize = 64 << 10
 // ContainsDocument reports whether the start of source has content that identifies a capture: a
 // manifest with command results, a metadata document, or a table derived from one. Cluster markers
 // and snapshot repository files do not count. It discards everything that r has read.
-func (r *Reader) HoldsDocument(source *text.Source) bool {
+func (r *Reader) ContainsDocument(source *text.Source) bool {
 	r.reset("")
 	r.scanner.Reset(bytes.NewReader(source.Head(documentSniffSize)))
-	if head := r.scanner.Ahead(manifestSniffSize); isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
+	if head := r.scanner.Lookahead(manifestSniffSize); isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return true
 	}
 	r.readJSONValues(newInputFile(source, "", false))
 	return slices.ContainsFunc(r.snapshot.Documents, func(d *documents.Document) bool {
-		return d.Kind.Stored() || d.Kind == documents.LiveNodes || d.Kind == documents.LiveLogs || d.Kind == documents.LivePartitions
+		return d.Kind.IsStored() || d.Kind == documents.LiveNodes || d.Kind == documents.LiveLogs || d.Kind == documents.LivePartitions
 	})
 }
 
 // IsDump reports whether source was written by `restatectl status --dump`, and so is a capture by
 // itself.
-func (r *Reader) HoldsDump(source *text.Source) bool {
+func (r *Reader) IsDump(source *text.Source) bool {
 	r.scanner.Reset(bytes.NewReader(source.Head(rowSniffSize)))
 	return nextIsDump(&r.scanner)
 }
 
 // HasConfigExtension reports whether name has the extension of a TOML or YAML file, and so may be a
 // server configuration.
-func NamesConfiguration(name string) bool {
+func HasConfigExtension(name string) bool {
 	return slices.Contains([]string{".toml", ".yml", ".yaml"}, path.Ext(name))
 }
 
 // ContainsServerConfig reports whether source contains Restate server settings. It discards
 // everything that r has read.
-func (r *Reader) HoldsConfiguration(source *text.Source) bool {
+func (r *Reader) ContainsServerConfig(source *text.Source) bool {
 	r.reset("")
-	r.File(source, "", false)
+	r.ReadFile(source, "", false)
 	return len(r.snapshot.Configs) > 0
 }
 
@@ -348,28 +348,28 @@ func (r *Reader) readAuxiliaryFile(f *inputFile) bool {
 	if c == '{' || f.Size == 0 {
 		return false
 	}
-	whole := scanner.Ahead(int(min(f.Size, maxAuxiliaryFileSize)))
+	whole := scanner.Lookahead(int(min(f.Size, maxAuxiliaryFileSize)))
 	// the file holds restatectl's error message
 	if f.Size <= manifestSniffSize && bytes.Contains(whole, []byte(compactEncodingError)) {
-		r.Gap(documents.Gap{
-			Key:     string(documents.SchemaRegistry),
-			Kind:    documents.SchemaRegistry,
-			Source:  f.Name,
-			Reason:  reasonCompactEncoding,
-			Compact: true,
+		r.AddGap(documents.Gap{
+			Key:             string(documents.SchemaRegistry),
+			Kind:            documents.SchemaRegistry,
+			Source:          f.Name,
+			Reason:          reasonCompactEncoding,
+			CompactEncoding: true,
 		})
 		return true
 	}
 	found := false
 	if f.Size <= maxAuxiliaryFileSize {
-		if config := serverconfig.ReadFile(f.Source, whole); config != nil {
+		if config := serverconfig.ParseFile(f.Source, whole); config != nil {
 			// a URL may contain a password
-			f.Secret = documents.SeemsSecret(string(whole)) || bytes.Contains(whole, []byte("@"))
+			f.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@"))
 			s.Configs = append(s.Configs, config)
 			return true
 		}
-		if names := serverconfig.ReadNames(whole); names != nil {
-			s.Overridden = append(s.Overridden, names...)
+		if names := serverconfig.ParseVariableNames(whole); names != nil {
+			s.EnvOverrides = append(s.EnvOverrides, names...)
 			return true
 		}
 		if observations := parseStatusOutput(f.Source, whole); len(observations) > 0 ||
@@ -387,7 +387,7 @@ func (r *Reader) readAuxiliaryFile(f *inputFile) bool {
 			s.Documents = append(s.Documents, d)
 			found = true
 			if !d.Complete {
-				r.Gap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
+				r.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
 			}
 		}
 	}
@@ -400,22 +400,22 @@ func (r *Reader) readAuxiliaryFile(f *inputFile) bool {
 func (r *Reader) readDeploymentFile(f *inputFile, explicit bool) bool {
 	scanner, s := &r.scanner, r.snapshot
 	c, _ := scanner.Peek()
-	mounted := slices.Contains(r.Mounted(), string(f.Name))
-	if f.Size > maxAuxiliaryFileSize || !explicit && !mounted && !NamesConfiguration(string(f.Name)) {
+	mounted := slices.Contains(r.UnreadMounts(), string(f.Name))
+	if f.Size > maxAuxiliaryFileSize || !explicit && !mounted && !HasConfigExtension(string(f.Name)) {
 		return false
 	}
-	whole := scanner.Ahead(int(f.Size))
-	configs, err := serverconfig.ReadManifest(f.Source, whole)
+	whole := scanner.Lookahead(int(f.Size))
+	configs, err := serverconfig.ParseManifest(f.Source, whole)
 	isManifest := err == nil && (len(configs) > 0 || c != '{')
 	switch {
 	case isManifest:
 		s.DeploymentFiles = append(s.DeploymentFiles, f.Source)
-	case explicit && c != '{' && err != serverconfig.ErrOther: //nolint:errorlint // it is never wrapped
+	case explicit && c != '{' && err != serverconfig.ErrNotManifest: //nolint:errorlint // it is never wrapped
 		r.addFileGap(f, err.Error())
 		return true
 	case (explicit || mounted) && c != '{':
-		configs = serverconfig.ReadVariables(f.Source, whole, mounted)
-		f.Secret = f.Secret || len(configs) > 0
+		configs = serverconfig.ParseEnvironment(f.Source, whole, mounted)
+		f.HasSecrets = f.HasSecrets || len(configs) > 0
 	}
 	s.Configs = append(s.Configs, configs...)
 	return isManifest || len(configs) > 0
@@ -424,11 +424,11 @@ func (r *Reader) readDeploymentFile(f *inputFile, explicit bool) bool {
 // ReadStores adds the values of the stores in found as documents, as if they had been exported from
 // the running cluster. The stores in described are only recorded, because their documents exist as
 // separate files. The problems of all stores become gaps.
-func (r *Reader) Stores(found, described []*stores.Store) {
+func (r *Reader) ReadStores(found, described []*stores.Store) {
 	s := r.snapshot
 	s.Stores, s.storeBySource = slices.Concat(found, described), make(map[*text.Source]*stores.Store)
 	for i, store := range s.Stores {
-		if s.completeStore == "" && store.Whole() {
+		if s.completeStore == "" && store.IsComplete() {
 			s.completeStore = s.StoreName(store)
 		}
 		if i < len(found) {
@@ -438,7 +438,7 @@ func (r *Reader) Stores(found, described []*stores.Store) {
 			if problem.Offset > 0 {
 				problem.Reason = fmt.Sprintf("byte %d: %s", problem.Offset, problem.Reason)
 			}
-			r.addKeyGap(problem.Key, s.SourceOf(store, problem), problem.Reason)
+			r.addKeyGap(problem.Key, s.ProblemFile(store, problem), problem.Reason)
 		}
 	}
 	if s.Document(documents.LiveLoglets) == nil { // prefer the reports of running log servers
@@ -447,18 +447,18 @@ func (r *Reader) Stores(found, described []*stores.Store) {
 }
 
 func (r *Reader) addKeyGap(key string, source text.Untrusted, reason string) {
-	r.Gap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
+	r.AddGap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
 }
 
 // readStoreValues converts each value of store to JSON and reads it as a document.
 func (r *Reader) readStoreValues(store *stores.Store) {
 	for _, value := range store.Values {
 		name := cmp.Or(value.File, r.snapshot.storeValueName(store, value.Key))
-		printed, err := valuejson.New(value.Key, value.Payload)
+		printed, err := valuejson.Render(value.Key, value.Payload)
 		if err == nil {
 			source := text.FromBytes(name, printed.Text)
 			r.snapshot.storeBySource[source] = store
-			r.Value(source, value.Key, cluster.Version(value.Version))
+			r.ReadStoreValue(source, value.Key, cluster.Version(value.Version))
 			err = printed.Err
 		}
 		if err != nil {
@@ -475,7 +475,7 @@ func (r *Reader) readLogStores() {
 		if l := store.LogServer; l != nil && l.NodeID != 0 && len(l.Loglets) > 0 {
 			source := text.FromBytes(s.storeValueName(store, "loglet_workers"), formatLogletWorkers(l))
 			s.storeBySource[source] = store
-			r.File(source, "", true)
+			r.ReadFile(source, "", true)
 		}
 	}
 	for _, d := range s.Documents {
@@ -500,9 +500,9 @@ func formatLogletWorkers(l *stores.LogServerState) []byte {
 // ReadStoreValue reads source, the JSON form of the metadata store's value for key. storedVersion
 // is the version that the store keeps next to the value, or 0 if it keeps none. A different version
 // inside the value is recorded as an anomaly.
-func (r *Reader) Value(source *text.Source, key string, storedVersion cluster.Version) {
+func (r *Reader) ReadStoreValue(source *text.Source, key string, storedVersion cluster.Version) {
 	s := r.snapshot
-	r.File(source, key, false)
+	r.ReadFile(source, key, false)
 	d := s.findDocument(func(d *documents.Document) bool { return d.Source == source })
 	if d == nil {
 		return // unreadable, or superseded by a newer document
@@ -510,10 +510,11 @@ func (r *Reader) Value(source *text.Source, key string, storedVersion cluster.Ve
 	if key != "" && d.Key() != key {
 		r.addKeyGap(key, source.Name, "the value is a "+d.Key())
 	}
-	if stated := d.Version; storedVersion != 0 && storedVersion != stated && len(s.Oddities) < text.MaxOddities {
-		s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{
-			Kind: text.InvalidValue, At: d.At(d.Offset, "").Inside("version", ""), What: "version that the store keeps beside the value",
-			Value: strconv.FormatUint(uint64(storedVersion), 10), Want: fmt.Sprintf("%d, which is the version in the value", stated),
+	if stated := d.Version; storedVersion != 0 && storedVersion != stated && len(s.Anomalies) < text.MaxAnomalies {
+		s.Anomalies = append(s.Anomalies, Anomaly{text.Anomaly{
+			Kind: text.InvalidValue, Pos: d.Pos(d.Offset, "").WithinField("version", ""),
+			Subject: "version that the store keeps beside the value",
+			Value:   strconv.FormatUint(uint64(storedVersion), 10), Expected: fmt.Sprintf("%d, which is the version in the value", stated),
 		}, d})
 	}
 }

@@ -14,7 +14,7 @@ import (
 func readFiles(files map[string]string) (*Snapshot, error) {
 	r := NewReader("test")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		r.File(text.FromBytes(name, []byte(files[name])), "", len(files) == 1)
+		r.ReadFile(text.FromBytes(name, []byte(files[name])), "", len(files) == 1)
 	}
 	s := r.Snapshot()
 	if len(s.Documents) == 0 {

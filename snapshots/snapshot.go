@@ -35,9 +35,9 @@ type Snapshot struct {
 	Gaps []documents.Gap
 	// Anomalies lists the values that Restate would not have written, except those in
 	// Log.Anomalies.
-	Oddities []Anomaly
+	Anomalies []Anomaly
 	// Duplicates lists the documents that were captured more than once.
-	Rivals []DuplicateDocument
+	Duplicates []DuplicateDocument
 
 	Nodes      *NodesConfiguration
 	Logs       *Logs
@@ -55,7 +55,7 @@ type Snapshot struct {
 	Configs  []*serverconfig.Server
 	Listings []*disks.Listing
 	// EnvOverrides lists the settings that are known to be overridden by environment variables.
-	Overridden []string
+	EnvOverrides []string
 	// DeploymentFiles lists the compose files and Kubernetes manifests that were read, including
 	// those that start no Restate server.
 	DeploymentFiles []*text.Source
@@ -66,7 +66,7 @@ type Snapshot struct {
 	// Repository is the captured part of the partition snapshot repository.
 	Repository *repository.Repository
 	// Live holds the results of `restatectl sql` queries, or is nil if none was captured.
-	Live *Live
+	Live *LiveState
 	// Observations combines the liveness observations from all files of the capture.
 	Observations Observations
 	// Manifest records how the capture was taken, or is nil if the capture has no manifest.
@@ -91,7 +91,7 @@ type Snapshot struct {
 
 // A DuplicateDocument is a pair of documents with the same key, of which only Kept is used.
 type DuplicateDocument struct {
-	Kept, Other *documents.Document
+	Kept, Discarded *documents.Document
 	// ClusterNames holds the cluster names in Kept and Discarded, for nodes configurations only.
 	ClusterNames [2]text.Untrusted
 }
@@ -121,9 +121,9 @@ func (s *Snapshot) finalize() {
 	slices.SortFunc(s.Markers, func(a, b *disks.Marker) int {
 		return cmp.Or(cmp.Compare(a.Document.Source.Name, b.Document.Source.Name), cmp.Compare(a.Document.Offset, b.Document.Offset))
 	})
-	s.Configs = serverconfig.Mount(s.Configs)
+	s.Configs = serverconfig.MergeMountedFiles(s.Configs)
 	s.ServerLogs = serverlog.Merge(s.ServerLogs)
-	s.UnresolvedErrors = serverlog.Troubles(s.ServerLogs)
+	s.UnresolvedErrors = serverlog.UnresolvedErrors(s.ServerLogs)
 	var queriedNode cluster.NodeID
 	if s.Manifest != nil {
 		queriedNode = s.Manifest.Node
@@ -137,10 +137,10 @@ func (s *Snapshot) finalize() {
 		s.ensureRepository() // creates an empty repository
 	}
 	if s.Repository != nil {
-		s.Repository.Settle(s.ClusterName())
+		s.Repository.Finalize(s.ClusterName())
 	}
 	s.pruneGaps()
-	if s.OnlySettings() || s.Unanswered() != "" {
+	if s.HasOnlySettings() || s.NoResponseReason() != "" {
 		return
 	}
 	s.addMissingDocumentGaps()
@@ -148,13 +148,13 @@ func (s *Snapshot) finalize() {
 		s.fillFromCachedMetadata()
 	}
 	if s.Nodes != nil {
-		s.release = s.Nodes.Release()
+		s.release = s.Nodes.OldestRelease()
 	}
 }
 
 // pruneGaps removes the gaps that are consequences of another gap, and sets CompactSchema.
 func (s *Snapshot) pruneGaps() {
-	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Compact })
+	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.CompactEncoding })
 	if s.CompactSchema { // report the encoding once, and only if no store provided the document
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
 			return gap.Kind == documents.SchemaRegistry && (gap.Empty || s.Schema != nil)
@@ -163,11 +163,11 @@ func (s *Snapshot) pruneGaps() {
 	for _, store := range s.Stores {
 		s.CompactSchema = s.CompactSchema || slices.ContainsFunc(store.Values, func(v stores.Value) bool {
 			// only the schema registry uses this codec
-			return bytes.HasPrefix(v.Payload, []byte{valuejson.CodecSchema})
+			return bytes.HasPrefix(v.Payload, []byte{valuejson.CodecCompactSchema})
 		})
 	}
 	s.excuseEmptyFiles()
-	if s.Unanswered() != "" { // one cause explains all missing documents
+	if s.NoResponseReason() != "" { // one cause explains all missing documents
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
 	}
 }
@@ -182,18 +182,24 @@ func (s *Snapshot) addMissingDocumentGaps() {
 		switch {
 		case noted[key]:
 		case s.completeStore != "":
-			s.Gaps = append(s.Gaps, documents.Gap{Key: key, Kind: kind, Source: s.completeStore, Reason: reasonKeyNotFound, Null: true})
+			s.Gaps = append(s.Gaps, documents.Gap{
+				Key:         key,
+				Kind:        kind,
+				Source:      s.completeStore,
+				Reason:      reasonKeyNotFound,
+				KeyNotFound: true,
+			})
 		default:
 			s.Gaps = append(s.Gaps, documents.Gap{Key: key, Kind: kind, Reason: "not captured"})
 		}
 	}
-	for _, kind := range documents.Expected {
+	for _, kind := range documents.ExpectedKinds {
 		if kind == documents.EpochMetadata && s.Partitions != nil && len(s.Epochs) > 0 {
 			absent := slices.DeleteFunc(s.partitionsWithoutEpoch(), func(id cluster.PartitionID) bool {
 				return noted[fmt.Sprintf("pp_epoch_%d", id)]
 			})
 			if len(absent) > 0 { // a single gap: a tiny table can declare 65,536 partitions
-				missing("pp_epoch_"+wording.Numbers(absent), kind)
+				missing("pp_epoch_"+wording.IDRanges(absent), kind)
 			}
 		} else if s.Document(kind) == nil {
 			missing(string(kind), kind)
@@ -216,14 +222,14 @@ func (s *Snapshot) excuseEmptyFiles() {
 	})
 	for i := range s.Gaps {
 		gap := &s.Gaps[i]
-		gap.Damaged = gap.Damaged && !(unresponsive && gap.Kind.Stored() && gap.Empty)
+		gap.Damaged = gap.Damaged && !(unresponsive && gap.Kind.IsStored() && gap.Empty)
 	}
 }
 
 // fillFromCachedMetadata substitutes the queried node's cached metadata for documents that were not
 // captured. It also adds nodes that joined after the nodes configuration was captured.
 func (s *Snapshot) fillFromCachedMetadata() {
-	cached := &s.Live.Memory
+	cached := &s.Live.CachedMetadata
 	s.cachedDocuments = make(map[documents.Kind]*documents.Document)
 	if s.Logs == nil && cached.Logs != nil {
 		s.Logs, s.cachedDocuments[documents.BifrostConfig] = cached.Logs, cached.Logs.Document
@@ -251,7 +257,7 @@ func (s *Snapshot) fillFromCachedMetadata() {
 // document.
 func (s *Snapshot) EffectiveMetadata() (used CachedMetadata) {
 	if s.Live != nil {
-		used = s.Live.Memory
+		used = s.Live.CachedMetadata
 	}
 	outdated := func(stored, cached *documents.Document) bool {
 		return cached.Complete && cached.Version > 0 && cached.Version != stored.Version
@@ -270,8 +276,8 @@ func (s *Snapshot) EffectiveMetadata() (used CachedMetadata) {
 
 // IsUndecodable reports whether the stored document of the given kind is one that Restate cannot
 // decode, so that the nodes keep using an older cached copy.
-func (s *Snapshot) Unreadable(kind documents.Kind) bool {
-	d, view := s.Document(kind), s.Live.View(kind)
+func (s *Snapshot) IsUndecodable(kind documents.Kind) bool {
+	d, view := s.Document(kind), s.Live.ReportedVersion(kind)
 	if d == nil || view != nil && view.Version >= d.Version {
 		return false
 	}
@@ -280,7 +286,7 @@ func (s *Snapshot) Unreadable(kind documents.Kind) bool {
 	isRejected := func(o Anomaly) bool {
 		return view != nil && o.Document == d && (o.Kind == text.InvalidValue || o.Kind == text.UnknownValue)
 	}
-	found := slices.ContainsFunc(s.Oddities, isRejected)
+	found := slices.ContainsFunc(s.Anomalies, isRejected)
 	switch kind {
 	case documents.PartitionTable:
 		partitions := slices.SortedFunc(s.Partitions.All(), func(a, b *Partition) int { return cmp.Compare(a.Start, b.Start) })
@@ -289,34 +295,37 @@ func (s *Snapshot) Unreadable(kind documents.Kind) bool {
 		}
 	case documents.BifrostConfig:
 		for log := range s.Logs.All() {
-			found = found || len(log.Defects) > 0 || slices.ContainsFunc(log.Oddities, isRejected)
+			found = found || len(log.Defects) > 0 || slices.ContainsFunc(log.Anomalies, isRejected)
 		}
 	}
 	// Rounded numbers are an artifact of the capture, and make adjacent key ranges overlap.
-	return found && !slices.ContainsFunc(s.Oddities, func(o Anomaly) bool { return o.Document == d && o.Kind == text.RoundedNumber })
+	return found && !slices.ContainsFunc(s.Anomalies, func(o Anomaly) bool { return o.Document == d && o.Kind == text.RoundedNumber })
 }
 
 // HasDamagedFiles reports whether any captured file is partly or wholly unreadable.
-func (s *Snapshot) Damaged() bool {
+func (s *Snapshot) HasDamagedFiles() bool {
 	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Damaged })
 }
 
 // HasInexactNumbers reports whether document has rounded or invalid values, so that its numbers
 // cannot serve as evidence.
-func (s *Snapshot) Inexact(document *documents.Document) bool {
-	return slices.ContainsFunc(s.Oddities, func(o Anomaly) bool {
+func (s *Snapshot) HasInexactNumbers(document *documents.Document) bool {
+	return slices.ContainsFunc(s.Anomalies, func(o Anomaly) bool {
 		return o.Document == document && (o.Kind == text.RoundedNumber || o.Kind == text.InvalidValue)
 	})
 }
 
 // reasonsBySpecificity orders the reasons for which no node responded, most informative first.
-var reasonsBySpecificity = []FailureReason{Unprovisioned, Joining, NotReady, TLS, OtherPort, TimedOut, Closed, Refused,
-	ShutDown, Unreachable, Unconnected, UnknownHost, OtherReason}
+var reasonsBySpecificity = []FailureReason{Unprovisioned, Joining, NotReady, TLSMismatch, WrongPort, TimedOut,
+	ConnectionClosed, ConnectionRefused,
+	ShutDown, Unreachable, ConnectFailed, UnknownHost, UnknownReason}
 
 // NoResponseReason returns why the capture got no metadata and no table from any node. It returns
 // "" if the capture got some, or if no node was queried.
-func (s *Snapshot) Unanswered() FailureReason {
-	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind.Stored() || d.Kind.Live() }) {
+func (s *Snapshot) NoResponseReason() FailureReason {
+	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *documents.Document) bool {
+		return d.Kind.IsStored() || d.Kind.IsLive()
+	}) {
 		return ""
 	}
 	seen := make(map[FailureReason]bool)
@@ -340,13 +349,13 @@ func (s *Snapshot) Unanswered() FailureReason {
 
 // HasOnlySettings reports whether the capture consists solely of server configurations and
 // deployment files, which can be checked before a cluster exists.
-func (s *Snapshot) OnlySettings() bool {
+func (s *Snapshot) HasOnlySettings() bool {
 	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0
 }
 
 // HasOnlyRepository reports whether all documents of the capture come from the partition snapshot
 // repository.
-func (s *Snapshot) OnlyRepository() bool {
+func (s *Snapshot) HasOnlyRepository() bool {
 	return s.Repository != nil && !slices.ContainsFunc(s.Documents, func(d *documents.Document) bool {
 		return d.Kind != documents.SnapshotRepository
 	})
@@ -354,7 +363,7 @@ func (s *Snapshot) OnlyRepository() bool {
 
 // IsFromCache reports whether the document of the given kind was not captured, and was
 // reconstructed from a node's cached metadata instead.
-func (s *Snapshot) Remembered(kind documents.Kind) bool { return s.cachedDocuments[kind] != nil }
+func (s *Snapshot) IsFromCache(kind documents.Kind) bool { return s.cachedDocuments[kind] != nil }
 
 // Epoch returns the epoch metadata of partition id, or nil if it was not captured.
 func (s *Snapshot) Epoch(id cluster.PartitionID) *Epoch {
@@ -377,7 +386,7 @@ func (s *Snapshot) findDocument(match func(*documents.Document) bool) *documents
 // IsFullyCaptured reports whether the document of the given kind is present and complete. Only then
 // does the absence of an entry from it prove anything. EpochMetadata requires a document for every
 // partition. A document reconstructed from cached metadata counts as present.
-func (s *Snapshot) Captured(kind documents.Kind) bool {
+func (s *Snapshot) IsFullyCaptured(kind documents.Kind) bool {
 	if cached := s.cachedDocuments[kind]; cached != nil {
 		return cached.Complete
 	}
@@ -406,13 +415,13 @@ func (s *Snapshot) partitionsWithoutEpoch() []cluster.PartitionID {
 // that all of them agree on, and for a capture of only a snapshot repository the name in
 // latest.json.
 func (s *Snapshot) ClusterName() (name text.Untrusted) {
-	if s.OnlyRepository() && len(s.Repository.Latest) > 0 {
+	if s.HasOnlyRepository() && len(s.Repository.Latest) > 0 {
 		return s.Repository.Latest[0].ClusterName
 	}
 	if s.Nodes == nil {
 		for i, config := range s.Configs {
 			name = config.ClusterName
-			if !s.OnlySettings() || i > 0 && name != s.Configs[0].ClusterName {
+			if !s.HasOnlySettings() || i > 0 && name != s.Configs[0].ClusterName {
 				return ""
 			}
 		}
@@ -442,13 +451,13 @@ func (s *Snapshot) Release() cluster.Release { return s.release }
 // first deployment is registered.
 func (s *Snapshot) HasNoSchema() bool {
 	return s.Schema == nil && slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool {
-		return g.Kind == documents.SchemaRegistry && g.Null
+		return g.Kind == documents.SchemaRegistry && g.KeyNotFound
 	})
 }
 
 // CanReadSchema reports whether servers of the given release can decode the stored schema registry.
 // It returns true unless the capture shows otherwise.
-func (s *Snapshot) ReadsSchema(release cluster.Release) bool {
+func (s *Snapshot) CanReadSchema(release cluster.Release) bool {
 	return !s.CompactSchema || release.IsZero() || release.AtLeast(1, 8, 0)
 }
 
@@ -504,16 +513,16 @@ func (s *Snapshot) StoreOf(source *text.Source) *stores.Store {
 
 // ProblemPos returns the position at which to report a problem of store: the document with the
 // problem's key if there is one, and otherwise the affected file, without an excerpt.
-func (s *Snapshot) ProblemAt(store *stores.Store, problem stores.Problem) text.Position {
-	if d := s.documentsByKey[problem.Key]; d != nil && d.Kind.Stored() {
-		return d.At(d.Offset, "")
+func (s *Snapshot) ProblemPos(store *stores.Store, problem stores.Problem) text.Position {
+	if d := s.documentsByKey[problem.Key]; d != nil && d.Kind.IsStored() {
+		return d.Pos(d.Offset, "")
 	}
-	return text.Position{File: s.SourceOf(store, problem), Line: 1, Column: 1}
+	return text.Position{File: s.ProblemFile(store, problem), Line: 1, Column: 1}
 }
 
 // ProblemFile returns the name of the file that a problem of store concerns, or the store's name if
 // the problem names no file.
-func (s *Snapshot) SourceOf(store *stores.Store, problem stores.Problem) text.Untrusted {
+func (s *Snapshot) ProblemFile(store *stores.Store, problem stores.Problem) text.Untrusted {
 	if problem.Source == "" || problem.Source == store.Name {
 		return s.StoreName(store)
 	}

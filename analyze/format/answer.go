@@ -20,20 +20,20 @@ func jsonAnswerCase[T any](value *T, show func(*page, *T)) Answer {
 	return Answer{jsonValues: []any{value}, buildPage: func(p *page) { show(p, sanitizedCopy(value)) }}
 }
 
-func (a Answer) toPage(t Text) *page {
-	p := &page{Text: t}
+func (a Answer) toPage(t TextOptions) *page {
+	p := &page{TextOptions: t}
 	a.buildPage(p)
 	return p
 }
 
 // Summary returns the headlines of the answer as plain text, without the details. An answer that
 // has no headline, such as a list, is returned in full.
-func (a Answer) Gist() string {
-	if lines := a.toPage(Text{}).headlines(); len(lines) > 0 {
+func (a Answer) Summary() string {
+	if lines := a.toPage(TextOptions{}).headlines(); len(lines) > 0 {
 		return strings.ReplaceAll(strings.Join(lines, "\n"), hardSpace, " ")
 	}
-	return strings.TrimSpace(Text{}.Of(a))
+	return strings.TrimSpace(TextOptions{}.Render(a))
 }
 
 // Render returns the answer formatted for a terminal.
-func (t Text) Of(a Answer) string { return string(renderText(a.toPage(t))) }
+func (t TextOptions) Render(a Answer) string { return string(renderText(a.toPage(t))) }

@@ -36,14 +36,14 @@ var jsonAnswerCases = []jsonAnswerCase{
 		return format.EncodeJSON(w, a)
 	}},
 	{"survey", "survey.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		a, err := whatif.NewSurvey("1.2.3", s, rules.All(), nil)
+		a, err := whatif.NewFailureSurvey("1.2.3", s, rules.All(), nil)
 		if err != nil {
 			return err
 		}
 		return format.EncodeJSON(w, a)
 	}},
 	{"replication", "replication.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		a, err := whatif.NewReplicationAnswer("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
+		a, err := whatif.NewReplicationReport("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
 		if err != nil {
 			return err
 		}
@@ -58,7 +58,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		return format.EncodeJSON(w, statediff.NewDiff("1.2.3", check(before), check(s)))
 	}},
 	{"removable", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		a, err := whatif.NewRemovable("1.2.3", s, nil)
+		a, err := whatif.NewRemovalReport("1.2.3", s, nil)
 		if err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if s.Nodes.Get(2) != nil {
 			words = append(words, "N2")
 		}
-		a, err := whatif.NewRemovable("1.2.3", s, words)
+		a, err := whatif.NewRemovalReport("1.2.3", s, words)
 		if err != nil {
 			return err
 		}

@@ -55,8 +55,8 @@ const showAllHint = "--all shows them"
 func (p *page) addSources(d *analyze.Description) {
 	p.addSection("documents")
 	addTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "OF", "REMARK"}, d.Sources, func(s *analyze.SourceDescription) []string {
-		remark := cmp.Or(textIf(s.Instead != "", s.Instead.String()+" is used"), textIf(!s.Complete, "incomplete"))
-		return formatCells(s.Kind, formatNonZero(cluster.Version(s.Version)), wording.Thousands(int(s.Bytes)), s.Source, s.Store, remark)
+		remark := cmp.Or(textIf(s.SupersededBy != "", s.SupersededBy.String()+" is used"), textIf(!s.Complete, "incomplete"))
+		return formatCells(s.Kind, formatNonZero(cluster.Version(s.Version)), wording.GroupDigits(int(s.Bytes)), s.Source, s.Store, remark)
 	}, showAllHint)
 	if len(d.Stores) == 0 {
 		return
@@ -64,8 +64,8 @@ func (p *page) addSources(d *analyze.Description) {
 	p.addSection("stores")
 	header := []string{"STORE", "KIND", "FORMAT", "BYTES", "KEYS", "OLDER-VALUES", "OTHER-KEYS", "LOGLETS", "PROBLEMS"}
 	addTable(p, header, d.Stores, func(s *analyze.StoreDescription) []string {
-		return []string{s.Store.String(), s.Kind, s.Format, wording.Thousands(int(s.Bytes)), formatNonZero(s.Values),
-			formatNonZero(s.History), formatNonZero(s.Others), formatNonZero(s.Loglets), formatNonZero(s.Problems)}
+		return []string{s.Store.String(), s.Kind, s.Format, wording.GroupDigits(int(s.Bytes)), formatNonZero(s.Values),
+			formatNonZero(s.OlderValues), formatNonZero(s.OtherKeys), formatNonZero(s.Loglets), formatNonZero(s.Problems)}
 	}, showAllHint)
 	for _, store := range d.Stores {
 		if len(store.Members) > 0 {
@@ -77,10 +77,11 @@ func (p *page) addSources(d *analyze.Description) {
 }
 
 func metadataServerRow(m *analyze.MetadataServerDescription) []string {
-	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.Foreign, "of another cluster"), textIf(m.Differs, "differs"),
-		textIf(m.Behind > 0, fmt.Sprint(m.Behind, " behind")), textIf(m.Torn, "ends within a record"), textIf(m.Standby, "standby"))
+	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.OtherCluster, "of another cluster"), textIf(m.Diverged, "differs"),
+		textIf(m.EntriesBehind > 0, fmt.Sprint(m.EntriesBehind, " behind")), textIf(m.TornWAL, "ends within a record"),
+		textIf(m.Standby, "standby"))
 	return formatCells(m.Directory, formatNonZero(m.Node), m.NodeName, m.ClusterName, m.LastEntry, m.Term,
-		wording.Thousands(int(m.Bytes)), remarks)
+		wording.GroupDigits(int(m.Bytes)), remarks)
 }
 
 // addDocumentTitle starts a section. The title includes the version of the captured document of the
@@ -100,12 +101,12 @@ func (p *page) addNodeTable(d *analyze.Description) {
 		"IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
 	addTable(p, names, d.Nodes, func(n *analyze.NodeDescription) []string {
 		use := make([]string, 3)
-		if n.Use != nil {
-			use = formatCells(n.Use.Open, n.Use.Sealed, n.Use.Sequencer)
+		if n.Usage != nil {
+			use = formatCells(n.Usage.Open, n.Usage.Sealed, n.Usage.Sequencer)
 		}
 		state := formatCells(n.Node, n.Name, n.Class, n.Liveness, formatNonZero(n.Generation), n.StorageState,
 			n.WorkerState, n.MetadataState, n.Location, formatNonZero(n.Release))
-		return slices.Concat(state, use, formatCells(wording.Joined(n.Roles, ","), n.Address))
+		return slices.Concat(state, use, formatCells(wording.Join(n.Roles, ","), n.Address))
 	}, showAllHint)
 }
 
@@ -145,7 +146,7 @@ func (p *page) addLogChain(log *analyze.LogDescription) {
 	p.addSection(fmt.Sprintf("log %d", log.Log), ": ", wording.Count(log.Segments, "segment"))
 	// The newest segments matter most, so the oldest segments of a long chain are omitted.
 	chain := log.Chain
-	if older := len(chain) - maxTableRows; older > 0 && !p.All {
+	if older := len(chain) - maxTableRows; older > 0 && !p.ShowAll {
 		chain = chain[older:]
 		p.addIndented(2, "… ", wording.Count(older, "older segment"), ": ", showAllHint)
 	}
@@ -165,7 +166,7 @@ func (p *page) segmentCells(s *analyze.SegmentDescription) []string {
 
 // formatNodeGeneration returns "N1:2" for the current generation of a node, a labelled form such as
 // "N1:2 (older generation)" otherwise, and "" for nil.
-func formatNodeGeneration(s *analyze.SequencerDescription) string {
+func formatNodeGeneration(s *analyze.GenerationDescription) string {
 	if s == nil {
 		return ""
 	}
@@ -188,7 +189,7 @@ func (p *page) formatMembers(members []analyze.MemberDescription) string {
 	var list []string
 	for _, m := range members {
 		label := textIf(m.Label != usual.String(), parenthesize(m.Label))
-		if p.All || len(list) < maxMembersShown && (label != "" || len(members) <= maxMembersShown) {
+		if p.ShowAll || len(list) < maxMembersShown && (label != "" || len(members) <= maxMembersShown) {
 			list = append(list, m.Node.String()+label)
 		}
 	}
@@ -223,7 +224,7 @@ func formatPolicies(described *analyze.PolicyDescription) string {
 }
 
 func (p *page) addLoglet(l *analyze.LogletDescription) {
-	p.addSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.Raw))
+	p.addSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.RawID))
 	addField := func(name, text string) { p.addField(12, name, bindLabels(text)) }
 	for _, use := range l.Uses {
 		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
@@ -245,10 +246,10 @@ func (p *page) addLoglet(l *analyze.LogletDescription) {
 	if len(l.Nodeset) > 0 {
 		p.addBlankLine()
 		// a nodeset has at most 128 members, so the table is never truncated
-		untruncated := &page{Text: Text{All: true}}
+		untruncated := &page{TextOptions: TextOptions{ShowAll: true}}
 		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}
 		addTable(untruncated, header, l.Nodeset, func(m *analyze.MemberDescription) []string {
-			return formatCells(m.Node, m.Class, m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayAnswer)
+			return formatCells(m.Node, m.Class, m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
 		}, "")
 		p.blocks = append(p.blocks, untruncated.blocks...)
 	}
@@ -262,7 +263,7 @@ var fMajorityDescriptions = map[cluster.FMajority]string{
 	cluster.Success:         "possible: it can be sealed and its tail be found",
 	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
 	cluster.BestEffort:      "not possible, although every member that may have records can answer: it cannot be sealed, nor its tail be found",
-	cluster.None:            "not possible: it cannot be sealed, nor its tail be found",
+	cluster.NoFMajority:     "not possible: it cannot be sealed, nor its tail be found",
 }
 
 func (p *page) addQuorums(l *analyze.LogletDescription) {
@@ -274,19 +275,19 @@ func (p *page) addQuorums(l *analyze.LogletDescription) {
 			p.addItem(2, 12, name, boldRedStyle.span(text))
 		}
 	}
-	if now := q.Now; now != nil {
+	if now := q.Observed; now != nil {
 		p.addParagraph("as captured:")
 		possibility := map[bool]string{true: "possible", false: "not possible"}
 		addField("write quorum", now.WriteQuorum,
-			possibility[now.WriteQuorum]+": "+wording.Counted(len(now.Storing), "member", "takes records", "take records"))
+			possibility[now.WriteQuorum]+": "+wording.CountWithVerb(len(now.WritableMembers), "member", "takes records", "take records"))
 		addField("f-majority", now.FMajority, possibility[now.FMajority])
 	}
 	p.addParagraph("by configuration, if the process of every registered member runs:")
-	addField("effective", len(q.Missing) == 0,
+	addField("effective", len(q.Shortfalls) == 0,
 		fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"),
-			cmp.Or(wording.And(q.Effective), "none")))
-	if len(q.Missing) > 0 {
-		addField("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Missing, ", ")))
+			cmp.Or(wording.JoinAnd(q.Effective), "none")))
+	if len(q.Shortfalls) > 0 {
+		addField("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Shortfalls, ", ")))
 	}
 	addField("write quorum", q.WriteQuorum, cmp.Or(textIf(q.WriteQuorum, "possible"), "not possible: no record can be written"))
 	addField("f-majority", q.FMajority == cluster.Success, fMajorityDescriptions[q.FMajority])

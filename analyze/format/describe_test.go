@@ -15,9 +15,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-var fullView = analyze.View{Nodes: true, Logs: true, Partitions: true}
+var fullView = analyze.DescribeOptions{Nodes: true, Logs: true, Partitions: true}
 
-func mustDescribe(t *testing.T, s *snapshots.Snapshot, view analyze.View) *analyze.Description {
+func mustDescribe(t *testing.T, s *snapshots.Snapshot, view analyze.DescribeOptions) *analyze.Description {
 	t.Helper()
 	d, err := analyze.Describe("1.2.3", s, view)
 	if err != nil {
@@ -26,10 +26,10 @@ func mustDescribe(t *testing.T, s *snapshots.Snapshot, view analyze.View) *analy
 	return d
 }
 
-func describeText(t *testing.T, text format.Text, s *snapshots.Snapshot, view analyze.View) []byte {
+func describeText(t *testing.T, text format.TextOptions, s *snapshots.Snapshot, view analyze.DescribeOptions) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	out.WriteString(text.Of(format.Describe(mustDescribe(t, s, view))))
+	out.WriteString(text.Render(format.Describe(mustDescribe(t, s, view))))
 	return out.Bytes()
 }
 
@@ -47,17 +47,17 @@ func openCapture(t *testing.T, capture string) *snapshots.Snapshot {
 	return s
 }
 
-func viewLog(id cluster.LogID) analyze.View { return analyze.View{Log: &id} }
+func viewLog(id cluster.LogID) analyze.DescribeOptions { return analyze.DescribeOptions{Log: &id} }
 
-func viewLoglet(log cluster.LogID, index cluster.SegmentIndex) analyze.View {
+func viewLoglet(log cluster.LogID, index cluster.SegmentIndex) analyze.DescribeOptions {
 	id := cluster.NewLogletID(log, index)
-	return analyze.View{Loglet: &id}
+	return analyze.DescribeOptions{Loglet: &id}
 }
 
 func TestDescribe(t *testing.T) {
 	tests := []struct {
 		golden, capture string
-		view            analyze.View
+		view            analyze.DescribeOptions
 	}{
 		{"describe-unknown-node.txt", "unknown-node-1.7.12/b-tail-segment", fullView},
 		{"describe-removed-node.txt", "removed-node-1.7.12/4-tombstone", fullView},
@@ -73,7 +73,7 @@ func TestDescribe(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.golden, func(t *testing.T) {
-			assertGolden(t, test.golden, describeText(t, format.Text{}, openCapture(t, test.capture), test.view))
+			assertGolden(t, test.golden, describeText(t, format.TextOptions{}, openCapture(t, test.capture), test.view))
 		})
 	}
 }
@@ -98,14 +98,14 @@ func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := describeText(t, format.Text{}, s, viewLog(0))
+	text := describeText(t, format.TextOptions{}, s, viewLog(0))
 	for index := range cluster.SegmentIndex(5) {
-		text = append(text, describeText(t, format.Text{}, s, viewLoglet(0, index))...)
+		text = append(text, describeText(t, format.TextOptions{}, s, viewLoglet(0, index))...)
 	}
 	local, undecodable := cluster.LogletID(1234567890123456789), cluster.NewLogletID(0, 7)
-	text = append(text, describeText(t, format.Text{}, s, analyze.View{Loglet: &local})...)
-	text = append(text, describeText(t, format.Text{}, s, analyze.View{Loglet: &undecodable})...)
-	text = append(text, describeText(t, format.Text{}, s, analyze.View{Logs: true, Nodes: true})...)
+	text = append(text, describeText(t, format.TextOptions{}, s, analyze.DescribeOptions{Loglet: &local})...)
+	text = append(text, describeText(t, format.TextOptions{}, s, analyze.DescribeOptions{Loglet: &undecodable})...)
+	text = append(text, describeText(t, format.TextOptions{}, s, analyze.DescribeOptions{Logs: true, Nodes: true})...)
 	assertGolden(t, "describe-sequencers.txt", text)
 }
 
@@ -114,8 +114,8 @@ func TestDescribe_ClassifiesNoNodeWithoutNodesConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := describeText(t, format.Text{}, s, fullView)
-	text = append(text, describeText(t, format.Text{}, s, viewLoglet(0, 3))...)
+	text := describeText(t, format.TextOptions{}, s, fullView)
+	text = append(text, describeText(t, format.TextOptions{}, s, viewLoglet(0, 3))...)
 	assertGolden(t, "describe-without-nodes.txt", text)
 }
 
@@ -137,8 +137,8 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	assertGolden(t, "describe-big.txt",
-		append(describeText(t, format.Text{}, s, fullView), describeText(t, format.Text{}, s, viewLog(7))...))
-	all := describeText(t, format.Text{All: true}, s, fullView)
+		append(describeText(t, format.TextOptions{}, s, fullView), describeText(t, format.TextOptions{}, s, viewLog(7))...))
+	all := describeText(t, format.TextOptions{ShowAll: true}, s, fullView)
 	if n := bytes.Count(all, []byte("replicated  ")); n != 500 {
 		t.Errorf("with All, %d of 500 logs are shown", n)
 	}
@@ -148,10 +148,11 @@ func TestDescribe_RejectsUnknownLogOrLoglet(t *testing.T) {
 	log := cluster.LogID(9)
 	tests := []struct {
 		s    *snapshots.Snapshot
-		view analyze.View
+		view analyze.DescribeOptions
 		want string
 	}{
-		{openCapture(t, "removed-node-1.7.12/4-tombstone"), analyze.View{Log: &log}, "log 9 is not in the capture, which has 4 logs"},
+		{openCapture(t, "removed-node-1.7.12/4-tombstone"), analyze.DescribeOptions{Log: &log},
+			"log 9 is not in the capture, which has 4 logs"},
 		{openCapture(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture, which has 4 logs"},
 		{openCapture(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json"), viewLoglet(0, 1),
 			"loglet 0_1: no bifrost_config was captured"},
@@ -180,7 +181,7 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostileText, hostileText, cluster.Location{Region: hostileText}
 	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostileText, hostileText
 	var text, json bytes.Buffer
-	text.WriteString(format.Text{}.Of(format.Describe(d)))
+	text.WriteString(format.TextOptions{}.Render(format.Describe(d)))
 	assertTerminalSafe(t, text.Bytes())
 	if err := format.EncodeJSON(&json, d); err != nil {
 		t.Fatal(err)
@@ -191,20 +192,20 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
 	schema := loadSchema(t, "description.schema.json")
 	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
-		views := []analyze.View{fullView, {}}
+		views := []analyze.DescribeOptions{fullView, {}}
 		for log := range s.Logs.All() {
 			views = append(views, viewLog(log.ID))
 			for i := range log.Segments {
 				if log.Segments[i].Placement != nil {
 					id := log.Segments[i].Loglet
-					views = append(views, analyze.View{Loglet: &id})
+					views = append(views, analyze.DescribeOptions{Loglet: &id})
 				}
 			}
 		}
 		for i, view := range views {
 			d := mustDescribe(t, s, view)
 			if i == 0 {
-				if err := d.Hash(); err != nil {
+				if err := d.HashSources(); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -226,8 +227,8 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 		if s == nil {
 			t.Fatal(store, err)
 		}
-		d := mustDescribe(t, s, analyze.View{Documents: true})
-		if err := d.Hash(); err != nil {
+		d := mustDescribe(t, s, analyze.DescribeOptions{Documents: true})
+		if err := d.HashSources(); err != nil {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer

@@ -16,7 +16,7 @@ import (
 // Diff formats the changes to a cluster between two captures.
 func Diff(d *statediff.Diff) Answer {
 	a := jsonAnswerCase(d, (*page).addDiff)
-	a.skipComment = !d.Any()
+	a.skipComment = !d.HasChanges()
 	return a
 }
 
@@ -30,7 +30,7 @@ func (p *page) addDiff(d *statediff.Diff) {
 		p.addAlignedStatus("Before:", d.Before)
 		p.addAlignedStatus("After:", d.After).IsHeadline = true
 	}
-	different := d.Any()
+	different := d.HasChanges()
 	for i := range d.Events {
 		// do not report the restart of a node that is unresponsive again
 		if e := &d.Events[i]; e.Fact == "run" {
@@ -46,7 +46,7 @@ func (p *page) addDiff(d *statediff.Diff) {
 		conclusion := "No difference."
 		if len(d.Events) > 0 {
 			conclusion = "No difference that counts: healthy clusters do this by themselves."
-		} else if len(d.Unseen) > 0 {
+		} else if len(d.NoLongerCaptured) > 0 {
 			conclusion = "No difference in what both captures show."
 		}
 		p.addParagraph(conclusion).IsHeadline = true
@@ -87,8 +87,8 @@ func (p *page) addStandaloneDifference(d *statediff.Difference) {
 }
 
 func (p *page) addClusterMismatch(d *statediff.Difference) {
-	if d.Headline != "" {
-		p.addLine(boldRedStyle.span(d.Headline)).IsHeadline = true
+	if d.IdentityWarning != "" {
+		p.addLine(boldRedStyle.span(d.IdentityWarning)).IsHeadline = true
 	}
 }
 
@@ -102,29 +102,29 @@ func (p *page) addAlignedStatus(label string, c *remediation.Diagnosis) *block {
 }
 
 var changeKindTitles = map[statediff.ChangeKind]string{
-	statediff.New:    "New problems",
-	statediff.Graver: "Worse than before",
-	statediff.Seen:   "Found now, but the evidence was not captured before",
-	statediff.Milder: "Better than before",
-	statediff.Unseen: "Not found any more, but the evidence was not captured",
-	statediff.Gone:   "Solved",
+	statediff.FindingNew:          "New problems",
+	statediff.FindingEscalated:    "Worse than before",
+	statediff.FindingNewlyVisible: "Found now, but the evidence was not captured before",
+	statediff.FindingDowngraded:   "Better than before",
+	statediff.FindingUndecided:    "Not found any more, but the evidence was not captured",
+	statediff.FindingResolved:     "Solved",
 }
 
 func (p *page) addDifference(d *statediff.Difference) {
 	var rows [][2]string
 	for i := range d.Events {
-		if e := &d.Events[i]; e.Weight != statediff.Growth {
+		if e := &d.Events[i]; e.Significance != statediff.SignificanceGrowth {
 			who, what := describeEvent(e)
 			rows = append(rows, [2]string{who, what})
 		}
 	}
 	p.addPairsSection("What happened", rows)
 	for _, kind := range statediff.ChangeKinds {
-		p.addChangedFindings(kind, d.Of(kind))
+		p.addChangedFindings(kind, d.FindingsOfKind(kind))
 	}
-	if len(d.Unseen) > 0 {
+	if len(d.NoLongerCaptured) > 0 {
 		p.addBlankLine()
-		p.addLabelled(0, "Not captured any more:", strings.Join(p.truncateList(d.Unseen, maxGapsShown), ", "))
+		p.addLabelled(0, "Not captured any more:", strings.Join(p.truncateList(d.NoLongerCaptured, maxGapsShown), ", "))
 	}
 }
 
@@ -136,8 +136,8 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, findings []lint.Fin
 	}
 	p.addSection(changeKindTitles[kind])
 	r := &analyze.Result{Findings: findings}
-	if kind != statediff.Gone {
-		p.addProblems(r.Problems(), Text{ShowSuppressed: true}.visibleSuppressed(r))
+	if kind != statediff.FindingResolved {
+		p.addProblems(r.Problems(), TextOptions{ShowSuppressed: true}.visibleSuppressed(r))
 		return
 	}
 	for _, problem := range r.Problems() {
@@ -157,19 +157,19 @@ func describeEvent(e *statediff.Event) (subject, description string) {
 		names, numbers = append(names, changed.Entity), append(numbers, changed.ID)
 	}
 	if e.Kind == "log" || e.Kind == "partition" {
-		names = cluster.Ranges(numbers)
+		names = cluster.FormatRanges(numbers)
 	}
-	kind, list := wording.Agree(len(e.Entities), e.Kind, e.Kind+"s"), strings.Join(names, ", ")
+	kind, list := wording.Plural(len(e.Entities), e.Kind, e.Kind+"s"), strings.Join(names, ", ")
 	switch {
 	case e.Kind == "condition":
-		return "cluster", e.What
+		return "cluster", e.Description
 	case len(names) > maxNamesShown:
-		return wording.Thousands(len(e.Entities)) + " of " + wording.Count(e.Of, e.Kind), e.What
+		return wording.GroupDigits(len(e.Entities)) + " of " + wording.Count(e.TotalEntities, e.Kind), e.Description
 	case e.Kind == "node":
-		return list, e.What
+		return list, e.Description
 	// these names are too long for the first column
 	case e.Kind == "setting" || e.Kind == "deployment":
-		return kind, list + " " + e.What
+		return kind, list + " " + e.Description
 	}
-	return strings.TrimSpace(kind + " " + list), e.What
+	return strings.TrimSpace(kind + " " + list), e.Description
 }

@@ -22,7 +22,7 @@ func Example() {
 	if err := format.Prepare(result, textFormat); err != nil {
 		log.Fatal(err)
 	}
-	printer := textFormat.New(os.Stdout, format.Options{})
+	printer := textFormat.NewPrinter(os.Stdout, format.Options{})
 	if err := printer.Result(result); err != nil {
 		log.Fatal(err)
 	}

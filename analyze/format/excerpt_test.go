@@ -66,7 +66,7 @@ func TestCutExcerpt_AlignsCaretWithPosition(t *testing.T) {
 		if displayWidth(content) > excerptWidth {
 			t.Errorf("behind %.20q…: %q has %d columns", before, content, displayWidth(content))
 		}
-		if Clean(content) != content {
+		if Sanitize(content) != content {
 			t.Errorf("behind %.20q…: %q is not clean", before, content)
 		}
 	}

@@ -37,7 +37,7 @@ func (p *page) addFullFindings(findings []*lint.Finding) {
 // sourceLines resolves the positions of findings and returns the source line at each. Positions in
 // unreadable sources are absent from the result.
 func sourceLines(findings []*lint.Finding) map[text.Position]text.Line {
-	lines, _ := analyze.Locate(analyze.Places(findings...))
+	lines, _ := analyze.ResolvePositions(analyze.FindingPositions(findings...))
 	return lines
 }
 
@@ -62,7 +62,7 @@ func (p *page) addExcerpt(f *lint.Finding, line text.Line, gutter int) {
 		mark += " " + f.Subject.Node.String()
 	}
 	p.addIndented(gutter+1, bar)
-	p.addLine(faintStyle.span(fmt.Sprintf("%*d", gutter, line.At.Line)), " ", bar, " ", text).noWrap = true
+	p.addLine(faintStyle.span(fmt.Sprintf("%*d", gutter, line.Pos.Line)), " ", bar, " ", text).noWrap = true
 	p.addIndented(gutter+1, bar, padRight("", caret+1), severityStyles[f.Severity].span(mark)).noWrap = true
 }
 
@@ -70,16 +70,16 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	p.addBlankLine()
 	p.addHeading(3, severityStyles[f.Severity].span(f.Severity.String()+"["+f.Rule+"]"),
 		faintStyle.span(textIf(f.Suppressed != nil, " (suppressed)")), ": ", boldStyle.span(f.Title))
-	gutter := max(len(fmt.Sprint(lines[f.At].At.Line)), 3)
-	if f.At.File != "" {
-		p.addIndented(gutter-1, faintStyle.terminalSpan("--> "), faintStyle.span(formatPos(&f.At))).noWrap = true
-		p.addExcerpt(f, lines[f.At], gutter)
+	gutter := max(len(fmt.Sprint(lines[f.Pos].Pos.Line)), 3)
+	if f.Pos.File != "" {
+		p.addIndented(gutter-1, faintStyle.terminalSpan("--> "), faintStyle.span(formatPos(&f.Pos))).noWrap = true
+		p.addExcerpt(f, lines[f.Pos], gutter)
 	}
 	label := func(name string) richText {
 		return joinSpans(faintStyle.terminalSpan("="), plainStyle.terminalSpan(" "), name)
 	}
 	const width = len("= caused by")
-	entity := f.Subject.Entity()
+	entity := f.Subject.Key()
 	// a finding read from a golden file has only part of its subject
 	if f.Fingerprint != f.Rule+"@"+entity {
 		entity = f.Fingerprint
@@ -118,7 +118,7 @@ func findingDetails(f *lint.Finding) (list [][2]string) {
 	add("observed", f.Observed)
 	add("expected", f.Expected)
 	for _, related := range f.Related {
-		add("related", textIf(related.At.File != "", formatPos(&related.At)+": ")+related.Message)
+		add("related", textIf(related.Pos.File != "", formatPos(&related.Pos)+": ")+related.Message)
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
@@ -138,11 +138,11 @@ const (
 // cutExcerpt sanitizes a source line and truncates it around its position. caret is the zero-based
 // display column of that position in text.
 func cutExcerpt(line text.Line) (text string, caret int) {
-	printable := func(part []byte) string { return Clean(strings.ReplaceAll(string(part), "\t", " ")) }
-	at := min(max(line.At.Column-line.Start, 0), int64(len(line.Text)))
+	printable := func(part []byte) string { return Sanitize(strings.ReplaceAll(string(part), "\t", " ")) }
+	at := min(max(line.Pos.Column-line.StartColumn, 0), int64(len(line.Text)))
 	left, right := printable(line.Text[:at]), strings.TrimRight(printable(line.Text[at:]), " ")
 	right = terminalWidths.Truncate(right, excerptWidthAfterCaret, " …")
-	if line.Start <= 1 {
+	if line.StartColumn <= 1 {
 		left = strings.TrimLeft(left, " ")
 	}
 	if room := excerptWidth - displayWidth(right); displayWidth(left) > room {
@@ -194,9 +194,9 @@ func combinedTitle(findings []*lint.Finding) string {
 	case first.PluralPhrase != "" && !slices.ContainsFunc(findings, func(f *lint.Finding) bool {
 		return f.PluralPhrase != first.PluralPhrase
 	}):
-		return wording.Sentence(formatSubjects(findings)) + " " + first.PluralPhrase
+		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
-		return first.Title + ", and " + wording.Thousands(len(findings)-1) + " more: " + formatSubjects(findings[1:])
+		return first.Title + ", and " + wording.GroupDigits(len(findings)-1) + " more: " + formatSubjects(findings[1:])
 	}
 	var titles []string
 	for _, f := range findings {
@@ -218,11 +218,11 @@ func formatSubjects(findings []*lint.Finding) string {
 		case s.Partition != nil:
 			partitions = append(partitions, *s.Partition)
 		default:
-			others = append(others, s.Name())
+			others = append(others, s.DisplayName())
 		}
 	}
 	slices.Sort(logs)
 	slices.Sort(partitions)
-	return joinNonEmpty("; ", wording.Numbered("log", logs), wording.Numbered("partition", partitions),
-		textIf(len(others) > 0, wording.And(slices.Compact(others))))
+	return joinNonEmpty("; ", wording.NounWithIDs("log", logs), wording.NounWithIDs("partition", partitions),
+		textIf(len(others) > 0, wording.JoinAnd(slices.Compact(others))))
 }

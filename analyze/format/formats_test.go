@@ -51,7 +51,7 @@ func comprehensiveReport(t testing.TB) *analyze.Report {
 	})
 	small := smallResult(t)
 	note := smallFinding(small, 1, 0)
-	note.Rule, note.Severity, note.At, note.Subject = "role-missing", lint.Note, text.Position{}, lint.Subject{}
+	note.Rule, note.Severity, note.Pos, note.Subject = "role-missing", lint.Note, text.Position{}, lint.Subject{}
 	note.Fingerprint = "role-missing@cluster"
 	addFindings(small, smallFinding(small, 0, 0), note)
 	small.Outcomes = append(small.Outcomes,
@@ -76,7 +76,7 @@ func comprehensiveReport(t testing.TB) *analyze.Report {
 		Damaged: true,
 	})
 	for _, r := range []*analyze.Result{captured, small} {
-		if err := errors.Join(r.Locate(), r.Hash()); err != nil {
+		if err := errors.Join(r.ResolvePositions(), r.HashSources()); err != nil {
 			t.Fatal(err)
 		}
 		for i := range r.Outcomes {
@@ -86,12 +86,12 @@ func comprehensiveReport(t testing.TB) *analyze.Report {
 		}
 	}
 	report := analyze.NewReport("1.2.3", captured, small)
-	report.Failures = []analyze.Failure{{Capture: "nowhere", Reason: "no such file or directory"}}
-	unused := analyze.NewRemark(analyze.UnusedEntry, "/home/me/.restate-lint.yaml")
+	report.Failures = []analyze.CaptureFailure{{Capture: "nowhere", Reason: "no such file or directory"}}
+	unused := analyze.NewConfigNotice(analyze.UnusedEntry, "/home/me/.restate-lint.yaml")
 	unused.Line, unused.Entry, unused.Message = 7, "trim-gap@log/*", "the suppression of trim-gap at log/* matches nothing in what was checked"
-	expired := analyze.NewRemark(analyze.ExpiredEntry, `C:\b.yaml`)
+	expired := analyze.NewConfigNotice(analyze.ExpiredEntry, `C:\b.yaml`)
 	expired.Entry, expired.Message = "one@log/0", "one@log/0 was accepted until 2026-01-31: it counts again"
-	report.Remarks = analyze.SortRemarks([]analyze.Remark{unused, expired})
+	report.ConfigNotices = analyze.SortConfigNotices([]analyze.ConfigNotice{unused, expired})
 	return report
 }
 
@@ -128,12 +128,12 @@ func TestFormats_ComprehensiveReport(t *testing.T) {
 				Tool:   report.Tool,
 				Rules:  documentedRules,
 				FailOn: func(*analyze.Result) lint.Severity { return lint.Warning },
-				Text:   format.Text{Named: true},
+				Text:   format.TextOptions{MultipleCaptures: true},
 			}
 			if f.Name == "html" {
 				options.Rules = rules.All() // the HTML page documents the rule of each finding
 			}
-			if err := printAll(f.New(out, options), report); err != nil {
+			if err := printAll(f.NewPrinter(out, options), report); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -185,10 +185,10 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 			Deployment: content,
 			Part:       fmt.Sprint(i),
 		}
-		f.Fingerprint = f.Rule + "@" + f.Subject.Entity()
+		f.Fingerprint = f.Rule + "@" + f.Subject.Key()
 		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, content, content, content, content
-		f.At = text.Position{File: text.Untrusted(content), Line: 3, Column: 7, Pointer: "/" + content}
-		f.Related = []lint.Related{{Message: content, At: f.At}, {Message: content}}
+		f.Pos = text.Position{File: text.Untrusted(content), Line: 3, Column: 7, Pointer: "/" + content}
+		f.Related = []lint.Related{{Message: content, Pos: f.Pos}, {Message: content}}
 		f.Steps = []lint.Step{{Do: message.Verbatim(content), Command: message.Verbatim(content), Warning: message.Verbatim(content)}}
 		if i == 4 {
 			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: content, Expires: "2027-01-31"}
@@ -213,10 +213,10 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 	rooted := *r
 	rooted.Name, rooted.Path, rooted.Findings = text.Untrusted(named+"2"), content, r.Findings[:1]
 	report := analyze.NewReport("1", r, &rooted)
-	report.Failures = []analyze.Failure{{Capture: text.Untrusted(content), Reason: named}}
-	remark := analyze.NewRemark(analyze.UnusedEntry, named)
+	report.Failures = []analyze.CaptureFailure{{Capture: text.Untrusted(content), Reason: named}}
+	remark := analyze.NewConfigNotice(analyze.UnusedEntry, named)
 	remark.Line, remark.Entry, remark.Message = 1, content, named
-	report.Remarks = []analyze.Remark{remark}
+	report.ConfigNotices = []analyze.ConfigNotice{remark}
 	return report
 }
 
@@ -236,7 +236,7 @@ func FuzzFormats(f *testing.F) {
 func checkFormat(t *testing.T, f format.Format, report *analyze.Report) {
 	t.Helper()
 	var out bytes.Buffer
-	if err := printAll(f.New(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
+	if err := printAll(f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
 		t.Fatal(err)
 	}
 	assertWellFormed(t, f.Name, out.Bytes(), report)
@@ -621,7 +621,7 @@ func enclosingBlockText(out []byte, node ast.Node) string {
 
 // printAll passes every result of report to p and ends the report. It returns the first error.
 func printAll(p format.Printer, report *analyze.Report) error {
-	total := format.Tally{Remarks: report.Remarks, Failures: report.Failures}
+	total := format.Tally{Remarks: report.ConfigNotices, Failures: report.Failures}
 	for _, r := range report.Captures {
 		total.Add(r)
 		if err := p.Result(r); err != nil {

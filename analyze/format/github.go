@@ -79,7 +79,7 @@ func githubLines(options Options, r *analyze.Result, notes []captureNote) (all [
 		for _, line := range effectLines(problem) {
 			lines = append(lines, "causes: "+line)
 		}
-		annotate(problem.Severity, urgency, f.At, f.Rule, lines...)
+		annotate(problem.Severity, urgency, f.Pos, f.Rule, lines...)
 	}
 	return all
 }
@@ -103,7 +103,7 @@ func writeGitHub(w io.Writer, options Options, lines []githubLine, total *Tally)
 	}
 	if total.Captures > 0 {
 		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),
-			total.formatFindings(options.Text.Show), total.formatOutcomes())
+			total.formatFindings(options.Text.MinSeverity), total.formatOutcomes())
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

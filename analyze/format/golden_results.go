@@ -10,7 +10,7 @@ import (
 )
 
 // A GoldenResult is the outcome of comparing one capture with its golden file.
-type Verdict struct {
+type GoldenResult struct {
 	Capture string
 	// Problem describes the mismatch or error. It is empty if the capture matches its golden file.
 	Problem string
@@ -21,7 +21,7 @@ type Verdict struct {
 
 // GoldenResultFormats maps format names to writers of golden results. Text and JSON are left to the
 // caller.
-var VerdictFormats = map[string]func(Text, io.Writer, []Verdict) error{
+var GoldenResultFormats = map[string]func(TextOptions, io.Writer, []GoldenResult) error{
 	"markdown": writeGoldenMarkdown,
 	"github":   writeGoldenGitHub,
 	"junit":    writeGoldenJUnit,
@@ -29,8 +29,8 @@ var VerdictFormats = map[string]func(Text, io.Writer, []Verdict) error{
 
 // writeGoldenMarkdown writes a section for each mismatch, and nothing if all captures match their
 // golden files.
-func writeGoldenMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
-	p := &page{Text: t}
+func writeGoldenMarkdown(t TextOptions, w io.Writer, verdicts []GoldenResult) error {
+	p := &page{TextOptions: t}
 	for _, v := range *sanitizedCopy(&verdicts) {
 		if v.Problem == "" {
 			continue
@@ -45,26 +45,26 @@ func writeGoldenMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
 }
 
 // writeGoldenGitHub writes an error annotation for each mismatch, followed by a summary line.
-func writeGoldenGitHub(t Text, w io.Writer, verdicts []Verdict) error {
+func writeGoldenGitHub(t TextOptions, w io.Writer, verdicts []GoldenResult) error {
 	var lines []string
 	for _, v := range verdicts {
 		if v.Problem != "" {
 			lines = append(lines, githubCommand("error", "", "golden",
-				strings.TrimSpace(Clean(v.Capture+": "+v.Problem)+"\n"+t.plainDifference(v))))
+				strings.TrimSpace(Sanitize(v.Capture+": "+v.Problem)+"\n"+t.plainDifference(v))))
 		}
 	}
 	_, err := fmt.Fprintf(w, "%s%s: %s not as accepted\n", strings.Join(lines, ""),
-		wording.Count(len(verdicts), "capture"), wording.Thousands(len(lines)))
+		wording.Count(len(verdicts), "capture"), wording.GroupDigits(len(lines)))
 	return err
 }
 
 // writeGoldenJUnit writes a JUnit test case for each capture, which fails on a mismatch.
-func writeGoldenJUnit(t Text, w io.Writer, verdicts []Verdict) error {
+func writeGoldenJUnit(t TextOptions, w io.Writer, verdicts []GoldenResult) error {
 	suite := junitSuite{Name: "golden"}
 	for _, v := range verdicts {
-		test := junitCase{Class: "golden", Name: Clean(v.Capture)}
+		test := junitCase{Class: "golden", Name: Sanitize(v.Capture)}
 		if v.Problem != "" {
-			test.Failure = &junitProblem{Type: "golden", Message: Clean(v.Problem), junitText: junitText{t.plainDifference(v)}}
+			test.Failure = &junitProblem{Type: "golden", Message: Sanitize(v.Problem), junitText: junitText{t.plainDifference(v)}}
 		}
 		suite.add(test)
 	}
@@ -72,9 +72,9 @@ func writeGoldenJUnit(t Text, w io.Writer, verdicts []Verdict) error {
 }
 
 // plainDifference renders the difference in v as text without colours, or returns "" if v has none.
-func (t Text) plainDifference(v Verdict) string {
+func (t TextOptions) plainDifference(v GoldenResult) string {
 	if v.Difference == nil {
 		return ""
 	}
-	return strings.TrimSpace(Text{Width: t.Width}.Of(Difference(v.Difference)))
+	return strings.TrimSpace(TextOptions{Width: t.Width}.Render(Difference(v.Difference)))
 }

@@ -36,7 +36,7 @@ var htmlFormat = Format{
 		p.jsonPrinter = newJSONPrinter(&p.jsonReport, options)
 		return Printer{p.printResult, p.finish}
 	},
-	Answer: func(w io.Writer, options Options, a Answer) error {
+	WriteAnswer: func(w io.Writer, options Options, a Answer) error {
 		p := a.toPage(options.Text)
 		titles := append(p.headlines(), p.blocks[0].Body.String())
 		return htmlDocument{Tool: options.Tool, Title: titles[0], Blocks: p.blocks}.write(w)
@@ -63,12 +63,12 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"combinedTitle":  combinedTitle,
 		"has":            slices.Contains[[]cluster.NodeID],
 		"chart":          newTimelineChart,
-		"sentence":       wording.Sentence,
+		"sentence":       wording.Capitalize,
 		"stateClass":     stateClass,
 		"odd":            func(i int) bool { return i%2 == 1 },
 		"percent":        func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
 		"add":            func(a, b int) int { return a + b },
-		"position":       func(f *lint.Finding) string { return formatPos(&f.At) },
+		"position":       func(f *lint.Finding) string { return formatPos(&f.Pos) },
 		"severities":     func() []lint.Severity { return []lint.Severity{lint.Error, lint.Warning, lint.Note} },
 		"splitCodeSpans": splitCodeSpans,
 	}).Parse(htmlTemplateSource))
@@ -159,13 +159,13 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 		Result:     r,
 		rules:      p.rules,
 		Subtitle:   captureSummary(cmp.Or(r.ClusterName, r.Name), r),
-		Headline:   headlineSuffix(r.Condition),
-		StatusRows: currentStatusRows(r.Condition),
+		Headline:   headlineSuffix(r.Health),
+		StatusRows: currentStatusRows(r.Health),
 		Map:        newHTMLMap(r),
 	}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
-	c.StatusRank = statusRank(r.Condition)
-	c.Verdict, c.Colour = wording.Sentence(statusLabelInCase(r.Condition, strings.ToLower)), statusRankStyles[c.StatusRank]
+	c.StatusRank = statusRank(r.Health)
+	c.Verdict, c.Colour = wording.Capitalize(statusLabelInCase(r.Health, strings.ToLower)), statusRankStyles[c.StatusRank]
 	for i := range c.StatusRows {
 		// a single node has no redundancy by design, so do not warn about it
 		if c.StatusRank == 0 && r.Inventory.Nodes == 1 {
@@ -174,15 +174,15 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	}
 	text := &page{}
 	text.addLine(c.Subtitle).noWrap = true
-	text.addStatus(r.Condition)
+	text.addStatus(r.Health)
 	c.PlainText = string(renderText(text))
 	if r.Timeline != nil {
-		c.Chart = newTimelineChart(r.Timeline, r.Timeline.Told(maxEventsShown))
+		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(maxEventsShown))
 	}
 	var tally Tally
 	tally.Add(r)
 	var found [lint.Error + 1]int
-	for _, problem := range (Text{}).visibleProblems(r) {
+	for _, problem := range (TextOptions{}).visibleProblems(r) {
 		c.Problems = append(c.Problems, newHTMLProblem(problem))
 		found[problem.Severity]++
 	}
@@ -204,7 +204,7 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 // uncheckedBlocks returns the blocks that list undecided and crashed rules, unreadable documents,
 // and the command that captures the missing documents.
 func uncheckedBlocks(r *analyze.Result) []*block {
-	p := &page{Text: Text{All: true}}
+	p := &page{TextOptions: TextOptions{ShowAll: true}}
 	p.addUndecidedRules(r)
 	var flags []string
 	for _, absent := range missingDocuments(r) {
@@ -232,7 +232,7 @@ func newHTMLProblem(p *analyze.Problem) htmlProblem {
 	h.Findings = h.Findings[:len(h.Findings)-h.OmittedFindings]
 	lines := sourceLines(h.Findings)
 	for _, f := range h.Findings {
-		if text, caret := cutExcerpt(lines[f.At]); strings.ContainsFunc(text, unicode.IsLetter) {
+		if text, caret := cutExcerpt(lines[f.Pos]); strings.ContainsFunc(text, unicode.IsLetter) {
 			before := terminalWidths.Truncate(text, caret, "")
 			value := leadingValuePattern().FindString(text[len(before):])
 			h.Excerpts[f] = []string{before, value, text[len(before)+len(value):]}
@@ -259,7 +259,7 @@ func (p *htmlPrinter) finish(total *Tally) error {
 		notices.addLine(boldRedStyle.span(f.Capture.String()+" could not be checked:"), " ", f.Reason)
 	}
 	for _, remark := range total.Remarks {
-		notices.addLine(boldRedStyle.span(Clean(remark.String())))
+		notices.addLine(boldRedStyle.span(Sanitize(remark.String())))
 	}
 	p.Blocks = notices.blocks
 	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return b.StatusRank - a.StatusRank })

@@ -32,7 +32,7 @@ type chartEvent struct {
 
 // HasUnavailablePartition reports whether any partition was unavailable during the timeline.
 func (b *timelineChart) HasUnavailablePartition() bool {
-	return slices.ContainsFunc(b.Partitions, func(p timeline.Partition) bool { return len(p.Silent) > 0 })
+	return slices.ContainsFunc(b.Partitions, func(p timeline.Partition) bool { return len(p.Outages) > 0 })
 }
 
 // Legend returns a sample mark for each class that occurs in the chart.
@@ -109,10 +109,10 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 	b.TimeRange = t.From.UTC().Format("2 January 2006, 15:04:05") + " to " + t.To.UTC().Format(time.TimeOnly) + " UTC"
 	b.addHeading("Partitions")
 	b.addPartitionLanes()
-	if len(t.NoMajority) > 0 {
+	if len(t.MetadataQuorumLosses) > 0 {
 		b.Lanes = append(b.Lanes, chartLane{Kind: "gap", Height: gapHeight})
 		b.addLane(chartLane{Label: "Metadata", Detail: "majority"}, t.From,
-			b.newMarks("off", "The metadata store had no majority", t.NoMajority))
+			b.newMarks("off", "The metadata store had no majority", t.MetadataQuorumLosses))
 	}
 	b.addHeading("Nodes")
 	b.addNodeLanes()
@@ -140,11 +140,11 @@ func (b *timelineChart) newMark(class, description string, from, to timeline.Tim
 		Class:         class,
 		From:          b.offsetOf(from),
 		Width:         b.offsetOf(cmp.Or(to, b.To)) - b.offsetOf(from),
-		DurationLabel: wording.Length(cmp.Or(to, b.To) - from),
+		DurationLabel: wording.Duration(cmp.Or(to, b.To) - from),
 	}
-	m.Title = fmt.Sprintf("%s from %s to %s (%s)", description, b.Clock(from), b.Clock(to), m.DurationLabel)
+	m.Title = fmt.Sprintf("%s from %s to %s (%s)", description, b.FormatTime(from), b.FormatTime(to), m.DurationLabel)
 	if to == 0 {
-		m.Title = fmt.Sprintf("%s from %s on", description, b.Clock(from))
+		m.Title = fmt.Sprintf("%s from %s on", description, b.FormatTime(from))
 		m.DurationLabel += ", lasts"
 	} else if atLeast {
 		m.DurationLabel = "≥ " + m.DurationLabel
@@ -212,14 +212,14 @@ func (b *timelineChart) addPartitionLanes() {
 		key := fmt.Sprint(p.ID)
 		if len(b.Partitions) > maxPartitionLanes {
 			key = ""
-			for _, s := range slices.Concat(p.Silent, p.Unknown) {
+			for _, s := range slices.Concat(p.Outages, p.Unknown) {
 				key += fmt.Sprintf("%.0f-%.0f ", b.offsetOf(s.From), b.offsetOf(cmp.Or(s.To, b.To)))
 			}
 		}
 		g := known[key]
 		if g == nil {
 			g = &group{first: p}
-			for _, s := range p.Silent {
+			for _, s := range p.Outages {
 				g.longest = max(g.longest, cmp.Or(s.To, b.To)-s.From)
 			}
 			known[key] = g
@@ -240,11 +240,11 @@ func (b *timelineChart) addPartitionLanes() {
 			}
 			slices.Sort(g.ids)
 		}
-		l := chartLane{Label: wording.Numbers(g.ids), Title: wording.Numbered("partition", g.ids)}
+		l := chartLane{Label: wording.IDRanges(g.ids), Title: wording.NounWithIDs("partition", g.ids)}
 		if len(l.Label) > 14 {
 			l.Label, l.Detail = fmt.Sprintf("%d of %d", len(g.ids), len(b.Partitions)), l.Label
 		}
-		marks := b.newMarks("no", wording.Sentence(l.Title)+" did not answer", g.first.Silent)
+		marks := b.newMarks("no", wording.Capitalize(l.Title)+" did not answer", g.first.Outages)
 		for _, u := range g.first.Unknown {
 			marks = append(marks, laneMark{
 				Class: "un",
@@ -267,9 +267,9 @@ func (b *timelineChart) addNodeLanes() {
 	var withoutLog []timeline.Node
 	for _, n := range b.Nodes {
 		switch {
-		case !n.Log:
+		case !n.HasLog:
 			withoutLog = append(withoutLog, n)
-		case len(n.Away) == 0 && len(b.Nodes) > maxNodeLanes:
+		case len(n.Downtimes) == 0 && len(b.Nodes) > maxNodeLanes:
 			alwaysUp = append(alwaysUp, n.ID)
 		default:
 			b.addNodeLane(n)
@@ -277,8 +277,8 @@ func (b *timelineChart) addNodeLanes() {
 	}
 	if len(alwaysUp) > 0 {
 		b.addLane(chartLane{
-			Label:  wording.And(alwaysUp[:min(len(alwaysUp), 3)]),
-			Title:  wording.And(alwaysUp),
+			Label:  wording.JoinAnd(alwaysUp[:min(len(alwaysUp), 3)]),
+			Title:  wording.JoinAnd(alwaysUp),
 			Detail: "and others",
 		}, b.From, nil)
 	}
@@ -291,22 +291,22 @@ func (b *timelineChart) addNodeLane(n timeline.Node) {
 	id := n.ID.String()
 	l := chartLane{Label: id, Detail: n.Name, Title: strings.TrimSpace(id + " " + n.Name)}
 	var marks []laneMark
-	for _, away := range n.Away {
+	for _, away := range n.Downtimes {
 		class, description := "off", id+" was down"
-		if away.Cause.Paused() {
+		if away.Cause.ProcessSurvives() {
 			class, description = "ice", id+" did not answer"
 		}
 		marks = append(marks, b.newMark(class, description, away.From, away.To, away.AtLeast))
-		if away.Up > away.To && away.To != 0 {
+		if away.ReadyTime > away.To && away.To != 0 {
 			marks = append(marks, laneMark{
 				Class: "up",
 				From:  b.offsetOf(away.To),
-				Width: b.offsetOf(away.Up) - b.offsetOf(away.To),
+				Width: b.offsetOf(away.ReadyTime) - b.offsetOf(away.To),
 				Title: id + " was starting",
 			})
 		}
 	}
-	if !n.Log {
+	if !n.HasLog {
 		l.backgroundClass, l.Detail = "un", "no log here"
 	}
 	b.addLane(l, n.Since, marks)
@@ -318,9 +318,9 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 	var harmful, others, routine []int // indexes into all, by descending importance
 	for i, e := range all {
 		switch {
-		case e.Harm:
+		case e.CausedOutage:
 			harmful = append(harmful, i)
-		case e.Routine():
+		case e.IsRoutine():
 			routine = append(routine, i)
 		default:
 			others = append(others, i)
@@ -329,9 +329,9 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 	numbered := slices.Concat(harmful, others, routine)[:min(len(all), maxEventPins)]
 	for i, e := range all {
 		if e.Name == "" { // a title that starts with a name keeps its case
-			e.Title = wording.Sentence(e.Title)
+			e.Title = wording.Capitalize(e.Title)
 		}
-		event := chartEvent{e, b.Clock(e.Time)}
+		event := chartEvent{e, b.FormatTime(e.Time)}
 		if slices.Contains(numbered, i) {
 			b.NumberedEvents = append(b.NumberedEvents, event)
 			b.Pins = append(b.Pins, eventPin{Number: len(b.NumberedEvents), Offset: b.offsetOf(e.Time)})

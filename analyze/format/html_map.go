@@ -72,12 +72,12 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 	}
 	m := &htmlMap{
 		Layout:            r.Layout,
-		Metadata:          r.Condition.Metadata.State,
+		Metadata:          r.Health.Metadata.State,
 		HasManyPartitions: len(r.Layout.Partitions) > maxPartitionColumns,
-		Unresponsive:      r.Condition.Unresponsive,
+		Unresponsive:      r.Health.Unresponsive,
 	}
 	forecasts := make(map[string]*analyze.Forecast)
-	for _, f := range slices.Concat(r.Layout.Returns, r.Layout.Failures) {
+	for _, f := range slices.Concat(r.Layout.Restarts, r.Layout.Failures) {
 		if len(f.Nodes) == 1 || f.Domain != "" {
 			forecasts[cmp.Or(f.Domain, f.Nodes[0].String())] = &f
 		}
@@ -85,15 +85,15 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 	var critical []cluster.NodeID
 	for _, described := range r.Layout.Nodes {
 		node := htmlNode{NodeDescription: described}
-		node.setState(r.Condition)
-		if described.Class != cluster.Active && (described.Use == nil || described.Use.Open+described.Use.Sealed == 0) {
+		node.setState(r.Health)
+		if described.Class != cluster.Active && (described.Usage == nil || described.Usage.Open+described.Usage.Sealed == 0) {
 			continue // the node left the cluster and no segment references it
 		}
 		forecast := forecasts[described.Node.String()]
 		node.Impact, node.IsCritical = m.describeImpact(&node, forecast)
 		node.ShortImpact = node.State
 		if node.ShortImpact == "" && forecast != nil {
-			node.ShortImpact = wording.Thousands(len(forecast.Partitions))
+			node.ShortImpact = wording.GroupDigits(len(forecast.Partitions))
 		}
 		if node.IsCritical {
 			critical = append(critical, described.Node)
@@ -111,18 +111,18 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 	case r.Layout.Failures == nil:
 		m.Summary = "The cluster is too large to try the loss of every node."
 	// the headline already reports the problem
-	case len(critical) == 0 && !r.Condition.ToleratesNodeFailure():
+	case len(critical) == 0 && !r.Health.ToleratesNodeFailure():
 	case len(critical) == 0:
 		m.Summary = "Any one node can fail."
 		if i := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical }); i >= 0 {
 			m.Summary = "Any one node can fail, but not the whole " + m.FailureDomains[i].Title + "."
 		}
-	case len(critical) == len(r.Layout.Nodes)-len(r.Condition.Unresponsive):
+	case len(critical) == len(r.Layout.Nodes)-len(r.Health.Unresponsive):
 		m.Summary = "If any other node fails, something stops."
 	case len(critical) > maxPartitionColumns/4:
 		m.Summary = fmt.Sprintf("%d nodes must keep running. If one of them fails, something stops.", len(critical))
 	default:
-		m.Summary = "If " + wording.Or(critical) + " fails, something stops."
+		m.Summary = "If " + wording.JoinOr(critical) + " fails, something stops."
 	}
 	return m
 }
@@ -164,8 +164,8 @@ func (n *htmlNode) setState(c *remediation.Diagnosis) {
 // forecast for n.
 func (m *htmlMap) describeImpact(n *htmlNode, f *analyze.Forecast) (text string, critical bool) {
 	if f == nil {
-		if n.Use != nil && n.Class != cluster.Active {
-			return wording.Count(n.Use.Open+n.Use.Sealed, "log segment") + " need it", false
+		if n.Usage != nil && n.Class != cluster.Active {
+			return wording.Count(n.Usage.Open+n.Usage.Sealed, "log segment") + " need it", false
 		}
 		return "", false
 	}
@@ -180,7 +180,7 @@ func (m *htmlMap) describeImpact(n *htmlNode, f *analyze.Forecast) (text string,
 	}
 	switch {
 	case n.IsDown && len(f.Partitions) > 0:
-		return "back if it starts: " + wording.And(affected), false
+		return "back if it starts: " + wording.JoinAnd(affected), false
 	case n.IsDown && f.Metadata:
 		return "back if it starts: the metadata store", false
 	case n.IsDown:
@@ -188,9 +188,9 @@ func (m *htmlMap) describeImpact(n *htmlNode, f *analyze.Forecast) (text string,
 	case len(f.Partitions) > 0 && len(f.Partitions) == len(m.Partitions):
 		return "everything", true
 	case len(f.Partitions) > 0 && f.Metadata:
-		return wording.And(append(affected, "metadata")), true
+		return wording.JoinAnd(append(affected, "metadata")), true
 	case len(f.Partitions) > 0:
-		return wording.And(affected), true
+		return wording.JoinAnd(affected), true
 	case f.Metadata:
 		return "the metadata store", true
 	case f.Undecided > 0:

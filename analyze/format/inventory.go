@@ -22,7 +22,7 @@ func (p *page) addInventory(clusterName text.Untrusted, counts *analyze.Inventor
 // captureSummary returns a line with the cluster's name, releases and size, and the time of the
 // capture.
 func captureSummary(name text.Untrusted, r *analyze.Result) string {
-	if r.Condition.Basis == health.Settings {
+	if r.Health.Basis == health.Settings {
 		return joinWithDots(name.String(), r.Name.String())
 	}
 	text := formatInventory(name, &r.Inventory)
@@ -33,7 +33,7 @@ func captureSummary(name text.Untrusted, r *analyze.Result) string {
 		text += ", no services" // a node that started on an empty volume has no schema registry
 	}
 	if !r.CapturedAt.IsZero() {
-		text += " · captured " + wording.Minute(r.CapturedAt)
+		text += " · captured " + wording.DateTime(r.CapturedAt)
 	}
 	return text
 }
@@ -46,7 +46,7 @@ func formatInventory(clusterName text.Untrusted, counts *analyze.Inventory) stri
 	if counts.ReleasesUnknown || len(releases) == 0 {
 		releases = append(releases, "unknown version")
 	}
-	name, restate := clusterName.String(), "Restate "+wording.And(releases)
+	name, restate := clusterName.String(), "Restate "+wording.JoinAnd(releases)
 	if counts.Nodes <= 0 {
 		name, restate = cmp.Or(name, "cluster of unknown name"), ""
 	}
@@ -113,7 +113,7 @@ func isUnreadable(gap analyze.Gap) bool {
 // isPartialResponse reports whether gap affects only some nodes of a live table, because another
 // file has the rows of the nodes that responded.
 func isPartialResponse(r *analyze.Result, gap analyze.Gap) bool {
-	return documents.Kind(gap.Kind).Live() &&
+	return documents.Kind(gap.Kind).IsLive() &&
 		slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
 }
 
@@ -122,7 +122,7 @@ func (p *page) addUndecidedParts(parts []analyze.UndecidedPart) {
 		if i == 0 {
 			p.addBlankLine()
 		}
-		missing := textIf(len(u.Missing) > 0, wording.Joined(u.Missing, ", ")+" not captured as a whole")
+		missing := textIf(len(u.Missing) > 0, wording.Join(u.Missing, ", ")+" not captured as a whole")
 		p.addLabelled(0, boldStyle.span("undecided"), u.Part, ": ", u.Reason, parenthesize(missing))
 	}
 }

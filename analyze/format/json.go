@@ -14,7 +14,7 @@ var jsonFormat = Format{
 	needsFullResult: true,
 	escapesItself:   true,
 	makePrinter:     newJSONPrinter,
-	Answer: func(w io.Writer, _ Options, a Answer) (err error) {
+	WriteAnswer: func(w io.Writer, _ Options, a Answer) (err error) {
 		for _, value := range a.jsonValues {
 			err = errors.Join(err, EncodeJSON(w, value))
 		}
@@ -34,7 +34,7 @@ func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 		return err
 	}
 	p.End = func(total *Tally) error {
-		report.Failures, report.Remarks = total.Failures, total.Remarks
+		report.Failures, report.ConfigNotices = total.Failures, total.Remarks
 		report.Summary = total.Summary
 		return EncodeJSON(w, report)
 	}

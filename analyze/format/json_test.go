@@ -122,10 +122,10 @@ func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 func checkedReport(t *testing.T, s *snapshots.Snapshot) *analyze.Report {
 	t.Helper()
 	r := analyze.Check(s, rules.All(), analyze.Options{})
-	if err := r.Locate(); err != nil {
+	if err := r.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Hash(); err != nil {
+	if err := r.HashSources(); err != nil {
 		t.Fatal(err)
 	}
 	return analyze.NewReport("1.2.3", r)
@@ -172,7 +172,7 @@ func TestJSON_EveryRuleOutcome(t *testing.T) {
 			r.Outcomes[i].Missing = []documents.Kind{}
 		}
 	}
-	if err := r.Locate(); err != nil {
+	if err := r.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
@@ -196,7 +196,7 @@ func TestJSON_ComprehensiveReportMatchesSchema(t *testing.T) {
 	}
 	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
 	read, err := analyze.ReadReport(&out, rules.All())
-	if err != nil || !slices.Equal(read.Remarks, report.Remarks) || len(read.Remarks) != 2 {
+	if err != nil || !slices.Equal(read.ConfigNotices, report.ConfigNotices) || len(read.ConfigNotices) != 2 {
 		t.Errorf("%v, %+v", err, read)
 	}
 }

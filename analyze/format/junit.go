@@ -52,7 +52,7 @@ type (
 
 func junitSuites(options Options, r *analyze.Result, notes []captureNote) []junitSuite {
 	failOn := lint.Error
-	if options.FailOn != nil && r.Condition != nil {
+	if options.FailOn != nil && r.Health != nil {
 		failOn = options.FailOn(r)
 	}
 	suite := junitSuite{Name: r.Name.String()}
@@ -63,10 +63,10 @@ func junitSuites(options Options, r *analyze.Result, notes []captureNote) []juni
 			test.Error = &junitProblem{n.kind.title(), n.text, junitText{n.text}}
 		case n.kind == ruleCrashNote, n.kind == undecidedNote:
 			continue // reported by the rule's own test case
-		case n.kind == gapNote, r.Condition.Service == health.UndecidedService && n.severity > 0:
+		case n.kind == gapNote, r.Health.Service == health.UndecidedService && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
-		case r.Condition.Service == health.Outage && failOn <= lint.Error:
-			test.Failure = &junitProblem{string(health.Outage), r.Condition.Headline.String(), junitText{n.text}}
+		case r.Health.Service == health.Outage && failOn <= lint.Error:
+			test.Failure = &junitProblem{string(health.Outage), r.Health.Headline.String(), junitText{n.text}}
 		default:
 			test.Out = &junitText{n.text}
 		}
@@ -124,7 +124,7 @@ func junitRuleCase(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Pr
 	case failing:
 		test.Failure = &junitProblem{problems[i].Severity.String(), combinedTitle(problems[i].Causes), junitText{text}}
 	case o.State == analyze.Undecided:
-		test.Skipped = &junitProblem{Message: "undecided, missing: " + wording.Joined(o.Missing, ", ")}
+		test.Skipped = &junitProblem{Message: "undecided, missing: " + wording.Join(o.Missing, ", ")}
 	case o.State == analyze.NotApplicable:
 		test.Skipped = &junitProblem{Message: "does not apply to this release of Restate, or to this cluster"}
 	case o.State == analyze.Suppressed:
@@ -141,12 +141,12 @@ func junitFindings(findings []*lint.Finding) string {
 	var text strings.Builder
 	for i, f := range findings {
 		if i == maxJUnitFindings {
-			fmt.Fprintf(&text, "\n… and %s more\n", wording.Thousands(len(findings)-i))
+			fmt.Fprintf(&text, "\n… and %s more\n", wording.GroupDigits(len(findings)-i))
 			break
 		}
 		fmt.Fprintf(&text, "\n%s: %s\n", f.Severity, f.Title)
-		if f.At.File != "" {
-			fmt.Fprintf(&text, "  at         %s\n", formatPos(&f.At))
+		if f.Pos.File != "" {
+			fmt.Fprintf(&text, "  at         %s\n", formatPos(&f.Pos))
 		}
 		for _, detail := range findingDetails(f) {
 			fmt.Fprintf(&text, "  %-10s %s\n", detail[0], detail[1])

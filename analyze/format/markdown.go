@@ -54,7 +54,7 @@ func markdownBlock(b *block) (lines []string) {
 	case eventsBlock:
 		var rows [][]string
 		for _, e := range b.Events {
-			rows = append(rows, []string{b.Timeline.Clock(e.Time), e.Title, e.Effect})
+			rows = append(rows, []string{b.Timeline.FormatTime(e.Time), e.Title, e.Effect})
 		}
 		return markdownTable([]string{b.Timeline.From.UTC().Format("2 January 2006, UTC"), "", ""}, rows)
 	}
@@ -112,7 +112,7 @@ func markdownStep(mark string, step remediation.StepText) (lines []string) {
 			lines, mark = append(lines, mark+line), strings.Repeat(" ", len(mark))
 		}
 	}
-	add(step.Do, escapeMarkdown(wording.Sentence(step.Do)))
+	add(step.Do, escapeMarkdown(wording.Capitalize(step.Do)))
 	add(step.Warning, "**Danger:** "+escapeMarkdown(step.Warning))
 	add(step.Command, fencedCodeBlock(step.Command)...)
 	add(step.Verification, "→ "+escapeMarkdown(step.Verification))

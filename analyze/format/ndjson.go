@@ -45,15 +45,15 @@ type NDJSONRow struct {
 }
 
 func resultRows(r *analyze.Result) []NDJSONRow {
-	rows := []NDJSONRow{{Kind: string(statusNote), Title: r.Condition.Headline.String(), Step: firstStepText(r.Condition.Steps)}}
+	rows := []NDJSONRow{{Kind: string(statusNote), Title: r.Health.Headline.String(), Step: firstStepText(r.Health.Steps)}}
 	for i := range r.Findings {
 		f, kind := &r.Findings[i], "finding"
 		if f.Suppressed != nil {
 			kind = "suppressed"
 		}
 		rows = append(rows, NDJSONRow{
-			Kind: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Subject.Entity(), Fingerprint: f.Fingerprint,
-			Title: f.Title, File: string(f.At.File), Line: f.At.Line, Step: firstStepText(f.Steps),
+			Kind: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Subject.Key(), Fingerprint: f.Fingerprint,
+			Title: f.Title, File: string(f.Pos.File), Line: f.Pos.Line, Step: firstStepText(f.Steps),
 		})
 	}
 	for _, n := range captureNotes(r) {
@@ -67,14 +67,14 @@ func resultRows(r *analyze.Result) []NDJSONRow {
 				Kind:     string(undecidedNote),
 				Rule:     o.Rule,
 				Severity: o.Severity.String(),
-				Title:    "missing: " + wording.Joined(o.Missing, ", "),
+				Title:    "missing: " + wording.Join(o.Missing, ", "),
 			})
 		}
 	}
 	for i := range rows {
 		row := &rows[i]
 		row.Capture, row.Cluster = string(r.Name), string(r.ClusterName)
-		row.Service, row.Data = string(r.Condition.Service), string(r.Condition.Data)
+		row.Service, row.Data = string(r.Health.Service), string(r.Health.Data)
 		if !r.CapturedAt.IsZero() {
 			row.CapturedAt = &r.CapturedAt
 		}
@@ -82,7 +82,7 @@ func resultRows(r *analyze.Result) []NDJSONRow {
 	return rows
 }
 
-func failureRows(failures []analyze.Failure) (rows []NDJSONRow) {
+func failureRows(failures []analyze.CaptureFailure) (rows []NDJSONRow) {
 	for _, f := range failures {
 		rows = append(rows, NDJSONRow{
 			Capture:  string(f.Capture),

@@ -40,9 +40,9 @@ type captureNote struct {
 // captureNotes returns the notes for r: the cluster status first, then crashed rules, gaps and
 // undecided rules.
 func captureNotes(r *analyze.Result) []captureNote {
-	severity := []lint.Severity{0, lint.Note, lint.Warning, lint.Error}[statusRank(r.Condition)]
+	severity := []lint.Severity{0, lint.Note, lint.Warning, lint.Error}[statusRank(r.Health)]
 	notes := []captureNote{{statusNote, "condition", "condition", severity, "",
-		appendStep(statusSentence(r.Condition), firstStepText(r.Condition.Steps))}}
+		appendStep(statusSentence(r.Health), firstStepText(r.Health.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",

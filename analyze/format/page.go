@@ -16,20 +16,20 @@ import (
 
 // TextOptions control the human-readable formats. The zero value prints findings of every severity,
 // grouped by problem and without colours.
-type Text struct {
+type TextOptions struct {
 	Palette Palette
 	// MinSeverity is the lowest severity to print. Less severe findings are only counted.
-	Show lint.Severity
+	MinSeverity lint.Severity
 	// ShowAll prints every finding in full and disables the truncation of tables and lists.
-	All bool
+	ShowAll bool
 	// ShowSuppressed prints suppressed findings after the others. Otherwise they are only counted.
 	ShowSuppressed bool
 	// ShowAllUndecided names every missing document, including the optional ones that are normally
 	// not mentioned for a healthy cluster.
-	Complete bool
+	ShowAllUndecided bool
 	// MultipleCaptures starts the output with a summary line for each capture, and puts the name of
 	// its capture above each report.
-	Named bool
+	MultipleCaptures bool
 	// Width is the terminal width in columns, or 0 if the output is not a terminal.
 	Width int
 }
@@ -38,7 +38,7 @@ type Text struct {
 // renderMarkdown and the HTML template "blocks" render it. Its strings are already sanitized; each
 // renderer adds the escaping of its own syntax.
 type page struct {
-	Text
+	TextOptions
 	blocks []*block
 	// the list item under which further indented blocks are nested, or nil
 	openItem *block
@@ -205,11 +205,11 @@ func (p *page) headlines() (lines []string) {
 
 // truncateList returns the first limit entries of list and an entry that counts the rest. It
 // returns list unchanged if it fits or ShowAll is set.
-func (t Text) truncateList(list []string, limit int) []string {
-	if len(list) <= limit || t.All {
+func (t TextOptions) truncateList(list []string, limit int) []string {
+	if len(list) <= limit || t.ShowAll {
 		return list
 	}
-	return append(slices.Clone(list[:limit]), fmt.Sprintf("… and %s more", wording.Thousands(len(list)-limit)))
+	return append(slices.Clone(list[:limit]), fmt.Sprintf("… and %s more", wording.GroupDigits(len(list)-limit)))
 }
 
 const maxTableRows = 40
@@ -233,7 +233,7 @@ func formatCells(values ...any) []string {
 // dropped. Unless ShowAll is set, rows beyond maxTableRows are replaced by their count and hint.
 func addTable[T any](p *page, names []string, items []T, row func(*T) []string, hint string) {
 	shown := items
-	if !p.All {
+	if !p.ShowAll {
 		shown = items[:min(len(items), maxTableRows)]
 	}
 	rows := [][]string{names}
@@ -252,6 +252,6 @@ func addTable[T any](p *page, names []string, items []T, row func(*T) []string, 
 	}
 	p.addBlock(block{Kind: tableBlock, Header: rows[0], Rows: rows[1:]})
 	if len(shown) < len(items) {
-		p.addIndented(2, "… and ", wording.Thousands(len(items)-len(shown)), " more: ", hint)
+		p.addIndented(2, "… and ", wording.GroupDigits(len(items)-len(shown)), " more: ", hint)
 	}
 }

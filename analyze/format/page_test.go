@@ -53,16 +53,16 @@ func answerCases() []answerCase {
 	check := func(s *snapshots.Snapshot) *analyze.Result {
 		return analyze.Check(s, fixedRuleSet(), analyze.Options{})
 	}
-	removable := func(brief bool) func(*whatif.Removable) format.Answer {
-		return func(r *whatif.Removable) format.Answer { return format.Removable(r, brief) }
+	removable := func(brief bool) func(*whatif.RemovalReport) format.Answer {
+		return func(r *whatif.RemovalReport) format.Answer { return format.Removable(r, brief) }
 	}
 	logs, _, _ := load.ReadAll(nil, "../../snapshots/testdata/incidents/orders/logs.tar.gz")
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), format.WhatIf),
-		newAnswerCase("survey", must(whatif.NewSurvey("1", before, rules.All(), nil)), format.Survey),
-		newAnswerCase("replication", must(whatif.NewReplicationAnswer("1", before, cluster.Replication{Node: 3}, nil)), format.Replication),
-		newAnswerCase("removable", must(whatif.NewRemovable("1", after, []string{"N3", "N4"})), removable(false)),
-		newAnswerCase("removable-all", must(whatif.NewRemovable("1", after, nil)), removable(true)),
+		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), format.Survey),
+		newAnswerCase("replication", must(whatif.NewReplicationReport("1", before, cluster.Replication{Node: 3}, nil)), format.Replication),
+		newAnswerCase("removable", must(whatif.NewRemovalReport("1", after, []string{"N3", "N4"})), removable(false)),
+		newAnswerCase("removable-all", must(whatif.NewRemovalReport("1", after, nil)), removable(true)),
 		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
 			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
 		newAnswerCase("diff", statediff.NewDiff("1", check(before),
@@ -80,7 +80,7 @@ func renderInAllFormats(t *testing.T, a format.Answer) map[string][]byte {
 	all := make(map[string][]byte)
 	for _, f := range format.AnswerFormats() {
 		var out bytes.Buffer
-		if err := f.Answer(&out, format.Options{Tool: analyze.Tool{Version: "1.2.3"}}, a); err != nil {
+		if err := f.WriteAnswer(&out, format.Options{Tool: analyze.Tool{Version: "1.2.3"}}, a); err != nil {
 			t.Fatal(err)
 		}
 		all[f.Name] = out.Bytes()
@@ -222,7 +222,8 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 	formats := format.Formats()
 	markdown := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "markdown" })]
 	var out bytes.Buffer
-	if err := printAll(markdown.New(&out, format.Options{Text: format.Text{Named: true}}), analyze.NewReport("1", fleet...)); err != nil {
+	if err := printAll(markdown.NewPrinter(&out, format.Options{Text: format.TextOptions{MultipleCaptures: true}}),
+		analyze.NewReport("1", fleet...)); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"\n- … and 50 more\n", "\n- … and 10 problems more\n", "This page has no room for "} {

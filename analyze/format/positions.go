@@ -45,17 +45,17 @@ func enclosingBlockText(r *analyze.Result, at text.Position) (line, column int64
 // archivePosSuffix returns " (in FILE:LINE:COLUMN)" for a finding inside an archive, where an
 // annotation can only point at the archive. Otherwise it returns "".
 func archivePosSuffix(r *analyze.Result, f *lint.Finding) string {
-	return textIf(r.Archive != "" && f.At.File != "", " (in "+formatPos(&f.At)+")")
+	return textIf(r.Archive != "" && f.Pos.File != "", " (in "+formatPos(&f.Pos)+")")
 }
 
 // confinePath returns file as a sanitized relative path without ".." elements.
-func confinePath(file string) string { return Clean(strings.TrimPrefix(path.Clean("/"+file), "/")) }
+func confinePath(file string) string { return Sanitize(strings.TrimPrefix(path.Clean("/"+file), "/")) }
 
 // findingPos returns the position of f. If f has none, it falls back to the file of the subject's
 // document, or of the capture's first document.
 func findingPos(r *analyze.Result, f *lint.Finding) text.Position {
-	if f.At.File != "" || len(r.Documents) == 0 {
-		return f.At
+	if f.Pos.File != "" || len(r.Documents) == 0 {
+		return f.Pos
 	}
 	i := slices.IndexFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == f.Subject.Document })
 	return text.Position{File: r.Documents[max(i, 0)].Source}

@@ -25,7 +25,7 @@ type Options struct {
 	FailOn func(*analyze.Result) lint.Severity
 	// Text configures the text format. Its MinSeverity and ShowAll also apply to the other
 	// human-readable formats.
-	Text Text
+	Text TextOptions
 }
 
 // A Format is an output format for reports, such as text, JSON or SARIF.
@@ -41,11 +41,11 @@ type Format struct {
 	escapesItself bool
 	makePrinter   func(w io.Writer, options Options) Printer
 	// WriteAnswer writes a to w. It is nil if the format supports only reports.
-	Answer func(w io.Writer, options Options, a Answer) error
+	WriteAnswer func(w io.Writer, options Options, a Answer) error
 }
 
 // NewPrinter returns a Printer that writes a report to w in this format.
-func (f Format) New(w io.Writer, options Options) Printer {
+func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 	if f.escapesItself {
 		return f.makePrinter(w, options)
 	}

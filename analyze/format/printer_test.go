@@ -32,7 +32,7 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 		all = append(all, r)
 	}
 	failing := analyze.NewReport("1.2.3", all[0])
-	failing.Failures = []analyze.Failure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
+	failing.Failures = []analyze.CaptureFailure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
 	schema := loadSchema(t, "schema.json")
 	for _, report := range []*analyze.Report{
 		analyze.NewReport("1.2.3"), analyze.NewReport("1.2.3", smallResult(t)), analyze.NewReport("1.2.3", all...), failing,
@@ -63,7 +63,7 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 	report := analyze.NewReport("1.2.3", good)
 	for _, f := range format.Formats() {
 		var out bytes.Buffer
-		p := f.New(&out, format.Options{Tool: report.Tool, Rules: documentedRules})
+		p := f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules})
 		func() {
 			defer func() {
 				if recover() == nil && f.Name != "junit" && f.Name != "gitlab" {

@@ -11,32 +11,32 @@ import (
 
 // RecoveryPlan formats a disaster recovery plan: the data directories, the data that each partition
 // loses, and the steps.
-func Recovery(r *recovery.Plan) Answer {
+func RecoveryPlan(r *recovery.Plan) Answer {
 	return jsonAnswerCase(r, func(p *page, r *recovery.Plan) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addParagraph(r.Headline.String())
-		if len(r.Copies) > 1 {
+		if len(r.DataDirs) > 1 {
 			p.addBlankLine()
-			addTable(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies,
+			addTable(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.DataDirs,
 				func(c *recovery.DataDir) []string {
-					return []string{c.Folder, c.Node.String(), fmt.Sprint(c.Records), fmt.Sprint(c.Term),
+					return []string{c.Path, c.Node.String(), fmt.Sprint(c.RecordCount), fmt.Sprint(c.Term),
 						fmt.Sprint(c.Index), string(c.Use)}
 				}, showAllHint)
 		}
-		if slices.ContainsFunc(r.Partitions, func(partition recovery.RecoverablePartition) bool { return partition.Cut }) {
+		if slices.ContainsFunc(r.Partitions, func(partition recovery.RecoverablePartition) bool { return partition.Truncated }) {
 			p.addBlankLine()
 			addTable(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions,
 				func(partition *recovery.RecoverablePartition) []string {
-					lost, until := "only later writes", "LSN "+fmt.Sprint(partition.Until)
-					if !partition.End().IsZero() {
-						until = wording.Minute(partition.End())
+					lost, until := "only later writes", "LSN "+fmt.Sprint(partition.RecoveredLSN)
+					if !partition.RecoveryPoint().IsZero() {
+						until = wording.DateTime(partition.RecoveryPoint())
 					}
 					switch {
-					case partition.Empty():
+					case partition.IsEmpty():
 						lost, until = "everything", ""
-					case partition.Gone > 0:
-						lost = "at least " + wording.Count(int(min(partition.Gone, math.MaxInt32)), "record")
-					case partition.Cut:
+					case partition.LostRecords > 0:
+						lost = "at least " + wording.Count(int(min(partition.LostRecords, math.MaxInt32)), "record")
+					case partition.Truncated:
 						lost = "what came later"
 					}
 					return []string{fmt.Sprint(partition.Partition), until, lost}
@@ -48,12 +48,12 @@ func Recovery(r *recovery.Plan) Answer {
 }
 
 // RecoveryOutcome formats the result of verifying a completed disaster recovery.
-func Recovered(r *recovery.Outcome) Answer {
-	return jsonAnswerCase(r, func(p *page, r *recovery.Outcome) {
+func RecoveryOutcome(r *recovery.Verification) Answer {
+	return jsonAnswerCase(r, func(p *page, r *recovery.Verification) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addParagraph(r.Headline.String())
 		var announcements []string
-		for _, sentence := range r.Tell {
+		for _, sentence := range r.UserNotices {
 			announcements = append(announcements, sentence.String())
 		}
 		p.addListSection("What to tell", announcements)

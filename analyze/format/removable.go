@@ -9,18 +9,19 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-var removalVerdictStyles = map[whatif.Verdict]textStyle{
-	whatif.Safe: greenStyle, whatif.Blocked: boldRedStyle, whatif.RemovedTooEarly: boldRedStyle, whatif.NotKnown: boldStyle,
+var removalVerdictStyles = map[whatif.RemovalVerdict]textStyle{
+	whatif.RemovalSafe: greenStyle, whatif.RemovalBlocked: boldRedStyle, whatif.RemovedTooEarly: boldRedStyle,
+	whatif.RemovalUndecided: boldStyle,
 }
 
 // Removable formats the verdicts on removing nodes. With brief it prints one table row for each
 // node, and otherwise each node's blockers and steps.
-func Removable(r *whatif.Removable, brief bool) Answer {
-	return jsonAnswerCase(r, func(p *page, r *whatif.Removable) {
+func Removable(r *whatif.RemovalReport, brief bool) Answer {
+	return jsonAnswerCase(r, func(p *page, r *whatif.RemovalReport) {
 		p.addInventory(r.ClusterName, &r.Inventory)
-		if statusRank(r.Condition) > 0 {
+		if statusRank(r.Status) > 0 {
 			p.addBlankLine()
-			p.addLabelledStatus("Now", r.Condition)
+			p.addLabelledStatus("Now", r.Status)
 		}
 		if brief {
 			p.addBlankLine()
@@ -34,8 +35,8 @@ func Removable(r *whatif.Removable, brief bool) Answer {
 			for i := range r.Nodes {
 				p.addNodeRemoval(&r.Nodes[i])
 			}
-			if r.Together != nil {
-				p.addJointRemoval(r.Together)
+			if r.JointRemoval != nil {
+				p.addJointRemoval(r.JointRemoval)
 			}
 		}
 		p.addUndecidedParts(r.Undecided)
@@ -46,7 +47,7 @@ func Removable(r *whatif.Removable, brief bool) Answer {
 // formatRemovalVerdict returns the verdict on removing a node or, if the removal is blocked, the
 // number of remaining steps.
 func formatRemovalVerdict(n *whatif.NodeRemoval) string {
-	if n.Verdict == whatif.Blocked {
+	if n.Verdict == whatif.RemovalBlocked {
 		return "not yet: " + wording.Count(len(n.Steps), "step")
 	}
 	return string(n.Verdict)
@@ -64,13 +65,13 @@ func summarizeBlockers(n *whatif.NodeRemoval) string {
 }
 
 func (p *page) addNodeRemoval(n *whatif.NodeRemoval) {
-	p.addSection(wording.Node(n.Node, n.Name), ": ", removalVerdictStyles[n.Verdict].span(formatRemovalVerdict(n))).IsHeadline = true
+	p.addSection(wording.NodeLabel(n.Node, n.Name), ": ", removalVerdictStyles[n.Verdict].span(formatRemovalVerdict(n))).IsHeadline = true
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
 		facts[0] = "its entry in nodes_config cannot be read"
 	}
 	if len(n.Roles) > 0 {
-		facts = append(facts, wording.Joined(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
+		facts = append(facts, wording.Join(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
 	}
 	p.addIndented(2, strings.Join(facts, " · "))
 	blockersTitle, stepsTitle := "in the way:", "To remove it"
@@ -81,7 +82,7 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval) {
 	p.addBlankLine()
 	_, sentence := describeRestatectlOutcome(n)
 	p.addLabelled(2, codeStyle.span("restatectl nodes remove"), sentence)
-	p.addRemovalWarning(n.Afterwards)
+	p.addRemovalWarning(n.RemainingRisk)
 	p.addStepsSection(stepsTitle, n.Steps)
 }
 
@@ -93,15 +94,15 @@ func (p *page) addBlockers(title string, blockers []whatif.Blocker) {
 	for _, b := range blockers {
 		text := b.Message
 		if len(b.Loglets) > 0 {
-			text += ": " + wording.And(b.Loglets)
+			text += ": " + wording.JoinAnd(b.Loglets)
 		} else if len(b.Partitions) > 0 {
-			text += ": " + wording.Numbers(b.Partitions)
+			text += ": " + wording.IDRanges(b.Partitions)
 		}
 		p.addItem(4, 18, string(b.Kind), text)
 	}
 }
 
-func (p *page) addRemovalWarning(a *whatif.Afterwards) {
+func (p *page) addRemovalWarning(a *whatif.RemainingRisk) {
 	if a != nil && a.Warning != "" {
 		p.addBlankLine()
 		p.addIndented(2, a.Warning)
@@ -110,14 +111,14 @@ func (p *page) addRemovalWarning(a *whatif.Afterwards) {
 
 // addJointRemoval adds the blockers and warnings that arise only when several nodes are removed
 // together.
-func (p *page) addJointRemoval(t *whatif.Together) {
+func (p *page) addJointRemoval(t *whatif.JointRemoval) {
 	verdict := joinSpans(greenStyle.span("enough nodes remain"), ". First clear what is in the way of each.")
 	if len(t.Blockers) > 0 {
-		verdict = joinSpans(boldRedStyle.span(string(whatif.Blocked)), ", besides what is in the way of each alone")
+		verdict = joinSpans(boldRedStyle.span(string(whatif.RemovalBlocked)), ", besides what is in the way of each alone")
 	}
-	p.addSection(wording.And(t.Nodes)+" together", ": ", verdict).IsHeadline = true
+	p.addSection(wording.JoinAnd(t.Nodes)+" together", ": ", verdict).IsHeadline = true
 	p.addBlockers("in the way:", t.Blockers)
-	p.addRemovalWarning(t.Afterwards)
+	p.addRemovalWarning(t.RemainingRisk)
 }
 
 // describeRestatectlOutcome returns the predicted outcome of "restatectl nodes remove" as a short
@@ -129,13 +130,13 @@ func describeRestatectlOutcome(n *whatif.NodeRemoval) (word, sentence string) {
 		return "not known", "may accept or refuse it: its entry cannot be read"
 	case a.Accepts == nil:
 		return "not known", "may accept or refuse it: some logs were not captured"
-	case a.Ground == whatif.GroundUnregistered:
+	case a.Reason == whatif.ReasonNotRegistered:
 		return "accepts", "would succeed and change nothing: " + n.Node.String() + " is not registered"
-	case a.Ground == whatif.GroundDisabled:
+	case a.Reason == whatif.ReasonStorageDisabled:
 		return "accepts", "would accept: it does not look at the nodesets of a disabled log server, and never at partitions"
 	case *a.Accepts:
-		return "accepts", "would accept" + textIf(n.Verdict == whatif.Blocked, ": it does not look at what is in the way")
-	case a.Ground == whatif.GroundPanic:
+		return "accepts", "would accept" + textIf(n.Verdict == whatif.RemovalBlocked, ": it does not look at what is in the way")
+	case a.Reason == whatif.ReasonRestatectlPanics:
 		return "panics", "would panic: a loglet has another id than its log and segment index imply"
 	case len(a.Refusals) == 1:
 		return "refuses", "would refuse: " + a.Refusals[0]

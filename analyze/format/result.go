@@ -15,19 +15,19 @@ import (
 
 // visibleProblems returns the problems of r of at least MinSeverity, without their effects below
 // MinSeverity.
-func (t Text) visibleProblems(r *analyze.Result) []*analyze.Problem {
-	problems := slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool { return p.Severity < t.Show })
+func (t TextOptions) visibleProblems(r *analyze.Result) []*analyze.Problem {
+	problems := slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool { return p.Severity < t.MinSeverity })
 	for _, p := range problems {
-		p.Effects = slices.DeleteFunc(p.Effects, func(f *lint.Finding) bool { return f.Severity < t.Show })
+		p.Effects = slices.DeleteFunc(p.Effects, func(f *lint.Finding) bool { return f.Severity < t.MinSeverity })
 	}
 	return problems
 }
 
 // visibleSuppressed returns the suppressed findings of at least MinSeverity, or nil unless
 // ShowSuppressed is set.
-func (t Text) visibleSuppressed(r *analyze.Result) (list []*lint.Finding) {
+func (t TextOptions) visibleSuppressed(r *analyze.Result) (list []*lint.Finding) {
 	for i := range r.Findings {
-		if f := &r.Findings[i]; t.ShowSuppressed && f.Suppressed != nil && f.Severity >= t.Show {
+		if f := &r.Findings[i]; t.ShowSuppressed && f.Suppressed != nil && f.Severity >= t.MinSeverity {
 			list = append(list, f)
 		}
 	}
@@ -41,13 +41,13 @@ const maxCommentProblems = 30
 func (p *page) addResult(r *analyze.Result) {
 	p.addLine(captureSummary(r.ClusterName, r))
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
-	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Condition)+len(r.Condition.Steps) > 0
+	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Health.Steps) > 0
 	if needsAttention || hasFindings {
 		p.addBlankLine()
 	}
-	p.addStatus(r.Condition)
-	p.plannedSteps = r.Condition.Steps
-	if p.All {
+	p.addStatus(r.Health)
+	p.plannedSteps = r.Health.Steps
+	if p.ShowAll {
 		var findings []*lint.Finding
 		for _, problem := range problems {
 			findings = append(findings, problem.Findings()...)
@@ -58,19 +58,19 @@ func (p *page) addResult(r *analyze.Result) {
 		p.addProblems(problems, suppressed)
 	}
 	p.addRuleCrashes(r)
-	if p.All {
+	if p.ShowAll {
 		p.addGaps(r.Gaps)
 		p.addUndecidedRules(r)
 	}
-	noNodeResponded := r.Condition.Service == health.Outage && r.Inventory.Nodes <= 0
-	if (len(r.Documents) == 0 || noNodeResponded) && r.Condition.Basis != health.Settings && !hasFindings {
+	noNodeResponded := r.Health.Service == health.Outage && r.Inventory.Nodes <= 0
+	if (len(r.Documents) == 0 || noNodeResponded) && r.Health.Basis != health.Settings && !hasFindings {
 		return // there was nothing to check, so a count of findings would mislead
 	}
-	if hasFindings || p.All || needsAttention {
+	if hasFindings || p.ShowAll || needsAttention {
 		p.addBlankLine()
 	}
 	p.addFindingCounts(r)
-	if !p.All {
+	if !p.ShowAll {
 		p.addUnreadableSummary(r)
 		p.addUndecidedSummary(r)
 	}
@@ -125,11 +125,11 @@ func (p *page) addProblem(problem *analyze.Problem) {
 func (p *page) addNodesets(findings []*lint.Finding) {
 	for i, f := range findings {
 		if i == maxFindingsPerGroup {
-			p.addBullet(problemIndent, "and "+wording.Thousands(len(findings)-i)+" more: "+formatSubjects(findings[i:]))
+			p.addBullet(problemIndent, "and "+wording.GroupDigits(len(findings)-i)+" more: "+formatSubjects(findings[i:]))
 			break
 		}
 		nodeset := strings.ReplaceAll(f.Nodeset, " ", hardSpace)
-		p.addBullet(problemIndent, f.Subject.Name()+": "+nodeset+" "+formatPos(&f.At))
+		p.addBullet(problemIndent, f.Subject.DisplayName()+": "+nodeset+" "+formatPos(&f.Pos))
 	}
 }
 
@@ -145,7 +145,7 @@ func (p *page) addCause(f *lint.Finding, severity lint.Severity, title string) {
 	if f.Nodeset != "" {
 		p.addIndented(problemIndent, bindLabels(f.Nodeset))
 	}
-	p.addIndented(problemIndent, codeStyle.span(f.Rule), textIf(f.At.File != "", " at "+formatPos(&f.At)))
+	p.addIndented(problemIndent, codeStyle.span(f.Rule), textIf(f.Pos.File != "", " at "+formatPos(&f.Pos)))
 	p.addFirstStep(f)
 }
 
@@ -172,7 +172,7 @@ func (p *page) addFirstStep(f *lint.Finding) {
 			first.Warning = nil
 		}
 	}
-	p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: []remediation.Step{{Warning: f.NoRestart()}, first}})
+	p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: []remediation.Step{{Warning: f.RestartWarning()}, first}})
 }
 
 // isSameAction reports whether two steps perform the same action, possibly on different sets of
@@ -206,8 +206,8 @@ func (p *page) addUndecidedRules(r *analyze.Result) {
 func (p *page) addFindingCounts(r *analyze.Result) {
 	var tally Tally
 	tally.Add(r)
-	if p.All {
-		p.addLine(tally.formatFindings(p.Show), " · ", tally.formatOutcomes())
+	if p.ShowAll {
+		p.addLine(tally.formatFindings(p.MinSeverity), " · ", tally.formatOutcomes())
 		return
 	}
 	found := tally.formatFindings(lint.Note)
@@ -227,17 +227,17 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 	// document kinds, keyed by the reason for their gap
 	cacheNotice, kindsByReason := cachedMetadataNotice(r), make(map[string][]string)
 	for _, gap := range r.Gaps {
-		reason := wording.Sentence(gap.Reason)
+		reason := wording.Capitalize(gap.Reason)
 		switch {
 		case gap.Damaged && !slices.Contains(unread, formatGapSource(gap)):
 			unread = append(unread, formatGapSource(gap))
-		case gap.Damaged || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).Stored():
+		case gap.Damaged || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
 		case isPartialResponse(r, gap):
 			reason += ". Incomplete: "
 			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
 		case gap.Kind == "status":
 			kindsByReason[reason] = nil
-		case gap.Cause == documents.SilentStore, gap.Cause == documents.FailedRequest && documents.Kind(gap.Kind).Live():
+		case gap.Cause == documents.StoreUnresponsive, gap.Cause == documents.FailedRequest && documents.Kind(gap.Kind).IsLive():
 			reason += ". Could not be read: "
 			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
 		default:
@@ -259,7 +259,7 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 // need.
 func (p *page) addUndecidedSummary(r *analyze.Result) {
 	var missing []string
-	healthy, unchecked := statusRank(r.Condition) == 0 && len(p.visibleProblems(r)) == 0 && !p.Complete, make(map[string]bool)
+	healthy, unchecked := statusRank(r.Health) == 0 && len(p.visibleProblems(r)) == 0 && !p.ShowAllUndecided, make(map[string]bool)
 	for _, absent := range missingDocuments(r) {
 		if healthy && captureFlags[documents.Kind(absent.document)] != "" {
 			continue // most captures omit this optional document
@@ -279,11 +279,11 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 // of the metadata store, or "" if it does not.
 func cachedMetadataNotice(r *analyze.Result) string {
 	stored := slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(documents.NodesConfig) })
-	if stored || r.Condition.Basis != health.Observed {
+	if stored || r.Health.Basis != health.Observed {
 		return ""
 	}
 	missing := "was not captured"
-	if r.Condition.Metadata.State == health.Stopped {
+	if r.Health.Metadata.State == health.Stopped {
 		missing = "did not answer"
 	}
 	return "The metadata store " + missing + ". Nodes, logs and partitions are as the nodes remembered them."

@@ -98,7 +98,7 @@ func joinNonEmpty(separator string, parts ...string) string {
 func joinWithDots(parts ...string) string { return joinNonEmpty(" · ", parts...) }
 
 // A Palette colours terminal text with ANSI escape sequences. The zero value disables colours.
-type Palette struct{ On bool }
+type Palette struct{ Enabled bool }
 
 // ansiStyleCodes maps each style to the parameters of its ANSI SGR escape sequence.
 var ansiStyleCodes = map[textStyle]string{
@@ -112,7 +112,7 @@ var ansiStyleCodes = map[textStyle]string{
 }
 
 func (p Palette) paint(s textStyle, text string) string {
-	if !p.On || text == "" || ansiStyleCodes[s] == "" {
+	if !p.Enabled || text == "" || ansiStyleCodes[s] == "" {
 		return text
 	}
 	return "\x1b[" + ansiStyleCodes[s] + "m" + text + "\x1b[0m"

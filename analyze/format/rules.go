@@ -62,14 +62,14 @@ func (p *page) addProfile(profile *analyze.Profile, chosen, total int) {
 	addField("require-complete", fmt.Sprint(profile.RequireComplete))
 	addField("rules", profile.Rules...)
 	addField("skip", profile.Skip...)
-	addField("only what needs", wording.Joined(profile.Documents, ", "))
+	addField("only what needs", wording.Join(profile.Documents, ", "))
 	addField("chooses", fmt.Sprintf("%d of %d rules", chosen, total))
 	p.addBlankLine()
 }
 
 // RuleReference formats a table of the rules followed by their documentation. It is meant for the
 // Markdown format.
-func Reference(all []*lint.Rule) Answer {
+func RuleReference(all []*lint.Rule) Answer {
 	return Answer{buildPage: func(p *page) {
 		table := "| rule | severity | found when |\n|---|---|---|"
 		for _, rule := range all {
@@ -111,10 +111,10 @@ func (p *page) addRuleDoc(rule *lint.Rule) {
 		}
 	}
 	p.addHeading(2, boldCodeStyle.span(rule.ID))
-	prose(wording.Sentence(rule.Summary) + ".")
+	prose(wording.Capitalize(rule.Summary) + ".")
 	about := []string{"severity: " + rule.Severity.String(), "category: " + string(rule.Category)}
 	if len(rule.Requires) > 0 {
-		about = append(about, "needs: "+wording.Joined(rule.Requires, ", "))
+		about = append(about, "needs: "+wording.Join(rule.Requires, ", "))
 	}
 	releases := "every release of Restate"
 	if !rule.Since.IsZero() {
@@ -123,7 +123,7 @@ func (p *page) addRuleDoc(rule *lint.Rule) {
 	list(append(about, "applies to: "+releases)...)
 	doc := &rule.Doc
 	for _, section := range [][2]string{{"What it checks", doc.Checks}, {"Why it matters", doc.Why},
-		{"When it is harmless", doc.Legal}, {"What to do", doc.Fix}} {
+		{"When it is harmless", doc.WhenHarmless}, {"What to do", doc.Fix}} {
 		p.addSection(section[0])
 		prose(section[1])
 	}

@@ -27,11 +27,11 @@ var sampleRules = []*lint.Rule{
 			Doc:     "There may be so many logs before anything is reported.",
 		}},
 		Doc: lint.Doc{
-			Checks:   "Everything that there is to check about a log is checked by this rule, one **error** for each, so that this text is longer than a line.",
-			Why:      "Because it matters.\n\nAnd because of `that`.",
-			Legal:    "Never.",
-			Fix:      "Run `restatectl logs describe`.",
-			Evidence: []string{"restatedev/restate #1: a long story that needs more than one line to be told to somebody who reads it at three in the morning", "Restate 1.7.12"},
+			Checks:       "Everything that there is to check about a log is checked by this rule, one **error** for each, so that this text is longer than a line.",
+			Why:          "Because it matters.\n\nAnd because of `that`.",
+			WhenHarmless: "Never.",
+			Fix:          "Run `restatectl logs describe`.",
+			Evidence:     []string{"restatedev/restate #1: a long story that needs more than one line to be told to somebody who reads it at three in the morning", "Restate 1.7.12"},
 		},
 	},
 	{
@@ -57,7 +57,7 @@ func TestRules_ListAndExplanationGoldens(t *testing.T) {
 		var out bytes.Buffer
 		if err := formats[slices.IndexFunc(formats, func(f format.Format) bool {
 			return f.Name == test.format
-		})].Answer(&out, format.Options{}, test.answer); err != nil {
+		})].WriteAnswer(&out, format.Options{}, test.answer); err != nil {
 			t.Fatal(err)
 		}
 		assertGolden(t, test.golden, out.Bytes())

@@ -35,7 +35,7 @@ const maxTextBytes = 8 << 10
 // escapes such as \n, \x1b or \u202e. Non-breaking spaces are kept. GitHub workflow commands
 // ("::name::" at the start of a line, "##[name]" anywhere) are disarmed by an escape. A string
 // longer than 8 KiB is truncated in the middle.
-func Clean(text string) string {
+func Sanitize(text string) string {
 	if len(text) > maxTextBytes {
 		text = text[:maxTextBytes/2] + "…" + text[len(text)-maxTextBytes/2:]
 	}
@@ -75,7 +75,7 @@ func hasWorkflowCommand(text string) bool {
 // isUnsafeRune reports whether r must be escaped before printing: control, invisible and
 // private-use characters, and all spaces except the ASCII and the non-breaking space.
 func isUnsafeRune(r rune) bool {
-	return r < ' ' || r > '~' && string(r) != text.HardSpace && (!strconv.IsPrint(r) || text.Invisible(r))
+	return r < ' ' || r > '~' && string(r) != text.NoBreakSpace && (!strconv.IsPrint(r) || text.IsInvisible(r))
 }
 
 // escapeJSON applies the protections of Sanitize to encoded JSON. It uses JSON escapes, so the
@@ -140,7 +140,7 @@ func sanitizeValue(v reflect.Value) {
 	}
 	switch v.Kind() {
 	case reflect.String:
-		v.SetString(Clean(v.String()))
+		v.SetString(Sanitize(v.String()))
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if field := v.Field(i); field.CanSet() {

@@ -42,10 +42,10 @@ func sarifText(text string) sarifObject { return sarifObject{"text": text} }
 // sarifRule returns the reporting descriptor of a rule. It contains no captured text, so nothing
 // needs escaping.
 func sarifRule(rule *lint.Rule) sarifObject {
-	explained := Explain(rule).toPage(Text{})
+	explained := Explain(rule).toPage(TextOptions{})
 	return sarifObject{
 		"id":                   rule.ID,
-		"shortDescription":     sarifText(wording.Sentence(rule.Summary)),
+		"shortDescription":     sarifText(wording.Capitalize(rule.Summary)),
 		"fullDescription":      sarifText(rule.Doc.Why),
 		"help":                 sarifObject{"text": string(renderText(explained)), "markdown": string(renderMarkdown(explained))},
 		"defaultConfiguration": sarifObject{"level": rule.Severity},
@@ -60,8 +60,8 @@ func newSARIFRun(options Options, r *analyze.Result, notes []captureNote) []*sar
 	run := &sarifRun{name: r.Name, results: []sarifObject{}, notifications: []sarifObject{}}
 	for _, n := range notes {
 		level := cmp.Or(formatNonZero(n.severity), "none")
-		if n.severity > 0 && (n.kind != statusNote || r.Condition.Service == health.Outage ||
-			r.Condition.Service == health.UndecidedService) {
+		if n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage ||
+			r.Health.Service == health.UndecidedService) {
 			run.results = append(run.results,
 				sarifResult(r, string(n.kind), n.fingerprint, level, escapeSARIFMessage(n.text),
 					sarifLocation(r, text.Position{File: n.file})))
@@ -95,7 +95,7 @@ func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, pl
 
 func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	properties := sarifObject{ // fields that have no standard SARIF property
-		"snapshot": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.At.Pointer,
+		"snapshot": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.Pos.Pointer,
 		"nodeset": f.Nodeset, "observed": f.Observed, "expected": f.Expected, "why": f.Why,
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })
@@ -108,11 +108,11 @@ func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	message := escapeSARIFMessage(f.Message + archivePosSuffix(r, f))
 	var places []sarifObject
 	for i, related := range f.Related {
-		if related.At.File == "" {
+		if related.Pos.File == "" {
 			message += "; " + escapeSARIFMessage(related.Message)
 			continue
 		}
-		place := sarifLocation(r, related.At)
+		place := sarifLocation(r, related.Pos)
 		place["id"], place["message"] = i+1, sarifText(escapeSARIFMessage(related.Message))
 		places = append(places, place)
 		message += fmt.Sprintf("; [%s](%d)",

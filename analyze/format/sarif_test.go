@@ -45,7 +45,7 @@ func TestSARIF_MatchesOfficialSchemaForEveryCapture(t *testing.T) {
 		var out bytes.Buffer
 		formats := format.Formats()
 		sarif := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "sarif" })]
-		if err := printAll(sarif.New(&out, format.Options{Tool: report.Tool, Rules: described}), report); err != nil {
+		if err := printAll(sarif.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: described}), report); err != nil {
 			t.Fatal(err)
 		}
 		assertValidJSON(t, schema, out.Bytes())

@@ -22,7 +22,7 @@ import (
 func renderReport(t testing.TB, f format.Format, report *analyze.Report) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	if err := printAll(f.New(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
+	if err := printAll(f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
 		t.Fatal(err)
 	}
 	return out.Bytes()
@@ -55,7 +55,7 @@ func TestSavedReport_RendersIdentically(t *testing.T) {
 		text := string(renderReport(t, format.Formats()[0], read))
 		for i := range read.Captures {
 			for f := range read.Captures[i].Unsuppressed {
-				if !strings.Contains(text, format.Clean(f.Rule)) {
+				if !strings.Contains(text, format.Sanitize(f.Rule)) {
 					t.Errorf("the text does not mention %s", f.Fingerprint)
 				}
 			}
@@ -91,7 +91,7 @@ func TestSavedReport_DoesNotRepeatPlannedSteps(t *testing.T) {
 			t.Fatal(err)
 		}
 		result := analyze.Check(s, rules.All(), analyze.Options{})
-		if err := result.Locate(); err != nil {
+		if err := result.ResolvePositions(); err != nil {
 			t.Fatal(err)
 		}
 		report, text := analyze.NewReport("1", result), format.Formats()[0]
@@ -104,7 +104,7 @@ func TestSavedReport_DoesNotRepeatPlannedSteps(t *testing.T) {
 func TestSavedReport_TextHasPositionsButNoExcerpts(t *testing.T) {
 	r := smallResult(t)
 	addFindings(r, smallFinding(r, 0, 0))
-	if err := r.Locate(); err != nil {
+	if err := r.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}
 	assertGolden(t, "saved.txt", renderReport(t, format.Formats()[0], saveAndReload(t, analyze.NewReport("1.2.3", r))))
@@ -192,9 +192,9 @@ func TestSavedReport_WithoutTopicKeepsCaseOfNodeID(t *testing.T) {
 		t.Fatal(err)
 	}
 	result := analyze.Check(s, nil, analyze.Options{})
-	result.Condition.Headline, result.Condition.Topic = message.Verbatim("N3 may have lost records."), ""
-	result.Condition.Basis = health.Observed
-	if line := format.Line(saveAndReload(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line,
+	result.Health.Headline, result.Health.Topic = message.Verbatim("N3 may have lost records."), ""
+	result.Health.Basis = health.Observed
+	if line := format.StatusLine(saveAndReload(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line,
 		"WORKING. N3 may have lost records.") {
 		t.Error(line)
 	}

@@ -61,10 +61,11 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 			}
 			report := analyze.NewReport("dev", result)
 			var out bytes.Buffer
-			if err := format.Formats()[0].New(&out, format.Options{Text: format.Text{All: true, Show: lint.Note}}).Result(result); err != nil {
+			if err := format.Formats()[0].NewPrinter(&out,
+				format.Options{Text: format.TextOptions{ShowAll: true, MinSeverity: lint.Note}}).Result(result); err != nil {
 				t.Fatal(err)
 			}
-			if err := result.Locate(); err != nil {
+			if err := result.ResolvePositions(); err != nil {
 				t.Fatal(err)
 			}
 			if err := format.EncodeJSON(&out, report); err != nil {

@@ -38,8 +38,8 @@ func statusLabelInCase(c *remediation.Diagnosis, changeCase func(string) string)
 var dataWarningSuffixes = map[health.Data]string{health.AtRisk: ", data at risk", health.Lost: ", data lost"}
 
 // StatusLine returns the name of the capture and the status of its cluster on one line.
-func Line(r *analyze.Result) string {
-	return Clean(r.Name.String() + ": " + statusSentence(r.Condition))
+func StatusLine(r *analyze.Result) string {
+	return Sanitize(r.Name.String() + ": " + statusSentence(r.Health))
 }
 
 func statusSentence(c *remediation.Diagnosis) string { return statusLabel(c) + headlineSuffix(c) }
@@ -57,7 +57,7 @@ func headlineSuffix(c *remediation.Diagnosis) string {
 	case c.Topic == health.TopicNodes:
 		return ", but " + c.Headline.String()
 	case c.Topic == health.TopicOther:
-		return ", but " + wording.Clause(c.Headline.String())
+		return ", but " + wording.Uncapitalize(c.Headline.String())
 	}
 	// older saved reports have no topic, so the headline may not be safe to lower-case
 	return ". " + c.Headline.String()
@@ -97,7 +97,7 @@ func (p *page) addStatus(c *remediation.Diagnosis) {
 	}
 	p.addStepsSection("What to do", c.Steps)
 	if unknown := c.SnapshotCoverage.Unknown; statusRank(c) == 0 && len(unknown) > 0 {
-		p.addLine("Not known: whether there are usable snapshots of "+wording.Numbered("partition", unknown)+". To be sure: ",
+		p.addLine("Not known: whether there are usable snapshots of "+wording.NounWithIDs("partition", unknown)+". To be sure: ",
 			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown)))
 	}
 }
@@ -147,7 +147,7 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 	return statusRow{
 		Name:   "data",
 		State:  "no sign of loss",
-		Detail: textIf(len(c.Unresponsive) > 0, "if the disks of "+wording.And(c.Unresponsive)+" are intact"),
+		Detail: textIf(len(c.Unresponsive) > 0, "if the disks of "+wording.JoinAnd(c.Unresponsive)+" are intact"),
 	}
 }
 
@@ -187,7 +187,7 @@ func groupStatusRow[ID ~uint32](name, availableWord string, before, g *health.Gr
 	}
 	if len(g.Undecided) != g.Total {
 		stopped := slices.DeleteFunc(slices.Clone(g.Stopped), func(id ID) bool { return slices.Contains(before.Stopped, id) })
-		part := func(word string, ids []ID) string { return textIf(len(ids) > 0, word+": "+wording.Numbers(ids)) }
+		part := func(word string, ids []ID) string { return textIf(len(ids) > 0, word+": "+wording.IDRanges(ids)) }
 		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Stopped)-len(g.Undecided), g.Total, availableWord)
 		f.Detail = joinNonEmpty("; ", part("stopped", stopped), part("stopped before", before.Stopped),
 			part("no reserve", g.NoRedundancy), part("not known", g.Undecided))

@@ -16,10 +16,10 @@ type Tally struct {
 	Captures, Rules int
 	// Failures are the captures that could not be checked. Remarks are the report's notices about
 	// the configuration file. The caller sets both.
-	Failures []analyze.Failure
-	Remarks  []analyze.Remark
+	Failures []analyze.CaptureFailure
+	Remarks  []analyze.ConfigNotice
 
-	rulesByState  map[analyze.State]int
+	rulesByState  map[analyze.OutcomeState]int
 	hasUnreadable bool // some captured document could not be read
 }
 
@@ -29,7 +29,7 @@ func (t *Tally) Add(r *analyze.Result) {
 	t.Captures++
 	t.Rules += len(r.Outcomes)
 	if t.rulesByState == nil {
-		t.rulesByState = make(map[analyze.State]int)
+		t.rulesByState = make(map[analyze.OutcomeState]int)
 	}
 	for _, o := range r.Outcomes {
 		t.rulesByState[o.State]++
@@ -57,19 +57,19 @@ func (t *Tally) formatFindings(show lint.Severity) (found richText) {
 		}
 		found = richText{nothing}
 	}
-	suffix := joinNonEmpty(", ", textIf(hidden > 0, wording.Thousands(hidden)+" not shown"),
-		textIf(t.Suppressed > 0, wording.Thousands(t.Suppressed)+" suppressed"))
+	suffix := joinNonEmpty(", ", textIf(hidden > 0, wording.GroupDigits(hidden)+" not shown"),
+		textIf(t.Suppressed > 0, wording.GroupDigits(t.Suppressed)+" suppressed"))
 	return joinSpans(found, parenthesize(suffix))
 }
 
-var outcomeLabels = map[analyze.State]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}
+var outcomeLabels = map[analyze.OutcomeState]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}
 
 // formatOutcomes returns counts such as "64 rules: 53 passed, 8 found something, 3 undecided".
 func (t *Tally) formatOutcomes() string {
 	var list []string
-	for _, state := range analyze.States {
+	for _, state := range analyze.OutcomeStates {
 		if n := t.rulesByState[state]; n > 0 {
-			list = append(list, wording.Thousands(n)+" "+cmp.Or(outcomeLabels[state], string(state)))
+			list = append(list, wording.GroupDigits(n)+" "+cmp.Or(outcomeLabels[state], string(state)))
 		}
 	}
 	noun := "rule"

@@ -13,13 +13,13 @@ import (
 
 // A terminalWriter renders the blocks of a page into a buffer as terminal text.
 type terminalWriter struct {
-	Text
+	TextOptions
 	bytes.Buffer
 }
 
 // renderText renders a page as terminal text.
 func renderText(p *page) []byte {
-	s := &terminalWriter{Text: p.Text}
+	s := &terminalWriter{TextOptions: p.TextOptions}
 	for _, b := range p.blocks {
 		s.writeBlock(b)
 	}
@@ -125,7 +125,7 @@ func (s *terminalWriter) writeStatusRows(list []statusRow) {
 // writeStep writes a remediation step. The warning precedes the command, which is never wrapped.
 func (s *terminalWriter) writeStep(prefix string, step remediation.StepText) {
 	if step.Do != "" {
-		s.writeWrapped(prefix, wording.Sentence(step.Do))
+		s.writeWrapped(prefix, wording.Capitalize(step.Do))
 		prefix = blankPrefix(prefix)
 	}
 	if step.Warning != "" {
@@ -149,19 +149,19 @@ func (s *terminalWriter) writeEvents(tl *timeline.Timeline, events []timeline.Ev
 	nameWidth, textWidth := 0, 0
 	for _, e := range events {
 		nameWidth, textWidth = max(nameWidth, min(displayWidth(e.Name), maxEventNameWidth)), max(textWidth,
-			min(displayWidth(e.What), maxEventTextWidth))
+			min(displayWidth(e.Description), maxEventTextWidth))
 	}
 	for _, e := range events {
-		clock, effect := "  "+tl.Clock(e.Time)+"  ", e.Effect
-		if e.Harm {
+		clock, effect := "  "+tl.FormatTime(e.Time)+"  ", e.Effect
+		if e.CausedOutage {
 			effect = s.Palette.paint(boldRedStyle, effect)
 		}
 		prefix := clock + padRight(e.Name, nameWidth) + "  "
-		if line := prefix + padRight(e.What, textWidth) + "  " + effect; displayWidth(line) <= s.lineWidth() {
+		if line := prefix + padRight(e.Description, textWidth) + "  " + effect; displayWidth(line) <= s.lineWidth() {
 			s.writeLine(strings.TrimRight(line, " "))
 			continue
 		}
-		s.writeWrapped(prefix, e.What)
+		s.writeWrapped(prefix, e.Description)
 		if effect != "" {
 			s.writeWrapped(blankPrefix(clock)+padRight("", nameWidth+2), effect)
 		}

@@ -13,8 +13,8 @@ var textFormat = Format{
 	Name:        "text",
 	Usage:       "for people",
 	makePrinter: newPagePrinter(renderText, false),
-	Answer: func(w io.Writer, options Options, a Answer) error {
-		_, err := io.WriteString(w, options.Text.Of(a))
+	WriteAnswer: func(w io.Writer, options Options, a Answer) error {
+		_, err := io.WriteString(w, options.Text.Render(a))
 		return err
 	},
 }
@@ -23,7 +23,7 @@ var markdownFormat = Format{
 	Name:        "markdown",
 	Usage:       "a page for an incident or a pull request",
 	makePrinter: newPagePrinter(renderMarkdown, true),
-	Answer: func(w io.Writer, options Options, a Answer) (err error) {
+	WriteAnswer: func(w io.Writer, options Options, a Answer) (err error) {
 		if !a.skipComment {
 			_, err = w.Write(renderMarkdown(a.toPage(options.Text)))
 		}
@@ -34,7 +34,7 @@ var markdownFormat = Format{
 // A pagePrinter prints reports as text or Markdown. The terminal report on a single capture is
 // written immediately. Other reports are buffered and sorted with the least healthy cluster first.
 type pagePrinter struct {
-	Text
+	TextOptions
 	w      io.Writer
 	render func(*page) []byte
 	// isComment is set for output that will be posted, for example on a pull request. It gets a
@@ -46,7 +46,7 @@ type pagePrinter struct {
 
 func newPagePrinter(write func(*page) []byte, comment bool) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) Printer {
-		p := &pagePrinter{Text: options.Text, w: w, render: write, isComment: comment}
+		p := &pagePrinter{TextOptions: options.Text, w: w, render: write, isComment: comment}
 		return Printer{p.printResult, p.finish}
 	}
 }
@@ -66,25 +66,25 @@ type captureEntry struct {
 }
 
 func (p *pagePrinter) printResult(r *analyze.Result) error {
-	page := &page{Text: p.Text, isComment: p.isComment}
-	if p.Named || p.isComment {
+	page := &page{TextOptions: p.TextOptions, isComment: p.isComment}
+	if p.MultipleCaptures || p.isComment {
 		page.addBlankLine()
 	}
-	if p.Named {
+	if p.MultipleCaptures {
 		page.addHeading(2, boldStyle.terminalSpan("== "), boldStyle.span(r.Name.String()), boldStyle.terminalSpan(" =="))
 	}
 	page.addResult(r)
-	if !p.Named && !p.isComment {
+	if !p.MultipleCaptures && !p.isComment {
 		_, err := p.w.Write(p.render(page))
 		return err
 	}
 	e := captureEntry{
-		statusRank:  statusRank(r.Condition),
-		statusLabel: statusLabel(r.Condition),
-		summary:     r.Name.String() + ": " + r.Condition.Headline.String(),
+		statusRank:  statusRank(r.Health),
+		statusLabel: statusLabel(r.Health),
+		summary:     r.Name.String() + ": " + r.Health.Headline.String(),
 	}
 	e.Add(r)
-	if !p.Named || p.All || e.statusRank > 0 || len(p.visibleProblems(r)) > 0 || e.Crashed > 0 {
+	if !p.MultipleCaptures || p.ShowAll || e.statusRank > 0 || len(p.visibleProblems(r)) > 0 || e.Crashed > 0 {
 		e.report = p.render(page)
 	}
 	p.entries = append(p.entries, e)
@@ -98,22 +98,23 @@ func (p *pagePrinter) finish(total *Tally) error {
 	slices.SortStableFunc(p.entries, func(a, b captureEntry) int {
 		return -cmp.Or(cmp.Compare(a.statusRank, b.statusRank), cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
 	})
-	out, foot := p.render(p.headerPage(total)), &page{Text: p.Text}
+	out, foot := p.render(p.headerPage(total)), &page{TextOptions: p.TextOptions}
 	for i, e := range p.entries {
-		if p.isComment && !p.All && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > maxCommentBytes {
+		if p.isComment && !p.ShowAll && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > maxCommentBytes {
 			foot.addSection("This page has no room for " + wording.Count(len(p.entries)-i, "capture") + " more")
 			break
 		}
 		out = append(out, e.report...)
 	}
-	if p.Named && len(p.entries) > 0 {
-		foot.addParagraph(wording.Count(total.Captures, "capture"), ": ", total.formatFindings(p.Show), " · ", total.formatOutcomes())
+	if p.MultipleCaptures && len(p.entries) > 0 {
+		foot.addParagraph(wording.Count(total.Captures, "capture"), ": ", total.formatFindings(p.MinSeverity), " · ",
+			total.formatOutcomes())
 	}
 	var remarks []string
 	for _, remark := range total.Remarks {
 		if p.isComment {
 			remarks = append(remarks, remark.String())
-		} else if remark.Kind == analyze.Brought {
+		} else if remark.Kind == analyze.BundledWithCapture {
 			foot.addLine(remark.String())
 		}
 	}
@@ -125,9 +126,9 @@ func (p *pagePrinter) finish(total *Tally) error {
 // headerPage returns the content that precedes the reports: the headline of a comment, and a
 // summary line for each of several captures.
 func (p *pagePrinter) headerPage(total *Tally) *page {
-	head := &page{Text: p.Text}
+	head := &page{TextOptions: p.TextOptions}
 	if p.isComment {
-		found := total.formatFindings(p.Show)
+		found := total.formatFindings(p.MinSeverity)
 		if total.Captures == 0 {
 			found = joinSpans("nothing could be checked")
 		}
@@ -138,10 +139,10 @@ func (p *pagePrinter) headerPage(total *Tally) *page {
 		width = max(width, len(e.statusLabel)+1)
 	}
 	for i, e := range p.entries {
-		if p.isComment && !p.All && i == maxCommentCaptures {
-			head.addBullet(0, "… and ", wording.Thousands(len(p.entries)-i), " more")
+		if p.isComment && !p.ShowAll && i == maxCommentCaptures {
+			head.addBullet(0, "… and ", wording.GroupDigits(len(p.entries)-i), " more")
 			break
-		} else if p.Named {
+		} else if p.MultipleCaptures {
 			head.addItem(0, width, statusRankStyles[e.statusRank].span(e.statusLabel), e.summary).truncate = true
 		}
 	}

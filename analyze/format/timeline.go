@@ -23,16 +23,16 @@ func Timelines(version string, timelines []*timeline.Timeline) Answer {
 		}
 	}}
 	for _, tl := range timelines {
-		a.jsonValues = append(a.jsonValues, analyze.NewHappened(version, tl))
+		a.jsonValues = append(a.jsonValues, analyze.NewTimelineReport(version, tl))
 	}
 	return a
 }
 
 func (p *page) addTimeline(tl *timeline.Timeline) {
 	nodes := textIf(len(tl.Nodes) > 0, wording.Count(len(tl.Nodes), "node"))
-	span := textIf(tl.From != 0, tl.Clock(tl.From)+" to "+tl.Clock(tl.To)+" UTC")
+	span := textIf(tl.From != 0, tl.FormatTime(tl.From)+" to "+tl.FormatTime(tl.To)+" UTC")
 	limit := maxEventsShown
-	if p.All {
+	if p.ShowAll {
 		limit = 0
 	}
 	p.addLine(joinWithDots(tl.Cluster, nodes, span))
@@ -41,16 +41,16 @@ func (p *page) addTimeline(tl *timeline.Timeline) {
 	if tl.Cause != "" {
 		p.addLine(tl.Cause)
 	}
-	events := tl.Told(limit)
+	events := tl.CondensedEvents(limit)
 	if len(events) > 0 {
 		p.addBlankLine()
 	}
 	p.addBlock(block{Kind: eventsBlock, Timeline: tl, Events: events})
 	p.addMetadataChanges(tl)
-	if len(tl.Holes) > 0 {
+	if len(tl.Caveats) > 0 {
 		p.addBlankLine()
 	}
-	for _, hole := range tl.Holes {
+	for _, hole := range tl.Caveats {
 		p.addLabelled(0, "Not known:", hole)
 	}
 }
@@ -58,12 +58,12 @@ func (p *page) addTimeline(tl *timeline.Timeline) {
 // addMetadataChanges lists the changes in the history of the metadata store. Without ShowAll it
 // lists only the newest, and only if there are no events from server logs.
 func (p *page) addMetadataChanges(tl *timeline.Timeline) {
-	changes := tl.Changes
-	if len(changes) == 0 || len(tl.Events) > 0 && !p.All {
+	changes := tl.MetadataChanges
+	if len(changes) == 0 || len(tl.Events) > 0 && !p.ShowAll {
 		return
 	}
 	p.addSection("What changed in the metadata")
-	if more := len(changes) - maxEventsShown; more > 0 && !p.All {
+	if more := len(changes) - maxEventsShown; more > 0 && !p.ShowAll {
 		p.addIndented(2, "… ", wording.Count(more, "older change"), ": --all shows them")
 		changes = changes[more:]
 	}

@@ -21,7 +21,7 @@ func TestTimelines_MatchSchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		if err := format.EncodeJSON(&out, analyze.NewHappened("1.2.3", timeline.New(logs, captures...))); err != nil {
+		if err := format.EncodeJSON(&out, analyze.NewTimelineReport("1.2.3", timeline.New(logs, captures...))); err != nil {
 			t.Fatal(err)
 		}
 		assertValidJSON(t, schema, out.Bytes())

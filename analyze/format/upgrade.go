@@ -16,10 +16,10 @@ func Upgrade(r *upgrade.Report) Answer { return jsonAnswerCase(r, (*page).addUpg
 func (p *page) addUpgrade(r *upgrade.Report) {
 	p.addHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "of unknown name")).IsHeadline = true
 	p.addBlankLine()
-	p.addField(8, "running", wording.Joined(r.Running, "; "))
-	p.addField(8, "way back", r.WayBack)
+	p.addField(8, "running", wording.Join(r.Running, "; "))
+	p.addField(8, "way back", r.RollbackOutlook)
 	p.addUpgradeDetails(r)
-	if other := r.Instead; other != nil {
+	if other := r.Alternative; other != nil {
 		p.addSection("The other way out: ", upgradeVerdict(other))
 		p.addUpgradeDetails(other)
 	}
@@ -27,7 +27,7 @@ func (p *page) addUpgrade(r *upgrade.Report) {
 
 func upgradeVerdict(r *upgrade.Report) richText {
 	colour, verdict := greenStyle, string(r.Verdict)
-	if r.Verdict == upgrade.NoGo {
+	if r.Verdict == upgrade.VerdictNoGo {
 		colour = boldRedStyle
 	} else if len(r.Undecided) > 0 {
 		verdict += ", as far as the capture shows"
@@ -43,7 +43,7 @@ func upgradeVerdict(r *upgrade.Report) richText {
 }
 
 func (p *page) addUpgradeDetails(r *upgrade.Report) {
-	if len(r.Steps) == 0 && r.Verdict == upgrade.Go {
+	if len(r.Steps) == 0 && r.Verdict == upgrade.VerdictGo {
 		p.addParagraph("All nodes run ", cmp.Or(r.To, r.RollbackTo).String(), " already.")
 	}
 	p.addStepsSection("What to do", r.Steps)
@@ -66,7 +66,7 @@ func (p *page) addUpgradeDetails(r *upgrade.Report) {
 	}
 }
 
-func (p *page) addUpgradeItem(word styledSpan, item upgrade.Item) {
+func (p *page) addUpgradeItem(word styledSpan, item upgrade.Reason) {
 	indent := len(word.Text) + 2
 	p.addBlankLine()
 	p.addItem(0, indent-1, word, item.Message)

@@ -55,7 +55,7 @@ func TestUpgrade_SanitizesText(t *testing.T) {
 			t.Fatal(err)
 		}
 		var text bytes.Buffer
-		text.WriteString(format.Text{}.Of(format.Upgrade(report)))
+		text.WriteString(format.TextOptions{}.Render(format.Upgrade(report)))
 		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "no go: ") {
 			t.Errorf("%q", text.String())
 		}
@@ -68,9 +68,9 @@ func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
 	step := []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
 	var text bytes.Buffer
-	text.WriteString(format.Text{}.Of(format.Upgrade(&upgrade.Report{
-		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7},
-		Warnings: []upgrade.Item{{
+	text.WriteString(format.TextOptions{}.Render(format.Upgrade(&upgrade.Report{
+		Verdict: upgrade.VerdictNoGo, To: cluster.Release{Major: 1, Minor: 7},
+		Warnings: []upgrade.Reason{{
 			Check:   "c",
 			Message: "m",
 			Steps:   []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}},

@@ -18,7 +18,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 	return jsonAnswerCase(r, func(p *page, r *whatif.WhatIf) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addBlankLine()
-		p.addLabelledStatus("Without "+wording.And(r.Without), r.After).IsHeadline = true
+		p.addLabelledStatus("Without "+wording.JoinAnd(r.AssumedDown), r.After).IsHeadline = true
 		if statusRank(r.Before) > 0 {
 			p.addLabelledStatus("Already now", r.Before)
 		}
@@ -28,7 +28,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 		if r.After.Service == health.Outage && r.Before.Service != health.Outage {
 			p.addStepsSection("What to do if it happens", r.After.Steps)
 		}
-		p.addRebuildOutlook(r.FreshStarts, r.Before)
+		p.addRebuildOutlook(r.Bootstraps, r.Before)
 		p.addGaps(r.Gaps)
 	})
 }
@@ -36,13 +36,13 @@ func WhatIf(r *whatif.WhatIf) Answer {
 // addRestartAdvice states whether the selected nodes can be restarted safely. It adds nothing if
 // one of them is unhealthy, the cluster has an outage, or the capture lacks the evidence.
 func (p *page) addRestartAdvice(r *whatif.WhatIf) {
-	nodes := wording.And(r.Without)
+	nodes := wording.JoinAnd(r.AssumedDown)
 	isUnhealthy := func(node cluster.NodeID) bool {
 		return slices.Contains(r.Before.Unresponsive, node) ||
 			slices.ContainsFunc(r.Before.Impaired, func(weak health.Impairment) bool { return weak.Node == node })
 	}
-	if slices.ContainsFunc(r.Without, isUnhealthy) || r.Before.Basis != health.Observed ||
-		r.Before.Service == health.Outage || whatif.LeavesOpen(r.After) {
+	if slices.ContainsFunc(r.AssumedDown, isUnhealthy) || r.Before.Basis != health.Observed ||
+		r.Before.Service == health.Outage || whatif.HasUndecidedParts(r.After) {
 		return
 	}
 	p.addBlankLine()
@@ -50,16 +50,17 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 	case len(r.Before.Steps) > 0:
 		p.addLine("Before you restart " + nodes + ", do the steps above.")
 	case r.After.Service == health.Outage:
-		p.addLine("A part of the cluster stops while " + nodes + wording.Agree(len(r.Without), " restarts.", " restart."))
-	case len(r.Pauses) > 0:
-		p.addLine("Restart " + nodes + " one after the other: " + wording.Numbered("partition", r.Pauses) +
-			wording.Agree(len(r.Pauses), " has", " have") + " no other copies, and would pause.")
+		p.addLine("A part of the cluster stops while " + nodes + wording.Plural(len(r.AssumedDown), " restarts.", " restart."))
+	case len(r.PausedPartitions) > 0:
+		p.addLine("Restart " + nodes + " one after the other: " + wording.NounWithIDs("partition", r.PausedPartitions) +
+			wording.Plural(len(r.PausedPartitions), " has", " have") + " no other copies, and would pause.")
 	case r.Before.IsStoreAccessUnverified():
 		p.addLine(nodes + " may be restarted if all other nodes reach the metadata store. The capture does not show that.")
 	default:
-		p.addLine(nodes + " may be restarted" + wording.Agree(len(r.Without), ".", " at the same time."))
+		p.addLine(nodes + " may be restarted" + wording.Plural(len(r.AssumedDown), ".", " at the same time."))
 		if others := r.After.NonObservers(); others != nil {
-			p.addLine("That holds if " + wording.And(others) + " reach each other. Only nodes with the role admin tell whom they reach.")
+			p.addLine("That holds if " + wording.JoinAnd(others) +
+				" reach each other. Only nodes with the role admin tell whom they reach.")
 		}
 	}
 }
@@ -70,13 +71,13 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 	var sources []string
 	var impossible, unknown [][2]string
 	for _, start := range list {
-		partitions := wording.Numbered("partition", start.Partitions)
+		partitions := wording.NounWithIDs("partition", start.Partitions)
 		switch start.Source {
 		case health.FromSnapshot:
-			sources = append(sources, partitions+wording.Agree(len(start.Partitions), " from its snapshot", " from their snapshots"))
+			sources = append(sources, partitions+wording.Plural(len(start.Partitions), " from its snapshot", " from their snapshots"))
 		case health.FromLog:
 			sources = append(sources, partitions+
-				wording.Agree(len(start.Partitions), " from its log (no snapshot yet)", " from their logs (no snapshots yet)"))
+				wording.Plural(len(start.Partitions), " from its log (no snapshot yet)", " from their logs (no snapshots yet)"))
 		case health.FromNothing:
 			impossible = append(impossible, [2]string{partitions, start.Reason.String()})
 		default:
@@ -86,30 +87,30 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 	if len(impossible)+len(unknown) == 0 && len(sources) > 0 {
 		later := textIf(now.Service == health.Outage, " once the cluster works again")
 		p.addParagraph("If only the partition stores of the workers were lost, every partition could be rebuilt" +
-			later + ": " + wording.And(sources) + ".")
+			later + ": " + wording.JoinAnd(sources) + ".")
 	}
 	p.addPairsSection("Partitions that could not be rebuilt without the partition stores", impossible)
 	p.addPairsSection("Not known: could partitions be rebuilt without the partition stores?", unknown)
 }
 
 // Survey formats which node, zone and region failures a cluster survives.
-func Survey(v *whatif.Survey) Answer {
-	return jsonAnswerCase(v, func(p *page, v *whatif.Survey) {
+func Survey(v *whatif.FailureSurvey) Answer {
+	return jsonAnswerCase(v, func(p *page, v *whatif.FailureSurvey) {
 		p.addInventory(v.ClusterName, &v.Inventory)
 		p.addBlankLine()
-		label := cmp.Or(textIf(len(v.Without) > 0, "Without "+wording.And(v.Without)), "Now")
+		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Now")
 		p.addLabelledStatus(label, v.Before).IsHeadline = v.Before.Service == health.Outage
 		p.addStepsSection("What to do first", v.Before.Steps)
-		p.addRebuildOutlook(v.FreshStarts, v.Before)
-		var shown []whatif.Loss
+		p.addRebuildOutlook(v.Bootstraps, v.Before)
+		var shown []whatif.FailureCase
 		// fewest failed nodes that cause an outage, and that leave the status undecided
 		minOutage, minUndecided := 0, 0
-		for _, loss := range v.Losses {
-			outage := loss.Condition.Service == health.Outage
+		for _, loss := range v.Failures {
+			outage := loss.Status.Service == health.Outage
 			if outage && loss.Domain == "" && minOutage == 0 {
 				minOutage = len(loss.Nodes)
 			}
-			if loss.Condition.Service == health.UndecidedService && loss.Domain == "" && minOutage+minUndecided == 0 {
+			if loss.Status.Service == health.UndecidedService && loss.Domain == "" && minOutage+minUndecided == 0 {
 				minUndecided = len(loss.Nodes)
 			}
 			if outage || len(loss.Nodes) == 1 || loss.Domain != "" {
@@ -125,27 +126,28 @@ func Survey(v *whatif.Survey) Answer {
 				textIf(minOutage > 0, fmt.Sprint(" Losing ", minOutage, " can cause one."))).IsHeadline = true
 		case minOutage > 0:
 			p.addLine("Losing ", wording.Count(minOutage, "node"), " can cause an outage.").IsHeadline = true
-		case v.Tried == 0:
+		case v.MaxSetSizeTried == 0:
 			p.addLine("The cluster is too large to try the loss of every node: ask with --without.").IsHeadline = true
 		case v.Before.Service == health.UndecidedService:
 			p.addLine("No loss that was tried is known to cause an outage.").IsHeadline = true
 		default:
-			p.addLine("Losing up to ", wording.Count(v.Tried, "node"), " causes no outage.").IsHeadline = true
+			p.addLine("Losing up to ", wording.Count(v.MaxSetSizeTried, "node"), " causes no outage.").IsHeadline = true
 		}
-		addTable(p, []string{"LOST", "CLUSTER", "METADATA", "LOGS-STOPPED", "PARTITIONS-STOPPED"}, shown, func(loss *whatif.Loss) []string {
-			name, c := cmp.Or(loss.Domain, wording.Joined(loss.Nodes, "+")), loss.Condition
-			metadata := string(c.Metadata.State) +
-				textIf(c.Metadata.Members > 0, fmt.Sprintf(" (%d of %d)", c.Metadata.Alive, c.Metadata.Members))
-			return []string{name, string(c.Service), metadata, wording.Numbers(c.Logs.Stopped), wording.Numbers(c.Partitions.Stopped)}
-		}, showAllHint)
+		addTable(p, []string{"LOST", "CLUSTER", "METADATA", "LOGS-STOPPED", "PARTITIONS-STOPPED"}, shown,
+			func(loss *whatif.FailureCase) []string {
+				name, c := cmp.Or(loss.Domain, wording.Join(loss.Nodes, "+")), loss.Status
+				metadata := string(c.Metadata.State) +
+					textIf(c.Metadata.Members > 0, fmt.Sprintf(" (%d of %d)", c.Metadata.Alive, c.Metadata.Members))
+				return []string{name, string(c.Service), metadata, wording.IDRanges(c.Logs.Stopped), wording.IDRanges(c.Partitions.Stopped)}
+			}, showAllHint)
 		p.addGaps(v.Gaps)
 	})
 }
 
 // Replication formats whether the cluster's nodes can satisfy a replication property.
-func Replication(r *whatif.ReplicationAnswer) Answer {
-	return jsonAnswerCase(r, func(p *page, r *whatif.ReplicationAnswer) {
-		without := textIf(len(r.Without) > 0, ", without "+wording.And(r.Without))
+func Replication(r *whatif.ReplicationReport) Answer {
+	return jsonAnswerCase(r, func(p *page, r *whatif.ReplicationReport) {
+		without := textIf(len(r.AssumedDown) > 0, ", without "+wording.JoinAnd(r.AssumedDown))
 		p.addSelection(&logSelectionLabels, r.Replication, without, &r.Logs)
 		if r.Partitions != nil {
 			p.addBlankLine()
@@ -179,7 +181,7 @@ var (
 	}
 )
 
-func (p *page) addSelection(labels *selectionLabels, replication, without string, a *whatif.SelectionAnswer) {
+func (p *page) addSelection(labels *selectionLabels, replication, without string, a *whatif.NodeSelection) {
 	addField := func(name, text string) { p.addField(12, name, text) }
 	verdict := greenStyle.span("possible")
 	switch effect := singleFailureImpact(a); {
@@ -189,43 +191,43 @@ func (p *page) addSelection(labels *selectionLabels, replication, without string
 		verdict = plainStyle.span("possible, but the loss of one node can " + effect)
 	}
 	p.addHeading(3, boldStyle.span("replication "+replication+" for "+labels.purpose), without, ": ", verdict).IsHeadline = true
-	if len(a.Missing) > 0 {
-		addField("missing", "there are only "+wording.And(a.Missing))
+	if len(a.Shortfalls) > 0 {
+		addField("missing", "there are only "+wording.JoinAnd(a.Shortfalls))
 	}
-	if len(a.Unlocated) > 0 {
-		addField("unlocated", wording.And(a.Unlocated)+": "+labels.noLocationEffect)
+	if len(a.WithoutLocation) > 0 {
+		addField("unlocated", wording.JoinAnd(a.WithoutLocation)+": "+labels.noLocationEffect)
 	}
 	if !a.Possible {
 		addField("means", labels.impossibleEffect)
 	}
 	addField("candidates", wording.Count(len(a.Candidates), labels.candidateNoun)+
-		textIf(len(a.Candidates) > 0, ": "+wording.And(a.Candidates)))
+		textIf(len(a.Candidates) > 0, ": "+wording.JoinAnd(a.Candidates)))
 	if a.Possible {
 		addField(labels.setNoun, describeChosenSet(a))
 		addFaultTolerance(addField, a)
 	}
-	addField("now", a.Now+textIf(a.Weaker, ", which promises more"))
-	if a.Possible && a.Now != "" && a.Now != replication {
+	addField("now", a.CurrentReplication+textIf(a.WeakerThanCurrent, ", which promises more"))
+	if a.Possible && a.CurrentReplication != "" && a.CurrentReplication != replication {
 		p.addItem(2, 12, "to set it", codeStyle.span("restatectl config set --"+labels.flag+" '"+replication+"'"))
 	}
 }
 
-func describeChosenSet(a *whatif.SelectionAnswer) string {
+func describeChosenSet(a *whatif.NodeSelection) string {
 	text := "of " + wording.Count(a.Size, "node")
-	if a.Survives == nil {
+	if a.Tolerance == nil {
 		return text
 	}
 	size := "automatic size"
-	if a.Target > 0 {
-		size = fmt.Sprintf("target size %d", a.Target)
+	if a.TargetSize > 0 {
+		size = fmt.Sprintf("target size %d", a.TargetSize)
 	}
-	return text + " (" + size + "), such as " + wording.And(a.Example)
+	return text + " (" + size + "), such as " + wording.JoinAnd(a.ExampleNodeset)
 }
 
 // singleFailureImpact returns the worst effect of one node failure on the selected nodeset or
 // replica set, or "" if the set tolerates any single failure.
-func singleFailureImpact(a *whatif.SelectionAnswer) string {
-	switch s := a.Survives; {
+func singleFailureImpact(a *whatif.NodeSelection) string {
+	switch s := a.Tolerance; {
 	case s == nil && a.Size == 1:
 		return "leave partitions without a leader"
 	case s == nil:
@@ -239,8 +241,8 @@ func singleFailureImpact(a *whatif.SelectionAnswer) string {
 	return ""
 }
 
-func addFaultTolerance(addField func(name, text string), a *whatif.SelectionAnswer) {
-	switch s := a.Survives; {
+func addFaultTolerance(addField func(name, text string), a *whatif.NodeSelection) {
+	switch s := a.Tolerance; {
 	case s != nil:
 		addField("writes", describeFaultTolerance("survive", s, func(l *whatif.FaultTolerance) int { return l.Writes }))
 		addField("sealing", describeFaultTolerance("survives", s, func(l *whatif.FaultTolerance) int { return l.Sealing }))
@@ -253,7 +255,7 @@ func addFaultTolerance(addField func(name, text string), a *whatif.SelectionAnsw
 
 // describeFaultTolerance describes how many node, zone and region failures an operation survives.
 // tolerated selects the operation's count, for writes or sealing.
-func describeFaultTolerance(verb string, s *whatif.Survival, tolerated func(*whatif.FaultTolerance) int) string {
+func describeFaultTolerance(verb string, s *whatif.ToleranceByScope, tolerated func(*whatif.FaultTolerance) int) string {
 	if tolerated(&s.Nodes) == 0 {
 		return "can stop with the loss of one node"
 	}
@@ -271,5 +273,5 @@ func describeFaultTolerance(verb string, s *whatif.Survival, tolerated func(*wha
 			survived = append(survived, "any "+wording.Count(tolerated(scope.losable), scope.noun))
 		}
 	}
-	return verb + " the loss of " + wording.Or(survived) + textIf(len(notSurvived) > 0, ", but "+wording.And(notSurvived))
+	return verb + " the loss of " + wording.JoinOr(survived) + textIf(len(notSurvived) > 0, ", but "+wording.JoinAnd(notSurvived))
 }

@@ -11,7 +11,7 @@ import (
 // maxLineWidth is the column at which text wraps, unless the terminal is narrower.
 const maxLineWidth = 110
 
-const hardSpace = text.HardSpace
+const hardSpace = text.NoBreakSpace
 
 // bindLabels replaces the space before each parenthesis with a non-breaking one, so that "N4
 // (removed)" is not wrapped.

@@ -36,7 +36,7 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
 		evidence:         e,
 	}
-	_, listed := e.EffectiveNodes.Unreadable()
+	_, listed := e.EffectiveNodes.UnreadableIDs()
 	switch {
 	case e.Snapshot.Nodes == nil:
 		st.assessWithoutNodes(e.Snapshot)
@@ -55,14 +55,14 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 // the capture contains instead.
 func (st *Status) assessWithoutNodes(s *snapshots.Snapshot) {
 	if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
-		st.Service, st.Headline = Outage, message.New("{} not joined a cluster.", wording.Say(unjoined, "has", "have"))
+		st.Service, st.Headline = Outage, message.New("{} not joined a cluster.", wording.ListWithVerb(unjoined, "has", "have"))
 		st.details.UnjoinedServers = unjoined
-	} else if reason := s.Unanswered(); reason != "" {
+	} else if reason := s.NoResponseReason(); reason != "" {
 		st.assessFailedCapture(s, reason)
-	} else if s.OnlyRepository() {
+	} else if s.HasOnlyRepository() {
 		st.Headline = message.New("These are snapshots of partitions. They do not show how the cluster is.")
 		st.details.OnlyRepository = true
-	} else if s.OnlySettings() {
+	} else if s.HasOnlySettings() {
 		st.Basis, st.Headline = Settings, settingsHeadline(s)
 	} else {
 		st.Headline = message.New("The capture does not show which nodes the cluster has.")
@@ -72,7 +72,7 @@ func (st *Status) assessWithoutNodes(s *snapshots.Snapshot) {
 // assessCluster handles a capture with a complete nodes configuration. Each step uses the results
 // of the steps before it.
 func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
-	if e.Observed {
+	if e.HasLivenessData {
 		st.Basis = Observed
 	}
 	st.details.Scenarios = e.Scenarios().Without(assumedDown...)
@@ -84,20 +84,21 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		scenariosByLostNode: make(map[cluster.NodeID]sim.Scenarios),
 	}
 	for i := range e.NodeStates {
-		if node := &e.NodeStates[i]; node.Runs != sim.Yes || slices.Contains(assumedDown, node.ID) {
-			a.unresponsive[node.ID], a.hasAssumedFailures = true, a.hasAssumedFailures || node.Runs == sim.Yes
+		if node := &e.NodeStates[i]; node.Running != sim.Yes || slices.Contains(assumedDown, node.ID) {
+			a.unresponsive[node.ID], a.hasAssumedFailures = true, a.hasAssumedFailures || node.Running == sim.Yes
 			st.Unresponsive = append(st.Unresponsive, node.ID)
 		}
 	}
 	st.PossiblyRunning = a.nodesWhere(func(n *sim.Node) bool { return a.unresponsive[n.ID] && a.isPossiblyRunning(n) })
-	for _, group := range e.Groups() {
+	for _, group := range e.ConnectedGroups() {
 		if slices.ContainsFunc(group, a.status.IsUp) {
 			a.status.details.Components = append(a.status.details.Components, filter(group, a.status.IsUp))
 		}
 	}
 	a.findImpairedNodes(assumedDown)
 	a.assessAvailability()
-	st.PartitionsUnobserved = e.Observed && st.Partitions.Total > 0 && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
+	st.PartitionsUnobserved = e.HasLivenessData && st.Partitions.Total > 0 &&
+		(e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
 	if living := a.upNodes(anyNode); !a.hasAssumedFailures && len(living) > 0 && a.isOutageOneSided() {
 		st.Basis, st.Observer = SingleObserver, living[0]
 		if e.Snapshot.Manifest != nil && a.status.IsUp(e.Snapshot.Manifest.Node) {
@@ -108,7 +109,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	st.Service = a.overallService()
 	a.recordDetails()
 	a.writeHeadline()
-	if st.Service == Working && e.Snapshot.Damaged() {
+	if st.Service == Working && e.Snapshot.HasDamagedFiles() {
 		st.Service, st.Headline = UndecidedService, message.New("A part of the capture cannot be read. What is left shows no outage.")
 	}
 }
@@ -118,7 +119,7 @@ func settingsHeadline(s *snapshots.Snapshot) message.Message {
 	servers := 0
 	for _, config := range s.Configs {
 		if config.Container != nil {
-			servers += config.Container.Nodes
+			servers += config.Container.Replicas
 		} else if !config.Mounted {
 			servers++
 		}
@@ -127,5 +128,5 @@ func settingsHeadline(s *snapshots.Snapshot) message.Message {
 		return message.New("Nothing here starts a Restate server.")
 	}
 	return message.New("This is the configuration of {}. How the cluster is, only a capture shows.",
-		wording.Agree(servers, "a server", wording.Count(servers, "server")))
+		wording.Plural(servers, "a server", wording.Count(servers, "server")))
 }

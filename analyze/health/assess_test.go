@@ -188,8 +188,9 @@ func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(r, name) }
 		generated := testcluster.Cluster{
-			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), Removed: number(2, "removed"), Zones: number(3, "zones"),
-			Members: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), Unknown: number(2, "unknown"),
+			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), RemovedNodes: number(2, "removed"),
+			Zones:       number(3, "zones"),
+			NodesetSize: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), UnknownNodeSegments: number(2, "unknown"),
 		}
 		snapshot, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
 		if err != nil {
@@ -359,7 +360,7 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Markers, s.Live = []*disks.Marker{{}}, new(snapshots.Live)
+	s.Markers, s.Live = []*disks.Marker{{}}, new(snapshots.LiveState)
 	for id := range cluster.NodeID(3) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})

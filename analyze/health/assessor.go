@@ -72,7 +72,7 @@ func (a *assessor) upNodes(match func(*snapshots.Node) bool) []cluster.NodeID {
 }
 
 func (a *assessor) upNodesWithRole(role cluster.Role) []cluster.NodeID {
-	return a.upNodes(func(n *snapshots.Node) bool { return n.Has(role) })
+	return a.upNodes(func(n *snapshots.Node) bool { return n.HasRole(role) })
 }
 
 // isDownOrImpaired reports whether a node is either not up or not dependable.
@@ -128,7 +128,7 @@ func (a *assessor) assessAvailability() {
 	}
 	writers := a.upNodes((*snapshots.Node).IsNodesetCandidate)
 	nodeset := func(id cluster.LogID) []cluster.NodeID {
-		if placement := a.evidence.Tail(id).Placement; placement != nil {
+		if placement := a.evidence.TailSegment(id).Placement; placement != nil {
 			return placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)]
 		}
 		return writers // a new segment may need any of them
@@ -145,15 +145,15 @@ func (a *assessor) assessAvailability() {
 	isolated := a.isolatedSequencers()
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
-		partitionState := a.evidence.Place(partition.ID)
-		a.hasUnknownPlacement = a.hasUnknownPlacement || !partitionState.Known
+		partitionState := a.evidence.PartitionState(partition.ID)
+		a.hasUnknownPlacement = a.hasUnknownPlacement || !partitionState.ReplicasKnown
 		query := func(scenario *sim.Scenario) sim.Tristate { return scenario.PartitionAvailable(partition.ID) }
 		needed := [][]cluster.NodeID{sharedDependencies, nodeset(partition.Log), partitionState.Replicas, {partitionState.Leader}}
 		// a new replica has to read the old segments
 		if !slices.ContainsFunc(partitionState.Replicas, a.status.IsUp) {
-			needed = append(needed, a.evidence.Sources(partition))
+			needed = append(needed, a.evidence.SourceLogServers(partition))
 		}
-		state := a.assessRedundancy(partition.ID, unknownIsCritical && partitionState.Known, query, needed...)
+		state := a.assessRedundancy(partition.ID, unknownIsCritical && partitionState.ReplicasKnown, query, needed...)
 		if state != Stopped && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
 			return slices.Contains(isolated, id)
 		}) {
@@ -204,7 +204,7 @@ func (a *assessor) recordCritical(id cluster.NodeID, available sim.Tristate) *Im
 // assessMetadataStore sets Status.Metadata. It returns the members that the quorum depends on,
 // whose failure can affect every log and partition.
 func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
-	alive, members := a.status.details.Scenarios[0].Votes()
+	alive, members := a.status.details.Scenarios[0].MetadataVoters()
 	store := Metadata{State: Works, Alive: alive, Members: members}
 	if members > 0 {
 		store.Quorum = cluster.Majority(members)
@@ -233,23 +233,23 @@ func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
 // unresponsive nodes running behind a network partition. The capture then cannot show the state of
 // the whole cluster.
 func (a *assessor) isOutageOneSided() bool {
-	anyMayRun := slices.ContainsFunc(a.evidence.NodeStates, func(n sim.Node) bool { return n.Runs == sim.Unknown })
+	anyMayRun := slices.ContainsFunc(a.evidence.NodeStates, func(n sim.Node) bool { return n.Running == sim.Unknown })
 	return anyMayRun && !a.status.HasOutageIn(a.status.details.Scenarios) && a.status.HasOutageIn(a.status.details.Scenarios[:1])
 }
 
 // sealedLogs returns the logs whose next write has to open a new segment, in ascending order.
 func (a *assessor) sealedLogs() []cluster.LogID {
-	return a.logsWhere(func(id cluster.LogID) bool { return a.evidence.Tail(id).Kind == snapshots.SealMarker })
+	return a.logsWhere(func(id cluster.LogID) bool { return a.evidence.TailSegment(id).Kind == snapshots.SealMarker })
 }
 
 // missingNodes returns the unresponsive nodes that the cluster still depends on. It omits nodes
 // that were drained for removal.
 func (a *assessor) missingNodes() []cluster.NodeID {
 	return a.nodesWhere(func(n *sim.Node) bool {
-		drainable := n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker)
-		runsPartitions := n.Has(cluster.RoleWorker) && (n.Worker == cluster.WorkerActive || !n.Worker.Known())
-		storesRecords := n.IsNodesetCandidate() || n.Storage == cluster.StorageReadOnly || n.Storage == cluster.StorageDataLoss
-		return a.unresponsive[n.ID] && (n.Has(cluster.RoleLogServer) && storesRecords || runsPartitions ||
+		drainable := n.HasRole(cluster.RoleLogServer) || n.HasRole(cluster.RoleWorker)
+		runsPartitions := n.HasRole(cluster.RoleWorker) && (n.WorkerState == cluster.WorkerActive || !n.WorkerState.Known())
+		storesRecords := n.IsNodesetCandidate() || n.StorageState == cluster.StorageReadOnly || n.StorageState == cluster.StorageDataLoss
+		return a.unresponsive[n.ID] && (n.HasRole(cluster.RoleLogServer) && storesRecords || runsPartitions ||
 			n.IsMetadataMember() || !drainable)
 	})
 }
@@ -279,13 +279,13 @@ func (a *assessor) overallService() Service {
 func (a *assessor) isPossiblyRunning(node *sim.Node) bool {
 	unconfirmed := a.snapshot.Live.Node(node.ID) == nil ||
 		node.FailureReason == snapshots.Throttled && a.status.RenamedNode(node.Node) == nil
-	return node.Runs == sim.Unknown || node.Runs == sim.No && unconfirmed
+	return node.Running == sim.Unknown || node.Running == sim.No && unconfirmed
 }
 
 // unreadyReplicas returns the healthy nodes whose replicas do not become ready, and the partitions
 // that are unavailable or without redundancy and have such a replica.
 func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
-	if !a.snapshot.ReadsSchema(a.evidence.Release()) {
+	if !a.snapshot.CanReadSchema(a.evidence.Release()) {
 		return nil, nil // no replica can start, with or without a snapshot
 	}
 	for i := range a.evidence.EffectivePartitions {
@@ -294,7 +294,7 @@ func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []clust
 			a.evidence.TrimPoint(partition.Log) == 0 {
 			continue
 		}
-		late := slices.DeleteFunc(slices.Clone(a.evidence.Place(partition.ID).Late), a.isDownOrImpaired)
+		late := slices.DeleteFunc(slices.Clone(a.evidence.PartitionState(partition.ID).OverdueReplicas), a.isDownOrImpaired)
 		if len(late) > 0 {
 			nodes, partitions = append(nodes, late...), append(partitions, partition.ID)
 		}
@@ -305,12 +305,12 @@ func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []clust
 // missingDataDirs returns the log servers that are absent from a capture of data directories. Their
 // records cannot be checked.
 func (a *assessor) missingDataDirs() []cluster.NodeID {
-	if len(a.snapshot.Markers) == 0 || a.evidence.Observed || a.snapshot.Live != nil && len(a.snapshot.Live.Nodes) > 0 {
+	if len(a.snapshot.Markers) == 0 || a.evidence.HasLivenessData || a.snapshot.Live != nil && len(a.snapshot.Live.Nodes) > 0 {
 		return nil
 	}
 	disks := filter(a.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
 	servers := a.nodesWhere(func(n *sim.Node) bool {
-		return n.Storage == cluster.StorageReadWrite || n.Storage == cluster.StorageReadOnly
+		return n.StorageState == cluster.StorageReadWrite || n.StorageState == cluster.StorageReadOnly
 	})
 	if len(disks) >= len(servers) {
 		return nil
@@ -332,7 +332,7 @@ func (a *assessor) startingNodes() []cluster.NodeID {
 
 // unreadableDocuments returns the documents in the metadata store that no server can decode.
 func (a *assessor) unreadableDocuments() []documents.Kind {
-	return filter([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, a.snapshot.Unreadable)
+	return filter([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, a.snapshot.IsUndecodable)
 }
 
 // hasOnlyDataDirs reports whether the capture has server databases but no live node state.
@@ -350,7 +350,7 @@ var externalStoreNames = map[string]string{"etcd": "etcd", "object-store": "an o
 // externalStoreName returns the display name of the external metadata store, or "" if the store is
 // built in or its type is unknown.
 func (a *assessor) externalStoreName() string {
-	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.MetadataStore) {
+	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.SettingMetadataClientType) {
 		if name, known := externalStoreNames[setting.Value]; known {
 			return name
 		}
@@ -380,7 +380,7 @@ func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 	inOpenNodeset := make(nodeSet)
 	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
-		if placement := a.evidence.Tail(log.ID).Placement; placement != nil {
+		if placement := a.evidence.TailSegment(log.ID).Placement; placement != nil {
 			for _, id := range placement.Nodeset {
 				inOpenNodeset[id] = true
 			}
@@ -394,7 +394,7 @@ func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 		case slices.Contains(assumedDown, node.ID):
 		case node.CrashLooping:
 			fault = FaultCrashLoop
-		case node.Runs != sim.Yes:
+		case node.Running != sim.Yes:
 		case node.ClockSkewed:
 			fault = FaultClockSkew
 		case len(a.status.details.Components) > 1 && !slices.Contains(a.status.details.Components[0], node.ID):
@@ -405,13 +405,13 @@ func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 			}
 		case len(a.status.UnreachablePeers(node.ID)) > 0:
 			fault = FaultUnreachable
-		case a.snapshot.Live.IsClosed(node.ID):
+		case a.snapshot.Live.RejectsWrites(node.ID):
 			fault = FaultWritesRejected
-		case inOpenNodeset[node.ID] && node.LacksLogServerRole && node.Storage != cluster.StorageDisabled:
+		case inOpenNodeset[node.ID] && node.LacksLogServerRole && node.StorageState != cluster.StorageDisabled:
 			fault = FaultNoLogServerRole
-		case node.IsMetadataMember() && a.snapshot.Observations.Standby(node.ID):
+		case node.IsMetadataMember() && a.snapshot.Observations.IsStandby(node.ID):
 			fault = FaultMetadataStandby
-		case node.NoStore:
+		case node.MetadataStoreUnreachable:
 			fault = FaultStoreUnreachable
 		case node.Flaky && node.FailureReason == snapshots.TimedOut:
 			fault = FaultHanging
@@ -444,7 +444,9 @@ func (a *assessor) needsRestart(id cluster.NodeID) bool {
 // backoffLogs returns the logs whose sequencers are waiting to retry a write. It returns nil if the
 // basis is SingleObserver.
 func (a *assessor) backoffLogs() []cluster.LogID {
-	return a.logsWhere(func(id cluster.LogID) bool { return a.evidence.Waits(id) && a.status.Basis != SingleObserver })
+	return a.logsWhere(func(id cluster.LogID) bool {
+		return a.evidence.IsSequencerInBackoff(id) && a.status.Basis != SingleObserver
+	})
 }
 
 // isolatedSequencers returns the nodes whose sequencers are backing off although all their log
@@ -452,9 +454,10 @@ func (a *assessor) backoffLogs() []cluster.LogID {
 // log servers themselves, whose backoff may stem from a recent outage of their peers.
 func (a *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
 	for _, log := range a.backoffLogs() {
-		tail := a.evidence.Tail(log)
+		tail := a.evidence.TailSegment(log)
 		sequencer := a.evidence.Node(tail.Sequencer.ID)
-		if sequencer != nil && !sequencer.Has(cluster.RoleLogServer) && !slices.ContainsFunc(tail.Placement.Nodeset, a.isDownOrImpaired) {
+		if sequencer != nil && !sequencer.HasRole(cluster.RoleLogServer) &&
+			!slices.ContainsFunc(tail.Placement.Nodeset, a.isDownOrImpaired) {
 			nodes = append(nodes, sequencer.ID)
 		}
 	}
@@ -464,7 +467,7 @@ func (a *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
 // hasForeignSnapshots reports whether a server logged that it found snapshots of another cluster.
 func (a *assessor) hasForeignSnapshots() bool {
 	return slices.ContainsFunc(a.snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
-		return t.Reason == serverlog.ForeignSnapshots
+		return t.Reason == serverlog.ReasonForeignSnapshots
 	})
 }
 
@@ -478,8 +481,8 @@ func (a *assessor) unjoinedPeerAddresses() (others []string) {
 	if len(a.evidence.NodeStates) != 1 || !autoProvisions {
 		return nil
 	}
-	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.MetadataAddresses) {
-		for _, address := range setting.Texts() {
+	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses) {
+		for _, address := range setting.StringList() {
 			if strings.TrimSuffix(address, "/") != strings.TrimSuffix(string(a.evidence.NodeStates[0].Address), "/") &&
 				message.IsShellSafeAddress(address) {
 				others = append(others, address)

@@ -60,29 +60,30 @@ func Bootstraps(e *sim.Evidence) []Bootstrap {
 func bootstrapSource(
 	e *sim.Evidence, scenarios sim.Scenarios, partition *snapshots.Partition,
 ) (source BootstrapSource, reason message.Message) {
-	latest, leader := e.Snapshot.Repository.Get(partition.ID), e.Leading(partition.ID)
+	latest, leader := e.Snapshot.Repository.Get(partition.ID), e.LeaderStatus(partition.ID)
 	if latest != nil { // Restate prefers a snapshot even if the log is complete
-		if flaw := e.Snapshot.Flaw(latest); flaw != "" {
+		if flaw := e.Snapshot.SnapshotDefect(latest); flaw != "" {
 			return FromNothing, message.New("the newest snapshot {}", flaw)
 		}
 	}
-	state, known := e.Place(partition.ID), e.Snapshot.Captured(documents.SnapshotRepository)
+	state, known := e.PartitionState(partition.ID), e.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
 	log := e.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
-	overdue, _ := e.Overdue(partition.ID)
+	overdue, _ := e.OverdueSnapshot(partition.ID)
 	switch covered := e.SnapshotCoversTrimPoint(partition); {
-	case covered == sim.No && known && !e.Snapshot.Repository.Holds(partition.ID):
+	case covered == sim.No && known && !e.Snapshot.Repository.HasPartition(partition.ID):
 		return FromNothing, message.New("the log was trimmed, and there is no snapshot")
 	case covered == sim.No:
 		return FromNothing, message.New("the log was trimmed further than the newest snapshot reaches")
 	case overdue != nil:
 		return FromNothing, message.New("new snapshots are overdue: the repository may not answer")
-	case state.CannotStart || len(state.Late) > 0:
+	case state.CannotStart || len(state.OverdueReplicas) > 0:
 		return FromNothing, message.New("a copy tries to start, and does not get ready")
-	case scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.Readable(partition) }) == sim.No:
+	case scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
 		return FromNothing, message.New("nodes that are down have the only copies of some records")
 	case covered == sim.Unknown:
 		return FromUndecided, message.New("the capture does not show the newest snapshot (restate-lint capture --snapshots BUCKET does)")
-	case e.TrimPoint(partition.Log) > 0 || e.Snapshot.Repository.Holds(partition.ID) || !known && leader != nil && leader.ArchivedLSN > 0:
+	case e.TrimPoint(partition.Log) > 0 || e.Snapshot.Repository.HasPartition(partition.ID) ||
+		!known && leader != nil && leader.ArchivedLSN > 0:
 		return FromSnapshot, nil
 	case log == nil || e.Snapshot.Live.TrimPoint(log).Worker == nil:
 		return FromUndecided, message.New("the capture does not show how far the log was trimmed")

@@ -18,12 +18,12 @@ func (a *assessor) assessData() {
 	wiped, possiblyWiped := a.snapshot.WipedLogServers()
 	loss.PossiblyWiped = possiblyWiped
 	lostNodes := make(nodeSet)
-	if len(loss.PossiblyWiped)+len(a.missingDataDirs()) > 0 || !a.snapshot.Captured(documents.NodesConfig) ||
-		!a.snapshot.Captured(documents.BifrostConfig) {
+	if len(loss.PossiblyWiped)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
+		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) {
 		st.worsenData(UndecidedData)
 	}
 	unreadable := func(log *snapshots.Log) bool {
-		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.Undecodable() })
+		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
 	}
 	for log := range a.snapshot.Logs.All() {
 		if used := a.snapshot.EffectiveMetadata().Logs.Get(log.ID); used != nil && unreadable(log) {
@@ -44,7 +44,7 @@ func (a *assessor) assessData() {
 			st.worsenData(UndecidedData)
 		}
 		if slices.ContainsFunc(a.snapshot.Live.ProcessorsOf(partition.ID), func(p snapshots.ProcessorStatus) bool {
-			return p.Broken == "ahead_of_log"
+			return p.BrokenReason == "ahead_of_log"
 		}) {
 			st.worsenData(AtRisk) // the processor applied records that the log has lost
 		}
@@ -73,13 +73,14 @@ func (a *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID]
 		if segment.Placement == nil {
 			continue
 		}
-		if !untrimmable && !log.Open(i) && len(st.Unresponsive) > 0 && a.status.details.Scenarios[0].CanSeal(segment.Placement) == sim.No {
+		if !untrimmable && !log.IsOpen(i) && len(st.Unresponsive) > 0 &&
+			a.status.details.Scenarios[0].CanSeal(segment.Placement) == sim.No {
 			st.untrimmable, untrimmable = append(st.untrimmable, log.ID), true
 		}
 		if end <= segment.BaseLSN || end-1 <= trimmed {
 			continue
 		}
-		lostCount, count := 0, segment.Placement.Count
+		lostCount, count := 0, segment.Placement.MemberCounts
 		hasUnknownMembers := count.Unknown > 0
 		if count.Lost > count.Unknown || len(wiped) > 0 {
 			for _, id := range segment.Placement.Nodeset {
@@ -90,13 +91,13 @@ func (a *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID]
 			}
 		}
 		loss.HasUnknownMembers = loss.HasUnknownMembers || hasUnknownMembers
-		if log.Open(i) && (lostCount > 0 || hasUnknownMembers) {
+		if log.IsOpen(i) && (lostCount > 0 || hasUnknownMembers) {
 			loss.OpenLogs = append(loss.OpenLogs, log.ID)
 		}
 		if lostCount == 0 {
 			continue
 		}
-		if checker := a.evidence.Checker(segment.Placement); checker != nil && !st.dependsOnLostNodes {
+		if checker := a.evidence.QuorumChecker(segment.Placement); checker != nil && !st.dependsOnLostNodes {
 			// a node that is only down can return
 			st.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return a.hasCopies(m.Node) })
 		}
@@ -111,7 +112,7 @@ func (a *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID]
 // reports true for a node that never existed, which lost nothing.
 func (a *assessor) hasCopies(id cluster.NodeID) bool {
 	member := a.snapshot.Nodes.Member(id)
-	return member.Class == cluster.Unknown || !member.Lost()
+	return member.Class == cluster.Unknown || !member.IsLost()
 }
 
 // hasUnappliedRecords reports whether the log's partition has processors, and none of them has

@@ -110,7 +110,7 @@ func (st *Status) NodesWithFault(fault Fault) (nodes []cluster.NodeID) {
 func (st *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
 	for _, component := range st.details.Components {
 		if slices.Contains(component, id) {
-			return filter(st.evidence.Misses(id), func(other cluster.NodeID) bool { return slices.Contains(component, other) })
+			return filter(st.evidence.UnreachablePeers(id), func(other cluster.NodeID) bool { return slices.Contains(component, other) })
 		}
 	}
 	return nil
@@ -128,8 +128,8 @@ func (st *Status) RenamedNode(node *snapshots.Node) *snapshots.Node {
 // IsBlockedByFreeze reports whether a partition lacks only a new leader, which cannot be elected
 // because its leader election is frozen.
 func (st *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
-	state := st.evidence.Place(id)
-	return state.Frozen && !st.IsUp(state.Leader) && st.Metadata.State != Stopped && slices.ContainsFunc(state.Replicas, st.IsUp)
+	state := st.evidence.PartitionState(id)
+	return state.LeadershipFrozen && !st.IsUp(state.Leader) && st.Metadata.State != Stopped && slices.ContainsFunc(state.Replicas, st.IsUp)
 }
 
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.

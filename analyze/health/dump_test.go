@@ -23,7 +23,7 @@ import (
 func loadAsDump(t *testing.T, dump testdump.Dump, capture fs.FS) *snapshots.Snapshot {
 	t.Helper()
 	const name = "restate-status-orders-20261201T030000Z.json"
-	s, err := load.Read("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.Of(capture)}}, name)
+	s, err := load.Read("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.FromCapture(capture)}}, name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,9 +82,9 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 		stopped []cluster.PartitionID
 	}{
 		"nothing happens": {testdump.Dump{}, nil},
-		"busy":            {testdump.Dump{Written: 5_000, Applied: 5_000}, nil},
-		"far behind":      {testdump.Dump{Written: 500_000, Applied: 1}, nil},
-		"stopped":         {testdump.Dump{Written: 1}, all},
+		"busy":            {testdump.Dump{RecordsWritten: 5_000, RecordsApplied: 5_000}, nil},
+		"far behind":      {testdump.Dump{RecordsWritten: 500_000, RecordsApplied: 1}, nil},
+		"stopped":         {testdump.Dump{RecordsWritten: 1}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c := remediation.Diagnose(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Stopped, test.stopped) {
@@ -96,7 +96,7 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 
 // A node can respond while its metadata server does not.
 func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
-	whole := string(testdump.Dump{}.Of(archiveFS(t, "testdata/gray/disk-full-4-n3-restarted.txtar")))
+	whole := string(testdump.Dump{}.FromCapture(archiveFS(t, "testdata/gray/disk-full-4-n3-restarted.txtar")))
 	for _, test := range []struct {
 		silent, without []cluster.NodeID
 		want            health.State

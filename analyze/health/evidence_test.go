@@ -179,7 +179,7 @@ func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 			s := networkSample(t, name, func(files fstest.MapFS) { delete(files, "restatectl/sql-"+table+".json") })
 			s.Markers = []*disks.Marker{{}}
 			c := remediation.Diagnose(s)
-			if slices.ContainsFunc(c.Evidence().NodeStates, func(n sim.Node) bool { return n.Ahead > time.Hour }) ||
+			if slices.ContainsFunc(c.Evidence().NodeStates, func(n sim.Node) bool { return n.ClockLead > time.Hour }) ||
 				slices.ContainsFunc(c.Steps, func(step remediation.Step) bool { return step.Action == remediation.CollectDataDirs }) {
 				t.Errorf("%s without %s: %s", name, table, c.Headline)
 			}

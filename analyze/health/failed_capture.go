@@ -13,16 +13,17 @@ var captureFailures = map[snapshots.FailureReason]struct {
 	service  Service
 	headline message.Template
 }{
-	snapshots.Refused:       {Outage, "No server answers at {}."},
-	snapshots.TimedOut:      {Outage, "A server takes connections at {}, and does not answer."},
-	snapshots.Unprovisioned: {Outage, "The server at {} runs, and belongs to no cluster yet."},
-	snapshots.Joining:       {Outage, "The server at {} runs, and waits for its cluster: too few metadata servers answer."},
-	snapshots.NotReady:      {Outage, "The server at {} runs, and has not found its cluster."},
-	snapshots.TLS:           {UndecidedService, "The cluster speaks TLS, and this restatectl does not. So nothing is known of it."},
-	snapshots.OtherPort:     {UndecidedService, "What listens at {} is no node. It may be the ingress or the admin API of one."},
-	snapshots.UnknownHost:   {UndecidedService, "Nobody here knows the host in {}. So nothing is known of the cluster."},
-	snapshots.Closed:        {UndecidedService, "The connection to {} ended before an answer came. So nothing is known of the cluster."},
-	snapshots.OtherReason:   {UndecidedService, "restatectl got no answer at {}. What it said stands in capture.json."},
+	snapshots.ConnectionRefused: {Outage, "No server answers at {}."},
+	snapshots.TimedOut:          {Outage, "A server takes connections at {}, and does not answer."},
+	snapshots.Unprovisioned:     {Outage, "The server at {} runs, and belongs to no cluster yet."},
+	snapshots.Joining:           {Outage, "The server at {} runs, and waits for its cluster: too few metadata servers answer."},
+	snapshots.NotReady:          {Outage, "The server at {} runs, and has not found its cluster."},
+	snapshots.TLSMismatch:       {UndecidedService, "The cluster speaks TLS, and this restatectl does not. So nothing is known of it."},
+	snapshots.WrongPort:         {UndecidedService, "What listens at {} is no node. It may be the ingress or the admin API of one."},
+	snapshots.UnknownHost:       {UndecidedService, "Nobody here knows the host in {}. So nothing is known of the cluster."},
+	snapshots.ConnectionClosed: {UndecidedService,
+		"The connection to {} ended before an answer came. So nothing is known of the cluster."},
+	snapshots.UnknownReason: {UndecidedService, "restatectl got no answer at {}. What it said stands in capture.json."},
 }
 
 // assessFailedCapture handles a capture in which no node returned metadata. An unlisted reason is
@@ -35,11 +36,11 @@ func (st *Status) assessFailedCapture(s *snapshots.Snapshot, reason snapshots.Fa
 	}
 	found, known := captureFailures[reason]
 	if !known {
-		found = captureFailures[snapshots.Refused]
+		found = captureFailures[snapshots.ConnectionRefused]
 	}
 	args := message.Args{Text: "this address"}
 	if m := s.Manifest; m != nil && len(m.Addresses) > 0 {
-		args.Text = wording.Or(m.Addresses)
+		args.Text = wording.JoinOr(m.Addresses)
 	}
 	st.Service, st.Headline = found.service, args.Expand(found.headline, nil)
 }

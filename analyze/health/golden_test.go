@@ -126,14 +126,14 @@ func renderStatus(c *remediation.Diagnosis) string {
 	if c.Observer != 0 {
 		witness += " " + c.Observer.String()
 	}
-	nodes := "silent " + cmp.Or(wording.Joined(c.Unresponsive, ","), "nobody")
+	nodes := "silent " + cmp.Or(wording.Join(c.Unresponsive, ","), "nobody")
 	for _, weak := range c.Impaired {
 		nodes += fmt.Sprintf(", %s %s", weak.Node, weak.Fault)
 	}
 	data := "data " + string(c.Data)
 	for i, partitions := range [][]cluster.PartitionID{c.SnapshotCoverage.Missing, c.SnapshotCoverage.Unknown} {
 		if len(partitions) > 0 {
-			data += fmt.Sprintf(", snapshots %s %s", []string{"missing", "unknown"}[i], strings.Join(cluster.Ranges(partitions), ","))
+			data += fmt.Sprintf(", snapshots %s %s", []string{"missing", "unknown"}[i], strings.Join(cluster.FormatRanges(partitions), ","))
 		}
 	}
 	return fmt.Sprintf("%s, %s: %s\n%s: %s; metadata %s, %d of %d alive; logs%s; partitions%s", c.Service, data, c.Headline.String(),
@@ -146,7 +146,7 @@ func renderGroup[ID ~uint32](g health.Group[ID]) (text string) {
 		ids   []ID
 	}{{health.Stopped, g.Stopped}, {health.NoRedundancy, g.NoRedundancy}, {health.Undecided, g.Undecided}} {
 		if len(part.ids) > 0 {
-			text += fmt.Sprintf(" %s %s", part.state, strings.Join(cluster.Ranges(part.ids), ","))
+			text += fmt.Sprintf(" %s %s", part.state, strings.Join(cluster.FormatRanges(part.ids), ","))
 		}
 	}
 	return cmp.Or(text, " work") + fmt.Sprintf(" of %d", g.Total)

@@ -39,7 +39,7 @@ func (a *assessor) writeHeadline() {
 	}
 	a.describeImpairedNodes()
 	a.status.addNodesHeadline(a.startingNodes(), "{nodes} {is|are} still starting.")
-	a.status.addNodesHeadline(slices.DeleteFunc(sortedUnique(a.snapshot.Observations.Members()), func(id cluster.NodeID) bool {
+	a.status.addNodesHeadline(slices.DeleteFunc(sortedUnique(a.snapshot.Observations.MetadataMembers()), func(id cluster.NodeID) bool {
 		return a.evidence.EffectiveNodes.Class(id) != cluster.Removed
 	}),
 		"{nodes} {was|were} removed, and still {counts|count} in the metadata store.")
@@ -90,11 +90,11 @@ func (a *assessor) describeUnresponsiveNodes() {
 		switch node := a.evidence.Node(id); {
 		case a.status.IsImpaired(id): // covered by describeImpairedNodes
 			continue
-		case node.Storage == cluster.StorageDataLoss:
+		case node.StorageState == cluster.StorageDataLoss:
 			kind = dataLost
-		case node.Runs == sim.Yes: // the caller assumed its failure
+		case node.Running == sim.Yes: // the caller assumed its failure
 			kind = assumedDown
-		case node.Runs == sim.Unknown:
+		case node.Running == sim.Unknown:
 			kind = possiblyPartitioned
 		case a.isPossiblyRunning(node):
 			kind = unconfirmed
@@ -122,9 +122,9 @@ func (a *assessor) describeImpairedNodes() {
 		switch {
 		case known.fault == FaultPartitioned:
 			a.status.addHeadline("{cut} All of them run.", message.Args{Groups: a.status.details.Components})
-		case known.fault == FaultClockSkew && len(nodes) == 1 && first.Ahead > 0:
+		case known.fault == FaultClockSkew && len(nodes) == 1 && first.ClockLead > 0:
 			a.status.addHeadline("The clock of {nodes} is at least {count} s ahead: the others take it for dead.",
-				message.Args{Nodes: nodes, Count: int(first.Ahead / time.Second)})
+				message.Args{Nodes: nodes, Count: int(first.ClockLead / time.Second)})
 		case link && len(nodes) == 2 && slices.Contains(nodes, ends[0]):
 			a.status.addNodesHeadline(nodes, "{nodes} cannot connect to each other.")
 		case link && len(nodes) == 1 && nodes[0] != ends[0]:
@@ -239,14 +239,14 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		return a.observedOutage()
 	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
 		a.describeStoppedLogs()
-	case stopped.Count > 0 && !a.snapshot.ReadsSchema(a.evidence.Release()):
+	case stopped.Count > 0 && !a.snapshot.CanReadSchema(a.evidence.Release()):
 		stopped.Text = a.evidence.Release().String()
 		return "{count} of {total} partitions cannot answer: Restate {} cannot read the service registry.", stopped
 	case stopped.Count > 0 && a.isRuledOut((*sim.Scenario).HasIngress) && len(a.upNodes(anyNode)) > 0:
 		template = "No request comes in: no node that accepts them is up."
 	case allStopped(a.status.IsBlockedByFreeze):
 		return "{count} of {total} partitions cannot answer: leader election is frozen.", stopped
-	case a.hasForeignSnapshots() && allStopped(func(id cluster.PartitionID) bool { return a.evidence.Place(id).CannotStart }):
+	case a.hasForeignSnapshots() && allStopped(func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }):
 		return "{count} of {total} partitions cannot answer: the snapshots belong to another cluster.", stopped
 	case stopped.Count > 0:
 		return "{count} of {total} partitions cannot answer.", stopped

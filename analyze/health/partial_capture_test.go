@@ -78,7 +78,7 @@ func TestAssess_PartialCaptures(t *testing.T) {
 			t.Fatal(err)
 		}
 		if c := remediation.Diagnose(s); !strings.HasPrefix(c.Headline.String(), test.want) ||
-			wording.Joined(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
+			wording.Join(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
 			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
 		}
 	}

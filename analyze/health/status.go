@@ -155,7 +155,7 @@ func (st *Status) ToleratesNodeFailure() bool { return st.toleratesFailure }
 func (st *Status) IsStoreAccessUnverified() bool {
 	return st.evidence != nil && st.Metadata.Members == 0 &&
 		slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
-			return !st.IsUnresponsive(n.ID) && !st.evidence.Snapshot.Manifest.AskedStore(n.ID)
+			return !st.IsUnresponsive(n.ID) && !st.evidence.Snapshot.Manifest.QueriedStoreThrough(n.ID)
 		})
 }
 
@@ -167,7 +167,7 @@ func (st *Status) NonObservers() (ids []cluster.NodeID) {
 		return nil
 	}
 	for _, node := range st.evidence.NodeStates {
-		if len(node.Roles) > 0 && !node.Has(cluster.RoleAdmin) && !st.IsUnresponsive(node.ID) {
+		if len(node.Roles) > 0 && !node.HasRole(cluster.RoleAdmin) && !st.IsUnresponsive(node.ID) {
 			ids = append(ids, node.ID)
 		}
 	}

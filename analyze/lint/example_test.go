@@ -22,9 +22,9 @@ func ExampleRule() {
 			nodes := pass.Snapshot.Nodes
 			if int64(nodes.Len()) < pass.Option("min-nodes") {
 				pass.Report(lint.Finding{
-					Subject: lint.SubjectDocument(documents.NodesConfig, ""),
+					Subject: lint.DocumentSubject(documents.NodesConfig, ""),
 					Title:   fmt.Sprintf("The cluster has only %d nodes", nodes.Len()),
-					At:      lint.WholeDocument(nodes.Document),
+					Pos:     lint.DocumentPos(nodes.Document),
 				})
 			}
 		},

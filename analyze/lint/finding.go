@@ -43,7 +43,7 @@ type Finding struct {
 	Expected string `json:"expected"`
 	// Why explains the consequences for the cluster and its data.
 	Why string        `json:"why,omitempty"`
-	At  text.Position `json:"location"`
+	Pos text.Position `json:"location"`
 	// SortKey orders findings with equal subjects, which occur when a corrupt chain repeats a
 	// segment index.
 	SortKey int `json:"-"`
@@ -63,7 +63,7 @@ type Finding struct {
 
 // FullMessage joins the title, the nodeset, the observed value and the explanation into one
 // paragraph.
-func (f *Finding) Paragraph() string {
+func (f *Finding) FullMessage() string {
 	text := f.Title
 	for _, part := range []struct{ before, text string }{{"; nodeset ", f.Nodeset}, {"; ", f.Observed}, {"; ", f.Why}} {
 		if part.text != "" {
@@ -79,12 +79,12 @@ type Step = remediation.Step
 // Related is a secondary position of a finding, with a message that describes it.
 type Related struct {
 	Message string        `json:"message"`
-	At      text.Position `json:"location"`
+	Pos     text.Position `json:"location"`
 }
 
 // A Suppression records the source of and the reason for suppressing a finding.
 type Suppression struct {
-	By Suppressor `json:"by"`
+	By SuppressionSource `json:"by"`
 	// Reason is the operator's justification. It is never empty.
 	Reason string `json:"reason"`
 	// Owner is the person or team responsible for the suppression, or empty.
@@ -95,10 +95,10 @@ type Suppression struct {
 }
 
 // A SuppressionSource is the mechanism that suppressed a finding.
-type Suppressor string
+type SuppressionSource string
 
 // ByConfiguration means that an entry in the configuration file suppressed the finding.
-const ByConfiguration Suppressor = "configuration"
+const ByConfiguration SuppressionSource = "configuration"
 
 // A Subject identifies the part of the cluster that a finding is about. Fields that do not apply
 // are nil or empty.
@@ -118,7 +118,7 @@ type Subject struct {
 
 // DisplayName returns the subject as it appears in a sentence: "log 0, segment 2", "partition 3" or
 // "N4 (restate-3)".
-func (s *Subject) Name() string {
+func (s *Subject) DisplayName() string {
 	switch {
 	case s.Segment != nil && s.Log != nil:
 		return fmt.Sprintf("log %d, segment %d", *s.Log, *s.Segment)
@@ -127,11 +127,11 @@ func (s *Subject) Name() string {
 	case s.Partition != nil:
 		return fmt.Sprint("partition ", *s.Partition)
 	case s.Node != nil:
-		return wording.Node(*s.Node, s.NodeName)
+		return wording.NodeLabel(*s.Node, s.NodeName)
 	case s.Document == "restate.toml" && s.Part != "":
 		return s.Part // the name of a setting or a server
 	}
-	return s.Entity()
+	return s.Key()
 }
 
 // An Entity is one element of a subject's path, such as a log or a segment within it.
@@ -165,7 +165,7 @@ func (s Subject) Path() (path []Entity) {
 
 // Key returns the path as text, such as "log/0/segment/0/node/N4", or "cluster" for an empty path.
 // Fingerprints are built from it, so they do not depend on positions in files.
-func (s Subject) Entity() string {
+func (s Subject) Key() string {
 	var words []string
 	for _, entity := range s.Path() {
 		words = append(words, entity.Kind+"/"+entity.Name)
@@ -174,31 +174,31 @@ func (s Subject) Entity() string {
 }
 
 // DocumentPos returns the position of the start of d, for a finding that concerns no single value.
-func WholeDocument(d *documents.Document) text.Position { return d.At(d.Offset, "") }
+func DocumentPos(d *documents.Document) text.Position { return d.Pos(d.Offset, "") }
 
 // DocumentSubject returns the subject for a document. part, which may be empty, names a section or
 // an aspect of it.
-func SubjectDocument(kind documents.Kind, part string) Subject {
+func DocumentSubject(kind documents.Kind, part string) Subject {
 	return Subject{Document: string(kind), Part: part}
 }
 
 // SettingSubject returns the subject for a server setting, or for a server that is known only from
 // its configuration.
-func SubjectSetting(name string) Subject { return Subject{Document: "restate.toml", Part: name} }
+func SettingSubject(name string) Subject { return Subject{Document: "restate.toml", Part: name} }
 
 // RelatedAt returns a list with one related position, whose message is formatted as by fmt.Sprintf.
-func See(pos text.Position, format string, args ...any) []Related {
-	return []Related{{Message: fmt.Sprintf(format, args...), At: pos}}
+func RelatedAt(pos text.Position, format string, args ...any) []Related {
+	return []Related{{Message: fmt.Sprintf(format, args...), Pos: pos}}
 }
 
 // AddRelated appends a related position, whose message is formatted as by fmt.Sprintf.
 func (f *Finding) AddRelated(pos text.Position, format string, args ...any) {
-	f.Related = append(f.Related, See(pos, format, args...)...)
+	f.Related = append(f.Related, RelatedAt(pos, format, args...)...)
 }
 
 // RestartWarning returns the warning of the first step that forbids restarting nodes, or nil if no
 // step does.
-func (f *Finding) NoRestart() message.Message {
+func (f *Finding) RestartWarning() message.Message {
 	for _, step := range f.Steps {
 		if step.Risk == remediation.RiskRestart {
 			return step.Warning

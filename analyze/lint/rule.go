@@ -68,7 +68,7 @@ type Doc struct {
 	// Why explains the consequences for the cluster's data and availability.
 	Why string `json:"why"`
 	// WhenHarmless describes the situations in which a finding can be ignored.
-	Legal string `json:"legal"`
+	WhenHarmless string `json:"legal"`
 	// Fix describes the remediation.
 	Fix string `json:"fix"`
 	// Evidence lists the sources of the facts: issues of restatedev/restate, documentation and
@@ -92,7 +92,7 @@ type Option struct {
 // WithDocs returns a copy of rule with Summary and Doc loaded from the file docs/<rule id>.md in
 // docs. The page's title becomes the summary, and each section fills one field of Doc. If the file
 // is missing, the fields stay empty.
-func Documented(docs fs.FS, rule Rule) *Rule {
+func WithDocs(docs fs.FS, rule Rule) *Rule {
 	page, _ := fs.ReadFile(docs, "docs/"+rule.ID+".md") // a test ensures that every rule has a page
 	title, rest, _ := strings.Cut(string(page), "\n")
 	rule.Summary = strings.TrimPrefix(title, "# ")
@@ -100,7 +100,7 @@ func Documented(docs fs.FS, rule Rule) *Rule {
 	paragraphs := map[string]*string{
 		"What it checks":      &doc.Checks,
 		"Why it matters":      &doc.Why,
-		"When it is harmless": &doc.Legal,
+		"When it is harmless": &doc.WhenHarmless,
 		"What to do":          &doc.Fix,
 	}
 	for section := range strings.SplitSeq(rest, "\n## ") {
@@ -146,21 +146,21 @@ func (r *Rule) SeverityFor(reported Severity, settings Settings) Severity {
 // Limits on the findings that a rule keeps per log and in total, and on the related positions per
 // finding.
 const (
-	FindingsOfLog  = 100
-	FindingsOfRule = 5_000
-	maxRelated     = 10
+	MaxFindingsPerLog  = 100
+	MaxFindingsPerRule = 5_000
+	maxRelated         = 10
 )
 
 // CaptureBytesPerFinding ties the size of a report to the size of its capture. Beyond the first
 // 2*MaxFindingsPerLog findings, a rule keeps one finding per this many bytes of input.
-const BytesOfFinding = 256
+const CaptureBytesPerFinding = 256
 
 // A Pass is one run of a rule on one capture. It provides the input and collects the findings.
 type Pass struct {
 	Snapshot *snapshots.Snapshot
 	// Health is the assessed status of the cluster. Rules query it instead of computing quorums
 	// themselves.
-	Condition *remediation.Diagnosis
+	Health *remediation.Diagnosis
 	// Target is the Restate release of a planned upgrade. If it is zero, rules check against the
 	// running release.
 	Target cluster.Release
@@ -173,12 +173,12 @@ type Pass struct {
 	// Dropped counts the findings that were discarded because a limit was reached.
 	Dropped int
 	// MissingDocuments lists the documents that the rule needed and found absent or incomplete.
-	Lacking []documents.Kind
+	MissingDocuments []documents.Kind
 	// Crash is the panic message of the rule, or empty if the rule did not panic.
 	Crash string
 
-	findingsPerLog map[cluster.LogID]int
-	Places         map[text.Position]bool // lets a rule report each setting's position only once
+	findingsPerLog    map[cluster.LogID]int
+	ReportedPositions map[text.Position]bool // lets a rule report each setting's position only once
 }
 
 // Check runs the rule on a capture and returns the finished pass. status is the capture's assessed
@@ -187,9 +187,9 @@ type Pass struct {
 func (r *Rule) Check(
 	snapshot *snapshots.Snapshot, status *remediation.Diagnosis, target cluster.Release, options map[string]int64,
 ) (pass *Pass) {
-	pass = &Pass{Snapshot: snapshot, Condition: status, Target: target, rule: r, options: options}
-	pass.findingsPerLog, pass.Places = make(map[cluster.LogID]int), make(map[text.Position]bool)
-	pass.maxFindings = min(2*FindingsOfLog+int(snapshot.Size/BytesOfFinding), FindingsOfRule)
+	pass = &Pass{Snapshot: snapshot, Health: status, Target: target, rule: r, options: options}
+	pass.findingsPerLog, pass.ReportedPositions = make(map[cluster.LogID]int), make(map[text.Position]bool)
+	pass.maxFindings = min(2*MaxFindingsPerLog+int(snapshot.Size/CaptureBytesPerFinding), MaxFindingsPerRule)
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
 			pass.Crash = fmt.Sprint(panicValue)
@@ -204,10 +204,10 @@ func (r *Rule) Check(
 // in chain order.
 func (p *Pass) Report(finding Finding) {
 	if finding.Title == "" {
-		finding.Title = wording.Sentence(finding.Subject.Name()) + " " + finding.Phrase
+		finding.Title = wording.Capitalize(finding.Subject.DisplayName()) + " " + finding.Phrase
 	}
 	log := finding.Subject.Log
-	if len(p.Findings) == p.maxFindings || log != nil && p.findingsPerLog[*log] == FindingsOfLog {
+	if len(p.Findings) == p.maxFindings || log != nil && p.findingsPerLog[*log] == MaxFindingsPerLog {
 		p.Dropped++
 		return
 	}
@@ -221,7 +221,7 @@ func (p *Pass) Report(finding Finding) {
 // SkipIfAtLimit reports whether further findings about the log would be dropped. If so, it adds
 // count to Dropped, so that the rule can skip building those findings.
 func (p *Pass) SkipIfAtLimit(log *snapshots.Log, count int) bool {
-	if p.findingsPerLog[log.ID] < FindingsOfLog && len(p.Findings) < p.maxFindings {
+	if p.findingsPerLog[log.ID] < MaxFindingsPerLog && len(p.Findings) < p.maxFindings {
 		return false
 	}
 	p.Dropped += count
@@ -231,13 +231,13 @@ func (p *Pass) SkipIfAtLimit(log *snapshots.Log, count int) bool {
 // MarkMissing records that the rule needs a document that is absent, incomplete or undecodable.
 // Unless the rule reports a finding, its outcome is then undecided.
 func (p *Pass) MarkMissing(kind documents.Kind) {
-	if !slices.Contains(p.Lacking, kind) {
-		p.Lacking = append(p.Lacking, kind)
+	if !slices.Contains(p.MissingDocuments, kind) {
+		p.MissingDocuments = append(p.MissingDocuments, kind)
 	}
 }
 
 // Require returns known. If known is false, it also marks the document kind as missing.
-func (p *Pass) Requires(known bool, kind documents.Kind) bool {
+func (p *Pass) Require(known bool, kind documents.Kind) bool {
 	if !known {
 		p.MarkMissing(kind)
 	}
@@ -246,8 +246,8 @@ func (p *Pass) Requires(known bool, kind documents.Kind) bool {
 
 // RequireDocuments marks as missing each of the documents that is absent or incomplete, and reports
 // whether a check that needs them can run. See CheckRequirements.
-func (p *Pass) Has(kinds ...documents.Kind) bool {
-	missing, canRun := Evidence(p.Snapshot, kinds...)
+func (p *Pass) RequireDocuments(kinds ...documents.Kind) bool {
+	missing, canRun := CheckRequirements(p.Snapshot, kinds...)
 	for _, kind := range missing {
 		p.MarkMissing(kind)
 	}
@@ -258,15 +258,15 @@ func (p *Pass) Has(kinds ...documents.Kind) bool {
 // check that needs them can still run. A check can run on partial logs, partial query results and a
 // partial snapshot repository, and is then undecided unless it reports a finding. It cannot run on
 // a partial nodes configuration, in which registered nodes would appear unknown.
-func Evidence(snapshot *snapshots.Snapshot, required ...documents.Kind) (missing []documents.Kind, canRun bool) {
+func CheckRequirements(snapshot *snapshots.Snapshot, required ...documents.Kind) (missing []documents.Kind, canRun bool) {
 	canRun = true
 	for _, kind := range required {
-		if snapshot.Captured(kind) {
+		if snapshot.IsFullyCaptured(kind) {
 			continue
 		}
 		missing = append(missing, kind)
 		usableIfPartial := kind == documents.BifrostConfig && snapshot.Logs != nil ||
-			(kind.Live() || kind == documents.SnapshotRepository) && snapshot.Document(kind) != nil
+			(kind.IsLive() || kind == documents.SnapshotRepository) && snapshot.Document(kind) != nil
 		canRun = canRun && usableIfPartial
 	}
 	return missing, canRun
@@ -275,7 +275,7 @@ func Evidence(snapshot *snapshots.Snapshot, required ...documents.Kind) (missing
 // IsComplete reports whether the document was captured completely and has not been marked as
 // missing. Only then can a rule conclude anything from the absence of an entry.
 func (p *Pass) IsComplete(kind documents.Kind) bool {
-	return p.Snapshot.Captured(kind) && !slices.Contains(p.Lacking, kind)
+	return p.Snapshot.IsFullyCaptured(kind) && !slices.Contains(p.MissingDocuments, kind)
 }
 
 // Option returns the configured value of the named option, or its default. It panics if the option

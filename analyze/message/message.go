@@ -166,7 +166,7 @@ func (m Message) StartsWithNodes() bool { return strings.HasPrefix(string(m[0].t
 var placeholderPattern = text.LazyRegexp(`\{[A-Za-z |]*\}`)
 
 // String renders the message, with a space between its statements.
-func (m Message) String() string { return wording.Joined(m, " ") }
+func (m Message) String() string { return wording.Join(m, " ") }
 
 func (s statement) String() string {
 	values := s.Values
@@ -193,21 +193,21 @@ func (a *boundArgs) expand(placeholder string) string {
 	switch placeholder {
 	case "{nodes}":
 		if len(a.OtherNodes) > 0 {
-			return wording.And(a.nodeNames(a.Nodes)) + " first, then " + wording.And(a.nodeNames(a.OtherNodes))
+			return wording.JoinAnd(a.nodeNames(a.Nodes)) + " first, then " + wording.JoinAnd(a.nodeNames(a.OtherNodes))
 		}
-		return wording.And(a.nodeNames(a.Nodes))
+		return wording.JoinAnd(a.nodeNames(a.Nodes))
 	case "{nodes alone}":
-		return wording.And(a.nodeNames(a.Nodes))
+		return wording.JoinAnd(a.nodeNames(a.Nodes))
 	case "{any}":
-		return wording.Or(a.nodeNames(a.Nodes))
+		return wording.JoinOr(a.nodeNames(a.Nodes))
 	case "{then}":
-		return wording.And(a.nodeNames(a.OtherNodes))
+		return wording.JoinAnd(a.nodeNames(a.OtherNodes))
 	case "{one end}":
 		return a.OtherNodes[0].String()
 	case "{other end}":
 		return a.OtherNodes[1].String()
 	case "{ids}":
-		return wording.Joined(a.Nodes, ",")
+		return wording.Join(a.Nodes, ",")
 	case "{cut}":
 		return a.describeNetworkPartition()
 	case "{logs}":
@@ -215,16 +215,16 @@ func (a *boundArgs) expand(placeholder string) string {
 	case "{log ids}":
 		return RangeArgs(" ", a.Logs)
 	case "{log names}":
-		return wording.Numbered("log", a.Logs)
+		return wording.NounWithIDs("log", a.Logs)
 	case "{partitions}":
 		return RangeArgs(" ", a.Partitions)
 	case "{exactly}": // never widen the range: other partitions may be frozen on purpose
-		ranges := cluster.Ranges(a.Partitions)
+		ranges := cluster.FormatRanges(a.Partitions)
 		return " " + strings.Join(ranges[:min(len(ranges), maxRanges)], " ")
 	case "{partition}":
-		return wording.Numbered("partition", a.Partitions)
+		return wording.NounWithIDs("partition", a.Partitions)
 	case "{Partition}":
-		return wording.Numbered("Partition", a.Partitions)
+		return wording.NounWithIDs("Partition", a.Partitions)
 	case "{count}":
 		return strconv.Itoa(a.Count)
 	case "{total}":
@@ -247,7 +247,7 @@ func (a *boundArgs) nodeNames(ids []cluster.NodeID) (names []string) {
 // chooseForm returns the singular or the plural of a choice such as "{is|are}", depending on count.
 func chooseForm(count int, forms string) string {
 	singular, plural, _ := strings.Cut(strings.Trim(forms, "{}"), "|")
-	return wording.Agree(count, singular, plural)
+	return wording.Plural(count, singular, plural)
 }
 
 // cachedDocuments maps the metadata documents that servers cache in memory to their display names,
@@ -262,10 +262,10 @@ var cachedDocuments = map[documents.Kind]struct{ name, table string }{
 func (a *boundArgs) describeNetworkPartition() string {
 	var names []string
 	for _, group := range a.Groups {
-		names = append(names, wording.And(a.nodeNames(group)))
+		names = append(names, wording.JoinAnd(a.nodeNames(group)))
 	}
 	if len(a.Groups) == 2 {
-		return wording.Say(a.nodeNames(a.Groups[1]), "is", "are") + " cut off from " + names[0] + "."
+		return wording.ListWithVerb(a.nodeNames(a.Groups[1]), "is", "are") + " cut off from " + names[0] + "."
 	}
 	return "These groups are cut off from each other: " + strings.Join(names, "; ") + "."
 }
@@ -280,7 +280,7 @@ const maxRanges = 24
 // for the prefix " ". If there are too many ranges, it returns a single range from the first id to
 // the last, so use it only for commands that are harmless for the ids in between.
 func RangeArgs[ID ~uint32](prefix string, ids []ID) string {
-	ranges := cluster.Ranges(ids)
+	ranges := cluster.FormatRanges(ids)
 	if len(ranges) > maxRanges {
 		ranges = []string{fmt.Sprintf("%d-%d", ids[0], ids[len(ids)-1])}
 	}

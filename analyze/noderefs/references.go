@@ -17,36 +17,36 @@ import (
 type Index struct {
 	// LocalSegments are the segments of local and in-memory loglets. Each is stored on a single
 	// node, which the metadata does not name.
-	Local Segments
+	LocalSegments Segments
 	// UndecodableSegments counts the segments that could not be decoded and so may refer to any
 	// node. A log without segments is corrupt and counts as one.
-	Undecodable int
+	UndecodableSegments int
 	// HasNonstandardLogletID is true if a loglet that was examined does not have the id that
 	// restatectl derives from its log id and segment index.
-	Unaddressable bool
+	HasNonstandardLogletID bool
 
 	want  func(cluster.NodeID) bool
-	nodes map[cluster.NodeID]*Node
+	nodes map[cluster.NodeID]*NodeRefs
 }
 
 // A NodeRefs holds the references to one node.
-type Node struct {
+type NodeRefs struct {
 	ID cluster.NodeID
 	// Nodesets are the segments whose nodeset contains the node. SequencerOf are the segments whose
 	// sequencer is any generation of the node.
-	Nodesets, Sequences Segments
+	Nodesets, SequencerOf Segments
 	// CurrentReplicaOf and NextReplicaOf are the partitions whose current or next replica set
 	// contains the node. LeaderOf are those whose latest epoch names it as leader, FrozenLeaderOf
 	// the subset with frozen elections, and PinnedLeaderOf those whose leader affinity names it.
 	// All lists are in ascending order.
-	Current, Next, Leads, Frozen, Pinned []cluster.PartitionID
+	CurrentReplicaOf, NextReplicaOf, LeaderOf, FrozenLeaderOf, PinnedLeaderOf []cluster.PartitionID
 	// Pos is the position of the first reference. PartitionPos is that of the first reference in a
 	// replica set or leadership policy.
-	At, PartitionAt text.Position
+	Pos, PartitionPos text.Position
 }
 
 // ForNodes returns the references in s to the given nodes.
-func To(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
+func ForNodes(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
 	nodes = slices.Sorted(slices.Values(nodes))
 	return Find(s, func(id cluster.NodeID) bool {
 		_, found := slices.BinarySearch(nodes, id)
@@ -57,12 +57,12 @@ func To(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
 // Find returns the references in s to the nodes for which want returns true, including nodes that
 // are not in the nodes configuration.
 func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
-	index := &Index{want: want, nodes: make(map[cluster.NodeID]*Node)}
+	index := &Index{want: want, nodes: make(map[cluster.NodeID]*NodeRefs)}
 	for log := range s.Logs.All() {
 		index.addLog(log, s.Live.TrimPoint(log))
 	}
 	for _, epoch := range s.Epochs {
-		if s.Partitions.Len() == 0 || !s.Captured(documents.PartitionTable) || s.Partitions.Get(epoch.Partition) != nil {
+		if s.Partitions.Len() == 0 || !s.IsFullyCaptured(documents.PartitionTable) || s.Partitions.Get(epoch.Partition) != nil {
 			index.addEpoch(epoch) // epochs of partitions that do not exist are ignored
 		}
 	}
@@ -71,102 +71,103 @@ func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
 
 // ReferencedNodes returns, in ascending order, the requested nodes that have at least one
 // reference.
-func (index *Index) Named() []cluster.NodeID { return slices.Sorted(maps.Keys(index.nodes)) }
+func (index *Index) ReferencedNodes() []cluster.NodeID { return slices.Sorted(maps.Keys(index.nodes)) }
 
 // Lookup returns the references to a requested node. The result is empty, never nil, if there are
 // none.
-func (index *Index) Of(id cluster.NodeID) *Node {
+func (index *Index) Lookup(id cluster.NodeID) *NodeRefs {
 	if n := index.nodes[id]; n != nil {
 		return n
 	}
-	return &Node{ID: id}
+	return &NodeRefs{ID: id}
 }
 
 // IsNeeded reports whether the cluster depends on the node. Membership in a trimmed segment and
 // being the sequencer of a sealed segment do not count.
-func (n *Node) Needed() bool {
-	return len(n.Nodesets.Only(Untrimmed))+len(n.Sequences.Only(Open))+len(n.Current)+len(n.Next)+len(n.Pinned)+len(n.Frozen) > 0
+func (n *NodeRefs) IsNeeded() bool {
+	return len(n.Nodesets.Filter(Untrimmed))+len(n.SequencerOf.Filter(Open))+len(n.CurrentReplicaOf)+
+		len(n.NextReplicaOf)+len(n.PinnedLeaderOf)+len(n.FrozenLeaderOf) > 0
 }
 
 // IsInUse reports whether the node is needed, or is still listed in a trimmed segment that the next
 // trim will drop.
-func (n *Node) Used() bool { return len(n.Nodesets) > 0 || n.Needed() }
+func (n *NodeRefs) IsInUse() bool { return len(n.Nodesets) > 0 || n.IsNeeded() }
 
 // getOrAdd returns the entry for a node, creating it if necessary. pos is called only for a new
 // entry, because computing a position is expensive.
-func (index *Index) getOrAdd(id cluster.NodeID, pos func() text.Position) *Node {
+func (index *Index) getOrAdd(id cluster.NodeID, pos func() text.Position) *NodeRefs {
 	if index.nodes[id] == nil {
-		index.nodes[id] = &Node{ID: id, At: pos()}
+		index.nodes[id] = &NodeRefs{ID: id, Pos: pos()}
 	}
 	return index.nodes[id]
 }
 
 func (index *Index) addLog(log *snapshots.Log, trimmed snapshots.TrimPoint) {
 	if len(log.Segments) == 0 {
-		index.Undecodable++
+		index.UndecodableSegments++
 	}
 	for i := range log.Segments {
 		switch segment := &log.Segments[i]; {
 		case segment.Kind == snapshots.Local || segment.Kind == snapshots.InMemory:
-			index.Local = append(index.Local, At(log, i, trimmed))
-		case segment.Undecodable():
-			index.Undecodable++
+			index.LocalSegments = append(index.LocalSegments, NewSegment(log, i, trimmed))
+		case segment.IsUndecodable():
+			index.UndecodableSegments++
 		case segment.Placement != nil:
-			index.addSegment(At(log, i, trimmed))
+			index.addSegment(NewSegment(log, i, trimmed))
 		}
 	}
 }
 
 func (index *Index) addSegment(ref Segment) {
-	segment := ref.Get()
-	index.Unaddressable = index.Unaddressable || segment.Loglet != ref.ID()
+	segment := ref.Metadata()
+	index.HasNonstandardLogletID = index.HasNonstandardLogletID || segment.Loglet != ref.ID()
 	for k, id := range segment.Placement.Nodeset {
 		if index.want(id) {
-			n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberAt(ref.Place, k) })
+			n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberPos(ref.ChainIndex, k) })
 			n.Nodesets = appendOnce(n.Nodesets, ref)
 		}
 	}
 	if id := segment.Sequencer.ID; index.want(id) {
-		n := index.getOrAdd(id, func() text.Position { return ref.Log.SequencerAt(ref.Place) })
-		n.Sequences = append(n.Sequences, ref)
+		n := index.getOrAdd(id, func() text.Position { return ref.Log.SequencerPos(ref.ChainIndex) })
+		n.SequencerOf = append(n.SequencerOf, ref)
 	}
 }
 
 func (index *Index) addEpoch(epoch *snapshots.Epoch) {
-	entry := func(id cluster.NodeID, pos text.Position) *Node {
+	entry := func(id cluster.NodeID, pos text.Position) *NodeRefs {
 		if !index.want(id) {
-			return new(Node)
+			return new(NodeRefs)
 		}
 		return index.getOrAdd(id, func() text.Position { return pos })
 	}
-	add := func(n *Node, list *[]cluster.PartitionID, pos text.Position) {
+	add := func(n *NodeRefs, list *[]cluster.PartitionID, pos text.Position) {
 		*list = appendOnce(*list, epoch.Partition)
-		if n.PartitionAt.Source == nil {
-			n.PartitionAt = pos
+		if n.PartitionPos.Source == nil {
+			n.PartitionPos = pos
 		}
 	}
-	leader := new(Node)
+	leader := new(NodeRefs)
 	if epoch.Leader != nil {
-		leader = entry(epoch.Leader.Node.ID, epoch.Leader.At)
-		leader.Leads = append(leader.Leads, epoch.Partition)
+		leader = entry(epoch.Leader.Node.ID, epoch.Leader.Pos)
+		leader.LeaderOf = append(leader.LeaderOf, epoch.Partition)
 	}
 	if current := epoch.Current; current != nil {
 		for _, id := range current.ReplicaSet {
-			n := entry(id, current.At)
-			add(n, &n.Current, current.At)
+			n := entry(id, current.Pos)
+			add(n, &n.CurrentReplicaOf, current.Pos)
 		}
 	}
 	if next := epoch.Next; next != nil {
 		for _, id := range next.ReplicaSet {
-			n := entry(id, next.At)
-			add(n, &n.Next, next.At)
+			n := entry(id, next.Pos)
+			add(n, &n.NextReplicaOf, next.Pos)
 		}
 	}
 	if pin := epoch.Affinity; pin != nil && pin.Location == "" {
-		n := entry(pin.Node, pin.At)
-		add(n, &n.Pinned, pin.At)
+		n := entry(pin.Node, pin.Pos)
+		add(n, &n.PinnedLeaderOf, pin.Pos)
 	}
 	if freeze := epoch.LeadershipFreeze; freeze != nil {
-		add(leader, &leader.Frozen, freeze.At)
+		add(leader, &leader.FrozenLeaderOf, freeze.Pos)
 	}
 }

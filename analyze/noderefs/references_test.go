@@ -25,9 +25,9 @@ func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	index := noderefs.To(s, 3, 1, 2, 9)
-	if !slices.Equal(index.Named(), []cluster.NodeID{1, 2, 3}) || index.Undecodable != 1 {
-		t.Errorf("got referenced nodes %v and %d undecodable segments", index.Named(), index.Undecodable)
+	index := noderefs.ForNodes(s, 3, 1, 2, 9)
+	if !slices.Equal(index.ReferencedNodes(), []cluster.NodeID{1, 2, 3}) || index.UndecodableSegments != 1 {
+		t.Errorf("got referenced nodes %v and %d undecodable segments", index.ReferencedNodes(), index.UndecodableSegments)
 	}
 	for id, want := range map[cluster.NodeID]string{
 		1: "open [0_2], sealed [0_0], sequences [], needed true",
@@ -35,9 +35,9 @@ func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
 		3: "open [], sealed [], sequences [0_0], needed false",
 		9: "open [], sealed [], sequences [], needed false",
 	} {
-		n := index.Of(id)
-		got := fmt.Sprintf("open %v, sealed %v, sequences %v, needed %t", n.Nodesets.Only(noderefs.Open),
-			n.Nodesets.Only(noderefs.Sealed), n.Sequences, n.Needed())
+		n := index.Lookup(id)
+		got := fmt.Sprintf("open %v, sealed %v, sequences %v, needed %t", n.Nodesets.Filter(noderefs.Open),
+			n.Nodesets.Filter(noderefs.Sealed), n.SequencerOf, n.IsNeeded())
 		if got != want {
 			t.Errorf("%v: %s, want %s", id, got, want)
 		}

@@ -10,12 +10,12 @@ import (
 
 // A SegmentState is the stage of a segment's life cycle. States can be combined with | to form a
 // filter.
-type Age uint8
+type SegmentState uint8
 
 // The states of a segment. A segment is Trimmed if the captured log servers show that it lies
 // entirely below the trim point; the next trim drops it from the chain.
 const (
-	Open Age = 1 << iota
+	Open SegmentState = 1 << iota
 	Sealed
 	Trimmed
 	Untrimmed = Open | Sealed
@@ -23,15 +23,15 @@ const (
 
 // A Segment identifies a segment by its log and its position in the log's chain.
 type Segment struct {
-	Log   *snapshots.Log
-	Place int
-	Age   Age
+	Log        *snapshots.Log
+	ChainIndex int
+	State      SegmentState
 }
 
 // NewSegment returns the i-th segment of log, with its state derived from the trim point.
-func At(log *snapshots.Log, i int, trimmed snapshots.TrimPoint) Segment {
+func NewSegment(log *snapshots.Log, i int, trimmed snapshots.TrimPoint) Segment {
 	switch {
-	case log.Open(i):
+	case log.IsOpen(i):
 		return Segment{log, i, Open}
 	case trimmed.LSN > 0 && i+1 < len(log.Segments) && trimmed.LSN >= log.Segments[i+1].BaseLSN-1:
 		return Segment{log, i, Trimmed}
@@ -40,26 +40,26 @@ func At(log *snapshots.Log, i int, trimmed snapshots.TrimPoint) Segment {
 }
 
 // Metadata returns the segment's entry in the chain.
-func (s Segment) Get() *snapshots.Segment { return &s.Log.Segments[s.Place] }
+func (s Segment) Metadata() *snapshots.Segment { return &s.Log.Segments[s.ChainIndex] }
 
 // ID returns the loglet id that the log id and the segment index imply.
-func (s Segment) ID() cluster.LogletID { return cluster.NewLogletID(s.Log.ID, s.Get().Index) }
+func (s Segment) ID() cluster.LogletID { return cluster.NewLogletID(s.Log.ID, s.Metadata().Index) }
 
 // String returns the loglet id, such as "0_1".
 func (s Segment) String() string { return s.ID().String() }
 
 // MemberPos returns the source position of node id in the segment's nodeset.
-func (s Segment) MemberAt(id cluster.NodeID) text.Position {
-	return s.Log.MemberAt(s.Place, slices.Index(s.Get().Placement.Nodeset, id))
+func (s Segment) MemberPos(id cluster.NodeID) text.Position {
+	return s.Log.MemberPos(s.ChainIndex, slices.Index(s.Metadata().Placement.Nodeset, id))
 }
 
 // Segments is a list of segments, ordered by log and then by position in the chain.
 type Segments []Segment
 
 // Filter returns the segments that are in one of the given states.
-func (list Segments) Only(states Age) (filtered Segments) {
+func (list Segments) Filter(states SegmentState) (filtered Segments) {
 	for _, s := range list {
-		if s.Age&states != 0 {
+		if s.State&states != 0 {
 			filtered = append(filtered, s)
 		}
 	}

@@ -26,24 +26,24 @@ const (
 
 // A DataDir is a copy of a node's data directory that the operator supplied.
 type DataDir struct {
-	Folder string `json:"folder"`
-	Node   Owner  `json:"node"`
+	Path string `json:"folder"`
+	Node Owner  `json:"node"`
 	// RecordCount is the number of records that the node's log server has ever stored. Term and
 	// Index identify the last entry of its metadata Raft log; the highest term, then the highest
 	// index, is the most recent.
-	Records uint64 `json:"records"`
-	Term    uint64 `json:"term"`
-	Index   uint64 `json:"index"`
+	RecordCount uint64 `json:"records"`
+	Term        uint64 `json:"term"`
+	Index       uint64 `json:"index"`
 	// Use is the role of this directory in the plan.
-	Use CopyUse `json:"use"`
+	Use DataDirUse `json:"use"`
 
 	node          *snapshots.Node
 	fingerprint   cluster.Fingerprint
 	logServer     *stores.Store
-	partitions    map[cluster.PartitionID]datadir.Partition
+	partitions    map[cluster.PartitionID]datadir.PartitionState
 	partitionsErr error // why the partition stores could not be read
 	blankLogStore bool  // the log store is intact and has never been written to
-	hasServices   bool  // its cluster has registered services; set only for OtherCluster
+	hasServices   bool  // its cluster has registered services; set only for DirOtherCluster
 	isBackup      bool  // the node's disk is lost, so this directory is a backup
 }
 
@@ -75,20 +75,20 @@ func (o *Owner) UnmarshalText(text []byte) error {
 }
 
 // A DataDirUse classifies a data directory by its role in a recovery plan.
-type CopyUse string
+type DataDirUse string
 
 // The roles of data directories in a plan.
 const (
 	// DirUsed is a directory whose data the plan relies on.
-	InUse CopyUse = "used"
+	DirUsed DataDirUse = "used"
 	// DirSuperseded is a directory that adds nothing to the others, such as an older copy of the
 	// same node.
-	OldCopy CopyUse = "older"
+	DirSuperseded DataDirUse = "older"
 	// DirEmpty belongs to a server that was started with an empty disk and has no data yet.
-	EmptyCopy CopyUse = "empty"
+	DirEmpty DataDirUse = "empty"
 	// DirOtherCluster belongs to a different cluster, typically one provisioned on replacement
 	// servers.
-	OtherCluster CopyUse = "other cluster"
+	DirOtherCluster DataDirUse = "other cluster"
 )
 
 // classifyDataDirs finds the data directories in fsys, and determines the owner and use of each.
@@ -98,39 +98,39 @@ func classifyDataDirs(s *snapshots.Snapshot, fsys fs.FS) []DataDir {
 	dirs := []DataDir{}
 	for _, c := range findDataDirs(s, fsys) {
 		if c.node == nil {
-			c.node = nodeByName(s, path.Base(c.Folder))
+			c.node = nodeByName(s, path.Base(c.Path))
 		}
 		if c.node != nil {
 			c.Node = Owner{c.node.ID, true}
 		}
 		c.readPartitions(fsys)
 		switch {
-		case c.Use == OtherCluster || fingerprintsDiffer(c.fingerprint, s.Fingerprint()):
-			c.Use = OtherCluster
+		case c.Use == DirOtherCluster || fingerprintsDiffer(c.fingerprint, s.Fingerprint()):
+			c.Use = DirOtherCluster
 			c.readOtherCluster(fsys)
 		case c.node != nil && !isStateful(c.node):
 			continue
-		case c.Records+c.Index == 0 && !c.hasAppliedRecords() && !c.hasCorruptPartitions():
-			c.Use = EmptyCopy
+		case c.RecordCount+c.Index == 0 && !c.hasAppliedRecords() && !c.hasCorruptPartitions():
+			c.Use = DirEmpty
 		case c.node == nil:
-			c.Use = OldCopy
+			c.Use = DirSuperseded
 		}
 		dirs = append(dirs, *c)
 	}
 	slices.SortFunc(dirs, func(a, b DataDir) int {
-		return cmp.Or(cmp.Compare(a.Node.String(), b.Node.String()), cmp.Compare(a.Folder, b.Folder))
+		return cmp.Or(cmp.Compare(a.Node.String(), b.Node.String()), cmp.Compare(a.Path, b.Path))
 	})
 	newest := make(map[*snapshots.Node]*DataDir)
 	for i := range dirs {
 		c := &dirs[i]
 		switch other := newest[c.node]; {
-		case c.Use != InUse:
+		case c.Use != DirUsed:
 		case other == nil:
 			newest[c.node] = c
 		case c.isNewerThan(other):
-			newest[c.node], other.Use = c, OldCopy
+			newest[c.node], other.Use = c, DirSuperseded
 		default:
-			c.Use = OldCopy
+			c.Use = DirSuperseded
 		}
 	}
 	return dirs
@@ -142,14 +142,14 @@ func findDataDirs(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
 	found := make(map[string]*DataDir)
 	dirAt := func(dir string) *DataDir {
 		if found[dir] == nil {
-			found[dir] = &DataDir{Folder: dir, Use: InUse}
+			found[dir] = &DataDir{Path: dir, Use: DirUsed}
 		}
 		return found[dir]
 	}
 	for _, store := range s.Stores {
 		if store.LogServer != nil {
 			c := dirAt(path.Dir(store.Name))
-			c.logServer, c.Records = store, store.LogServer.Records()
+			c.logServer, c.RecordCount = store, store.LogServer.RecordCount()
 			c.node = cmp.Or(s.Nodes.Get(cluster.NodeID(store.LogServer.NodeID)), c.node)
 		}
 		if store.Raft == nil {
@@ -157,12 +157,12 @@ func findDataDirs(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
 		}
 		for _, m := range store.Raft.Members {
 			c := dirAt(path.Dir(m.Directory))
-			c.Term, c.Index = m.Last.Term, m.Last.Index
+			c.Term, c.Index = m.LastEntry.Term, m.LastEntry.Index
 			c.node = cmp.Or(nodeByName(s, m.NodeName), s.Nodes.Get(cluster.NodeID(m.NodeID)), c.node)
 		}
 		for _, conflict := range store.Raft.Conflicts {
-			if conflict.Foreign {
-				dirAt(path.Dir(store.Raft.Members[conflict.Member].Directory)).Use = OtherCluster
+			if conflict.OtherCluster {
+				dirAt(path.Dir(store.Raft.Members[conflict.Member].Directory)).Use = DirOtherCluster
 			}
 		}
 	}
@@ -193,7 +193,7 @@ func (d *DataDir) isNewerThan(other *DataDir) bool {
 	if d.Index > 0 && other.Index > 0 {
 		order = cmp.Or(cmp.Compare(d.Term, other.Term), cmp.Compare(d.Index, other.Index))
 	}
-	return cmp.Or(order, cmp.Compare(d.Records, other.Records), cmp.Compare(d.Index, other.Index)) > 0
+	return cmp.Or(order, cmp.Compare(d.RecordCount, other.RecordCount), cmp.Compare(d.Index, other.Index)) > 0
 }
 
 // readPartitions reads the partition stores in "db", or in "db-0", "db-1", ... if each partition
@@ -201,15 +201,15 @@ func (d *DataDir) isNewerThan(other *DataDir) bool {
 // partitionsErr.
 func (d *DataDir) readPartitions(fsys fs.FS) {
 	folders := []string{partitionStoreDir}
-	entries, _ := fs.ReadDir(fsys, d.Folder) // if this fails, reading "db" reports the error
+	entries, _ := fs.ReadDir(fsys, d.Path) // if this fails, reading "db" reports the error
 	for _, entry := range entries {
 		if perPartition, _ := path.Match(partitionStoreDir+"-[0-9]*", entry.Name()); perPartition {
 			folders = append(folders, entry.Name())
 		}
 	}
-	d.partitions = make(map[cluster.PartitionID]datadir.Partition)
+	d.partitions = make(map[cluster.PartitionID]datadir.PartitionState)
 	for _, folder := range folders {
-		found, err := datadir.Partitions(fsys, path.Join(d.Folder, folder))
+		found, err := datadir.ReadPartitions(fsys, path.Join(d.Path, folder))
 		// no partition stores in this directory
 		if errors.Is(err, datadir.ErrNoDatabase) || errors.Is(err, fs.ErrNotExist) && len(folders) > 1 {
 			continue
@@ -223,7 +223,7 @@ func (d *DataDir) readPartitions(fsys fs.FS) {
 
 // hasAppliedRecords reports whether any partition store in d has applied a log record.
 func (d *DataDir) hasAppliedRecords() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(d.partitions)), func(p datadir.Partition) bool { return p.Applied > 0 })
+	return slices.ContainsFunc(slices.Collect(maps.Values(d.partitions)), func(p datadir.PartitionState) bool { return p.AppliedLSN > 0 })
 }
 
 // hasCorruptPartitions reports whether d has a partition database that exists but cannot be read.
@@ -235,23 +235,23 @@ func (d *DataDir) hasCorruptPartitions() bool {
 // whose stores the capture omits.
 func (d *DataDir) readOtherCluster(fsys fs.FS) {
 	// either database may be absent
-	found, _ := datadir.Read(fsys, path.Join(d.Folder, metadataServerDir), path.Join(d.Folder, logStoreDir))
+	found, _ := datadir.Read(fsys, path.Join(d.Path, metadataServerDir), path.Join(d.Path, logStoreDir))
 	for _, store := range found {
 		if store.LogServer != nil {
-			d.Records = store.LogServer.Records()
+			d.RecordCount = store.LogServer.RecordCount()
 		}
 		d.hasServices = d.hasServices ||
 			slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(documents.SchemaRegistry) })
 	}
 	for _, partition := range d.partitions {
-		d.hasServices = d.hasServices || partition.Services != nil
+		d.hasServices = d.hasServices || partition.SchemaRegistry != nil
 	}
 }
 
 // isStateful reports whether n stores data. It is false for a node with only the ingress or admin
 // role.
 func isStateful(n *snapshots.Node) bool {
-	return n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker) || n.Has(cluster.RoleMetadataServer)
+	return n.HasRole(cluster.RoleLogServer) || n.HasRole(cluster.RoleWorker) || n.HasRole(cluster.RoleMetadataServer)
 }
 
 // nodeByName returns the only registered node with the given name, or nil.

@@ -99,7 +99,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 		services          string // a recently registered service that must be recovered
 		rules             string // concurrency limits of the recovered rules
 		wantText          string
-		wantAction        Kind
+		wantAction        ActionKind
 		reusesStore       bool // the existing metadata store is reused
 	}{
 		{
@@ -136,7 +136,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 			wantText:  "02:40 UTC, the last record. If the cluster answered after that",
 		},
 		{disaster: "backup-of-running-node", lost: "N1,N2,N3", survivors: "[N1]", complete: "0-3", wantAction: RestoreBackups},
-		{disaster: "rules", lost: "N2,N3", survivors: "[N1]", complete: "0-3", rules: "[100,3]", wantAction: MakeRules},
+		{disaster: "rules", lost: "N2,N3", survivors: "[N1]", complete: "0-3", rules: "[100,3]", wantAction: RestoreRules},
 
 		{
 			disaster:     "provisioned-replacements",
@@ -144,7 +144,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 			change:       func(d disasterFixture) { d.remove("n1") },
 			survivors:    "[]",
 			replacements: "n2 n3",
-			wantAction:   StopStrangers,
+			wantAction:   StopReplacementServers,
 		},
 		{
 			disaster:     "provisioned-replacements",
@@ -180,7 +180,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 			survivors:    "[N1]",
 			replacements: "n2 n3",
 			complete:     "0-3",
-			wantAction:   MovePartitions,
+			wantAction:   DiscardCorruptPartitionStores,
 		},
 		{
 			disaster: "rules", variant: "each partition has a database",
@@ -189,7 +189,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 		},
 		{
 			disaster: "all-data-nodes-lost", variant: "a backup has nothing new", lost: "N2,N3,N4",
-			wantText: "was on N3 (n4) and N4 (n5).", survivors: "[N1 N5]", reusesStore: true, wantAction: AddMembers,
+			wantText: "was on N3 (n4) and N4 (n5).", survivors: "[N1 N5]", reusesStore: true, wantAction: AddMetadataMembers,
 		},
 		{disaster: "all-data-nodes-lost", variant: "most metadata servers are gone, too", lost: "N1,N2,N3,N4", survivors: "[N5]"},
 		{
@@ -210,19 +210,19 @@ func TestNewPlan_Disasters(t *testing.T) {
 			d.must(err)
 			var complete, empty []cluster.PartitionID
 			for _, p := range r.Partitions {
-				if !p.Cut {
+				if !p.Truncated {
 					complete = append(complete, p.Partition)
 				}
-				if p.Empty() {
+				if p.IsEmpty() {
 					empty = append(empty, p.Partition)
 				}
 			}
 			for what, got := range map[string][2]string{
-				"survivors":    {fmt.Sprint(r.Left), test.survivors},
-				"replacements": {strings.Join(r.dirPaths(OtherCluster, EmptyCopy), " "), test.replacements},
-				"complete":     {strings.Join(cluster.Ranges(complete), ", "), test.complete},
+				"survivors":    {fmt.Sprint(r.Survivors), test.survivors},
+				"replacements": {strings.Join(r.dirPaths(DirOtherCluster, DirEmpty), " "), test.replacements},
+				"complete":     {strings.Join(cluster.FormatRanges(complete), ", "), test.complete},
 				"rules":        {gjson.GetBytes(r.Files["rules.json"], "#.limits.concurrency").String(), test.rules},
-				"empty":        {strings.Join(cluster.Ranges(empty), ", "), test.empty},
+				"empty":        {strings.Join(cluster.FormatRanges(empty), ", "), test.empty},
 			} {
 				if got[0] != got[1] {
 					t.Errorf("%s: got %s, want %s\n%s", what, got[0], got[1], r.Headline)
@@ -338,9 +338,9 @@ func TestNewPlan_KeepsFingerprintThatLooksRounded(t *testing.T) {
 
 func TestDataDir_IsNewerThan(t *testing.T) {
 	for name, pair := range map[string][2]DataDir{
-		"the disk was replaced after the backup": {{Records: 9, Term: 3, Index: 70}, {Records: 900, Term: 2, Index: 40}},
-		"the metadata did not change":            {{Records: 901, Term: 2, Index: 40}, {Records: 900, Term: 2, Index: 40}},
-		"a recovery moved the metadata away":     {{Records: 901}, {Records: 900, Term: 2, Index: 40}},
+		"the disk was replaced after the backup": {{RecordCount: 9, Term: 3, Index: 70}, {RecordCount: 900, Term: 2, Index: 40}},
+		"the metadata did not change":            {{RecordCount: 901, Term: 2, Index: 40}, {RecordCount: 900, Term: 2, Index: 40}},
+		"a recovery moved the metadata away":     {{RecordCount: 901}, {RecordCount: 900, Term: 2, Index: 40}},
 	} {
 		if !pair[0].isNewerThan(&pair[1]) || pair[1].isNewerThan(&pair[0]) {
 			t.Errorf("%s: the older copy was preferred", name)

@@ -24,7 +24,7 @@ type dryRun struct {
 	before, after *snapshots.Snapshot
 	store         *snapshots.Snapshot // the current metadata: before or after
 	running       []cluster.NodeID    // initially, every node that may still be running
-	done          map[Kind]bool
+	done          map[ActionKind]bool
 	moved         []cluster.NodeID // nodes whose partition stores were moved away
 	violations    []string
 }
@@ -57,8 +57,8 @@ func dryRunPlan(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 	case r.reuseStore:
 		after.Nodes = before.Nodes
 	case after.Nodes == nil: // N1 registers itself
-		after.Nodes = new(snapshots.NodesConfiguration).With(&snapshots.Node{
-			ID: 1, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin, cluster.RoleHTTPIngress}, Storage: cluster.StorageReadWrite, Worker: cluster.WorkerActive,
+		after.Nodes = new(snapshots.NodesConfiguration).WithNodes(&snapshots.Node{
+			ID: 1, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin, cluster.RoleHTTPIngress}, StorageState: cluster.StorageReadWrite, WorkerState: cluster.WorkerActive,
 		})
 	}
 	p := &dryRun{
@@ -67,13 +67,13 @@ func dryRunPlan(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 		after:   after,
 		store:   r.capture,
 		running: r.nodeIDs(func(n *snapshots.Node) bool { return !r.isLost(n) }),
-		done:    make(map[Kind]bool),
+		done:    make(map[ActionKind]bool),
 	}
 	p.check(!p.isAvailable(), "the cluster only has to be started")
 	wantAvailable := false
 	for _, a := range r.Actions {
 		p.execute(a)
-		wantAvailable = wantAvailable || a.Answers
+		wantAvailable = wantAvailable || a.RestoresAvailability
 		p.check(p.isAvailable() == wantAvailable, "after %s, availability is %v", a.Kind, !wantAvailable)
 	}
 	p.check(wantAvailable, "the cluster never becomes available")
@@ -81,7 +81,7 @@ func dryRunPlan(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 		p.check(slices.Contains(p.running, n.ID), "%v does not run in the end", n)
 	}
 	if r.reuseStore {
-		votes, _ := p.scenarios()[0].Votes()
+		votes, _ := p.scenarios()[0].MetadataVoters()
 		p.check(votes == len(r.nodeIDs((*snapshots.Node).IsMetadataMember)), "%d metadata servers are left", votes)
 	}
 	for i := range r.Partitions {
@@ -94,15 +94,15 @@ func dryRunPlan(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 func (p *dryRun) scenarios() sim.Scenarios {
 	var ready, stopped []cluster.NodeID
 	for _, n := range p.store.Nodes.Registered(matchAll) {
-		if !slices.Contains(p.running, n.ID) || p.done[FillStore] && n.Storage == cluster.StorageDataLoss {
+		if !slices.Contains(p.running, n.ID) || p.done[FillStore] && n.StorageState == cluster.StorageDataLoss {
 			stopped = append(stopped, n.ID)
 		} else {
 			ready = append(ready, n.ID)
 		}
 	}
 	// no document shows that this cluster has an external metadata store
-	repair := sim.Repair{Nodes: ready, Majority: p.startsFromScratch()}
-	return sim.NewEvidence(p.store).Scenarios().After(&repair).Without(stopped...)
+	repair := sim.Repair{Nodes: ready, MetadataQuorum: p.startsFromScratch()}
+	return sim.NewEvidence(p.store).Scenarios().AfterRepair(&repair).Without(stopped...)
 }
 
 // isAvailable reports whether the metadata store and all partitions are available at the current
@@ -128,7 +128,7 @@ func (p *dryRun) updateNodes(ids []cluster.NodeID, change func(*snapshots.Node))
 	for _, id := range ids {
 		n := *p.after.Nodes.Get(id)
 		change(&n)
-		p.after.Nodes = p.after.Nodes.With(&n)
+		p.after.Nodes = p.after.Nodes.WithNodes(&n)
 	}
 }
 
@@ -139,7 +139,7 @@ func (p *dryRun) execute(a Action) {
 		nodes = []cluster.NodeID{1}
 	}
 	switch a.Kind {
-	case WriteFiles, LookForDisks, StopStrangers, KeepCopies, Compare:
+	case WriteFiles, ConfirmDisksLost, StopReplacementServers, SecureBackups, VerifyRecovery:
 	case StopSurvivors:
 		p.running = slices.DeleteFunc(p.running, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
 	case ChangeSettings:
@@ -148,22 +148,23 @@ func (p *dryRun) execute(a Action) {
 		}), func(n *snapshots.Node) {
 			n.Roles = slices.DeleteFunc(slices.Clone(n.Roles), func(role cluster.Role) bool { return role == cluster.RoleMetadataServer })
 		})
-	case RestoreBackups, MovePartitions, StartFirst:
-		p.check(p.done[KeepCopies], "%s changes the last copy of a disk", a.Kind)
+	case RestoreBackups, DiscardCorruptPartitionStores, StartFirst:
+		p.check(p.done[SecureBackups], "%s changes the last copy of a disk", a.Kind)
 		p.check(len(p.running) == 0, "%s while %v run", a.Kind, p.running)
-		if a.Kind == MovePartitions {
+		if a.Kind == DiscardCorruptPartitionStores {
 			p.moved = nodes
 		}
 		if a.Kind == StartFirst {
 			p.check(p.done[ChangeSettings], "an empty server makes a cluster by itself")
-			p.check(p.done[StopStrangers] || len(p.dirPaths(OtherCluster, EmptyCopy)) == 0, "replacement servers are still running")
+			p.check(p.done[StopReplacementServers] || len(p.dirPaths(DirOtherCluster, DirEmpty)) == 0,
+				"replacement servers are still running")
 			p.check(p.done[RestoreBackups] || len(p.survivorIDs(func(c *DataDir) bool { return c.isBackup })) == 0,
 				"a backup is not in place")
 			p.running = slices.Clone(nodes)
 		}
 	case FillStore:
 		p.fillStore()
-	case StartSurvivors, StartEmpty:
+	case StartSurvivors, StartReplacements:
 		p.check(p.done[FillStore], "%s with the old metadata", a.Kind)
 		if a.Kind == StartSurvivors {
 			p.running = nil
@@ -171,29 +172,30 @@ func (p *dryRun) execute(a Action) {
 		p.running = append(p.running, nodes...)
 		for _, id := range nodes {
 			n := p.after.Nodes.Get(id)
-			p.check(a.Kind != StartEmpty || n.Storage == cluster.StorageProvisioning, "%v starts empty as %s", id, n.Storage)
-			p.check(n.Storage != cluster.StorageDataLoss, "%v stays %s", id, n.Storage)
+			p.check(a.Kind != StartReplacements || n.StorageState == cluster.StorageProvisioning,
+				"%v starts empty as %s", id, n.StorageState)
+			p.check(n.StorageState != cluster.StorageDataLoss, "%v stays %s", id, n.StorageState)
 			p.check(!p.isLost(n) || !n.IsMetadataMember(), "%v votes, and has forgotten its votes", id)
 		}
-		p.check(a.Kind != StartEmpty || a.Answers || p.startsFromScratch() || p.done[SavePartitions],
+		p.check(a.Kind != StartReplacements || a.RestoresAvailability || p.startsFromScratch() || p.done[CreateSnapshots],
 			"new nodes begin with snapshots that the logs do not reach")
-	case AddMembers:
+	case AddMetadataMembers:
 		p.check(!slices.ContainsFunc(nodes, func(id cluster.NodeID) bool { return !slices.Contains(p.running, id) }),
 			"a metadata server that does not run is added")
-		p.updateNodes(nodes, func(n *snapshots.Node) { n.Metadata = cluster.MetadataMember })
+		p.updateNodes(nodes, func(n *snapshots.Node) { n.MetadataServerState = cluster.MetadataMember })
 	case SkipGaps, TrimLogs:
-		p.check(p.done[KeepCopies] && p.done[StartSurvivors], "%s comes too early", a.Kind)
+		p.check(p.done[SecureBackups] && p.done[StartSurvivors], "%s comes too early", a.Kind)
 		for _, t := range p.trims[a.Kind] {
 			latest := p.before.Repository.Get(cluster.PartitionID(t.log))
-			p.check(p.done[SavePartitions] || latest != nil && t.trimPoint <= latest.MinAppliedLSN,
+			p.check(p.done[CreateSnapshots] || latest != nil && t.trimPoint <= latest.MinAppliedLSN,
 				"no snapshot has log %d up to %d", t.log, t.trimPoint)
 			p.check(strings.Contains(string(p.Files[a.Kind.scriptName()]),
 				fmt.Sprintf("--trim-point %d %d\n", t.trimPoint, t.log)), "the script leaves out %v", t)
 		}
-	case SavePartitions, Register, MakeRules, Replicate:
+	case CreateSnapshots, RegisterServices, RestoreRules, RestoreReplication:
 		p.check(p.isAvailable(), "%s in an unavailable cluster", a.Kind)
-		p.check(p.done[KeepCopies], "%s lets Restate trim the last copy", a.Kind)
-		if a.Kind == Replicate && !p.startsFromScratch() {
+		p.check(p.done[SecureBackups], "%s lets Restate trim the last copy", a.Kind)
+		if a.Kind == RestoreReplication && !p.startsFromScratch() {
 			p.restoreReplication()
 		}
 	}
@@ -204,7 +206,7 @@ func (p *dryRun) execute(a Action) {
 func (p *dryRun) fillStore() {
 	p.check(p.done[StartFirst], "no server is running to reach the store")
 	if p.reuseStore {
-		p.check(p.done[KeepCopies], "the only copy of the metadata is overwritten")
+		p.check(p.done[SecureBackups], "the only copy of the metadata is overwritten")
 		p.check(p.scenarios().Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes, "the store is unavailable while %v run", p.running)
 	} else {
 		p.check(len(p.running) == 1, "the store is made while %v run", p.running)
@@ -213,9 +215,9 @@ func (p *dryRun) fillStore() {
 		id, _ := strconv.ParseUint(command[1], 10, 32)
 		p.updateNodes([]cluster.NodeID{cluster.NodeID(id)}, func(n *snapshots.Node) {
 			if command[2] == "" {
-				n.Metadata = cluster.MetadataStandby
+				n.MetadataServerState = cluster.MetadataStandby
 			} else {
-				n.Storage = cluster.StorageState(command[2])
+				n.StorageState = cluster.StorageState(command[2])
 			}
 		})
 	}
@@ -233,22 +235,24 @@ func (p *dryRun) restoreReplication() {
 // checkPartition checks that a partition starts from an existing store or snapshot, and that each
 // later segment's nodeset has only nodes that hold its records.
 func (p *dryRun) checkPartition(recoverable *RecoverablePartition) {
-	begin, log := recoverable.initial.State.Applied, p.after.Logs.Get(recoverable.initial.Log)
+	begin, log := recoverable.initial.State.AppliedLSN, p.after.Logs.Get(recoverable.initial.Log)
 	latest := p.before.Repository.Get(recoverable.Partition)
 	stored := slices.ContainsFunc(p.usedDirs, func(c *DataDir) bool {
-		return !slices.Contains(p.moved, c.node.ID) && c.partitions[recoverable.Partition].Applied == begin
+		return !slices.Contains(p.moved, c.node.ID) && c.partitions[recoverable.Partition].AppliedLSN == begin
 	})
 	p.check(begin == 0 || stored || latest != nil && latest.MinAppliedLSN <= begin,
 		"no store or snapshot has partition %d up to %d", recoverable.Partition, begin)
-	p.check(latest == nil || latest.MinAppliedLSN <= recoverable.Until, "partition %d ends before its snapshot", recoverable.Partition)
-	p.check(log.Segments[0].BaseLSN <= begin+1 && log.Tail().BaseLSN == recoverable.Until+1,
-		"log %d does not lead from %d to %d", log.ID, begin, recoverable.Until)
+	p.check(latest == nil || latest.MinAppliedLSN <= recoverable.RecoveredLSN, "partition %d ends before its snapshot",
+		recoverable.Partition)
+	p.check(log.Segments[0].BaseLSN <= begin+1 && log.Tail().BaseLSN == recoverable.RecoveredLSN+1,
+		"log %d does not lead from %d to %d", log.ID, begin, recoverable.RecoveredLSN)
 	for _, segment := range log.Segments[:len(log.Segments)-1] {
 		chain := p.before.Logs.Get(log.ID).Segments
 		old := chain[slices.IndexFunc(chain, func(s snapshots.Segment) bool { return s.Loglet == segment.Loglet })]
 		for _, id := range segment.Placement.Nodeset {
 			c := p.dirOf(id)
-			p.check(c != nil && c.Records > 0 && slices.Contains(old.Placement.Nodeset, id) && old.BaseLSN == segment.BaseLSN, "%v has nothing of %v", id, segment.Loglet)
+			p.check(c != nil && c.RecordCount > 0 && slices.Contains(old.Placement.Nodeset, id) &&
+				old.BaseLSN == segment.BaseLSN, "%v has nothing of %v", id, segment.Loglet)
 		}
 	}
 	for _, c := range p.usedDirs {
@@ -275,7 +279,7 @@ func TestNewPlan_EveryActionIsNecessary(t *testing.T) {
 		all := r.Actions
 		for i, a := range all {
 			r.Actions = slices.Delete(slices.Clone(all), i, i+1)
-			harmless := slices.Contains([]Kind{LookForDisks, Replicate, Compare}, a.Kind)
+			harmless := slices.Contains([]ActionKind{ConfirmDisksLost, RestoreReplication, VerifyRecovery}, a.Kind)
 			if violations := dryRunPlan(t, r, s); harmless != (len(violations) == 0) {
 				t.Errorf("%s without %s: %q", disaster, a.Kind, violations)
 			}

@@ -28,9 +28,9 @@ func (r *Plan) chooseInitialPlacement() error {
 		startsEmpty := func(n *snapshots.Node) bool {
 			return r.needsReplacement(n) || role == cluster.RoleLogServer && r.hasWipedLogStore(n)
 		}
-		ids := r.survivorIDs(func(c *DataDir) bool { return c.node.Has(role) && !startsEmpty(c.node) })
+		ids := r.survivorIDs(func(c *DataDir) bool { return c.node.HasRole(role) && !startsEmpty(c.node) })
 		if len(ids) == 0 {
-			ids = r.nodeIDs(func(n *snapshots.Node) bool { return n.Has(role) && startsEmpty(n) })
+			ids = r.nodeIDs(func(n *snapshots.Node) bool { return n.HasRole(role) && startsEmpty(n) })
 		}
 		members := s.Nodes.Members(ids)
 		for i := range members {
@@ -137,7 +137,7 @@ func (r *Plan) buildDocuments() ([]seed.Document, error) {
 		return docs, nil
 	}
 	var text bytes.Buffer
-	if err := load.Print(&text, s.Nodes.Document); err != nil {
+	if err := load.PrintDocument(&text, s.Nodes.Document); err != nil {
 		return nil, err
 	}
 	nodes, err := seed.RewriteNodesConfig(text.Bytes(), r.storageStateChanges())
@@ -148,11 +148,11 @@ func (r *Plan) buildDocuments() ([]seed.Document, error) {
 // changes.
 func (r *Plan) storageStateChanges() map[cluster.NodeID]cluster.StorageState {
 	states := make(map[cluster.NodeID]cluster.StorageState)
-	for _, n := range r.capture.Nodes.Registered(func(n *snapshots.Node) bool { return n.Storage != cluster.StorageProvisioning }) {
+	for _, n := range r.capture.Nodes.Registered(func(n *snapshots.Node) bool { return n.StorageState != cluster.StorageProvisioning }) {
 		if r.needsReplacement(n) || r.hasWipedLogStore(n) {
 			states[n.ID] = cluster.StorageProvisioning
 			// the node was being decommissioned, but is needed again
-		} else if slices.Contains(r.logServers.Nodes, n.ID) && n.Storage != cluster.StorageReadWrite {
+		} else if slices.Contains(r.logServers.Nodes, n.ID) && n.StorageState != cluster.StorageReadWrite {
 			states[n.ID] = cluster.StorageReadWrite
 		}
 	}

@@ -52,14 +52,14 @@ func (r *Plan) missingInputs(fsys fs.FS) (missing []message.Message) {
 	request := func(template message.Template, values ...any) {
 		missing = append(missing, newMessage(template, values...))
 	}
-	if !pathExists(fsys, snapshotRepositoryDir) && !s.Captured(documents.SnapshotRepository) {
+	if !pathExists(fsys, snapshotRepositoryDir) && !s.IsFullyCaptured(documents.SnapshotRepository) {
 		request("Copy the snapshot repository into a folder {} beside the data directories, or make that folder if the cluster had no snapshots.", snapshotRepositoryDir)
 	}
 	for _, id := range r.unaccountedNodes() {
 		request("Copy the data directory of {}. If its disk is gone for good, name it with --lost.", s.Nodes.Get(id))
 	}
 	for _, c := range r.usedDirs {
-		if !pathExists(fsys, c.Folder, logStoreDir) && c.node.Has(cluster.RoleLogServer) {
+		if !pathExists(fsys, c.Path, logStoreDir) && c.node.HasRole(cluster.RoleLogServer) {
 			request("Copy the folder {} of {}, or make an empty one if its disk has none.", logStoreDir, c.node)
 		}
 	}
@@ -67,7 +67,7 @@ func (r *Plan) missingInputs(fsys fs.FS) (missing []message.Message) {
 	switch reason := metadataDefect(s); {
 	case reason == "":
 	case len(metadataServers) > 0:
-		request("Copy the whole folder {} of {}: {}.", metadataServerDir, wording.Or(metadataServers), reason)
+		request("Copy the whole folder {} of {}: {}.", metadataServerDir, wording.JoinOr(metadataServers), reason)
 	default:
 		request("Copy the whole metadata again: {}.", reason)
 	}
@@ -81,10 +81,10 @@ func metadataDefect(s *snapshots.Snapshot) string {
 		if store.Raft == nil {
 			continue
 		}
-		dir := store.Raft.Members[store.Raft.Used].Directory
+		dir := store.Raft.Members[store.Raft.SourceMember].Directory
 		for i := range store.Problems {
 			p := &store.Problems[i]
-			if !p.Torn && (p.Source == "" || strings.HasPrefix(p.Source, dir)) {
+			if !p.TornWrite && (p.Source == "" || strings.HasPrefix(p.Source, dir)) {
 				return p.Error()
 			}
 		}
@@ -98,7 +98,7 @@ func metadataDefect(s *snapshots.Snapshot) string {
 			return fmt.Sprintf("it has no log %d", p.Log)
 		}
 		for i := range log.Segments {
-			if log.Segments[i].Undecodable() || i > 0 && log.Segments[i].BaseLSN < log.Segments[i-1].BaseLSN {
+			if log.Segments[i].IsUndecodable() || i > 0 && log.Segments[i].BaseLSN < log.Segments[i-1].BaseLSN {
 				return fmt.Sprintf("a segment of log %d cannot be read", p.Log)
 			}
 		}
@@ -178,18 +178,18 @@ func (r *Plan) planPartitions(fsys fs.FS) (missing []message.Message, err error)
 		return missing, err
 	}
 	missingWithoutBackups, err := withoutBackups.computeRecoverable(fsys, table)
-	same := func(a, b RecoverablePartition) bool { return a.Until == b.Until }
+	same := func(a, b RecoverablePartition) bool { return a.RecoveredLSN == b.RecoveredLSN }
 	if err != nil || len(missingWithoutBackups) > len(missing) ||
 		len(missing) == 0 && !slices.EqualFunc(r.Partitions, withoutBackups.Partitions, same) {
 		return missing, nil //nolint:nilerr // the disks alone are not enough
 	}
 	for _, c := range r.usedDirs {
 		if c.isBackup {
-			c.Use = OldCopy
+			c.Use = DirSuperseded
 		}
 	}
 	*r = withoutBackups
-	r.Left = r.survivorIDs(matchAll)
+	r.Survivors = r.survivorIDs(matchAll)
 	return missingWithoutBackups, nil
 }
 
@@ -202,7 +202,7 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 	for _, d := range s.Documents {
 		if d.Kind == documents.RuleBook || d.Kind == documents.SchemaRegistry && !s.CompactSchema {
 			var text bytes.Buffer
-			if err := load.Print(&text, d); err != nil {
+			if err := load.PrintDocument(&text, d); err != nil {
 				return nil, err
 			}
 			r.adoptIfNewer(&seed.Document{Key: d.Key(), Text: text.Bytes(), Version: d.Version})
@@ -212,7 +212,7 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 	for i, p := range table {
 		partitions[i].Partition = p
 		for _, c := range r.usedDirs {
-			if known := c.partitions[p.ID]; known.Applied > partitions[i].State.Applied {
+			if known := c.partitions[p.ID]; known.AppliedLSN > partitions[i].State.AppliedLSN {
 				partitions[i].State = known
 			}
 		}
@@ -221,51 +221,51 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 	if err != nil {
 		return []message.Message{newMessage("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the error begins with what to copy
 	}
-	r.Partitions, r.trims = nil, make(map[Kind][]logTrim)
+	r.Partitions, r.trims = nil, make(map[ActionKind][]logTrim)
 	for _, p := range partitions {
 		log, latest := s.Logs.Get(p.Log), s.Repository.Get(p.ID)
 		recoverable := logs.replay(p, log)
 		r.adoptPartitionMetadata(p.State)
-		if latest != nil && p.State.Applied < latest.MinAppliedLSN {
+		if latest != nil && p.State.AppliedLSN < latest.MinAppliedLSN {
 			snapshotState, err := readLatestSnapshot(s, fsys, latest)
 			if err == nil {
 				r.adoptPartitionMetadata(snapshotState)
 			}
-			if recoverable.Cut || recoverable.Until < latest.MinAppliedLSN {
+			if recoverable.Truncated || recoverable.RecoveredLSN < latest.MinAppliedLSN {
 				if err != nil {
 					return nil, err
 				}
 				p.State = snapshotState
 				recoverable = logs.replay(p, log)
-				if recoverable.Until == snapshotState.Applied {
-					recoverable.Saved = &latest.CreatedAt
+				if recoverable.RecoveredLSN == snapshotState.AppliedLSN {
+					recoverable.SnapshotTime = &latest.CreatedAt
 				}
 			}
 		}
 		r.planCatchUp(&recoverable.initial, latest, logs)
 		switch {
-		case !recoverable.Cut || latest != nil:
+		case !recoverable.Truncated || latest != nil:
 		case s.Repository != nil && slices.ContainsFunc(s.Repository.Stored, func(stored *repository.StoredSnapshot) bool {
 			return stored.Partition == p.ID
 		}):
 			missing = append(missing, newMessage("Copy latest.json of partition {}: Restate does not find its snapshots without it. If it is lost, too, leave them out.", p.ID))
-		case recoverable.Empty() && logs.wasTrimmed(log) && !pathExists(fsys, snapshotRepositoryDir, fmt.Sprint(p.ID)):
+		case recoverable.IsEmpty() && logs.wasTrimmed(log) && !pathExists(fsys, snapshotRepositoryDir, fmt.Sprint(p.ID)):
 			missing = append(missing, newMessage("Copy the snapshots of partition {} into {}/{}: its log was trimmed, so that there are some. If they are lost, too, make that folder.", p.ID, snapshotRepositoryDir, p.ID))
 		}
 		if e := s.Epoch(p.ID); e != nil {
 			known := &recoverable.initial.State
 			known.Epoch = max(known.Epoch, e.Epoch)
-			known.Version = max(known.Version, e.Document.Version)
+			known.EpochMetadataVersion = max(known.EpochMetadataVersion, e.Document.Version)
 			if e.Current != nil {
-				known.Replicas = max(known.Replicas, e.Current.Version)
+				known.ReplicaSetVersion = max(known.ReplicaSetVersion, e.Current.Version)
 			}
 		}
 		r.Partitions = append(r.Partitions, recoverable)
 	}
-	if slices.ContainsFunc(r.Partitions, func(p RecoverablePartition) bool { return p.Cut }) {
+	if slices.ContainsFunc(r.Partitions, func(p RecoverablePartition) bool { return p.Truncated }) {
 		for _, c := range r.usedDirs {
 			// there is no better copy of a corrupt backup to ask for
-			if c.partitionsErr != nil && c.node.Has(cluster.RoleWorker) && !(c.hasCorruptPartitions() && c.isBackup) {
+			if c.partitionsErr != nil && c.node.HasRole(cluster.RoleWorker) && !(c.hasCorruptPartitions() && c.isBackup) {
 				missing = append(missing,
 					newMessage("Copy the whole folder {} of {}: {}. If its disk has no better one, move that away there, and leave an empty folder here.", partitionStoreDir, c.node, c.partitionsErr))
 			}
@@ -283,13 +283,13 @@ func (r *Plan) planCatchUp(p *seed.Partition, latest *repository.LatestSnapshot,
 	if latest != nil {
 		snapshotLSN = latest.MinAppliedLSN
 	}
-	applied := func(c *DataDir) cluster.LSN { return c.partitions[p.ID].Applied }
+	applied := func(c *DataDir) cluster.LSN { return c.partitions[p.ID].AppliedLSN }
 	kind, until := SkipGaps, snapshotLSN
 	p.Workers = r.survivorIDs(func(c *DataDir) bool {
-		return c.node.Has(cluster.RoleWorker) && applied(c) > 0 && applied(c) == p.State.Applied
+		return c.node.HasRole(cluster.RoleWorker) && applied(c) > 0 && applied(c) == p.State.AppliedLSN
 	})
 	if len(p.Workers) > 0 {
-		kind, until = TrimLogs, p.State.Applied
+		kind, until = TrimLogs, p.State.AppliedLSN
 	}
 	if len(p.ReplaySegments) == 0 {
 		return
@@ -301,7 +301,7 @@ func (r *Plan) planCatchUp(p *seed.Partition, latest *repository.LatestSnapshot,
 		if _, hasStore := c.partitions[p.ID]; hasStore {
 			startLSN = applied(c)
 		}
-		return c.node.Has(cluster.RoleWorker) && oldest <= startLSN+1 && startLSN < until
+		return c.node.HasRole(cluster.RoleWorker) && oldest <= startLSN+1 && startLSN < until
 	}
 	if slices.ContainsFunc(r.usedDirs, wouldStall) {
 		r.trims[kind] = append(r.trims[kind], logTrim{p.Log, until})
@@ -311,9 +311,10 @@ func (r *Plan) planCatchUp(p *seed.Partition, latest *repository.LatestSnapshot,
 // adoptPartitionMetadata adopts the schema registry and rule book of a partition store if they are
 // the newest so far. It ignores a registry in the compact encoding, which can be decoded only in
 // part.
-func (r *Plan) adoptPartitionMetadata(p datadir.Partition) {
-	for kind, payload := range map[documents.Kind][]byte{documents.SchemaRegistry: p.Services, documents.RuleBook: p.Rules} {
-		if value, err := valuejson.New(string(kind), payload); err == nil && value.Err == nil && payload[0] != valuejson.CodecSchema {
+func (r *Plan) adoptPartitionMetadata(p datadir.PartitionState) {
+	for kind, payload := range map[documents.Kind][]byte{documents.SchemaRegistry: p.SchemaRegistry, documents.RuleBook: p.RuleBook} {
+		if value, err := valuejson.Render(string(kind), payload); err == nil && value.Err == nil &&
+			payload[0] != valuejson.CodecCompactSchema {
 			r.adoptIfNewer(&seed.Document{Key: string(kind), Text: value.Text, Version: cluster.Version(value.Version)})
 		}
 	}
@@ -344,12 +345,12 @@ func (r *Plan) describeDataLoss() (sentences []message.Message) {
 	var last, oldest time.Time
 	var lostRecords uint64
 	for _, p := range r.Partitions {
-		switch end := p.End(); {
-		case p.Empty():
+		switch end := p.RecoveryPoint(); {
+		case p.IsEmpty():
 			empty = append(empty, p.Partition)
-		case p.Gone > 0:
-			knownLoss, lostRecords = append(knownLoss, p.Partition), lostRecords+min(p.Gone, math.MaxInt32)
-		case p.Cut:
+		case p.LostRecords > 0:
+			knownLoss, lostRecords = append(knownLoss, p.Partition), lostRecords+min(p.LostRecords, math.MaxInt32)
+		case p.Truncated:
 			if len(unknownLoss) == 0 || end.Before(oldest) {
 				oldest = end
 			}
@@ -370,7 +371,7 @@ func (r *Plan) describeDataLoss() (sentences []message.Message) {
 		if t.IsZero() {
 			return otherwise
 		}
-		return wording.Minute(t) + more
+		return wording.DateTime(t) + more
 	}
 	addSentence(complete, "{Partition} {keeps|keep} everything up to {}. If the cluster answered after that, the rest is lost.", upTo(last, ", the last record", "the last record"))
 	addSentence(knownLoss, "{Partition} {loses|lose} at least {its|their} last {}: an earlier one is missing.",

@@ -18,23 +18,24 @@ import (
 // or Files. If no recovery is possible, the error wraps ErrNoRecovery.
 func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request) (*Plan, error) {
 	r := &Plan{
-		Heading: analyze.NewHeading(version, s), Fingerprint: s.Fingerprint().String(), Lost: []cluster.NodeID{}, Left: []cluster.NodeID{},
-		Copies: []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []remediation.Step{}, Actions: []Action{},
-		Gaps: analyze.GapsOf(s), capture: s,
+		Header: analyze.NewHeader(version, s), Fingerprint: s.Fingerprint().String(), Lost: []cluster.NodeID{},
+		Survivors: []cluster.NodeID{},
+		DataDirs:  []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []remediation.Step{}, Actions: []Action{},
+		Gaps: analyze.ListGaps(s), capture: s,
 	}
 	if s.Nodes != nil {
-		r.Copies = classifyDataDirs(s, fsys)
+		r.DataDirs = classifyDataDirs(s, fsys)
 	} else if len(s.Stores)+len(s.Markers) > 0 {
 		return nil, fmt.Errorf(`%w disks without their metadata. Add the folder %s of a node, a copy of the bucket, or what "etcdctl snapshot save" writes. `+
 			"If the metadata is lost, too, name the snapshots alone", ErrNoRecovery, metadataServerDir)
 	}
-	if s.Nodes != nil || s.OnlyRepository() {
+	if s.Nodes != nil || s.HasOnlyRepository() {
 		if err := r.identifyCluster(); err != nil {
 			return nil, err
 		}
 	}
-	if !r.capture.OnlyRepository() {
-		declaredLost, err := analyze.NodesOf(s, request.Lost)
+	if !r.capture.HasOnlyRepository() {
+		declaredLost, err := analyze.ResolveNodeSelectors(s, request.Lost)
 		if err != nil {
 			return nil, err
 		}

@@ -27,24 +27,26 @@ type RecoverablePartition struct {
 	// RecoveredLSN is the LSN up to which all records are preserved. LastRecordTime is when the
 	// last preserved record was written; nil if unknown. LostRecords is the number of records after
 	// RecoveredLSN; 0 if the end of the log is unknown.
-	Until cluster.LSN `json:"until"`
-	Last  *time.Time  `json:"last"`
-	Gone  uint64      `json:"gone"`
+	RecoveredLSN   cluster.LSN `json:"until"`
+	LastRecordTime *time.Time  `json:"last"`
+	LostRecords    uint64      `json:"gone"`
 	// Truncated is set if records after RecoveredLSN are lost, or may be.
-	Cut bool `json:"cut"`
+	Truncated bool `json:"cut"`
 	// SnapshotTime is the creation time of the snapshot that the recovered state ends with; nil if
 	// it ends with a log record or a node's partition store.
-	Saved *time.Time `json:"saved"`
+	SnapshotTime *time.Time `json:"saved"`
 
 	initial seed.Partition
 }
 
 // IsEmpty reports whether all data of the partition is lost.
-func (p *RecoverablePartition) Empty() bool { return p.Cut && p.Until == 0 }
+func (p *RecoverablePartition) IsEmpty() bool { return p.Truncated && p.RecoveredLSN == 0 }
 
 // RecoveryPoint returns the time up to which the partition's data is preserved, or the zero time if
 // that is unknown.
-func (p *RecoverablePartition) End() time.Time { return *cmp.Or(p.Saved, p.Last, new(time.Time)) }
+func (p *RecoverablePartition) RecoveryPoint() time.Time {
+	return *cmp.Or(p.SnapshotTime, p.LastRecordTime, new(time.Time))
+}
 
 // survivingLogs is the union of the log data in the usable data directories.
 type survivingLogs struct {
@@ -70,13 +72,14 @@ func readSurvivingLogs(fsys fs.FS, dirs []*DataDir, partitions []seed.Partition,
 	for _, p := range partitions {
 		if log := logs.Get(p.Log); log != nil {
 			for i := range log.Segments {
-				from[log.Segments[i].Loglet] = max(offsetAfter(&log.Segments[i], p.State.Applied), 2) - 1
+				from[log.Segments[i].Loglet] = max(offsetAfter(&log.Segments[i], p.State.AppliedLSN), 2) - 1
 			}
 		}
 	}
 	hasOriginalDisk := slices.ContainsFunc(dirs, func(c *DataDir) bool { return !c.isBackup })
 	for _, c := range dirs {
-		if c.logServer == nil || !c.node.Has(cluster.RoleLogServer) || c.Records == 0 && c.node.Storage == cluster.StorageDataLoss {
+		if c.logServer == nil || !c.node.HasRole(cluster.RoleLogServer) ||
+			c.RecordCount == 0 && c.node.StorageState == cluster.StorageDataLoss {
 			continue
 		}
 		l.nodes = append(l.nodes, c.node.ID)
@@ -88,12 +91,12 @@ func readSurvivingLogs(fsys fs.FS, dirs []*DataDir, partitions []seed.Partition,
 			l.tails[id] = max(l.tails[id], loglet.LocalTail, uint64(loglet.KnownGlobalTail))
 			l.trimPoints[id] = max(l.trimPoints[id], uint64(loglet.TrimPoint))
 		}
-		records, err := datadir.Records(fsys, c.logServer.Name, from)
+		records, err := datadir.ReadRecords(fsys, c.logServer.Name, from)
 		if err != nil {
 			return nil, fmt.Errorf("the whole folder %s of %v: %w", logStoreDir, c.node, err)
 		}
 		for id, more := range records {
-			l.records[id] = datadir.InOrder(append(l.records[id], more...))
+			l.records[id] = datadir.SortAndDedupRecords(append(l.records[id], more...))
 		}
 	}
 	return l, nil
@@ -111,7 +114,7 @@ func offsetAfter(segment *snapshots.Segment, lsn cluster.LSN) uint64 {
 // replay computes how far partition p can advance from its applied LSN through the surviving
 // records, up to the first gap. log is the partition's log, or nil if unknown.
 func (l *survivingLogs) replay(p seed.Partition, log *snapshots.Log) RecoverablePartition {
-	result := RecoverablePartition{Partition: p.ID, Until: p.State.Applied}
+	result := RecoverablePartition{Partition: p.ID, RecoveredLSN: p.State.AppliedLSN}
 	// tailKnown: the inputs show where the log ends
 	contiguous, tailKnown := log != nil && len(log.Segments) > 0, true
 	for loglet, tail := range l.tails {
@@ -136,35 +139,36 @@ func (l *survivingLogs) replay(p seed.Partition, log *snapshots.Log) Recoverable
 		if !last {
 			end = uint64(log.Segments[i+1].BaseLSN-segment.BaseLSN) + 1
 		}
-		first := offsetAfter(segment, result.Until)
+		first := offsetAfter(segment, result.RecoveredLSN)
 		next := first
 		inNodeset := func(nodes []cluster.NodeID) bool {
 			return slices.ContainsFunc(segment.Placement.Nodeset, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
 		}
 		tailKnown = tailKnown && (!last || inNodeset(l.upToDateNodes))
 		// trimmed records count as lost on all nodes
-		contiguous = contiguous && result.Until+1 >= segment.BaseLSN && (next >= end || inNodeset(l.nodes) && next > l.trimPoints[id])
+		contiguous = contiguous && result.RecoveredLSN+1 >= segment.BaseLSN &&
+			(next >= end || inNodeset(l.nodes) && next > l.trimPoints[id])
 		records := l.records[id]
 		at, _ := slices.BinarySearchFunc(records, first, func(r datadir.Record, offset uint64) int { return cmp.Compare(r.Offset, offset) })
 		for ; contiguous && next < end && at < len(records) && records[at].Offset == next; at++ {
 			next++
 		}
 		if next > first {
-			result.Until = segment.BaseLSN + cluster.LSN(next) - 2
+			result.RecoveredLSN = segment.BaseLSN + cluster.LSN(next) - 2
 			p.ReplaySegments = append(p.ReplaySegments, *segment)
 		}
-		if at > 0 && records[at-1].Offset == next-1 && records[at-1].Written > 0 {
-			last := time.Unix(0, int64(min(records[at-1].Written, math.MaxInt64))).UTC()
-			result.Last = &last
+		if at > 0 && records[at-1].Offset == next-1 && records[at-1].CreatedAtNanos > 0 {
+			last := time.Unix(0, int64(min(records[at-1].CreatedAtNanos, math.MaxInt64))).UTC()
+			result.LastRecordTime = &last
 		}
 		// a partition store can be ahead of the surviving log
-		contiguous = contiguous && next >= end && (!last || result.Until < segment.BaseLSN+cluster.LSN(end)-1)
-		result.Gone += max(end, next) - next
+		contiguous = contiguous && next >= end && (!last || result.RecoveredLSN < segment.BaseLSN+cluster.LSN(end)-1)
+		result.LostRecords += max(end, next) - next
 	}
 	if !tailKnown {
-		result.Gone = 0
+		result.LostRecords = 0
 	}
-	result.Cut, p.LastLSN = !contiguous || !tailKnown, result.Until
+	result.Truncated, p.LastLSN = !contiguous || !tailKnown, result.RecoveredLSN
 	result.initial = p
 	return result
 }
@@ -178,8 +182,8 @@ func (l *survivingLogs) wasTrimmed(log *snapshots.Log) bool {
 // readLatestSnapshot verifies that a partition's latest snapshot is complete, and reads its state
 // from the SST files, because the snapshot's metadata has only a lower bound of the applied LSN.
 // Errors wrap ErrNoRecovery.
-func readLatestSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.LatestSnapshot) (p datadir.Partition, err error) {
-	fail := func(what string) (datadir.Partition, error) {
+func readLatestSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.LatestSnapshot) (p datadir.PartitionState, err error) {
+	fail := func(what string) (datadir.PartitionState, error) {
 		return p, fmt.Errorf("%w without the whole newest snapshot of partition %d: %s. Copy the snapshot repository, and ask again", ErrNoRecovery, latest.Partition, what)
 	}
 	at := slices.IndexFunc(s.Repository.Stored, func(stored *repository.StoredSnapshot) bool {
@@ -195,13 +199,13 @@ func readLatestSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.La
 			return fail(path.Base(file.Name) + " is missing, or was cut off")
 		}
 	}
-	p, err = datadir.Snapshot(fsys, folder, latest.Partition)
+	p, err = datadir.ReadPartitionSnapshot(fsys, folder, latest.Partition)
 	switch {
 	case err != nil:
 		return fail(err.Error())
-	case len(stored.Files) == 0, p.Applied < max(latest.MinAppliedLSN, stored.MinAppliedLSN), p.Applied == cluster.MaxLSN:
+	case len(stored.Files) == 0, p.AppliedLSN < max(latest.MinAppliedLSN, stored.MinAppliedLSN), p.AppliedLSN == cluster.MaxLSN:
 		return fail(fmt.Sprintf("its tables end at LSN %d, and metadata.json describes %d tables up to LSN %d",
-			p.Applied, len(stored.Files), stored.MinAppliedLSN))
+			p.AppliedLSN, len(stored.Files), stored.MinAppliedLSN))
 	case stored.Fingerprint != latest.Fingerprint:
 		return fail("latest.json and metadata.json are of different clusters")
 	}

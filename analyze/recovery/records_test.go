@@ -42,7 +42,7 @@ func TestReplay_StopsAtFirstMissingRecord(t *testing.T) {
 			for offset := 1; offset <= size; offset, next = offset+1, next+1 {
 				// always keep the last record, which marks the end of the log
 				if last := offset == size && i == len(sizes)-1; last || rapid.IntRange(0, 19).Draw(t, "kept") > 0 {
-					l.records[id] = append(l.records[id], datadir.Record{Offset: uint64(offset), Written: uint64(next)})
+					l.records[id] = append(l.records[id], datadir.Record{Offset: uint64(offset), CreatedAtNanos: uint64(next)})
 					l.tails[id] = uint64(offset) + 1
 					if !broken && next == until+1 {
 						until = next
@@ -52,15 +52,15 @@ func TestReplay_StopsAtFirstMissingRecord(t *testing.T) {
 				}
 			}
 		}
-		p := l.replay(seed.Partition{Partition: snapshots.Partition{Log: log}, State: datadir.Partition{Applied: start}}, &snapshots.Log{
+		p := l.replay(seed.Partition{Partition: snapshots.Partition{Log: log}, State: datadir.PartitionState{AppliedLSN: start}}, &snapshots.Log{
 			ID:       log,
 			Segments: chain,
 		})
-		if p.Until != until || p.Gone != uint64(max(next-1, until)-until) || p.Cut != (until != next-1) {
-			t.Fatalf("up to %d with %d gone (cut: %v), and it is up to %d of %d", p.Until, p.Gone, p.Cut, until, next-1)
+		if p.RecoveredLSN != until || p.LostRecords != uint64(max(next-1, until)-until) || p.Truncated != (until != next-1) {
+			t.Fatalf("up to %d with %d gone (cut: %v), and it is up to %d of %d", p.RecoveredLSN, p.LostRecords, p.Truncated, until, next-1)
 		}
-		if p.Last != nil && p.Last.UnixNano() != int64(until) {
-			t.Fatalf("the last record is of %d, and not %d", p.Last.UnixNano(), until)
+		if p.LastRecordTime != nil && p.LastRecordTime.UnixNano() != int64(until) {
+			t.Fatalf("the last record is of %d, and not %d", p.LastRecordTime.UnixNano(), until)
 		}
 		read := until > start // the partition must read segments to get from start to until
 		if read != (len(p.initial.ReplaySegments) > 0) || read && p.initial.ReplaySegments[0].BaseLSN > start+1 ||
@@ -75,8 +75,8 @@ func TestReplay_StopsAtFirstMissingRecord(t *testing.T) {
 func TestReplay_StartsAtAppliedLSN(t *testing.T) {
 	r := snapshots.NewReader("")
 	made := testcluster.Cluster{Logs: 1, Segments: 1}
-	r.File(text.FromBytes("bifrost_config.json", made.LogsConfig()), "", false)
-	r.File(text.FromBytes("partition_table.json", made.PartitionTable()), "", false)
+	r.ReadFile(text.FromBytes("bifrost_config.json", made.LogsConfig()), "", false)
+	r.ReadFile(text.FromBytes("partition_table.json", made.PartitionTable()), "", false)
 	s := r.Snapshot()
 	segment := s.Logs.Get(0).Tail()
 	for _, test := range []struct {
@@ -103,9 +103,9 @@ func TestReplay_StartsAtAppliedLSN(t *testing.T) {
 				l.records[id] = append(l.records[id], datadir.Record{Offset: offset})
 			}
 		}
-		begin := seed.Partition{Partition: *s.Partitions.Get(0), State: datadir.Partition{Applied: test.applied}}
-		if p := l.replay(begin, s.Logs.Get(0)); p.Until != test.until ||
-			p.Gone != uint64(max(test.until, 100)-test.until) || p.Cut != test.truncated {
+		begin := seed.Partition{Partition: *s.Partitions.Get(0), State: datadir.PartitionState{AppliedLSN: test.applied}}
+		if p := l.replay(begin, s.Logs.Get(0)); p.RecoveredLSN != test.until ||
+			p.LostRecords != uint64(max(test.until, 100)-test.until) || p.Truncated != test.truncated {
 			t.Errorf("%+v: got %+v", test, p)
 		}
 	}
@@ -130,7 +130,7 @@ func TestReplay_UnknownTail(t *testing.T) {
 			records:       records,
 		},
 	} {
-		if p := l.replay(seed.Partition{}, log); p.Until != 1 || !p.Cut {
+		if p := l.replay(seed.Partition{}, log); p.RecoveredLSN != 1 || !p.Truncated {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
@@ -139,15 +139,15 @@ func TestReplay_UnknownTail(t *testing.T) {
 		Loglet:    id + 1,
 		Placement: log.Segments[0].Placement,
 	})}
-	if p := new(survivingLogs).replay(seed.Partition{}, sealed); p.Gone != 0 || !p.Cut {
+	if p := new(survivingLogs).replay(seed.Partition{}, sealed); p.LostRecords != 0 || !p.Truncated {
 		t.Errorf("lost records are counted although no node has the open segment: %+v", p)
 	}
 	local := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1, Kind: snapshots.Local}}}
-	if p := new(survivingLogs).replay(seed.Partition{}, local); !p.Cut {
+	if p := new(survivingLogs).replay(seed.Partition{}, local); !p.Truncated {
 		t.Errorf("a local segment counts as read: %+v", p)
 	}
 	stray := &survivingLogs{nodes: []cluster.NodeID{2}, tails: map[cluster.LogletID]uint64{id: 2}, records: records}
-	if p := stray.replay(seed.Partition{}, log); p.Until != 0 || !p.Cut {
+	if p := stray.replay(seed.Partition{}, log); p.RecoveredLSN != 0 || !p.Truncated {
 		t.Errorf("a node outside of the nodeset counts: %+v", p)
 	}
 }
@@ -170,16 +170,16 @@ func TestPlanCatchUp_TrimsForLaggingWorkers(t *testing.T) {
 		{[]cluster.LSN{200, 150}, 200, 0, "[N1] map[trim-logs:[{0 200}]]"},
 		{[]cluster.LSN{none, 200}, 200, 0, "[N2] map[trim-logs:[{0 200}]]"},
 	} {
-		r := &Plan{trims: make(map[Kind][]logTrim)}
+		r := &Plan{trims: make(map[ActionKind][]logTrim)}
 		for i, applied := range test.stores {
 			node := &snapshots.Node{ID: cluster.NodeID(i + 1), Roles: []cluster.Role{cluster.RoleWorker}}
 			r.usedDirs = append(r.usedDirs,
-				&DataDir{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {Applied: applied}}})
+				&DataDir{node: node, partitions: map[cluster.PartitionID]datadir.PartitionState{0: {AppliedLSN: applied}}})
 			if applied == none {
 				clear(r.usedDirs[i].partitions)
 			}
 		}
-		p := &seed.Partition{State: datadir.Partition{Applied: test.startLSN}, ReplaySegments: []snapshots.Segment{{BaseLSN: 50}}}
+		p := &seed.Partition{State: datadir.PartitionState{AppliedLSN: test.startLSN}, ReplaySegments: []snapshots.Segment{{BaseLSN: 50}}}
 		latest := new(repository.LatestSnapshot)
 		latest.MinAppliedLSN = 120
 		r.planCatchUp(p, latest, &survivingLogs{trimPoints: map[cluster.LogletID]uint64{0: test.trimmed}})
@@ -194,12 +194,15 @@ func TestPlanCatchUp_TrimsForLaggingWorkers(t *testing.T) {
 func TestPlanCatchUp_TrimsForEmptyStore(t *testing.T) {
 	node := &snapshots.Node{ID: 1, Roles: []cluster.Role{cluster.RoleWorker}}
 	r := &Plan{
-		trims:    make(map[Kind][]logTrim),
-		usedDirs: []*DataDir{{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {}}}},
+		trims:    make(map[ActionKind][]logTrim),
+		usedDirs: []*DataDir{{node: node, partitions: map[cluster.PartitionID]datadir.PartitionState{0: {}}}},
 	}
 	latest := new(repository.LatestSnapshot)
 	latest.MinAppliedLSN = 120
-	r.planCatchUp(&seed.Partition{State: datadir.Partition{Applied: 120}, ReplaySegments: []snapshots.Segment{{BaseLSN: 1}}}, latest, new(survivingLogs))
+	r.planCatchUp(&seed.Partition{
+		State:          datadir.PartitionState{AppliedLSN: 120},
+		ReplaySegments: []snapshots.Segment{{BaseLSN: 1}},
+	}, latest, new(survivingLogs))
 	if len(r.trims[SkipGaps]) != 1 {
 		t.Errorf("the trims are %v", r.trims)
 	}

@@ -21,7 +21,7 @@ import (
 
 // A Plan is a disaster recovery procedure for one cluster, with the data that it preserves.
 type Plan struct {
-	analyze.Heading
+	analyze.Header
 	// Fingerprint is the cluster's fingerprint, which the recovery preserves.
 	Fingerprint string `json:"cluster_fingerprint"`
 	// Headline states whether a recovery is needed, and summarizes the data loss.
@@ -29,10 +29,10 @@ type Plan struct {
 	// Lost are the nodes whose disks are permanently lost. Survivors are the nodes with a usable
 	// data directory, most recent metadata first; if no recovery is needed, they are all nodes that
 	// are not lost.
-	Lost []cluster.NodeID `json:"lost"`
-	Left []cluster.NodeID `json:"left"`
+	Lost      []cluster.NodeID `json:"lost"`
+	Survivors []cluster.NodeID `json:"left"`
 	// DataDirs are the data directories that were read.
-	Copies []DataDir `json:"copies"`
+	DataDirs []DataDir `json:"copies"`
 	// Partitions describes how much of each partition is preserved. It is empty if no recovery is
 	// needed or inputs are missing.
 	Partitions []RecoverablePartition `json:"partitions"`
@@ -53,7 +53,7 @@ type Plan struct {
 	// schemaRegistry and ruleBook are the newest versions found in any input; nil if none.
 	schemaRegistry, ruleBook *seed.Document
 	// trims holds the log trims of the SkipGaps and TrimLogs actions.
-	trims map[Kind][]logTrim
+	trims map[ActionKind][]logTrim
 	// logServers and workers are the nodes that the recovered cluster starts with.
 	// replicationReduced is set if their replication is lower than the original.
 	logServers, workers seed.Placement
@@ -62,72 +62,72 @@ type Plan struct {
 
 // An Action is the machine-readable form of one recovery step.
 type Action struct {
-	Kind Kind `json:"kind"`
+	Kind ActionKind `json:"kind"`
 	// Nodes are the nodes that the action applies to. It is empty if only snapshots survive,
 	// because the nodes then have no ids yet.
 	Nodes []cluster.NodeID `json:"nodes,omitempty"`
 	// RestoresAvailability is set on the action after which the cluster serves requests again.
-	Answers bool `json:"answers,omitempty"`
+	RestoresAvailability bool `json:"answers,omitempty"`
 	// PreviousVersion is the version of the schema registry or rule book before the disaster, which
 	// the restored one must exceed; 0 if there was none.
-	Behind cluster.Version `json:"behind,omitempty"`
+	PreviousVersion cluster.Version `json:"behind,omitempty"`
 	// LogReplication and PartitionReplication are the replication factors after a
 	// RestoreReplication action.
-	Logs       int `json:"log_copies,omitempty"`
-	Partitions int `json:"partition_copies,omitempty"`
+	LogReplication       int `json:"log_copies,omitempty"`
+	PartitionReplication int `json:"partition_copies,omitempty"`
 }
 
 // An ActionKind identifies what an Action does.
-type Kind string
+type ActionKind string
 
 // The kinds of actions, in their usual order.
 const (
 	// WriteFiles writes the plan's documents and scripts to disk.
-	WriteFiles Kind = "write-files"
+	WriteFiles ActionKind = "write-files"
 	// ConfirmDisksLost asks the operator to confirm that no lost disk can be recovered.
-	LookForDisks Kind = "look-for-disks"
+	ConfirmDisksLost ActionKind = "look-for-disks"
 	// StopReplacementServers stops the empty or newly provisioned servers in place of lost nodes.
-	StopStrangers Kind = "stop-strangers"
+	StopReplacementServers ActionKind = "stop-strangers"
 	// StopSurvivors stops the nodes that still have their disks.
-	StopSurvivors Kind = "stop-survivors"
+	StopSurvivors ActionKind = "stop-survivors"
 	// SecureBackups stores the copied data in a safe place before anything is modified.
-	KeepCopies Kind = "keep-copies"
+	SecureBackups ActionKind = "keep-copies"
 	// RestoreBackups installs backups as the data directories of lost nodes.
-	RestoreBackups Kind = "restore-backups"
+	RestoreBackups ActionKind = "restore-backups"
 	// DiscardCorruptPartitionStores moves corrupt partition databases out of the data directories.
-	MovePartitions Kind = "move-partitions"
+	DiscardCorruptPartitionStores ActionKind = "move-partitions"
 	// ChangeSettings updates restate.toml on all servers.
-	ChangeSettings Kind = "change-settings"
+	ChangeSettings ActionKind = "change-settings"
 	// StartFirst starts the bootstrap nodes in metadata migration mode.
-	StartFirst Kind = "start-first"
+	StartFirst ActionKind = "start-first"
 	// FillStore writes the plan's documents to the metadata store.
-	FillStore Kind = "fill-store"
+	FillStore ActionKind = "fill-store"
 	// StartSurvivors restarts the surviving nodes in normal mode.
-	StartSurvivors Kind = "start-survivors"
+	StartSurvivors ActionKind = "start-survivors"
 	// SkipGaps trims logs up to existing snapshots, so that workers load these instead of waiting
 	// for lost records.
-	SkipGaps Kind = "skip-gaps"
+	SkipGaps ActionKind = "skip-gaps"
 	// CreateSnapshots snapshots all partitions, for new nodes to start from.
-	SavePartitions Kind = "save-partitions"
+	CreateSnapshots ActionKind = "save-partitions"
 	// TrimLogs trims logs so that lagging workers load the new snapshots.
-	TrimLogs Kind = "trim-logs"
+	TrimLogs ActionKind = "trim-logs"
 	// StartReplacements starts an empty server in place of each lost node.
-	StartEmpty Kind = "start-empty"
+	StartReplacements ActionKind = "start-empty"
 	// AddMetadataMembers adds the lost metadata servers back to the Raft group.
-	AddMembers Kind = "add-members"
+	AddMetadataMembers ActionKind = "add-members"
 	// RegisterServices registers the deployments again, because no schema registry could be
 	// recovered.
-	Register Kind = "register-services"
+	RegisterServices ActionKind = "register-services"
 	// RestoreRules recreates the rule book through the admin API.
-	MakeRules Kind = "make-rules"
+	RestoreRules ActionKind = "make-rules"
 	// RestoreReplication restores the original log and partition replication.
-	Replicate Kind = "replicate"
+	RestoreReplication ActionKind = "replicate"
 	// VerifyRecovery compares the recovered cluster with the plan.
-	Compare Kind = "compare"
+	VerifyRecovery ActionKind = "compare"
 )
 
 // scriptName returns the file name of the log trimming script for an action of this kind.
-func (k Kind) scriptName() string { return string(k) + ".sh" }
+func (k ActionKind) scriptName() string { return string(k) + ".sh" }
 
 // A logTrim removes the records of a log up to and including trimPoint. A snapshot must cover these
 // records.
@@ -188,17 +188,17 @@ func (r *Plan) lostMetadataMembers() []cluster.NodeID {
 // is data-loss, or its log store is blank.
 func (r *Plan) hasWipedLogStore(n *snapshots.Node) bool {
 	c := r.dirOf(n.ID)
-	if !n.Has(cluster.RoleLogServer) || c != nil && c.Records > 0 {
+	if !n.HasRole(cluster.RoleLogServer) || c != nil && c.RecordCount > 0 {
 		return false
 	}
-	return n.Storage == cluster.StorageDataLoss || c != nil && c.blankLogStore
+	return n.StorageState == cluster.StorageDataLoss || c != nil && c.blankLogStore
 }
 
 // dirPaths returns the paths of the data directories that have one of the given uses.
-func (r *Plan) dirPaths(uses ...CopyUse) (folders []string) {
-	for _, c := range r.Copies {
+func (r *Plan) dirPaths(uses ...DataDirUse) (folders []string) {
+	for _, c := range r.DataDirs {
 		if slices.Contains(uses, c.Use) {
-			folders = append(folders, c.Folder)
+			folders = append(folders, c.Path)
 		}
 	}
 	return folders

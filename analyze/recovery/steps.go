@@ -12,14 +12,15 @@ import (
 
 // A Request holds the operator's input to NewPlan, other than the copied data.
 type Request struct {
-	// Lost selects the nodes whose disks are permanently lost, in the syntax of analyze.NodesOf.
+	// Lost selects the nodes whose disks are permanently lost, in the syntax of
+	// analyze.ResolveNodeSelectors.
 	Lost []string
 	// NewStore declares that the metadata store is lost too. A copy of etcd or of a bucket cannot
 	// show this.
 	NewStore bool
 	// Dir is the directory of the plan's files, quoted for the shell. WriteCommand is the command
 	// that writes these files; empty if the current invocation writes them.
-	Dir, Write string
+	Dir, WriteCommand string
 }
 
 // planActions returns the recovery procedure, as it works with Restate 1.8.1. Nothing is modified
@@ -31,43 +32,43 @@ func (r *Plan) planActions(request Request) (actions []Action) {
 			actions = append(actions, a)
 		}
 	}
-	addFor := func(kind Kind, nodes []cluster.NodeID) { add(len(nodes) > 0, Action{Kind: kind, Nodes: nodes}) }
+	addFor := func(kind ActionKind, nodes []cluster.NodeID) { add(len(nodes) > 0, Action{Kind: kind, Nodes: nodes}) }
 	replaced := r.nodeIDs(r.needsReplacement)
-	add(request.Write != "", Action{Kind: WriteFiles})
-	add(len(replaced) > 0 || r.startsFromScratch(), Action{Kind: LookForDisks, Nodes: replaced})
-	add(len(r.dirPaths(OtherCluster, EmptyCopy)) > 0, Action{Kind: StopStrangers})
+	add(request.WriteCommand != "", Action{Kind: WriteFiles})
+	add(len(replaced) > 0 || r.startsFromScratch(), Action{Kind: ConfirmDisksLost, Nodes: replaced})
+	add(len(r.dirPaths(DirOtherCluster, DirEmpty)) > 0, Action{Kind: StopReplacementServers})
 	addFor(StopSurvivors, r.nodeIDs(func(n *snapshots.Node) bool { return !r.isLost(n) }))
-	add(true, Action{Kind: KeepCopies})
+	add(true, Action{Kind: SecureBackups})
 	addFor(RestoreBackups, r.survivorIDs(func(c *DataDir) bool { return c.isBackup }))
-	addFor(MovePartitions, r.survivorIDs((*DataDir).hasCorruptPartitions))
+	addFor(DiscardCorruptPartitionStores, r.survivorIDs((*DataDir).hasCorruptPartitions))
 	add(true, Action{Kind: ChangeSettings})
 
 	put := Action{Kind: FillStore}
 	if r.schemaRegistry != nil && !r.reuseStore {
-		put.Behind = r.schemaRegistry.Version
+		put.PreviousVersion = r.schemaRegistry.Version
 	}
-	start, empty := Action{Kind: StartSurvivors}, Action{Kind: StartEmpty}
+	start, empty := Action{Kind: StartSurvivors}, Action{Kind: StartReplacements}
 	if !r.startsFromScratch() {
 		start.Nodes, empty.Nodes = r.nodeIDs(func(n *snapshots.Node) bool { return !r.needsReplacement(n) }), replaced
 		// the cluster is unavailable until the replacements start
-		empty.Answers = slices.Contains(replaced, r.logServers.Nodes[0]) || slices.Contains(replaced, r.workers.Nodes[0])
+		empty.RestoresAvailability = slices.Contains(replaced, r.logServers.Nodes[0]) || slices.Contains(replaced, r.workers.Nodes[0])
 	}
-	availableWithoutReplacements, skips := !empty.Answers, len(r.trims[SkipGaps]) > 0
-	start.Answers = availableWithoutReplacements && !skips
+	availableWithoutReplacements, skips := !empty.RestoresAvailability, len(r.trims[SkipGaps]) > 0
+	start.RestoresAvailability = availableWithoutReplacements && !skips
 	actions = append(actions, Action{Kind: StartFirst, Nodes: r.bootstrapNodes()}, put, start)
-	add(skips, Action{Kind: SkipGaps, Answers: availableWithoutReplacements})
-	add(empty.Answers, empty)
-	add(r.schemaRegistry == nil && !r.capture.HasNoSchema() && !r.reuseStore, Action{Kind: Register})
+	add(skips, Action{Kind: SkipGaps, RestoresAvailability: availableWithoutReplacements})
+	add(empty.RestoresAvailability, empty)
+	add(r.schemaRegistry == nil && !r.capture.HasNoSchema() && !r.reuseStore, Action{Kind: RegisterServices})
 	if r.ruleBook != nil && !r.reuseStore {
-		add(true, Action{Kind: MakeRules, Behind: r.ruleBook.Version})
+		add(true, Action{Kind: RestoreRules, PreviousVersion: r.ruleBook.Version})
 	}
-	add(availableWithoutReplacements && !r.startsFromScratch(), Action{Kind: SavePartitions})
+	add(availableWithoutReplacements && !r.startsFromScratch(), Action{Kind: CreateSnapshots})
 	add(availableWithoutReplacements && len(r.trims[TrimLogs]) > 0, Action{Kind: TrimLogs})
 	add(availableWithoutReplacements && (len(replaced) > 0 || r.startsFromScratch()), empty)
-	addFor(AddMembers, r.lostMetadataMembers())
+	addFor(AddMetadataMembers, r.lostMetadataMembers())
 	logs, partitions := r.originalReplication()
-	add(r.replicationReduced, Action{Kind: Replicate, Logs: logs.Copies(), Partitions: partitions.Copies()})
-	return append(actions, Action{Kind: Compare})
+	add(r.replicationReduced, Action{Kind: RestoreReplication, LogReplication: logs.Copies(), PartitionReplication: partitions.Copies()})
+	return append(actions, Action{Kind: VerifyRecovery})
 }
 
 // bootstrapNodes returns the nodes that run while the metadata store is filled: the surviving
@@ -77,7 +78,7 @@ func (r *Plan) bootstrapNodes() []cluster.NodeID {
 	if len(members) > 0 || r.startsFromScratch() {
 		return members
 	}
-	return slices.Concat(r.Left, r.logServers.Nodes)[:1]
+	return slices.Concat(r.Survivors, r.logServers.Nodes)[:1]
 }
 
 // originalReplication returns the log and partition replication before the disaster. An unknown log
@@ -105,7 +106,7 @@ func (r *Plan) nodesMessage(nodes []cluster.NodeID, template message.Template, v
 // dirsMessage formats a message template with the list of directory paths as its value, in singular
 // or plural as appropriate.
 func dirsMessage(folders []string, template message.Template) message.Message {
-	return message.Args{Count: len(folders)}.Format(nil, template, wording.And(folders))
+	return message.Args{Count: len(folders)}.Format(nil, template, wording.JoinAnd(folders))
 }
 
 // describeAction returns the operator's instructions for an action.
@@ -114,31 +115,31 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 	script := newMessage("sh {}/{}", request.Dir, a.Kind.scriptName())
 	switch a.Kind {
 	case WriteFiles:
-		step = remediation.Step{Do: newMessage("Write the files that the steps need."), Command: newMessage("{}", request.Write)}
-	case LookForDisks:
+		step = remediation.Step{Do: newMessage("Write the files that the steps need."), Command: newMessage("{}", request.WriteCommand)}
+	case ConfirmDisksLost:
 		step.Do = r.nodesMessage(a.Nodes, "If the disk of {any} can come back after all, stop here.")
 		if len(a.Nodes) == 0 {
 			step.Do = newMessage("If the disk of any node can come back after all, stop here.")
 		}
 		step.Do = step.Do.Append(newMessage("Copy it as well, and ask again."))
-	case StopStrangers:
-		step.Do = dirsMessage(r.dirPaths(OtherCluster, EmptyCopy),
+	case StopReplacementServers:
+		step.Do = dirsMessage(r.dirPaths(DirOtherCluster, DirEmpty),
 			"Stop the {server|servers} of {}, and move {its data directory|their data directories} away.")
 	case StopSurvivors:
 		step = r.stopSurvivorsStep(a)
-	case KeepCopies:
+	case SecureBackups:
 		step = remediation.Step{
 			Do:      newMessage("Put all copies into a safe place, and keep them."),
 			Warning: newMessage("Do not go on without them."),
 		}
 	case RestoreBackups:
 		for _, id := range a.Nodes {
-			step.Do = step.Do.Append(newMessage("Copy the folder {} to {}, as its data directory.", r.dirOf(id).Folder, s.Nodes.Get(id)))
+			step.Do = step.Do.Append(newMessage("Copy the folder {} to {}, as its data directory.", r.dirOf(id).Path, s.Nodes.Get(id)))
 		}
 		if slices.ContainsFunc(r.lostMetadataMembers(), func(id cluster.NodeID) bool { return slices.Contains(a.Nodes, id) }) {
 			step.Do = step.Do.Append(newMessage("Leave out {}: it has forgotten what the node voted for.", metadataServerDir))
 		}
-	case MovePartitions:
+	case DiscardCorruptPartitionStores:
 		step.Do = r.nodesMessage(a.Nodes,
 			"Move the folder db out of the data directory of {nodes}, and any such as db-0: it is damaged. The partitions read their logs again.")
 	case ChangeSettings, StartFirst, FillStore, StartSurvivors:
@@ -150,7 +151,7 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 		if a.Kind == ChangeSettings && s.Repository == nil {
 			step.Do = step.Do.Append(newMessage("Also set worker.snapshots.destination: new nodes begin with snapshots."))
 		}
-	case SavePartitions:
+	case CreateSnapshots:
 		step = remediation.Step{
 			Do: newMessage("Save all partitions: new nodes begin with that."), Command: newMessage("restatectl snapshots create"),
 			Verification: newMessage(`It prints "Snapshot created" for each partition, and no ERROR.`),
@@ -165,42 +166,43 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 			Do: newMessage("Let the nodes that are behind go on with the new snapshots."), Command: script,
 			Warning: newMessage("Not before all partitions are saved: it trims the logs."), Risk: remediation.RiskCommand,
 		}
-	case StartEmpty:
+	case StartReplacements:
 		step.Do = newMessage("Start the other servers, with empty data directories and the same settings.")
 		step.Verification = newMessage("restatectl nodes list --extra shows all of them as Alive and read-write.")
 		var names []string
 		for _, id := range a.Nodes {
-			names = append(names, s.Nodes.Get(id).Name.Literal())
+			names = append(names, s.Nodes.Get(id).Name.TOMLString())
 		}
 		if len(names) > 0 {
-			step.Do = newMessage("Start an empty server in the place of each lost node, with the same node-name: {}.", wording.And(names))
+			step.Do = newMessage("Start an empty server in the place of each lost node, with the same node-name: {}.",
+				wording.JoinAnd(names))
 		}
-	case AddMembers:
+	case AddMetadataMembers:
 		step = remediation.Step{
 			Do:           r.nodesMessage(a.Nodes, "Let {nodes} keep the metadata again."),
 			Command:      remediation.JoinMetadataAfterTrim.Command(message.Nodes(a.Nodes...)),
 			Verification: newMessage("restatectl status shows all of them as Member."),
 		}
-	case Register:
+	case RegisterServices:
 		step = remediation.Step{
 			Do:      newMessage("Register all services again. Nothing here has them, and invocations that were running do not go on."),
 			Command: newMessage("restate deployments register URL"),
 		}
-	case MakeRules:
+	case RestoreRules:
 		step = remediation.Step{
 			Do:           newMessage("Make the rules again."),
 			Command:      newMessage("sh {}/rules.sh", request.Dir),
 			Verification: newMessage(`It prints "done".`),
 		}
-	case Replicate:
+	case RestoreReplication:
 		step = r.restoreReplicationStep()
-	case Compare:
+	case VerifyRecovery:
 		step = remediation.Step{
 			Do:      newMessage("See whether all that was promised is there, and what to tell whom."),
 			Command: newMessage("restate-lint capture | sh | restate-lint recover --verify {} -", request.Dir),
 		}
 	}
-	if a.Answers {
+	if a.RestoresAvailability {
 		step.Do = step.Do.Append(newMessage("The cluster answers again then."))
 		step.Verification = newMessage("restatectl partitions list shows a leader for each partition.")
 	}
@@ -219,7 +221,7 @@ func (r *Plan) newStoreStep(a Action, dir string) (step remediation.Step) {
 		step.Do = newMessage("Change the restate.toml of all servers as {}/restate.toml says: the metadata gets a new place.", dir)
 		if r.startsFromScratch() {
 			step.Do = step.Do.Append(newMessage("Keep cluster-name = {} and worker.snapshots.destination.",
-				r.capture.ClusterName().Literal()))
+				r.capture.ClusterName().TOMLString()))
 		}
 	case a.Kind == FillStore:
 		step = fillStoreStep(dir, first, "Then make the new metadata store, and fill it.")
@@ -255,7 +257,7 @@ func (r *Plan) reusedStoreStep(a Action, dir string) (step remediation.Step) {
 			"Then tell the metadata store what is left. If that store is gone, too, ask again with --new-store.")
 	case a.Kind == StartFirst && len(r.usedDirs) == 0:
 		step.Do = newMessage("Start an empty server with the node-name {} and --metadata-migration-mode.",
-			nodes.Get(a.Nodes[0]).Name.Literal())
+			nodes.Get(a.Nodes[0]).Name.TOMLString())
 	case a.Kind == StartFirst:
 		step.Do = r.nodesMessage(first, "Start {nodes} with --metadata-migration-mode.")
 	case len(r.usedDirs) == 0:
@@ -303,7 +305,7 @@ func (r *Plan) restoreReplicationStep() remediation.Step {
 // valid only if these disks have not changed since they were copied.
 func (r *Plan) stopSurvivorsStep(a Action) remediation.Step {
 	step := remediation.Step{Do: r.nodesMessage(a.Nodes, "If {nodes} still {runs|run}, stop {it|them}.")}
-	if slices.ContainsFunc(r.usedDirs, func(c *DataDir) bool { return !c.isBackup && c.node.Has(cluster.RoleWorker) }) {
+	if slices.ContainsFunc(r.usedDirs, func(c *DataDir) bool { return !c.isBackup && c.node.HasRole(cluster.RoleWorker) }) {
 		step.Do = r.nodesMessage(a.Nodes,
 			"If {nodes} still {runs|run}, make snapshots, and go on if some fail. Stop {it|them} as always, not with kill -9: all data is on disk then.")
 		step.Command = newMessage("restatectl snapshots create")

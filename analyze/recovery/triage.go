@@ -33,14 +33,14 @@ func (r *Plan) identifyCluster() error {
 		return !fingerprintsDiffer(l.Fingerprint, s.Fingerprint())
 	}):
 		return nil
-	case slices.ContainsFunc(r.Copies, func(c DataDir) bool { return c.fingerprint == snapshotFingerprint }):
+	case slices.ContainsFunc(r.DataDirs, func(c DataDir) bool { return c.fingerprint == snapshotFingerprint }):
 		return fmt.Errorf("%w two clusters at once. The snapshots are not of that of %s: take that out, and ask again",
-			ErrNoRecovery, wording.And(r.dirPaths(InUse, OldCopy, EmptyCopy)))
+			ErrNoRecovery, wording.JoinAnd(r.dirPaths(DirUsed, DirSuperseded, DirEmpty)))
 	case !s.HasNoSchema():
 		return nil
 	}
-	for i := range r.Copies {
-		r.Copies[i].Use = OtherCluster
+	for i := range r.DataDirs {
+		r.DataDirs[i].Use = DirOtherCluster
 	}
 	r.capture = &snapshots.Snapshot{Name: s.Name, Repository: s.Repository}
 	r.Gaps = []analyze.Gap{} // the capture's gaps concern the new cluster
@@ -52,12 +52,12 @@ func (r *Plan) identifyCluster() error {
 // describeReplacementServers describes the empty or newly provisioned servers that were started in
 // place of lost nodes.
 func (r *Plan) describeReplacementServers() (text message.Message) {
-	if others := r.dirPaths(OtherCluster); slices.ContainsFunc(r.Copies, func(c DataDir) bool { return c.hasServices }) {
+	if others := r.dirPaths(DirOtherCluster); slices.ContainsFunc(r.DataDirs, func(c DataDir) bool { return c.hasServices }) {
 		text = dirsMessage(others, "{} {is|are} another cluster, with services of its own. If you mean that one, ask without the other copies.")
 	} else if len(others) > 0 {
 		text = dirsMessage(others, "{} {is|are} a new, empty cluster.")
 	}
-	if empty := r.dirPaths(EmptyCopy); len(empty) > 0 {
+	if empty := r.dirPaths(DirEmpty); len(empty) > 0 {
 		text = text.Append(dirsMessage(empty, "{} {is a new server|are new servers}, and {has|have} nothing of this cluster."))
 	}
 	return text
@@ -66,8 +66,8 @@ func (r *Plan) describeReplacementServers() (text message.Message) {
 // classifyNodes determines the lost and the surviving nodes. declaredLost are the nodes whose disks
 // the operator has declared lost.
 func (r *Plan) classifyNodes(declaredLost []cluster.NodeID) {
-	for i := range r.Copies {
-		if c := &r.Copies[i]; c.Use == InUse {
+	for i := range r.DataDirs {
+		if c := &r.DataDirs[i]; c.Use == DirUsed {
 			c.isBackup = slices.Contains(declaredLost, c.node.ID)
 			r.usedDirs = append(r.usedDirs, c)
 		}
@@ -76,14 +76,14 @@ func (r *Plan) classifyNodes(declaredLost []cluster.NodeID) {
 	// a node with an empty directory is not lost if it also has a usable one
 	r.Lost = r.nodeIDs(func(n *snapshots.Node) bool {
 		return slices.Contains(declaredLost, n.ID) ||
-			r.dirOf(n.ID) == nil && slices.ContainsFunc(r.Copies, func(c DataDir) bool { return c.node == n })
+			r.dirOf(n.ID) == nil && slices.ContainsFunc(r.DataDirs, func(c DataDir) bool { return c.node == n })
 	})
-	r.Left = r.survivorIDs(matchAll)
+	r.Survivors = r.survivorIDs(matchAll)
 	r.Headline = r.describeReplacementServers()
 	// a log store that was never written to has no missing data
 	r.Gaps = slices.DeleteFunc(r.Gaps, func(g analyze.Gap) bool {
-		return slices.ContainsFunc(r.Copies, func(c DataDir) bool {
-			return c.blankLogStore && string(g.Source) == path.Join(c.Folder, logStoreDir)
+		return slices.ContainsFunc(r.DataDirs, func(c DataDir) bool {
+			return c.blankLogStore && string(g.Source) == path.Join(c.Path, logStoreDir)
 		})
 	})
 }
@@ -102,7 +102,7 @@ func (r *Plan) recoveryReason(newStore bool) message.Message {
 	s := r.capture
 	repair := sim.Repair{
 		Nodes:                r.nodeIDs(matchAll),
-		Majority:             len(r.nodeIDs((*snapshots.Node).IsMetadataMember)) == 0,
+		MetadataQuorum:       len(r.nodeIDs((*snapshots.Node).IsMetadataMember)) == 0,
 		LogReplication:       true,
 		PartitionReplication: true,
 	}
@@ -110,7 +110,7 @@ func (r *Plan) recoveryReason(newStore bool) message.Message {
 		repair.Logs = append(repair.Logs, log.ID)
 	}
 	evidence := sim.NewEvidence(s).Scenarios()
-	allRunning := evidence.After(&repair)
+	allRunning := evidence.AfterRepair(&repair)
 	majority := allRunning.Without(r.Lost...).Unanimous((*sim.Scenario).HasMetadataQuorum)
 	if allRunning.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No && majority == sim.No {
 		members := r.nodeIDs(func(n *snapshots.Node) bool { return n.IsMetadataMember() && r.isLost(n) })
@@ -123,11 +123,11 @@ func (r *Plan) recoveryReason(newStore bool) message.Message {
 	// A node with a wiped log store has lost its records, but may still vote. A node that is
 	// neither log server nor worker only needs a restart with an empty disk.
 	lostData := r.nodeIDs(func(n *snapshots.Node) bool {
-		return (r.isLost(n) || r.hasWipedLogStore(n)) && (n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker))
+		return (r.isLost(n) || r.hasWipedLogStore(n)) && (n.HasRole(cluster.RoleLogServer) || n.HasRole(cluster.RoleWorker))
 	})
 	voting := repair
-	voting.Majority = true
-	survivorsOnly := evidence.After(&voting).Without(lostData...)
+	voting.MetadataQuorum = true
+	survivorsOnly := evidence.AfterRepair(&voting).Without(lostData...)
 	var partitions []cluster.PartitionID
 	for p := range s.Partitions.All() {
 		isAvailable := func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(p.ID) }
@@ -146,9 +146,9 @@ func (r *Plan) recoveryReason(newStore bool) message.Message {
 // of its nodes.
 func (r *Plan) planRestartOnly() {
 	s := r.capture
-	r.Left = r.nodeIDs(func(n *snapshots.Node) bool { return !r.isLost(n) })
-	works := r.nodesMessage(r.Left, "the cluster works again once {nodes} {runs|run}.")
-	r.Steps = remediation.ActionSet{remediation.StartNodes: message.Nodes(r.Left...), remediation.VerifyNodesOnline: {}}.Steps(s)
+	r.Survivors = r.nodeIDs(func(n *snapshots.Node) bool { return !r.isLost(n) })
+	works := r.nodesMessage(r.Survivors, "the cluster works again once {nodes} {runs|run}.")
+	r.Steps = remediation.ActionSet{remediation.StartNodes: message.Nodes(r.Survivors...), remediation.VerifyNodesOnline: {}}.Steps(s)
 	unaccounted := r.unaccountedNodes()
 	if len(unaccounted) == 0 || len(r.usedDirs) == 0 {
 		r.Headline = r.Headline.Append(newMessage("No recovery is needed:"), works)

@@ -17,8 +17,8 @@ import (
 )
 
 // A Verification is the result of comparing a recovered cluster with its recovery plan.
-type Outcome struct {
-	analyze.Heading
+type Verification struct {
+	analyze.Header
 	// Complete is set if the capture shows that all partitions are available with the planned data,
 	// and no step remains.
 	Complete bool            `json:"complete"`
@@ -26,46 +26,46 @@ type Outcome struct {
 	// Unavailable are the partitions that do not serve requests, BehindPlan those whose applied LSN
 	// is lower than planned, and Unknown those whose state the capture does not show. Each list is
 	// in ascending order.
-	Stopped []cluster.PartitionID `json:"stopped"`
-	Short   []cluster.PartitionID `json:"short"`
-	Unknown []cluster.PartitionID `json:"unknown"`
+	Unavailable []cluster.PartitionID `json:"stopped"`
+	BehindPlan  []cluster.PartitionID `json:"short"`
+	Unknown     []cluster.PartitionID `json:"unknown"`
 	// UserNotices describe the data loss that the cluster's users need to know about.
-	Tell  []message.Message  `json:"tell"`
-	Steps []remediation.Step `json:"steps"`
-	Gaps  []analyze.Gap      `json:"gaps"`
+	UserNotices []message.Message  `json:"tell"`
+	Steps       []remediation.Step `json:"steps"`
+	Gaps        []analyze.Gap      `json:"gaps"`
 }
 
 // ErrPlanMismatch is returned by Verify if the plan is malformed or belongs to another cluster.
-var ErrOtherPlan = errors.New("is no plan for this cluster")
+var ErrPlanMismatch = errors.New("is no plan for this cluster")
 
 // Verify compares the capture s of a recovered cluster with planJSON, the JSON encoding of its
 // Plan. version is the version of restate-lint, for the report header. It returns ErrPlanMismatch
 // for a plan of another cluster, and an error that wraps analyze.ErrNoNodes if s has no nodes
 // configuration.
-func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Outcome, error) {
+func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Verification, error) {
 	var plan Plan
 	if err := json.Unmarshal(planJSON, &plan); err != nil || len(plan.Partitions) == 0 || len(plan.Actions) != len(plan.Steps) {
-		return nil, ErrOtherPlan
+		return nil, ErrPlanMismatch
 	}
 	planned := make(map[cluster.PartitionID]bool)
 	for _, p := range plan.Partitions {
 		if planned[p.Partition] {
-			return nil, ErrOtherPlan
+			return nil, ErrPlanMismatch
 		}
 		planned[p.Partition] = true
 	}
 	if s.Nodes == nil {
 		return nil, fmt.Errorf("%w, which was not captured", analyze.ErrNoNodes)
 	} else if plan.Fingerprint != s.Fingerprint().String() {
-		return nil, ErrOtherPlan
+		return nil, ErrPlanMismatch
 	}
 	none := []cluster.PartitionID{}
-	r := &Outcome{Heading: analyze.NewHeading(version, s), Stopped: none, Short: none, Unknown: none, Gaps: analyze.GapsOf(s)}
+	r := &Verification{Header: analyze.NewHeader(version, s), Unavailable: none, BehindPlan: none, Unknown: none, Gaps: analyze.ListGaps(s)}
 	status := remediation.Diagnose(s)
 	r.Steps = plan.unfinishedSteps(s)
 	var truncated []cluster.PartitionID
 	for _, p := range plan.Partitions {
-		if p.Cut {
+		if p.Truncated {
 			truncated = append(truncated, p.Partition)
 		}
 		applied := cluster.InvalidLSN
@@ -74,22 +74,22 @@ func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Outcome, e
 		}
 		switch state := status.Partitions.State(p.Partition); {
 		case state == health.Stopped || s.Partitions != nil && s.Partitions.Get(p.Partition) == nil:
-			r.Stopped = append(r.Stopped, p.Partition)
+			r.Unavailable = append(r.Unavailable, p.Partition)
 		case state == health.Undecided || applied == cluster.InvalidLSN:
 			r.Unknown = append(r.Unknown, p.Partition)
-		case applied < p.Until:
-			r.Short = append(r.Short, p.Partition)
+		case applied < p.RecoveredLSN:
+			r.BehindPlan = append(r.BehindPlan, p.Partition)
 		}
 	}
 	for p := range s.Partitions.All() {
 		if !planned[p.ID] {
-			return nil, ErrOtherPlan
+			return nil, ErrPlanMismatch
 		}
 	}
 	r.Headline = r.headline(len(plan.Partitions))
-	r.Tell, r.Complete = plan.describeDataLoss(), len(r.Stopped)+len(r.Short)+len(r.Unknown)+len(r.Steps) == 0
+	r.UserNotices, r.Complete = plan.describeDataLoss(), len(r.Unavailable)+len(r.BehindPlan)+len(r.Unknown)+len(r.Steps) == 0
 	if len(truncated) > 0 {
-		r.Tell = append(r.Tell, message.Partitions(truncated...).Format(nil,
+		r.UserNotices = append(r.UserNotices, message.Partitions(truncated...).Format(nil,
 			"Ask the users of {partition} to look at what they did last, and to do it again."))
 	}
 	if len(r.Steps) == 0 {
@@ -102,21 +102,21 @@ func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Outcome, e
 
 // headline summarizes the progress of the recovery. partitions is the number of partitions in the
 // plan.
-func (r *Outcome) headline(partitions int) message.Message {
+func (r *Verification) headline(partitions int) message.Message {
 	switch {
-	case len(r.Stopped) > 0:
-		return message.Partitions(r.Stopped...).Format(nil, "Not yet: {partition} {does|do} not answer.")
-	case len(r.Short) > 0:
-		return message.Partitions(r.Short...).Format(nil,
+	case len(r.Unavailable) > 0:
+		return message.Partitions(r.Unavailable...).Format(nil, "Not yet: {partition} {does|do} not answer.")
+	case len(r.BehindPlan) > 0:
+		return message.Partitions(r.BehindPlan...).Format(nil,
 			"{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
 	case len(r.Unknown) > 0:
 		return message.Partitions(r.Unknown...).Format(nil, "The capture does not show whether {partition} {answers|answer}.")
 	case len(r.Steps) > 0:
 		return newMessage("All partitions answer, but the recovery is not complete: {} left.",
-			wording.Counted(len(r.Steps), "step", "is", "are"))
+			wording.CountWithVerb(len(r.Steps), "step", "is", "are"))
 	}
 	return newMessage("The recovery is complete: {}, with everything that the plan promised.",
-		wording.Counted(partitions, "partition", "answers", "answer"))
+		wording.CountWithVerb(partitions, "partition", "answers", "answer"))
 }
 
 // unfinishedSteps returns the steps of the plan that the capture s does not show as done.
@@ -127,22 +127,24 @@ func (r *Plan) unfinishedSteps(s *snapshots.Snapshot) (steps []remediation.Step)
 	}
 	nodes := sim.NewEvidence(s).NodeStates
 	stopped := func(id cluster.NodeID) bool {
-		return !slices.ContainsFunc(nodes, func(n sim.Node) bool { return n.ID == id && n.Runs == sim.Yes })
+		return !slices.ContainsFunc(nodes, func(n sim.Node) bool { return n.ID == id && n.Running == sim.Yes })
 	}
 	for i, a := range r.Actions {
 		pending := false
 		switch a.Kind {
-		case StartSurvivors, StartEmpty:
+		case StartSurvivors, StartReplacements:
 			pending = slices.ContainsFunc(a.Nodes, stopped)
-		case AddMembers:
+		case AddMetadataMembers:
 			pending = len(s.Nodes.Registered(func(n *snapshots.Node) bool {
 				return slices.Contains(a.Nodes, n.ID) && n.IsMetadataMember()
 			})) < len(a.Nodes)
-		case FillStore, Register:
-			pending = (a.Behind > 0 || a.Kind == Register) && !hasRestoredSchema(s, processors, a.Behind)
-		case MakeRules:
-			pending = slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool { return p.Rules <= a.Behind })
-		case Replicate:
+		case FillStore, RegisterServices:
+			pending = (a.PreviousVersion > 0 || a.Kind == RegisterServices) && !hasRestoredSchema(s, processors, a.PreviousVersion)
+		case RestoreRules:
+			pending = slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
+				return p.RuleBookVersion <= a.PreviousVersion
+			})
+		case RestoreReplication:
 			pending = !hasRestoredReplication(s, a)
 		default:
 		}
@@ -159,7 +161,7 @@ func (r *Plan) unfinishedSteps(s *snapshots.Snapshot) (steps []remediation.Step)
 func hasRestoredSchema(s *snapshots.Snapshot, processors []snapshots.ProcessorStatus, previous cluster.Version) bool {
 	var known cluster.Version
 	for _, p := range processors {
-		known = max(known, p.Services)
+		known = max(known, p.SchemaVersion)
 	}
 	if s.Schema == nil { // restatectl cannot print every schema registry
 		return !s.HasNoSchema() && known > previous
@@ -171,14 +173,15 @@ func hasRestoredSchema(s *snapshots.Snapshot, processors []snapshots.ProcessorSt
 // partition processors all meet the replication factors of action a.
 func hasRestoredReplication(s *snapshots.Snapshot, a Action) bool {
 	for log := range s.Logs.All() {
-		if tail := log.Tail(); tail != nil && tail.Placement != nil && tail.Placement.Replication.Copies() < a.Logs {
+		if tail := log.Tail(); tail != nil && tail.Placement != nil && tail.Placement.Replication.Copies() < a.LogReplication {
 			return false
 		}
 	}
 	for p := range s.Partitions.All() {
-		if len(s.Live.ProcessorsOf(p.ID)) < a.Partitions {
+		if len(s.Live.ProcessorsOf(p.ID)) < a.PartitionReplication {
 			return false
 		}
 	}
-	return logReplication(s).Copies() >= a.Logs && s.Partitions != nil && s.Partitions.Replication.Copies() >= a.Partitions
+	return logReplication(s).Copies() >= a.LogReplication && s.Partitions != nil &&
+		s.Partitions.Replication.Copies() >= a.PartitionReplication
 }

@@ -25,7 +25,7 @@ func TestVerify(t *testing.T) {
 	}
 	withSchemaVersions := func(stored, known cluster.Version) func(*snapshots.Snapshot) {
 		return func(s *snapshots.Snapshot) {
-			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.Services = known })(s)
+			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.SchemaVersion = known })(s)
 			if stored > 0 {
 				s.Schema = &documents.Document{Version: stored}
 			}
@@ -38,29 +38,29 @@ func TestVerify(t *testing.T) {
 		change   func(*snapshots.Snapshot)
 		wantText string
 	}{
-		{"the replacements run", Action{Kind: StartEmpty, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
-		{"a replacement is down", Action{Kind: StartEmpty, Nodes: []cluster.NodeID{2, 9}}, nil, incomplete},
+		{"the replacements run", Action{Kind: StartReplacements, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
+		{"a replacement is down", Action{Kind: StartReplacements, Nodes: []cluster.NodeID{2, 9}}, nil, incomplete},
 		{"a survivor was forgotten", Action{Kind: StartSurvivors, Nodes: []cluster.NodeID{1, 9}}, nil, incomplete},
-		{"schema registry restored", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(3, 3), complete},
-		{"restored schema visible only in partitions", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(0, 3), complete},
-		{"no evidence of a restored schema", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(0, 2), incomplete},
-		{"schema registry not restored", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(2, 2), incomplete},
-		{"partitions have a newer schema", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(3, 5), incomplete},
-		{"no service registered", Action{Kind: Register}, withSchemaVersions(0, 0), incomplete},
-		{"rules restored", Action{Kind: MakeRules, Behind: 2},
-			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.Rules = 3 }), complete},
-		{"rules not restored", Action{Kind: MakeRules, Behind: 2},
-			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.Rules = 2 }), incomplete},
-		{"replication restored", Action{Kind: Replicate, Logs: 2, Partitions: 2}, nil, complete},
-		{"partition replication too low", Action{Kind: Replicate, Logs: 2, Partitions: 3}, nil, incomplete},
-		{"a partition has one replica", Action{Kind: Replicate, Partitions: 2},
+		{"schema registry restored", Action{Kind: FillStore, PreviousVersion: 2}, withSchemaVersions(3, 3), complete},
+		{"restored schema visible only in partitions", Action{Kind: FillStore, PreviousVersion: 2}, withSchemaVersions(0, 3), complete},
+		{"no evidence of a restored schema", Action{Kind: FillStore, PreviousVersion: 2}, withSchemaVersions(0, 2), incomplete},
+		{"schema registry not restored", Action{Kind: FillStore, PreviousVersion: 2}, withSchemaVersions(2, 2), incomplete},
+		{"partitions have a newer schema", Action{Kind: FillStore, PreviousVersion: 2}, withSchemaVersions(3, 5), incomplete},
+		{"no service registered", Action{Kind: RegisterServices}, withSchemaVersions(0, 0), incomplete},
+		{"rules restored", Action{Kind: RestoreRules, PreviousVersion: 2},
+			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.RuleBookVersion = 3 }), complete},
+		{"rules not restored", Action{Kind: RestoreRules, PreviousVersion: 2},
+			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.RuleBookVersion = 2 }), incomplete},
+		{"replication restored", Action{Kind: RestoreReplication, LogReplication: 2, PartitionReplication: 2}, nil, complete},
+		{"partition replication too low", Action{Kind: RestoreReplication, LogReplication: 2, PartitionReplication: 3}, nil, incomplete},
+		{"a partition has one replica", Action{Kind: RestoreReplication, PartitionReplication: 2},
 			func(s *snapshots.Snapshot) { s.Live.Processors = s.Live.Processors[1:] }, incomplete},
-		{"the metadata servers are back", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
-		{"a metadata server is on standby", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}},
-			func(s *snapshots.Snapshot) { s.Nodes.Get(3).Metadata = cluster.MetadataStandby }, incomplete},
-		{"a log has replication 1", Action{Kind: Replicate, Logs: 2},
+		{"the metadata servers are back", Action{Kind: AddMetadataMembers, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
+		{"a metadata server is on standby", Action{Kind: AddMetadataMembers, Nodes: []cluster.NodeID{2, 3}},
+			func(s *snapshots.Snapshot) { s.Nodes.Get(3).MetadataServerState = cluster.MetadataStandby }, incomplete},
+		{"a log has replication 1", Action{Kind: RestoreReplication, LogReplication: 2},
 			func(s *snapshots.Snapshot) { s.Logs.Get(0).Tail().Placement.Replication.Node = 1 }, incomplete},
-		{"applied LSNs unknown", Action{Kind: Compare},
+		{"applied LSNs unknown", Action{Kind: VerifyRecovery},
 			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.LastAppliedLSN = cluster.InvalidLSN }), "The capture does not show"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -48,12 +48,12 @@ func (set ActionSet) AddStart(d *Diagnosis, ids ...cluster.NodeID) {
 func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, tasks []task) {
 	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
 		node := e.Node(id)
-		return node != nil && node.Runs == sim.Unknown
+		return node != nil && node.Running == sim.Unknown
 	})
-	timeouts := []snapshots.FailureReason{snapshots.TimedOut, snapshots.GivenUp, snapshots.Throttled}
+	timeouts := []snapshots.FailureReason{snapshots.TimedOut, snapshots.CaptureTimedOut, snapshots.Throttled}
 	possiblyHung := filter(exited, func(id cluster.NodeID) bool {
 		node := e.Node(id)
-		return node != nil && node.Runs == sim.No && slices.Contains(timeouts, node.FailureReason)
+		return node != nil && node.Running == sim.No && slices.Contains(timeouts, node.FailureReason)
 	})
 	return exited, slices.Concat(
 		taskIfAny(KillHungProcess, message.Nodes(possiblyHung...)),
@@ -72,7 +72,7 @@ func (set ActionSet) AddTrim(trim ActionID, s *snapshots.Snapshot, logs ...clust
 // trimTasks returns the tasks of AddTrim. If a snapshot repository has to be configured, the step
 // warns that restarting one of criticalNodes causes a partial outage.
 func trimTasks(trim ActionID, s *snapshots.Snapshot, logs []cluster.LogID, criticalNodes []cluster.NodeID) []task {
-	if !s.Captured(documents.BifrostConfig) {
+	if !s.IsFullyCaptured(documents.BifrostConfig) {
 		logs = nil
 	}
 	var partitions []cluster.PartitionID
@@ -80,10 +80,10 @@ func trimTasks(trim ActionID, s *snapshots.Snapshot, logs []cluster.LogID, criti
 		partitions = append(partitions, s.Partitions.IDOfLog(log))
 	}
 	tasks := []task{{trim, message.Partitions(sortedUnique(partitions)...)}, {VerifyLogsTrimmed, message.Logs(logs...)}}
-	destinations := s.Live.SettingsOf(snapshots.SnapshotDestination)
+	destinations := s.Live.SettingsOf(snapshots.SettingSnapshotDestination)
 	hasArchived := func(p snapshots.ProcessorStatus) bool { return p.ArchivedLSN > 0 }
 	switch {
-	case slices.ContainsFunc(destinations, (*snapshots.Setting).Off):
+	case slices.ContainsFunc(destinations, (*snapshots.Setting).IsDisabled):
 		return append(tasks, task{ConfigureSnapshots, message.Nodes(criticalNodes...)})
 	case len(destinations) == 0 && (s.Live == nil || !slices.ContainsFunc(s.Live.Processors, hasArchived)):
 		return append(tasks, task{id: ConfigureSnapshotsIfMissing})
@@ -129,24 +129,24 @@ func RepairDocumentSteps(s *snapshots.Snapshot, kind documents.Kind) []Step {
 // RestoreNodeNameArgs returns the arguments of RestoreNodeName for a server that was registered as
 // original and now runs as renamed.
 func RestoreNodeNameArgs(original, renamed *snapshots.Node) message.Args {
-	return message.Args{Nodes: []cluster.NodeID{renamed.ID}, Text: original.Name.Literal()}
+	return message.Args{Nodes: []cluster.NodeID{renamed.ID}, Text: original.Name.TOMLString()}
 }
 
 // RemovalActions returns the actions that remove all references to a node, so that other nodes
 // lead and run its partitions and no log segment depends on it. refs is the node's entry in index.
 // copiesLost is true if the records on the node are lost or unreachable.
-func RemovalActions(d *Diagnosis, index *noderefs.Index, refs *noderefs.Node, copiesLost bool) ActionSet {
+func RemovalActions(d *Diagnosis, index *noderefs.Index, refs *noderefs.NodeRefs, copiesLost bool) ActionSet {
 	s, set := d.Evidence().Snapshot, make(ActionSet)
-	replicas := sortedUnique(slices.Concat(refs.Current, refs.Next))
+	replicas := sortedUnique(slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf))
 	frozenPlacements := filter(replicas, func(id cluster.PartitionID) bool { return s.Epoch(id).PlacementFreeze != nil })
-	set.Add(UnpinLeader, message.Partitions(refs.Pinned...))
-	set.Add(UnfreezeLeadership, message.Partitions(refs.Frozen...))
+	set.Add(UnpinLeader, message.Partitions(refs.PinnedLeaderOf...))
+	set.Add(UnfreezeLeadership, message.Partitions(refs.FrozenLeaderOf...))
 	set.Add(UnfreezePlacement, message.Partitions(frozenPlacements...))
-	set.Add(MoveLogWrites, message.Logs(slices.Concat(refs.Nodesets, refs.Sequences).Only(noderefs.Open).Logs()...))
+	set.Add(MoveLogWrites, message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...))
 	if len(replicas) > 0 {
 		set[awaitPartitionsMoved] = message.Nodes(refs.ID)
 	}
-	if logs := slices.Concat(refs.Nodesets, index.Local).Logs(); len(logs) > 0 {
+	if logs := slices.Concat(refs.Nodesets, index.LocalSegments).Logs(); len(logs) > 0 {
 		trim := TrimLogs
 		if copiesLost {
 			trim = TrimUnderReplicatedLogs
@@ -169,8 +169,8 @@ func NodesBlockingTrim(s *snapshots.Snapshot, d *Diagnosis, logs []cluster.LogID
 	isBlocked := func(log cluster.LogID) bool {
 		return slices.Contains(logs, log) && slices.Contains(d.UntrimmableLogs(), log)
 	}
-	index := noderefs.To(s, d.Unresponsive...)
+	index := noderefs.ForNodes(s, d.Unresponsive...)
 	return s.Nodes.Registered(func(n *snapshots.Node) bool {
-		return slices.ContainsFunc(index.Of(n.ID).Nodesets.Logs(), isBlocked)
+		return slices.ContainsFunc(index.Lookup(n.ID).Nodesets.Logs(), isBlocked)
 	})
 }

@@ -64,7 +64,7 @@ func newPlanner(status *health.Status) *planner {
 	p := &planner{status: status, details: status.Details(), evidence: status.Evidence(), snapshot: status.Evidence().Snapshot}
 	for _, id := range p.details.MissingNodes {
 		node, m := p.node(id), &p.missing
-		if node.Storage == cluster.StorageDataLoss {
+		if node.StorageState == cluster.StorageDataLoss {
 			m.dataLost = append(m.dataLost, id)
 			continue
 		}
@@ -73,7 +73,7 @@ func newPlanner(status *health.Status) *planner {
 		}
 		m.withData = append(m.withData, id)
 		switch running := status.RenamedNode(node); {
-		case node.Storage == cluster.StorageDisabled:
+		case node.StorageState == cluster.StorageDisabled:
 			m.disabled = append(m.disabled, id)
 		case running == nil:
 			m.startable = append(m.startable, id)
@@ -178,7 +178,7 @@ func (p *planner) restoreLostCopies() (tasks []task) {
 	} else if loss.HasUnknownMembers {
 		tasks = append(tasks, trimTasks(TrimLogs, p.snapshot, nil, p.status.CriticalNodes())...)
 	}
-	tasks = append(tasks, taskIfAny(ReplaceRestoredNode, message.Nodes(filter(loss.Nodes, p.snapshot.Restored)...))...)
+	tasks = append(tasks, taskIfAny(ReplaceRestoredNode, message.Nodes(filter(loss.Nodes, p.snapshot.HasRestoredDisk)...))...)
 	if len(dataLost) == 0 {
 		return tasks
 	}

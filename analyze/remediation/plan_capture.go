@@ -10,16 +10,16 @@ import (
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
 // are alternatives, and are presented in the order given here: the most likely remedy first.
 var actionsByCaptureFailure = map[snapshots.FailureReason][]ActionID{
-	snapshots.Refused:       {startAllServers, captureAtOtherAddress, copyDataDirs},
-	snapshots.TimedOut:      {killHungServer, captureAtOtherAddress},
-	snapshots.Unprovisioned: {joinExistingCluster, provisionCluster},
-	snapshots.Joining:       {startRemainingNodes, connectRemainingNodes},
-	snapshots.NotReady:      {startPossiblePeers, configurePeerAddresses, provisionCluster},
-	snapshots.TLS:           {captureThroughSocket},
-	snapshots.OtherPort:     {captureAtOtherAddress},
-	snapshots.UnknownHost:   {captureAtOtherAddress},
-	snapshots.Closed:        {captureAtOtherAddress},
-	snapshots.OtherReason:   {captureAtOtherAddress, startAllServers},
+	snapshots.ConnectionRefused: {startAllServers, captureAtOtherAddress, copyDataDirs},
+	snapshots.TimedOut:          {killHungServer, captureAtOtherAddress},
+	snapshots.Unprovisioned:     {joinExistingCluster, provisionCluster},
+	snapshots.Joining:           {startRemainingNodes, connectRemainingNodes},
+	snapshots.NotReady:          {startPossiblePeers, configurePeerAddresses, provisionCluster},
+	snapshots.TLSMismatch:       {captureThroughSocket},
+	snapshots.WrongPort:         {captureAtOtherAddress},
+	snapshots.UnknownHost:       {captureAtOtherAddress},
+	snapshots.ConnectionClosed:  {captureAtOtherAddress},
+	snapshots.UnknownReason:     {captureAtOtherAddress, startAllServers},
 }
 
 // planWithoutCluster returns the steps for a capture from which no cluster could be assessed.
@@ -30,7 +30,7 @@ func planWithoutCluster(s *snapshots.Snapshot, details *health.Details) []Step {
 	case details.OnlyRepository:
 		return ActionSet{recoverFromSnapshots: {}}.Steps(s)
 	case len(details.UnjoinedServers) > 0:
-		return ActionSet{joinCluster: {Text: wording.And(details.UnjoinedServers)}}.Steps(s)
+		return ActionSet{joinCluster: {Text: wording.JoinAnd(details.UnjoinedServers)}}.Steps(s)
 	case len(offline.Nodes) > 0:
 		return ActionSet{ProbeNodes: offline, StartIfExited: offline, PreserveRemainingData: {}}.Steps(s)
 	case details.CaptureFailure == snapshots.NoControlPlane:
@@ -46,7 +46,7 @@ func planWithoutCluster(s *snapshots.Snapshot, details *health.Details) []Step {
 func planFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) (steps []Step) {
 	actions, known := actionsByCaptureFailure[reason]
 	if !known {
-		actions = actionsByCaptureFailure[snapshots.Refused]
+		actions = actionsByCaptureFailure[snapshots.ConnectionRefused]
 	}
 	var args message.Args
 	if m := s.Manifest; m != nil && len(m.Addresses) > 0 && message.IsShellSafeAddress(string(m.Addresses[0])) {

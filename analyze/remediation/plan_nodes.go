@@ -69,8 +69,8 @@ func (p *planner) repairImpairedNodes() (tasks []task) {
 // advice is omitted if an unexpanded placeholder in the address explains the last of the nodes.
 func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) {
 	for i, id := range nodes {
-		if placeholder := serverconfig.Placeholder.FindString(string(p.node(id).Address)); placeholder != "" {
-			args := message.Args{Nodes: []cluster.NodeID{id}, Text: serverconfig.ShownPlaceholder(placeholder)}
+		if placeholder := serverconfig.PlaceholderPattern.FindString(string(p.node(id).Address)); placeholder != "" {
+			args := message.Args{Nodes: []cluster.NodeID{id}, Text: serverconfig.FormatPlaceholder(placeholder)}
 			tasks = append(tasks, task{FixAddressPlaceholder, args})
 		} else if i == len(nodes)-1 {
 			tasks = append(tasks, faultTask(p.status, health.FaultUnreachable, nodes...))
@@ -83,7 +83,7 @@ func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) 
 // sends a request directly to the leader of its partition, never through a third node.
 func (p *planner) redirectRequests() (tasks []task) {
 	ingresses := p.nodesWhere(func(n *sim.Node) bool {
-		return p.status.IsUp(n.ID) && n.Has(cluster.RoleHTTPIngress) && !p.status.IsImpaired(n.ID)
+		return p.status.IsUp(n.ID) && n.HasRole(cluster.RoleHTTPIngress) && !p.status.IsImpaired(n.ID)
 	})
 	if len(ingresses) == 0 {
 		return nil
@@ -136,7 +136,7 @@ func (p *planner) restartImpact() (impact message.Args) {
 	if len(restarted) == 0 {
 		return impact
 	}
-	scenarios := p.details.Scenarios.After(&sim.Repair{Nodes: p.missing.startable})
+	scenarios := p.details.Scenarios.AfterRepair(&sim.Repair{Nodes: p.missing.startable})
 	_, stoppedBefore := p.status.StoppedIn(scenarios)
 	for _, id := range restarted {
 		_, stopped := p.status.StoppedIn(scenarios.Without(id))
@@ -179,8 +179,8 @@ func (p *planner) startNodes() []task {
 // startOrder returns the arguments of StartNodes. If some node is configured with only one metadata
 // address, the metadata servers start first (Nodes) and the rest afterwards (OtherNodes).
 func (p *planner) startOrder(nodes []cluster.NodeID) message.Args {
-	hasSingleAddress := func(s *snapshots.Setting) bool { return len(s.Texts()) == 1 }
-	if slices.ContainsFunc(p.snapshot.Live.SettingsOf(snapshots.MetadataAddresses), hasSingleAddress) {
+	hasSingleAddress := func(s *snapshots.Setting) bool { return len(s.StringList()) == 1 }
+	if slices.ContainsFunc(p.snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses), hasSingleAddress) {
 		members, others := split(nodes, func(id cluster.NodeID) bool { return p.node(id).IsMetadataMember() })
 		if len(members) > 0 && len(others) > 0 {
 			return message.Args{Nodes: members, OtherNodes: others}
@@ -198,7 +198,7 @@ const maxStartCandidates = 6
 func (p *planner) endsOutageAlone(id cluster.NodeID) bool {
 	candidates, scenarios := len(p.missing.startable), p.details.Scenarios
 	return candidates > 1 && candidates <= maxStartCandidates && !scenarios.HasNetworkPartition() &&
-		!p.status.HasOutageIn(scenarios.After(&sim.Repair{Nodes: []cluster.NodeID{id}}))
+		!p.status.HasOutageIn(scenarios.AfterRepair(&sim.Repair{Nodes: []cluster.NodeID{id}}))
 }
 
 // handlePermanentLoss returns the tasks that make stopped logs writable if the missing nodes are
@@ -209,8 +209,8 @@ func (p *planner) handlePermanentLoss(candidates []cluster.NodeID) (tasks []task
 		return nil
 	}
 	for _, log := range p.status.Logs.Stopped {
-		placement := p.evidence.Tail(log).Placement
-		if p.evidence.Checker(placement) == nil {
+		placement := p.evidence.TailSegment(log).Placement
+		if p.evidence.QuorumChecker(placement) == nil {
 			continue
 		}
 		if p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No {

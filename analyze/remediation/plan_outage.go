@@ -22,11 +22,12 @@ func (p *planner) repairRemainingOutage() []task {
 		return nil
 	}
 	impaired := p.nodesWhere(func(n *sim.Node) bool { return status.IsImpaired(n.ID) })
-	repaired := p.details.Scenarios.After(&sim.Repair{Nodes: slices.Concat(p.missing.withData, impaired), Logs: status.Logs.Stopped})
+	repaired := p.details.Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(p.missing.withData, impaired), Logs: status.Logs.Stopped})
 	stoppedLogs, stoppedPartitions := status.StoppedIn(repaired)
 	stoppedDespiteLog := filter(status.Partitions.Stopped, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
-		return !slices.Contains(stoppedLogs, log) && (p.evidence.Place(id).Frozen || slices.Contains(stoppedPartitions, id))
+		return !slices.Contains(stoppedLogs, log) &&
+			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
 	})
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
 	return slices.Concat(
@@ -62,7 +63,7 @@ func (p *planner) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster
 
 // isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
 func (p *planner) isFrozenOnDownNodes(id cluster.PartitionID) bool {
-	state := p.evidence.Place(id)
+	state := p.evidence.PartitionState(id)
 	return state.PlacementFrozen && !slices.ContainsFunc(state.Replicas, p.status.IsUp)
 }
 
@@ -73,13 +74,13 @@ func (p *planner) killCrashingInvocations(stopped []cluster.PartitionID) (tasks 
 	var invocations []string
 	for _, id := range stopped {
 		i := slices.IndexFunc(p.snapshot.UnresolvedErrors, func(m serverlog.Message) bool {
-			return m.Kind == serverlog.ProcessorFailed && m.ID == uint32(id) && m.About != ""
+			return m.Kind == serverlog.ProcessorFailed && m.ID == uint32(id) && m.Subject != ""
 		})
 		if i < 0 {
 			others = append(others, id)
 			continue
 		}
-		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].About)
+		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].Subject)
 	}
 	return taskIfAny(KillInvocation, message.Args{
 		Partitions: crashing,
@@ -91,22 +92,22 @@ func (p *planner) killCrashingInvocations(stopped []cluster.PartitionID) (tasks 
 // start.
 func (p *planner) diagnoseFailedStarts(stopped []cluster.PartitionID) []task {
 	s := p.snapshot
-	failing := filter(stopped, func(id cluster.PartitionID) bool { return p.evidence.Place(id).CannotStart })
+	failing := filter(stopped, func(id cluster.PartitionID) bool { return p.evidence.PartitionState(id).CannotStart })
 	switch {
 	case len(failing) == 0:
 		return nil
-	case !s.ReadsSchema(p.evidence.Release()):
+	case !s.CanReadSchema(p.evidence.Release()):
 		return []task{{id: StartNewerRelease}, {id: VerifyPartitionsActive}}
 	case p.details.ForeignSnapshots:
 		return []task{{id: ChangeSnapshotDestination}}
 	}
 	first, tasks := failing[0], []task{{DiagnosePartitionStart, message.Partitions(failing...)}}
-	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.Captured(documents.BifrostConfig)
-	if neverStarted || s.Repository.Holds(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
+	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.IsFullyCaptured(documents.BifrostConfig)
+	if neverStarted || s.Repository.HasPartition(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
 		// the partition needs no snapshot, but one may block it
 		tasks = append(tasks, task{id: CheckSnapshotDestination})
 	}
-	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.Broken != "" })
+	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
 	if !neverStarted && !reportsCause {
 		tasks = append(tasks, task{id: UndoDowngrade})
 	}
@@ -119,7 +120,7 @@ func (p *planner) restoreLeaders(stopped []cluster.PartitionID) []task {
 	var stalledNodes []cluster.NodeID
 	var frozen []cluster.PartitionID
 	for _, id := range stopped {
-		switch state := p.evidence.Place(id); {
+		switch state := p.evidence.PartitionState(id); {
 		case p.status.IsBlockedByFreeze(id):
 			frozen = append(frozen, id)
 		case !state.Stalled, state.Leader != sim.NoNode && !p.status.IsUp(state.Leader):

@@ -92,8 +92,9 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(r, name) }
 		generated := testcluster.Cluster{
-			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), Removed: number(2, "removed"), Zones: number(3, "zones"),
-			Members: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), Unknown: number(2, "unknown"),
+			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), RemovedNodes: number(2, "removed"),
+			Zones:       number(3, "zones"),
+			NodesetSize: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), UnknownNodeSegments: number(2, "unknown"),
 		}
 		snapshot, err := load.Read("generated", generated.FS(), slices.Sorted(maps.Keys(generated.FS().(fstest.MapFS)))...)
 		if err != nil {

@@ -45,7 +45,7 @@ func TestRepair_RestoresStoppedLog(t *testing.T) {
 		// the sequencer of log 0 was waiting for N2
 		{"disk-full-2-n2-dead", sim.Repair{Nodes: []cluster.NodeID{2}}, true},
 		{"stuck-after-return-2-just-back", sim.Repair{LogReplication: true}, false},
-		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{Majority: true}, false},
+		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{MetadataQuorum: true}, false},
 		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{LogReplication: true}, true},
 		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{PartitionReplication: true}, false},
 		// adds two log servers
@@ -71,7 +71,7 @@ func applyRepair(repair sim.Repair, s *snapshots.Snapshot, assumedDown ...cluste
 	if s.Nodes == nil {
 		return nil
 	}
-	return &repairedCluster{sim.NewEvidence(s).Scenarios().Without(assumedDown...).After(&repair)}
+	return &repairedCluster{sim.NewEvidence(s).Scenarios().Without(assumedDown...).AfterRepair(&repair)}
 }
 
 func (r *repairedCluster) hasMetadataQuorum() bool {

@@ -11,7 +11,7 @@ import (
 // index from can connect to. A from of -1 skips the connectivity check.
 func (s *Scenario) logServerResponds(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
-	return c.contains(i) && s.evidence.NodeStates[i].Stores && (from < 0 || s.canConnect(from, i))
+	return c.contains(i) && s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
 }
 
 func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuorum) bool {
@@ -27,8 +27,8 @@ func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum)
 	return quorum.FMajority(func(m cluster.Member) bool {
 		i := s.evidence.nodeIndex(m.Node)
 		skewedButResponsive := i >= 0 && s.running[i] && s.evidence.NodeStates[i].ClockSkewed &&
-			s.evidence.NodeStates[i].Stores && (from < 0 || s.canConnect(from, i))
-		return m.State.MayAnswer() && (skewedButResponsive || s.logServerResponds(c, from, m))
+			s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
+		return m.State.CanRespond() && (skewedButResponsive || s.logServerResponds(c, from, m))
 	}).Passed()
 }
 
@@ -89,7 +89,7 @@ func (s *Scenario) canSealTail(c *component, tail *snapshots.Segment) bool {
 // quorum nothing moves, and the partition stays available while its leader runs and is the
 // sequencer of its log.
 func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Partition) Tristate {
-	log, state := s.evidence.logState(partition.Log), s.evidence.Place(partition.ID)
+	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
 	tail := log.tail()
 	leader, sequencer := s.evidence.nodeIndex(state.Leader), s.evidence.nodeIndex(tail.Sequencer.ID)
 	if s.isReportedFrom(c, state) {
@@ -108,7 +108,7 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 		return No
 	}
 	leaderAlive := tristateOf(c.contains(leader) && !s.evidence.NodeStates[leader].Starting)
-	if state.Leader == NoNode && !state.Asked {
+	if state.Leader == NoNode && !state.AllReplicasQueried {
 		leaderAlive = Unknown
 	}
 	withoutFailover := min(writable, leaderAlive)
@@ -135,7 +135,7 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 func (s *Scenario) hasContestedLeadership(state *PartitionState) bool {
 	elects := func(id cluster.NodeID) bool {
 		node := s.evidence.Node(id)
-		return node != nil && node.ClockSkewed && node.Has(cluster.RoleAdmin)
+		return node != nil && node.ClockSkewed && node.HasRole(cluster.RoleAdmin)
 	}
 	return slices.ContainsFunc(state.Replicas, elects) || slices.ContainsFunc(state.reportingNodes, elects)
 }
@@ -162,9 +162,9 @@ func (s *Scenario) availableAfterFailover(
 		switch {
 		case !c.contains(s.evidence.nodeIndex(id)):
 			dead++
-		case slices.Contains(state.Starting, id), s.evidence.Node(id).Starting:
+		case slices.Contains(state.StartingReplicas, id), s.evidence.Node(id).Starting:
 			starting++
-		case s.evidence.Node(id).NoStore:
+		case s.evidence.Node(id).MetadataStoreUnreachable:
 			withoutMetadata++
 		default:
 			ready++
@@ -180,26 +180,27 @@ func (s *Scenario) availableAfterFailover(
 	case !canSeal && (sequencerDown || sequencerUnreachable):
 		return No
 	case !canSeal && dead > 0 && ready > 0 && s.failoverRace && c.hasController && !c.canPlaceReplicas &&
-		!state.PlacementFrozen && !state.Frozen:
+		!state.PlacementFrozen && !state.LeadershipFrozen:
 		return min(writable, Unknown)
 	case leaderAlive == Yes && (canSeal || replicasStay):
 		return writable
-	case leaderAlive == No && ready > 0 && c.hasController && !state.Frozen && !c.canPlaceReplicas && !sequencerDown:
+	case leaderAlive == No && ready > 0 && c.hasController && !state.LeadershipFrozen && !c.canPlaceReplicas && !sequencerDown:
 		return writable // another replica takes over without reconfiguring the log
 	case !canSeal && leaderAlive == Yes && s.mayKeepLeader(c, log):
 		return Unknown
 	case !canSeal && leaderAlive != Unknown:
 		return No
-	case !c.hasController || state.Frozen:
+	case !c.hasController || state.LeadershipFrozen:
 		return min(writable, leaderAlive)
 	case ready > 0:
 		return writable
 	// these replicas cannot lead, and are not replaced because they are alive
 	case withoutMetadata > 0:
 		return No
-	case !state.Known || !canSeal:
+	case !state.ReplicasKnown || !canSeal:
 		return Unknown
-	case len(state.Late) > 0 && s.evidence.TrimPoint(partition.Log) > 0, starting == 0 && (state.PlacementFrozen || !c.canPlaceReplicas):
+	case len(state.OverdueReplicas) > 0 && s.evidence.TrimPoint(partition.Log) > 0,
+		starting == 0 && (state.PlacementFrozen || !c.canPlaceReplicas):
 		return No
 	}
 	return min(writable, s.evidence.canBootstrap(partition), s.logReadableIn(c, partition))
@@ -226,7 +227,7 @@ func (s *Scenario) logReadableIn(c *component, partition *snapshots.Partition) T
 
 // WritableMembers returns the members of placement's nodeset that currently accept records, in the
 // component that has the most of them.
-func (s *Scenario) Storing(placement *snapshots.Placement) (nodes []cluster.NodeID) {
+func (s *Scenario) WritableMembers(placement *snapshots.Placement) (nodes []cluster.NodeID) {
 	for i := range s.components {
 		var here []cluster.NodeID
 		for _, member := range s.evidence.EffectiveNodes.Members(placement.Nodeset) {

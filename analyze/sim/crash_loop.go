@@ -23,7 +23,7 @@ func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 		observation := &e.Snapshot.Observations[i]
 		uptime[observation.Target.ID] = max(uptime[observation.Target.ID], observation.Uptime)
 		seen := first
-		if observation.Last {
+		if observation.AtCaptureEnd {
 			seen = last
 		}
 		seen[observation.Target.ID] = max(seen[observation.Target.ID], observation.Target.Generation)

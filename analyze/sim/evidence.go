@@ -85,7 +85,7 @@ type Evidence struct {
 	// ascending order of ids. It is nil if no partition table was captured.
 	EffectivePartitions []snapshots.Partition
 	// HasLivenessData is true if at least one observation shows a node as alive.
-	Observed bool
+	HasLivenessData bool
 
 	indexByID    map[cluster.NodeID]int // index into NodeStates
 	links        linkMatrix
@@ -112,7 +112,7 @@ type Node struct {
 	*snapshots.Node
 	// Running is whether the node's process runs. It is Unknown if the node is unresponsive and
 	// nothing shows that the process exited.
-	Runs Tristate
+	Running Tristate
 	// FailureReason is why the node did not respond. It is empty if the node responded or the
 	// reason is not known.
 	FailureReason snapshots.FailureReason
@@ -120,23 +120,23 @@ type Node struct {
 	// same node id.
 	CrashLooping bool
 	// AcceptsRecords is true if the node's log server can store records.
-	Stores bool
-	// LacksLogServerRole is true if the node is known to run without the log-server role. It is false
-	// if no node has that role, which is the case during a metadata migration.
+	AcceptsRecords bool
+	// LacksLogServerRole is true if the node is known to run without the log-server role. It is
+	// false if no node has that role, which is the case during a metadata migration.
 	LacksLogServerRole bool
 	// MetadataStoreUnreachable is true if the node cannot reach an external metadata store, such as
 	// etcd, that other nodes can reach. The node keeps the partitions that it leads, but cannot
 	// take over others.
-	NoStore bool
+	MetadataStoreUnreachable bool
 	// Voting is whether the node's metadata server takes part in Raft elections. It is Unknown if
 	// the node responded but its metadata server did not.
-	Votes Tristate
+	Voting Tristate
 	// ClockSkewed is true if peers can connect to the node but consider it dead, which indicates
 	// clock skew.
 	ClockSkewed bool
 	// ClockLead is a lower bound on how far the node's clock is ahead of its peers. It is 0 if the
 	// clock is behind or the offset is not known.
-	Ahead time.Duration
+	ClockLead time.Duration
 	// Flaky is true if the node responds only intermittently.
 	Flaky bool
 	// UnreachableFromClient is true if restatectl could not reach the node although its peers can.
@@ -196,10 +196,10 @@ func (e *Evidence) Node(id cluster.NodeID) *Node {
 
 // TailSegment returns the last segment of a log's chain, or an empty segment if the chain is not
 // known.
-func (e *Evidence) Tail(id cluster.LogID) *snapshots.Segment { return e.logState(id).tail() }
+func (e *Evidence) TailSegment(id cluster.LogID) *snapshots.Segment { return e.logState(id).tail() }
 
 // IsSequencerInBackoff reports whether the sequencer of a log is waiting to retry a failed append.
-func (e *Evidence) Waits(id cluster.LogID) bool { return e.sequencerInBackoff[id] }
+func (e *Evidence) IsSequencerInBackoff(id cluster.LogID) bool { return e.sequencerInBackoff[id] }
 
 // PartitionOfLog returns the partition that reads a log. Without a partition table, it assumes that
 // the partition has the same id as the log.
@@ -232,12 +232,12 @@ type PartitionState struct {
 	// Replicas is the current replica set, or nil if it was not captured.
 	Replicas []cluster.NodeID
 	// ReplicasKnown is true if the capture contains the partition's replica set.
-	Known bool
+	ReplicasKnown bool
 	// AllReplicasQueried is true if processor statuses were captured, and every live replica
 	// reported one.
-	Asked bool
+	AllReplicasQueried bool
 	// LeadershipFrozen is true if the cluster controller may not elect a new leader.
-	Frozen bool
+	LeadershipFrozen bool
 	// PlacementFrozen is true if the cluster controller may not replace the replicas.
 	PlacementFrozen bool
 	// CannotStart is true if nodes try to run the partition and none of them succeeds.
@@ -245,9 +245,9 @@ type PartitionState struct {
 	// Stalled is true if the partition runs but has no leader, or if its leader makes no progress.
 	Stalled bool
 	// StartingReplicas are the replicas that have no data yet.
-	Starting []cluster.NodeID
+	StartingReplicas []cluster.NodeID
 	// OverdueReplicas are the starting replicas that should have finished starting by now.
-	Late []cluster.NodeID
+	OverdueReplicas []cluster.NodeID
 
 	reportingNodes  []cluster.NodeID // nodes that reported a processor status for the partition
 	recentlyApplied bool             // a replica applied a record within recentApplyWindow
@@ -258,7 +258,7 @@ type PartitionState struct {
 
 // PartitionState returns the state of a partition, or a state without leader and replicas if the
 // partition is not known. Without a partition table, id is the id of the partition's log.
-func (e *Evidence) Place(id cluster.PartitionID) *PartitionState {
+func (e *Evidence) PartitionState(id cluster.PartitionID) *PartitionState {
 	if e.partitionStates[id] == nil {
 		return &PartitionState{Leader: NoNode}
 	}
@@ -277,7 +277,7 @@ type nodesetQuorum struct {
 // quorumOf returns the cached quorum checker for placement. It returns nil if placement is nil, or
 // if its replication property or the state of a member could not be read.
 func (e *Evidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
-	if placement == nil || placement.Replication.Copies() == 0 || placement.Count.Undetermined > 0 {
+	if placement == nil || placement.Replication.Copies() == 0 || placement.MemberCounts.Undetermined > 0 {
 		return nil
 	}
 	if e.quorums[placement] == nil {
@@ -293,7 +293,7 @@ func (e *Evidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
 }
 
 // QuorumChecker returns the quorum checker for placement, or nil if placement is nil or incomplete.
-func (e *Evidence) Checker(placement *snapshots.Placement) *cluster.Checker {
+func (e *Evidence) QuorumChecker(placement *snapshots.Placement) *cluster.Checker {
 	if quorum := e.quorumOf(placement); quorum != nil {
 		return quorum.Checker
 	}

@@ -42,7 +42,7 @@ func (e *Evidence) inferLiveness() {
 		}
 	}
 	replaced := e.replacedNodes()
-	for _, id := range e.Snapshot.Manifest.Relayed() {
+	for _, id := range e.Snapshot.Manifest.RelayingNodes() {
 		if i := e.nodeIndex(id); i >= 0 && !replaced[id] {
 			signals[i].responded = true
 		}
@@ -51,19 +51,19 @@ func (e *Evidence) inferLiveness() {
 	for i := range e.Snapshot.Observations {
 		observation := &e.Snapshot.Observations[i]
 		target := e.nodeIndex(observation.Target.ID)
-		if target < 0 || replaced[observation.Observer] || observation.State.Lives() && replaced[observation.Target.ID] {
+		if target < 0 || replaced[observation.Observer] || observation.State.IsRunning() && replaced[observation.Target.ID] {
 			continue
 		}
-		e.Observed = e.Observed || observation.State.Lives()
+		e.HasLivenessData = e.HasLivenessData || observation.State.IsRunning()
 		staleGeneration := observation.Target.Generation != 0 && observation.Target.Generation < e.NodeStates[target].Generation.Generation
 		e.recordNodeObservation(&signals[target], target, observation, staleGeneration)
 		observer := e.nodeIndex(observation.Observer)
 		if observer >= 0 && observer != target && e.links != nil && !staleGeneration {
 			e.links[observer][target].applyObservation(observation)
-			if observation.Reason == snapshots.OtherReason {
+			if observation.Reason == snapshots.UnknownReason {
 				e.uncertainLinks[[2]int{observer, target}] = true
 			}
-			if observation.Reason == snapshots.Closed && !slices.Contains(signals[target].droppedConnectionsFrom, observer) {
+			if observation.Reason == snapshots.ConnectionClosed && !slices.Contains(signals[target].droppedConnectionsFrom, observer) {
 				signals[target].droppedConnectionsFrom = append(signals[target].droppedConnectionsFrom, observer)
 			}
 			if observation.State == snapshots.Offline && observation.Direct &&
@@ -93,7 +93,7 @@ func (e *Evidence) replacedNodes() map[cluster.NodeID]bool {
 		node := e.NodeStates[i].Node
 		switch now := e.Snapshot.Live.Node(node.ID); {
 		case now == nil || node.Address == "":
-		case now.State.Lives():
+		case now.State.IsRunning():
 			living[node.Address] = true
 		case now.State == snapshots.Dead:
 			dead = append(dead, node)
@@ -134,15 +134,15 @@ func (e *Evidence) recordNodeObservation(signals *nodeSignals, target int, obser
 	knownObserver := e.nodeIndex(observation.Observer) >= 0
 	self := knownObserver && observation.Observer == observation.Target.ID
 	node.Starting = node.Starting || observation.Reason == snapshots.NotReady
-	node.UnexplainedFailure = node.UnexplainedFailure || observation.Reason == snapshots.OtherReason
+	node.UnexplainedFailure = node.UnexplainedFailure || observation.Reason == snapshots.UnknownReason
 	node.recentlyStarted = node.recentlyStarted || node.Starting || observation.Uptime > 0 && observation.Uptime < gossipSettleTime
 	switch {
 	case observation.FromClient && observation.State == snapshots.Offline:
 		signals.clientConnectFailed = true
-	case observation.FromClient && observation.State.Lives(), self && observation.State.Lives():
+	case observation.FromClient && observation.State.IsRunning(), self && observation.State.IsRunning():
 		signals.responded = true
 		signals.reportedPeers = signals.reportedPeers || self && observation.Direct
-	case observation.Direct && observation.State.Lives():
+	case observation.Direct && observation.State.IsRunning():
 		signals.responded, signals.reachedByUnknownPeer = true, signals.reachedByUnknownPeer || !knownObserver
 	case staleGeneration:
 	case observation.State == snapshots.Dead:
@@ -163,7 +163,7 @@ func reasonSpecificity(reason snapshots.FailureReason) int {
 		return 0
 	case snapshots.Throttled:
 		return 1
-	case snapshots.Refused, snapshots.ShutDown: // the process has exited
+	case snapshots.ConnectionRefused, snapshots.ShutDown: // the process has exited
 		return 3
 	}
 	return 2
@@ -173,16 +173,16 @@ func reasonSpecificity(reason snapshots.FailureReason) int {
 func (l *link) applyObservation(observation *snapshots.Observation) {
 	switch {
 	// the connection succeeded, so the fault is in the target, not the link
-	case observation.Reason == snapshots.TimedOut, observation.Reason == snapshots.Closed:
+	case observation.Reason == snapshots.TimedOut, observation.Reason == snapshots.ConnectionClosed:
 	case observation.State == snapshots.Offline:
 		l.canConnect = No
 	case observation.Direct:
-		if observation.State.Lives() && l.canConnect == Unknown {
+		if observation.State.IsRunning() && l.canConnect == Unknown {
 			l.canConnect = Yes
 		}
 	case observation.State == snapshots.Dead:
 		l.considersAlive = No
-	case observation.State.Lives() && l.considersAlive == Unknown:
+	case observation.State.IsRunning() && l.considersAlive == Unknown:
 		l.considersAlive = Yes
 	}
 }
@@ -197,28 +197,28 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals *nodeSignals, singleHos
 		// restatectl queried, or ran next to, a node that cannot reach this one
 		signals.clientConnectFailed, signals.unreachableFromUnknownPeer = signals.clientConnectFailed && !signals.responded, false
 	}
-	storageLost := node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone
+	storageLost := node.StorageState == cluster.StorageDataLoss || node.StorageState == cluster.StorageGone
 	dead := signals.reportedDown || storageLost
 	live := e.Snapshot.Live.Node(node.ID)
-	if e.Observed && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
+	if e.HasLivenessData && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
 		// gossip may still arrive from a node that accepts no connections
 		dead = live.State == snapshots.Dead
 	}
-	provenDown := node.FailureReason == snapshots.Refused || node.FailureReason == snapshots.ShutDown ||
+	provenDown := node.FailureReason == snapshots.ConnectionRefused || node.FailureReason == snapshots.ShutDown ||
 		node.FailureReason == snapshots.TimedOut
 	switch {
 	case node.recentlyStarted:
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case signals.responded:
 		node.Flaky, node.UnreachableFromClient = signals.unreachableFromUnknownPeer && signals.reachedByUnknownPeer ||
-			signals.clientConnectFailed && e.Snapshot.Manifest.SlowStore(), signals.clientConnectFailed
+			signals.clientConnectFailed && e.Snapshot.Manifest.IsMetadataStoreSlow(), signals.clientConnectFailed
 		e.hasFlakyNode = e.hasFlakyNode || signals.unreachableFromUnknownPeer && signals.reachedByUnknownPeer
 	case dead && (storageLost || singleHost || provenDown):
-		node.Runs = No
+		node.Running = No
 	case dead:
-		node.Runs = Unknown
+		node.Running = Unknown
 	case !unreached && (signals.clientConnectFailed || signals.unreachableFromUnknownPeer):
-		node.Flaky = signals.unreachableFromUnknownPeer || e.Snapshot.Manifest.SlowStore()
+		node.Flaky = signals.unreachableFromUnknownPeer || e.Snapshot.Manifest.IsMetadataStoreSlow()
 		node.UnreachableFromClient = signals.clientConnectFailed
 	}
 }
@@ -229,13 +229,13 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals *nodeSignals, singleHos
 func (e *Evidence) markLossyNodes(signals []nodeSignals) {
 	maxDropped := 1
 	for i := range e.NodeStates {
-		if e.NodeStates[i].Runs == Yes && !e.NodeStates[i].recentlyStarted {
+		if e.NodeStates[i].Running == Yes && !e.NodeStates[i].recentlyStarted {
 			maxDropped = max(maxDropped, len(signals[i].droppedConnectionsFrom))
 		}
 	}
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		node.Flaky = node.Flaky || node.Runs == Yes && !node.recentlyStarted && len(signals[i].droppedConnectionsFrom) == maxDropped
+		node.Flaky = node.Flaky || node.Running == Yes && !node.recentlyStarted && len(signals[i].droppedConnectionsFrom) == maxDropped
 	}
 }
 
@@ -256,7 +256,7 @@ func (e *Evidence) inferUnobservedLinks(signals []nodeSignals, failedDuringCaptu
 			case signals[i].reportedPeers && forward.canConnect != No:
 				forward.canConnect = Yes
 			case forward.canConnect == Unknown && signals[j].unreachableFromUnknownPeer &&
-				!signals[j].reachedByUnknownPeer && e.NodeStates[j].Runs == Yes && signals[i].reachedByUnknownPeer &&
+				!signals[j].reachedByUnknownPeer && e.NodeStates[j].Running == Yes && signals[i].reachedByUnknownPeer &&
 				!e.NodeStates[i].Flaky && forward.considersAlive != Yes:
 				// the node that produced the status output is among the nodes that it reached
 				forward.canConnect = No
@@ -316,7 +316,7 @@ func (e *Evidence) detectClockSkew() {
 		}
 		ahead, known := e.estimateClockLead(e.NodeStates[i].ID)
 		if known && ahead >= time.Second {
-			e.NodeStates[i].Ahead = ahead
+			e.NodeStates[i].ClockLead = ahead
 		}
 		if ahead > maxTolerableClockLead {
 			continue
@@ -347,7 +347,8 @@ func (e *Evidence) discountIsolatedViews() {
 		isolated := !e.NodeStates[i].ClockSkewed
 		for j := range e.links {
 			forward, reverse := e.links[i][j], e.links[j][i]
-			isolated = isolated && (i == j || e.NodeStates[j].Runs != Yes || forward.considersAlive == No || reverse.considersAlive == No)
+			isolated = isolated && (i == j || e.NodeStates[j].Running != Yes || forward.considersAlive == No ||
+				reverse.considersAlive == No)
 			if i != j && forward.canConnect == Yes && reverse.canConnect == Yes && !e.NodeStates[j].ClockSkewed {
 				connected = append(connected, j)
 			}
@@ -367,7 +368,7 @@ func (e *Evidence) discountIsolatedViews() {
 // i considers one of them alive or can connect to it. The second condition is waived for a node
 // without the admin role, which does not report on its peers.
 func (e *Evidence) showsClockSkew(i int) bool {
-	dead, cannotReportPeers := false, len(e.NodeStates[i].Roles) > 0 && !e.NodeStates[i].Has(cluster.RoleAdmin)
+	dead, cannotReportPeers := false, len(e.NodeStates[i].Roles) > 0 && !e.NodeStates[i].HasRole(cluster.RoleAdmin)
 	for j := range e.links {
 		forward, reverse := e.links[j][i], e.links[i][j]
 		if j != i && forward == (link{Yes, Yes}) {
@@ -397,11 +398,11 @@ func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, kno
 		}
 	}
 	for i := range e.Snapshot.Live.Processors {
-		record(e.Snapshot.Live.Processors[i].Node.ID, e.Snapshot.Live.Processors[i].Reported)
+		record(e.Snapshot.Live.Processors[i].Node.ID, e.Snapshot.Live.Processors[i].ReportTime)
 	}
 	if own.IsZero() || others.IsZero() {
 		for i := range e.Snapshot.Live.Loglets {
-			record(e.Snapshot.Live.Loglets[i].Node.ID, e.Snapshot.Live.Loglets[i].LastRequest)
+			record(e.Snapshot.Live.Loglets[i].Node.ID, e.Snapshot.Live.Loglets[i].LastRequestTime)
 		}
 	}
 	if own.IsZero() || others.IsZero() {
@@ -452,7 +453,7 @@ func (e *Evidence) inferConnectivity(from, to int) Tristate {
 		(reverse.canConnect == No || forward.considersAlive == No), forward == link{Unknown, Unknown} && reverse == link{Unknown, No}:
 		return No
 	// if an unresponsive node runs at all, it is behind a network partition
-	case (e.NodeStates[from].Runs == Unknown) != (e.NodeStates[to].Runs == Unknown):
+	case (e.NodeStates[from].Running == Unknown) != (e.NodeStates[to].Running == Unknown):
 		return No
 	case e.NodeStates[from].Flaky, e.NodeStates[to].Flaky,
 		forward.canConnect == Unknown && (e.aliveByGossipOnly[to] || e.uncertainLinks[[2]int{from, to}]):

@@ -10,7 +10,7 @@ import (
 // isLinkBroken reports whether nodes i and j are both running and not flaky, and one cannot connect
 // to the other. With includeUnknown, a link in an unknown state counts as broken.
 func (e *Evidence) isLinkBroken(i, j int, includeUnknown bool) bool {
-	if i == j || e.NodeStates[i].Runs != Yes || e.NodeStates[j].Runs != Yes || e.NodeStates[i].Flaky || e.NodeStates[j].Flaky {
+	if i == j || e.NodeStates[i].Running != Yes || e.NodeStates[j].Running != Yes || e.NodeStates[i].Flaky || e.NodeStates[j].Flaky {
 		return false
 	}
 	connectivity := min(e.connectivity[i][j], e.connectivity[j][i])
@@ -19,10 +19,10 @@ func (e *Evidence) isLinkBroken(i, j int, includeUnknown bool) bool {
 
 // ConnectedGroups returns the running nodes, grouped by the network partitions between them,
 // largest group first. Without a network partition there is one group.
-func (e *Evidence) Groups() (groups [][]cluster.NodeID) {
+func (e *Evidence) ConnectedGroups() (groups [][]cluster.NodeID) {
 	runs := make([]bool, len(e.links))
 	for i := range runs {
-		runs[i] = e.NodeStates[i].Runs == Yes
+		runs[i] = e.NodeStates[i].Running == Yes
 	}
 	for _, in := range connectedComponents(runs, func(i, j int) bool { return e.connectivity[i][j] != No || e.connectivity[j][i] != No }) {
 		var group []cluster.NodeID
@@ -39,7 +39,7 @@ func (e *Evidence) Groups() (groups [][]cluster.NodeID) {
 
 // UnreachablePeers returns the running nodes that have a broken link to or from the running node
 // id. Peers with more broken links than id are omitted, because the fault is attributed to them.
-func (e *Evidence) Misses(id cluster.NodeID) (peers []cluster.NodeID) {
+func (e *Evidence) UnreachablePeers(id cluster.NodeID) (peers []cluster.NodeID) {
 	count := func(i int) (peers int) {
 		for j := range e.links {
 			if e.isLinkBroken(i, j, e.aliveByGossipOnly[i]) {

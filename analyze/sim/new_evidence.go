@@ -23,13 +23,13 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 	}
 	for _, node := range e.EffectiveNodes.Registered(func(*snapshots.Node) bool { return true }) {
 		e.indexByID[node.ID] = len(e.NodeStates)
-		e.NodeStates = append(e.NodeStates, Node{Node: node, Runs: Yes})
+		e.NodeStates = append(e.NodeStates, Node{Node: node, Running: Yes})
 		if node.IsMetadataMember() {
 			e.metadataMembers = append(e.metadataMembers, node.ID)
 		}
 	}
 	// a removed node can still be a Raft member
-	if reported := s.Observations.Members(); len(reported) > 0 {
+	if reported := s.Observations.MetadataMembers(); len(reported) > 0 {
 		e.metadataMembers = reported
 	}
 	e.inferLiveness()
@@ -58,12 +58,12 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 }
 
 func (e *Evidence) newLogState(log *snapshots.Log) *logState {
-	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Snapshot.Live.SealedOn(log)}
+	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Snapshot.Live.NodesWithSealedTail(log)}
 	if log.Head() != nil {
 		state.trimPoint = max(e.Snapshot.Live.TrimPoint(log).LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
 	}
 	sequencer := e.Node(state.tail().Sequencer.ID)
-	sequencerIsNoLogServer := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.Has(cluster.RoleLogServer)
+	sequencerIsNoLogServer := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.HasRole(cluster.RoleLogServer)
 	inBackoff := e.Snapshot.Live.SequencerInBackoff(log, sequencerIsNoLogServer, func(has func(cluster.NodeID) bool) bool {
 		quorum := e.quorumOf(log.Tail().Placement)
 		return quorum == nil || quorum.WriteQuorum(func(m cluster.Member) bool { return has(m.Node) || e.mayHoldUnreportedRecords(m.Node) })
@@ -78,26 +78,27 @@ func (e *Evidence) newLogState(log *snapshots.Log) *logState {
 // sequencer may still reach such a node, so it may hold records that the capture does not show.
 func (e *Evidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 	i := e.nodeIndex(id)
-	return i >= 0 && i < len(e.aliveByGossipOnly) && e.aliveByGossipOnly[i] && e.NodeStates[i].Runs == Yes && !e.reportedProcessors[id]
+	return i >= 0 && i < len(e.aliveByGossipOnly) && e.aliveByGossipOnly[i] && e.NodeStates[i].Running == Yes && !e.reportedProcessors[id]
 }
 
 // inferRoleStates determines for each node whether it is crash-looping, votes in the metadata
 // store, reaches an external metadata store, and accepts records.
 func (e *Evidence) inferRoleStates() {
-	crashLooping, reportedMembers := e.crashLoopingNodes(), e.Snapshot.Observations.Members()
+	crashLooping, reportedMembers := e.crashLoopingNodes(), e.Snapshot.Observations.MetadataMembers()
 	// During a metadata migration, all nodes run without their other roles.
-	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Has(cluster.RoleLogServer) })
+	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		node.CrashLooping = crashLooping[node.ID]
 		member := node.IsMetadataMember() && (len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID))
-		node.Votes = tristateOf(!node.Starting && member && node.Has(cluster.RoleMetadataServer) &&
-			!e.Snapshot.Observations.Standby(node.ID))
-		if e.Snapshot.Observations.NoMetadata(node.ID) || e.Snapshot.Observations.Unread(node.ID) {
-			node.Votes = min(node.Votes, Unknown)
+		node.Voting = tristateOf(!node.Starting && member && node.HasRole(cluster.RoleMetadataServer) &&
+			!e.Snapshot.Observations.IsStandby(node.ID))
+		if e.Snapshot.Observations.IsMetadataServerUnresponsive(node.ID) || e.Snapshot.Observations.HasUnparsedStatus(node.ID) {
+			node.Voting = min(node.Voting, Unknown)
 		}
-		node.NoStore = len(e.metadataMembers) == 0 && slices.Contains(e.Snapshot.Manifest.WithoutStore(), node.ID)
-		node.LacksLogServerRole = hasLogServers && len(node.Roles) > 0 && !node.Has(cluster.RoleLogServer)
-		node.Stores = !node.Starting && !e.Snapshot.Live.IsClosed(node.ID) && !node.LacksLogServerRole
+		node.MetadataStoreUnreachable = len(e.metadataMembers) == 0 &&
+			slices.Contains(e.Snapshot.Manifest.NodesWithoutStoreAccess(), node.ID)
+		node.LacksLogServerRole = hasLogServers && len(node.Roles) > 0 && !node.HasRole(cluster.RoleLogServer)
+		node.AcceptsRecords = !node.Starting && !e.Snapshot.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole
 	}
 }

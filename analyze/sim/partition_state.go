@@ -24,9 +24,9 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 	p, epochLeader := &PartitionState{Leader: NoNode}, NoNode
 	restarted := false // whether the last leader has restarted since its election
 	if epoch := e.Snapshot.Epoch(id); epoch != nil {
-		p.Frozen, p.PlacementFrozen = epoch.LeadershipFreeze != nil, epoch.PlacementFreeze != nil
+		p.LeadershipFrozen, p.PlacementFrozen = epoch.LeadershipFreeze != nil, epoch.PlacementFreeze != nil
 		if epoch.Current != nil {
-			p.Replicas, p.Known = epoch.Current.ReplicaSet, true
+			p.Replicas, p.ReplicasKnown = epoch.Current.ReplicaSet, true
 		}
 		if epoch.Leader != nil {
 			epochLeader = epoch.Leader.Node.ID
@@ -37,15 +37,16 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 	for i := range processors {
 		p.reportingNodes = append(p.reportingNodes, processors[i].Node.ID)
 		p.recentlyApplied = p.recentlyApplied ||
-			processors[i].ReplayStatus == cluster.ReplayActive && processors[i].Idle > 0 && processors[i].Idle < recentApplyWindow
+			processors[i].ReplayStatus == cluster.ReplayActive && processors[i].IdleDuration > 0 &&
+				processors[i].IdleDuration < recentApplyWindow
 	}
 	if len(processors) > 0 {
 		p.applyProcessorStatuses(e, id, processors)
-		stalled, _ := e.Snapshot.Live.Stalled(id, log.Log)
+		stalled, _ := e.Snapshot.Live.StalledLeader(id, log.Log)
 		p.Stalled = p.Stalled || stalled != nil
 	}
 	// frozen elections prevent even the re-election of the same node
-	if p.Frozen && restarted && p.Leader == NoNode && e.Observed {
+	if p.LeadershipFrozen && restarted && p.Leader == NoNode && e.HasLivenessData {
 		p.Stalled = true
 		return p
 	}
@@ -61,22 +62,22 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 
 // applyProcessorStatuses updates p from the statuses that the partition's processors reported.
 func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.PartitionID, processors []snapshots.ProcessorStatus) {
-	p.Asked, p.CannotStart = true, true
+	p.AllReplicasQueried, p.CannotStart = true, true
 	newest := cluster.LeaderEpoch(0)
 	electing := false
 	for i := range processors {
 		processor, node := &processors[i], processors[i].Node.ID
-		electing = electing || !p.Frozen && processor.Idle > 0 && processor.Idle < leaderElectionTimeout
-		if processor.Broken != "" || processor.ReplayStatus == cluster.ReplayStarting {
-			p.Starting = append(p.Starting, node)
-			if late, known := IsLate(e.Snapshot, id, node); late && known && !e.Snapshot.Live.IsClosed(node) {
-				p.Late = append(p.Late, node)
+		electing = electing || !p.LeadershipFrozen && processor.IdleDuration > 0 && processor.IdleDuration < leaderElectionTimeout
+		if processor.BrokenReason != "" || processor.ReplayStatus == cluster.ReplayStarting {
+			p.StartingReplicas = append(p.StartingReplicas, node)
+			if late, known := IsReplicaStartOverdue(e.Snapshot, id, node); late && known && !e.Snapshot.Live.RejectsWrites(node) {
+				p.OverdueReplicas = append(p.OverdueReplicas, node)
 			}
 			continue
 		}
 		p.CannotStart = false
 		// If two processors claim leadership, only the one with the newer epoch can write.
-		if processor.Effective != cluster.Leader {
+		if processor.EffectiveMode != cluster.Leader {
 			continue
 		}
 		p.dualLeaders = p.dualLeaders || p.Leader != NoNode && (e.considersDead(p.Leader, node) || e.considersDead(node, p.Leader))
@@ -91,7 +92,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 		}
 		allReplicasReported = false
 		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == snapshots.Alive {
-			p.Asked = false // the replica that did not report may be the leader
+			p.AllReplicasQueried = false // the replica that did not report may be the leader
 		}
 	}
 	p.Stalled = p.Leader == NoNode && len(p.Replicas) > 0 && !p.CannotStart && !electing && allReplicasReported
@@ -100,10 +101,10 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 // IsReplicaStartOverdue reports whether the replica of partition id on node, which has no data yet,
 // has had enough time to start. known is false if the result depends on the node's uptime or the
 // time of the placement and the capture lacks it.
-func IsLate(s *snapshots.Snapshot, id cluster.PartitionID, node cluster.NodeID) (late, known bool) {
+func IsReplicaStartOverdue(s *snapshots.Snapshot, id cluster.PartitionID, node cluster.NodeID) (late, known bool) {
 	uptime, placed := s.Observations.Uptime(node), time.Duration(0)
-	if epoch := s.Epoch(id); epoch != nil && epoch.Current != nil && !epoch.Current.ModifiedAt.IsZero() && !s.Live.At.IsZero() {
-		placed = max(s.Live.At.Sub(epoch.Current.ModifiedAt), 1)
+	if epoch := s.Epoch(id); epoch != nil && epoch.Current != nil && !epoch.Current.ModifiedAt.IsZero() && !s.Live.Time.IsZero() {
+		placed = max(s.Live.Time.Sub(epoch.Current.ModifiedAt), 1)
 	}
 	early := uptime > 0 && uptime < replicaStartTimeout || placed > 0 && placed < replicaStartTimeout
 	return !early, early || uptime > 0 && placed > 0

@@ -9,7 +9,7 @@ import (
 )
 
 // AfterRepair returns copies of the scenarios in which repair has been carried out.
-func (ss Scenarios) After(repair *Repair) Scenarios {
+func (ss Scenarios) AfterRepair(repair *Repair) Scenarios {
 	next := make(Scenarios, len(ss))
 	for i, s := range ss {
 		next[i] = s.afterRepair(repair)
@@ -22,7 +22,7 @@ func (s *Scenario) afterRepair(repair *Repair) *Scenario {
 	next.evidence = &evidence
 	next.running = slices.Clone(s.running)
 	// changing a replication setting moves no leader
-	next.unmodified = s.unmodified && !repair.Majority && len(repair.Nodes)+len(repair.Logs)+len(repair.Unfrozen) == 0
+	next.unmodified = s.unmodified && !repair.MetadataQuorum && len(repair.Nodes)+len(repair.Logs)+len(repair.Unfrozen) == 0
 	next.repair = *repair
 	if len(repair.Nodes) > 0 {
 		next.restoreNodes(repair.Nodes)
@@ -30,7 +30,7 @@ func (s *Scenario) afterRepair(repair *Repair) *Scenario {
 	evidence.sequencerInBackoff = maps.Clone(s.evidence.sequencerInBackoff)
 	evidence.partitionStates = maps.Clone(s.evidence.partitionStates)
 	maps.DeleteFunc(evidence.sequencerInBackoff, func(id cluster.LogID, _ bool) bool {
-		placement := s.evidence.Tail(id).Placement
+		placement := s.evidence.TailSegment(id).Placement
 		return slices.Contains(repair.Logs, id) ||
 			placement != nil && slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool {
 				return slices.Contains(repair.Nodes, id)
@@ -55,7 +55,7 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 		if known := s.evidence.EffectiveNodes.Get(id); known != nil && !known.Removed && !known.Unreadable {
 			entry = *known
 		}
-		entry.Storage, entry.Worker = cluster.StorageReadWrite, cluster.WorkerActive
+		entry.StorageState, entry.WorkerState = cluster.StorageReadWrite, cluster.WorkerActive
 		entries = append(entries, &entry)
 		i, known := index[id]
 		if !known {
@@ -65,8 +65,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 			s.running = append(s.running, false)
 			s.voting = append(s.voting, false)
 		}
-		votes := entry.IsMetadataMember() && entry.Has(cluster.RoleMetadataServer)
-		nodes[i] = Node{Node: &entry, Runs: Yes, Stores: true, Votes: tristateOf(votes)}
+		votes := entry.IsMetadataMember() && entry.HasRole(cluster.RoleMetadataServer)
+		nodes[i] = Node{Node: &entry, Running: Yes, AcceptsRecords: true, Voting: tristateOf(votes)}
 		s.running[i] = true
 		s.voting[i] = votes
 	}
@@ -79,7 +79,7 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 		}
 	}
 	s.evidence.NodeStates, s.evidence.indexByID = nodes, index
-	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.With(entries...)
+	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.WithNodes(entries...)
 	s.evidence.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
 }
 
@@ -101,7 +101,7 @@ func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T)
 // partitionAfterRepair returns the state of partition after repair, with the stalls and start
 // failures cleared that the repair resolves.
 func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *Repair) *PartitionState {
-	state := *s.evidence.Place(partition.ID)
+	state := *s.evidence.PartitionState(partition.ID)
 	// the failure was reported from the other side of a network partition
 	if s.PartitionAvailable(partition.ID) != No {
 		state.Stalled, state.CannotStart = false, false
@@ -110,11 +110,11 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No
 	leads := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(s.evidence.nodeIndex(state.Leader)) })
 	if slices.Contains(repair.Unfrozen, partition.ID) {
-		state.Stalled = state.Stalled && (leads || !state.Frozen)
-		state.Frozen, state.PlacementFrozen = false, false
+		state.Stalled = state.Stalled && (leads || !state.LeadershipFrozen)
+		state.LeadershipFrozen, state.PlacementFrozen = false, false
 	}
 	for _, id := range slices.Concat([]cluster.NodeID{state.Leader}, state.Replicas) {
-		if slices.Contains(repair.Nodes, id) && (!leads || id == state.Leader) && s.evidence.Snapshot.ReadsSchema(s.evidence.release) {
+		if slices.Contains(repair.Nodes, id) && (!leads || id == state.Leader) && s.evidence.Snapshot.CanReadSchema(s.evidence.release) {
 			// the replica is assumed to have been ready before its node failed
 			state.Leader, state.CannotStart = id, false
 			break

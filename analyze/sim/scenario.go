@@ -129,7 +129,7 @@ func (s *Scenario) newComponent(nodeMask []bool) component {
 	c.hasIngress = s.anyHasRole(nodeMask, cluster.RoleHTTPIngress) || !s.anyHasRole(all, cluster.RoleHTTPIngress) ||
 		!s.evidence.release.AtLeast(1, 5, 0)
 	c.canPlaceSegment = s.canSelectNodeset(nodeMask)
-	workers := s.placementCandidates(nodeMask, s.evidence.EffectiveNodes.TakesPartitions(), -1)
+	workers := s.placementCandidates(nodeMask, s.evidence.EffectiveNodes.ReplicaCandidateFilter(), -1)
 	c.canPlaceReplicas = s.repair.PartitionReplication || len(workers) > 0
 	if !s.repair.PartitionReplication && s.evidence.Snapshot.Partitions != nil && s.evidence.Snapshot.Partitions.Replication.Copies() > 0 {
 		c.canPlaceReplicas = cluster.SelectReplicas(workers, s.evidence.Snapshot.Partitions.Replication).Possible()
@@ -168,7 +168,7 @@ func (s *Scenario) withoutEachBrokenEndpoint(c *component) []component {
 
 func (s *Scenario) anyHasRole(nodeMask []bool, role cluster.Role) bool {
 	for i := range nodeMask {
-		if nodeMask[i] && s.evidence.NodeStates[i].Has(role) {
+		if nodeMask[i] && s.evidence.NodeStates[i].HasRole(role) {
 			return true
 		}
 	}
@@ -227,7 +227,7 @@ type Repair struct {
 	// Logs are assumed to get a new segment, which ends their sequencer's backoff.
 	Logs []cluster.LogID
 	// MetadataQuorum assumes that the metadata store has a quorum.
-	Majority bool
+	MetadataQuorum bool
 	// LogReplication and PartitionReplication assume that there are enough nodes for the configured
 	// replication of logs and of partitions.
 	LogReplication, PartitionReplication bool
@@ -260,7 +260,7 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 // hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
 // configuration entry is unreadable may be voters too; the result is Unknown if that matters.
 func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
-	entries, listed := s.evidence.EffectiveNodes.Unreadable()
+	entries, listed := s.evidence.EffectiveNodes.UnreadableIDs()
 	living := 0
 	for _, id := range entries {
 		if c.contains(s.evidence.nodeIndex(id)) {
@@ -269,7 +269,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 	}
 	quorumOfAll := c.voters > (len(s.evidence.metadataMembers)+len(entries))/2
 	switch {
-	case s.repair.Majority:
+	case s.repair.MetadataQuorum:
 		return Yes
 	case s.metadataUnresponsive:
 		return No
@@ -277,7 +277,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 		return Unknown
 	// the metadata may be in an external store such as etcd
 	case len(s.evidence.metadataMembers) == 0:
-		return tristateOf(!slices.ContainsFunc(s.evidence.NodeStates, func(n Node) bool { return n.Has(cluster.RoleMetadataServer) }))
+		return tristateOf(!slices.ContainsFunc(s.evidence.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleMetadataServer) }))
 	}
 	return tristateOf(quorumOfAll)
 }

@@ -16,7 +16,7 @@ type Scenarios []*Scenario
 // returns one scenario. A result that holds in both is assumed to hold in all scenarios between
 // them, which was checked exhaustively for 99 measured clusters.
 func (e *Evidence) Scenarios() Scenarios {
-	uncertain := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs == Unknown || n.Votes == Unknown }) ||
+	uncertain := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Running == Unknown || n.Voting == Unknown }) ||
 		slices.ContainsFunc(e.connectivity, func(outgoing []Tristate) bool { return slices.Contains(outgoing, Unknown) })
 	pessimistic := e.newScenario(Yes)
 	if !uncertain {
@@ -31,7 +31,7 @@ func (e *Evidence) newScenario(threshold Tristate) *Scenario {
 	s := &Scenario{evidence: e, running: make([]bool, len(e.NodeStates)), voting: make([]bool, len(e.NodeStates)), unmodified: true}
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		s.running[i], s.voting[i] = node.Runs >= threshold && !node.CrashLooping, node.Votes >= threshold
+		s.running[i], s.voting[i] = node.Running >= threshold && !node.CrashLooping, node.Voting >= threshold
 	}
 	fullyConnected := true
 	s.reachable = make([][]bool, len(e.connectivity))
@@ -63,7 +63,7 @@ func (s *Scenario) reconcileWithMetadataStore() {
 			s.metadataUnresponsive = true
 		}
 	}
-	if s.evidence.Snapshot.Manifest.StoreAnswered() && s.HasMetadataQuorum() != Yes {
+	if s.evidence.Snapshot.Manifest.MetadataStoreResponded() && s.HasMetadataQuorum() != Yes {
 		votes := 0
 		for i := range s.components {
 			votes = max(votes, s.components[i].voters)
@@ -110,7 +110,7 @@ func (ss Scenarios) Without(ids ...cluster.NodeID) Scenarios {
 
 // AfterRemoval returns the scenarios that result if the given nodes are removed from the cluster
 // and from the membership of its metadata store.
-func (ss Scenarios) Removing(ids ...cluster.NodeID) Scenarios {
+func (ss Scenarios) AfterRemoval(ids ...cluster.NodeID) Scenarios {
 	next := make(Scenarios, len(ss))
 	for i, s := range ss {
 		evidence, rest := *s.evidence, *s
@@ -216,13 +216,13 @@ func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *com
 
 // CanReplayLog reports whether a new replica of partition could read all records that no snapshot
 // covers.
-func (s *Scenario) Readable(partition *snapshots.Partition) Tristate {
+func (s *Scenario) CanReplayLog(partition *snapshots.Partition) Tristate {
 	return s.bestComponentResult(func(c *component) Tristate { return s.logReadableIn(c, partition) })
 }
 
 // MetadataVoters returns the largest number of metadata servers that can work together, and the
 // total number of members.
-func (s *Scenario) Votes() (alive, members int) {
+func (s *Scenario) MetadataVoters() (alive, members int) {
 	for i := range s.components {
 		alive = max(alive, s.components[i].voters)
 	}

@@ -23,12 +23,12 @@ func (e *Evidence) canBootstrap(partition *snapshots.Partition) Tristate {
 // snapshotsReadable reports whether the snapshot repository can supply snapshots of a partition. An
 // overdue snapshot counts as evidence that the repository is unresponsive.
 func (e *Evidence) snapshotsReadable(id cluster.PartitionID) Tristate {
-	leader := e.Leading(id)
-	if late, _ := e.Overdue(id); late != nil {
+	leader := e.LeaderStatus(id)
+	if late, _ := e.OverdueSnapshot(id); late != nil {
 		return No
 	}
 	if e.Snapshot.Repository.Get(id) != nil ||
-		leader != nil && e.Snapshot.Live.Number(snapshots.SnapshotInterval) > 0 && leader.ArchivedLSN > 0 {
+		leader != nil && e.Snapshot.Live.MinUintSetting(snapshots.SettingSnapshotIntervalRecords) > 0 && leader.ArchivedLSN > 0 {
 		return Yes
 	}
 	return Unknown
@@ -41,10 +41,10 @@ const snapshotGracePeriod = 2 * time.Minute
 // OverdueSnapshot returns the status of the partition's leader if Restate should have created a
 // newer snapshot by now, with the number of records that no snapshot covers. It returns nil and 0
 // if snapshots are up to date or the capture is inconclusive.
-func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorStatus, records cluster.LSN) {
-	leader = e.Leading(id)
-	interval := cluster.LSN(min(e.Snapshot.Live.Number(snapshots.SnapshotInterval), 1<<32))
-	pause, readable := e.Snapshot.Live.Duration(snapshots.SnapshotPause)
+func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *snapshots.ProcessorStatus, records cluster.LSN) {
+	leader = e.LeaderStatus(id)
+	interval := cluster.LSN(min(e.Snapshot.Live.MinUintSetting(snapshots.SettingSnapshotIntervalRecords), 1<<32))
+	pause, readable := e.Snapshot.Live.MaxDurationSetting(snapshots.SettingSnapshotIntervalTime)
 	if leader == nil || interval == 0 && pause == 0 || !readable {
 		return nil, 0
 	}
@@ -54,9 +54,9 @@ func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorS
 	// The archived LSN is that of the oldest retained snapshot, while the leader's durable LSN
 	// belongs to a newer one. The allowed lag therefore grows with the number of retained
 	// snapshots.
-	retained := cluster.LSN(min(max(e.Snapshot.Live.Number(snapshots.SnapshotsRetained), 1), 1<<20))
+	retained := cluster.LSN(min(max(e.Snapshot.Live.MinUintSetting(snapshots.SettingSnapshotsRetained), 1), 1<<20))
 	newest := leader.ArchivedLSN
-	last := leader.Durable
+	last := leader.DurableLSN
 	maxLag := interval * (retained + 1)
 	latest := e.Snapshot.Repository.Get(id)
 	if latest != nil {
@@ -65,7 +65,7 @@ func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorS
 	// Both the record interval and the time interval must elapse, and only the repository has the
 	// creation time of a snapshot.
 	if pause > 0 {
-		if latest == nil || latest.CreatedAt.IsZero() || e.Snapshot.Live.At.Sub(latest.CreatedAt) < 3*pause+time.Minute {
+		if latest == nil || latest.CreatedAt.IsZero() || e.Snapshot.Live.Time.Sub(latest.CreatedAt) < 3*pause+time.Minute {
 			return nil, 0
 		}
 		last = leader.LastAppliedLSN
@@ -79,8 +79,8 @@ func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorS
 
 // LeaderStatus returns the processor status that the leader of a partition reported, or nil if no
 // leader reported one.
-func (e *Evidence) Leading(id cluster.PartitionID) *snapshots.ProcessorStatus {
-	state, processors := e.Place(id), e.Snapshot.Live.ProcessorsOf(id)
+func (e *Evidence) LeaderStatus(id cluster.PartitionID) *snapshots.ProcessorStatus {
+	state, processors := e.PartitionState(id), e.Snapshot.Live.ProcessorsOf(id)
 	for i := range processors {
 		if processors[i].Node.ID == state.Leader {
 			return &processors[i]
@@ -92,7 +92,7 @@ func (e *Evidence) Leading(id cluster.PartitionID) *snapshots.ProcessorStatus {
 // retainsOnlyLatestSnapshot reports whether all nodes are configured to retain one snapshot per
 // partition, in which case the archived LSN is that of the latest snapshot.
 func (e *Evidence) retainsOnlyLatestSnapshot() bool {
-	settings := e.Snapshot.Live.SettingsOf(snapshots.SnapshotsRetained)
+	settings := e.Snapshot.Live.SettingsOf(snapshots.SettingSnapshotsRetained)
 	return len(settings) > 0 && !slices.ContainsFunc(settings, func(s *snapshots.Setting) bool { return s.Value != "1" })
 }
 
@@ -103,19 +103,19 @@ func (e *Evidence) retainsOnlyLatestSnapshot() bool {
 func (e *Evidence) SnapshotCoversTrimPoint(partition *snapshots.Partition) Tristate {
 	trimmed := e.TrimPoint(partition.Log)
 	if latest := e.Snapshot.Repository.Get(partition.ID); trimmed == 0 || latest != nil {
-		return tristateOf(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Snapshot.Flaw(latest) == "")
+		return tristateOf(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Snapshot.SnapshotDefect(latest) == "")
 	}
-	if e.Snapshot.Captured(documents.SnapshotRepository) && !e.Snapshot.Repository.Holds(partition.ID) {
+	if e.Snapshot.IsFullyCaptured(documents.SnapshotRepository) && !e.Snapshot.Repository.HasPartition(partition.ID) {
 		return No
 	}
-	switch leader := e.Leading(partition.ID); {
+	switch leader := e.LeaderStatus(partition.ID); {
 	case leader == nil || leader.ArchivedLSN == cluster.InvalidLSN:
 		return Unknown
 	case leader.ArchivedLSN >= trimmed:
 		return Yes
 	// a node that is down may have created a newer snapshot
-	case slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs != Yes }):
-	case leader.Durable < trimmed || e.retainsOnlyLatestSnapshot():
+	case slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Running != Yes }):
+	case leader.DurableLSN < trimmed || e.retainsOnlyLatestSnapshot():
 		return No
 	}
 	return Unknown
@@ -145,7 +145,7 @@ func (e *Evidence) unarchivedPlacements(id cluster.PartitionID, log *logState) (
 
 // SourceLogServers returns, in ascending order, the log servers in the nodesets of the partition's
 // log. A partition that has lost all replicas replays its records from them.
-func (e *Evidence) Sources(partition *snapshots.Partition) []cluster.NodeID {
+func (e *Evidence) SourceLogServers(partition *snapshots.Partition) []cluster.NodeID {
 	nodes := make(map[cluster.NodeID]bool)
 	for i := range e.logState(partition.Log).Segments {
 		if placement := e.logState(partition.Log).Segments[i].Placement; e.quorumOf(placement) != nil {

@@ -10,13 +10,13 @@ import (
 type StatusSummary struct {
 	// Responsive, Offline and Unreadable are the nodes whose row shows them as alive, shows them as
 	// dead or offline, or has no readable state.
-	Answered, Offline, Unread []cluster.NodeID
+	Responsive, Offline, Unreadable []cluster.NodeID
 	// MetadataMembers are the metadata servers, and OfflineMembers is the subset that is offline.
-	Members, Lost []cluster.NodeID
+	MetadataMembers, OfflineMembers []cluster.NodeID
 }
 
 // NewStatusSummary classifies the targets of observations, which must be sorted by target.
-func NewGlimpse(observations snapshots.Observations) (summary StatusSummary) {
+func NewStatusSummary(observations snapshots.Observations) (summary StatusSummary) {
 	for i := range observations {
 		observation := &observations[i]
 		add := func(list *[]cluster.NodeID, belongs bool) {
@@ -25,17 +25,17 @@ func NewGlimpse(observations snapshots.Observations) (summary StatusSummary) {
 			}
 		}
 		offline := observation.State == snapshots.Dead || observation.State == snapshots.Offline
-		add(&summary.Answered, observation.State == snapshots.Alive)
+		add(&summary.Responsive, observation.State == snapshots.Alive)
 		add(&summary.Offline, offline)
-		add(&summary.Unread, observation.State == "")
-		add(&summary.Members, observation.Metadata)
-		add(&summary.Lost, observation.Metadata && offline)
+		add(&summary.Unreadable, observation.State == "")
+		add(&summary.MetadataMembers, observation.IsMetadataMember)
+		add(&summary.OfflineMembers, observation.IsMetadataMember && offline)
 	}
 	return summary
 }
 
 // MissingForQuorum returns how many offline metadata servers must return to restore the metadata
 // quorum.
-func (s StatusSummary) Needed() int {
-	return min(max(cluster.Majority(len(s.Members))-(len(s.Members)-len(s.Lost)), 0), len(s.Lost))
+func (s StatusSummary) MissingForQuorum() int {
+	return min(max(cluster.Majority(len(s.MetadataMembers))-(len(s.MetadataMembers)-len(s.OfflineMembers)), 0), len(s.OfflineMembers))
 }

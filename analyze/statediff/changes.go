@@ -17,12 +17,12 @@ import (
 type Difference struct {
 	// IdentityWarning is a sentence that warns that the two states belong to different clusters. It
 	// is empty otherwise.
-	Headline string          `json:"headline,omitempty"`
-	Events   []Event         `json:"events"`
-	Findings []FindingChange `json:"findings"`
+	IdentityWarning string          `json:"headline,omitempty"`
+	Events          []Event         `json:"events"`
+	Findings        []FindingChange `json:"findings"`
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
 	// earlier state has. It is unknown whether they changed.
-	Unseen []string `json:"no_longer_captured"`
+	NoLongerCaptured []string `json:"no_longer_captured"`
 }
 
 // A ChangeKind classifies how a finding differs between two states.
@@ -30,18 +30,18 @@ type ChangeKind string
 
 // The kinds of finding changes, in display order.
 const (
-	New    ChangeKind = "new"
-	Graver ChangeKind = "graver" // more severe than before, or no longer suppressed
+	FindingNew       ChangeKind = "new"
+	FindingEscalated ChangeKind = "graver" // more severe than before, or no longer suppressed
 	// found now; the rule was undecided before, so the problem may be older
-	Seen   ChangeKind = "seen"
-	Milder ChangeKind = "milder" // less severe than before, or newly suppressed
+	FindingNewlyVisible ChangeKind = "seen"
+	FindingDowngraded   ChangeKind = "milder" // less severe than before, or newly suppressed
 	// no longer found, but the rule is undecided now, so the problem may persist
-	Unseen ChangeKind = "unseen"
-	Gone   ChangeKind = "gone"
+	FindingUndecided ChangeKind = "unseen"
+	FindingResolved  ChangeKind = "gone"
 )
 
 // ChangeKinds lists every ChangeKind in display order.
-var ChangeKinds = []ChangeKind{New, Graver, Seen, Milder, Unseen, Gone}
+var ChangeKinds = []ChangeKind{FindingNew, FindingEscalated, FindingNewlyVisible, FindingDowngraded, FindingUndecided, FindingResolved}
 
 // A FindingChange is a finding that occurs in only one of two states, or in both with different
 // severity or suppression.
@@ -60,14 +60,14 @@ type FindingChange struct {
 func Compare(before, after *State) *Difference {
 	totals, unseen := make(map[string]int), make(map[string]bool)
 	changes := make(map[[2]string][]*FactChange) // keyed by entity kind and fact name
-	changed := func(e analyze.Entity, fact string, oldFacts, newFacts analyze.Value) {
+	changed := func(e analyze.Entity, fact string, oldFacts, newFacts analyze.FactValue) {
 		changes[[2]string{e.Kind, fact}] = append(changes[[2]string{e.Kind, fact}], &FactChange{e.Name, e.ID, oldFacts, newFacts})
 	}
 	entities := slices.AppendSeq(slices.Collect(maps.Keys(before.Facts)), maps.Keys(after.Facts))
 	slices.SortFunc(entities, func(a, b analyze.Entity) int { // numeric order: N2 before N10
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name))
 	})
-	nodes, present := comparableNodes(before, after), analyze.Value{Text: "there"}
+	nodes, present := comparableNodes(before, after), analyze.FactValue{Text: "there"}
 	for _, e := range slices.Compact(entities) {
 		totals[e.Kind]++
 		oldFacts, newFacts := before.Facts[e], after.Facts[e]
@@ -79,15 +79,15 @@ func Compare(before, after *State) *Difference {
 				changed(e, "", from, to)
 			}
 			continue
-		case oldFacts == nil && before.Lacks(e):
-			changed(e, "", analyze.Value{}, present)
-		case newFacts == nil && after.Lacks(e):
-			changed(e, "", present, analyze.Value{})
+		case oldFacts == nil && before.IsKnownAbsent(e):
+			changed(e, "", analyze.FactValue{}, present)
+		case newFacts == nil && after.IsKnownAbsent(e):
+			changed(e, "", present, analyze.FactValue{})
 		case newFacts == nil:
 			unseen[e.Kind] = true
 		}
 		for fact, value := range oldFacts {
-			if now, known := newFacts[fact]; known && !now.Same(value) {
+			if now, known := newFacts[fact]; known && !now.Equal(value) {
 				changed(e, fact, value, now)
 			} else if !known && newFacts != nil && isDurableFact(e.Kind, fact) && fact != configuredServiceFact &&
 				!after.isTransientFact(fact) {
@@ -99,18 +99,18 @@ func Compare(before, after *State) *Difference {
 		edits := [2]string{"log", "nodes of segment"}
 		changes[edits] = append(changes[edits], editedSegments(before.Chains[id], after.Chains[id])...)
 	}
-	d := &Difference{Events: []Event{}, Findings: []FindingChange{}, Unseen: analyze.OrEmpty(slices.Sorted(maps.Keys(unseen)))}
+	d := &Difference{Events: []Event{}, Findings: []FindingChange{}, NoLongerCaptured: analyze.OrEmpty(slices.Sorted(maps.Keys(unseen)))}
 	for _, fact := range factSpecs {
 		if before.isTransientFact(fact.name) || after.isTransientFact(fact.name) {
-			fact.significance = Usual
+			fact.significance = SignificanceRoutine
 		}
 		d.Events = append(d.Events, fact.groupIntoEvents(changes[[2]string{fact.kind, fact.name}], totals[fact.kind])...)
 	}
 	slices.SortStableFunc(d.Events, func(a, b Event) int {
-		return slices.Index(significanceOrder, a.Weight) - slices.Index(significanceOrder, b.Weight)
+		return slices.Index(significanceOrder, a.Significance) - slices.Index(significanceOrder, b.Significance)
 	})
 	d.addFindings(before, after)
-	d.Headline = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
+	d.IdentityWarning = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
 	return d
 }
 
@@ -127,9 +127,9 @@ func editedSegments(before, after *snapshots.Log) (changes []*FactChange) {
 			continue
 		}
 		if pair != last {
-			last, change = pair, &FactChange{log.Name, log.ID, analyze.NodeSet(pair[0].Nodeset), analyze.NodeSet(pair[1].Nodeset)}
+			last, change = pair, &FactChange{log.Name, log.ID, analyze.NodeSetValue(pair[0].Nodeset), analyze.NodeSetValue(pair[1].Nodeset)}
 		}
-		if !change.Before.Same(change.After) {
+		if !change.Before.Equal(change.After) {
 			changes = append(changes, change)
 		}
 	}
@@ -159,24 +159,24 @@ func comparableNodes(before, after *State) []cluster.NodeID {
 	return slices.DeleteFunc(slices.Clone(before.Facts[analyze.WholeCluster]["settings"].Nodes), func(id cluster.NodeID) bool {
 		node := analyze.NumberedEntity("node", id)
 		return !slices.Contains(after.Facts[analyze.WholeCluster]["settings"].Nodes, id) ||
-			!before.Facts[node]["release"].Same(after.Facts[node]["release"])
+			!before.Facts[node]["release"].Equal(after.Facts[node]["release"])
 	})
 }
 
 // settingChange returns the old and new value of a setting on the nodes where it changed: "200" and
 // "50", or "200 on N1" and "50 on N1" if only some of nodes changed. Both values are empty if none
 // did.
-func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (oldValue, newValue analyze.Value) {
-	valueOn := func(f analyze.Facts, node cluster.NodeID) analyze.Value {
+func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (oldValue, newValue analyze.FactValue) {
+	valueOn := func(f analyze.Facts, node cluster.NodeID) analyze.FactValue {
 		if own := f[node.String()]; own.Text != "" {
 			return own
 		}
 		return f[uniformValueFact]
 	}
 	changed := slices.DeleteFunc(slices.Clone(nodes), func(node cluster.NodeID) bool {
-		return valueOn(before, node).Same(valueOn(after, node))
+		return valueOn(before, node).Equal(valueOn(after, node))
 	})
-	summarize := func(f analyze.Facts) (value analyze.Value) {
+	summarize := func(f analyze.Facts) (value analyze.FactValue) {
 		for i, node := range changed {
 			if this := text.Untrusted(valueOn(f, node).Text).String(); i == 0 {
 				value.Text = this
@@ -185,7 +185,7 @@ func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (oldValu
 			}
 		}
 		if value.Text != "" && len(changed) < len(nodes) {
-			value.On = changed
+			value.ChangedOn = changed
 		}
 		return value
 	}
@@ -194,18 +194,20 @@ func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (oldValu
 
 // IsKnownAbsent reports whether the state proves that e does not exist: all entities of its kind
 // were captured, and e is not among them.
-func (state *State) Lacks(e analyze.Entity) bool {
+func (state *State) IsKnownAbsent(e analyze.Entity) bool {
 	return state.Facts[e] == nil && state.Facts[analyze.WholeCluster][e.Kind+"s"].Text != ""
 }
 
 // HasChanges reports whether any finding changed or any event occurred beyond the routine activity
 // of a healthy cluster.
-func (d *Difference) Any() bool {
-	return len(d.Findings) > 0 || slices.ContainsFunc(d.Events, func(e Event) bool { return e.Weight == Lasting || e.Weight == Change })
+func (d *Difference) HasChanges() bool {
+	return len(d.Findings) > 0 || slices.ContainsFunc(d.Events, func(e Event) bool {
+		return e.Significance == SignificanceDurable || e.Significance == SignificanceManual
+	})
 }
 
 // FindingsOfKind returns the findings whose change is of the given kind.
-func (d *Difference) Of(kind ChangeKind) (findings []lint.Finding) {
+func (d *Difference) FindingsOfKind(kind ChangeKind) (findings []lint.Finding) {
 	for _, c := range d.Findings {
 		if c.Kind == kind {
 			findings = append(findings, *c.Finding)
@@ -228,7 +230,7 @@ func (state *State) isUndecidedFor(f *lint.Finding) bool {
 	case s.Node != nil && s.Document == "":
 		entity = analyze.NumberedEntity("node", *s.Node)
 	}
-	return state.outcomes[f.Rule].State == analyze.Undecided && !state.Lacks(entity)
+	return state.outcomes[f.Rule].State == analyze.Undecided && !state.IsKnownAbsent(entity)
 }
 
 func (d *Difference) addFindings(before, after *State) {
@@ -245,13 +247,13 @@ func (d *Difference) addFindings(before, after *State) {
 		delete(unmatched, f.Fingerprint)
 		switch delta := effectiveSeverity(f) - effectiveSeverity(old); {
 		case old == nil && before.isUndecidedFor(f):
-			add(Seen, f)
+			add(FindingNewlyVisible, f)
 		case old == nil:
-			add(New, f)
+			add(FindingNew, f)
 		case delta > 0:
-			add(Graver, f)
+			add(FindingEscalated, f)
 		case delta < 0:
-			add(Milder, f)
+			add(FindingDowngraded, f)
 		}
 	}
 	for i := range before.Findings {
@@ -260,9 +262,9 @@ func (d *Difference) addFindings(before, after *State) {
 		case unmatched[f.Fingerprint] == nil: // the finding is in both states
 		// an undecided rule does not prove that the problem is resolved
 		case after.isUndecidedFor(f):
-			add(Unseen, f)
+			add(FindingUndecided, f)
 		case ran || after.outcomes == nil: // a rule that did not run resolves nothing
-			add(Gone, f)
+			add(FindingResolved, f)
 		}
 	}
 	slices.SortStableFunc(d.Findings, func(a, b FindingChange) int {
@@ -272,7 +274,7 @@ func (d *Difference) addFindings(before, after *State) {
 
 // WithContents returns a state with the given facts and findings and the receiver's rule outcomes.
 // The result has no Chains.
-func (state *State) With(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
+func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
 	return &State{Facts: facts, Findings: findings, outcomes: state.outcomes, recentRestart: state.recentRestart}
 }
 
@@ -284,13 +286,14 @@ func (state *State) isTransientFact(fact string) bool {
 
 // DurableState returns a copy of the state with only the facts of SignificanceDurable. Golden files
 // store this subset.
-func (state *State) Lasting() *State {
-	lasting := state.With(make(map[analyze.Entity]analyze.Facts), state.Findings)
+func (state *State) DurableState() *State {
+	lasting := state.WithContents(make(map[analyze.Entity]analyze.Facts), state.Findings)
 	for e, facts := range state.Facts {
 		kept := make(analyze.Facts)
 		for fact, value := range facts {
 			if isDurableFact(e.Kind, fact) && !state.isTransientFact(fact) {
-				value.Secret = 0 // golden files are committed, so drop even the hash of a secret
+				// golden files are committed, so drop even the hash of a secret
+				value.SecretHash = 0
 				kept[fact] = value
 			}
 		}
@@ -313,7 +316,7 @@ func effectiveSeverity(f *lint.Finding) int {
 // A Diff is the result of the diff command: the status of a cluster in two captures and the changes
 // between them.
 type Diff struct {
-	analyze.Heading
+	analyze.Header
 	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
 	BeforeName text.Untrusted         `json:"since"`
 	Before     *remediation.Diagnosis `json:"before"`
@@ -326,6 +329,6 @@ type Diff struct {
 // NewDiff compares the check results of two captures. version is the version of restate-lint, for
 // the report header.
 func NewDiff(version string, before, after *analyze.Result) *Diff {
-	return &Diff{analyze.NewHeading(version, after.Snapshot), before.Name, before.Condition, after.Condition,
+	return &Diff{analyze.NewHeader(version, after.Snapshot), before.Name, before.Health, after.Health,
 		analyze.DescribeServices(after.Snapshot), Compare(StateOf(before), StateOf(after))}
 }

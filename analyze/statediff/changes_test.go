@@ -103,7 +103,7 @@ func TestCompare_RealCaptureSeries(t *testing.T) {
 				for _, changed := range event.Entities {
 					entities = append(entities, changed.Entity)
 				}
-				fmt.Fprintf(&described, "%s %s: %s\n", event.Kind, strings.Join(entities, ", "), event.What)
+				fmt.Fprintf(&described, "%s %s: %s\n", event.Kind, strings.Join(entities, ", "), event.Description)
 			}
 		}
 		goldie.New(t, goldie.WithFixtureDir("testdata/series"), goldie.WithNameSuffix(".events.txt")).Assert(t, series, described.Bytes())
@@ -144,15 +144,16 @@ func TestCompare_IsSymmetric(t *testing.T) {
 					t.Errorf("%s, %s to %s:\n%v\nand back:\n%v", series, a.name, b.name, want, got)
 				}
 				for kind, opposite := range map[statediff.ChangeKind]statediff.ChangeKind{
-					statediff.New:    statediff.Gone,
-					statediff.Graver: statediff.Milder,
-					statediff.Seen:   statediff.Unseen,
+					statediff.FindingNew:          statediff.FindingResolved,
+					statediff.FindingEscalated:    statediff.FindingDowngraded,
+					statediff.FindingNewlyVisible: statediff.FindingUndecided,
 				} {
-					if len(there.Of(kind)) != len(back.Of(opposite)) || len(there.Of(opposite)) != len(back.Of(kind)) {
+					if len(there.FindingsOfKind(kind)) != len(back.FindingsOfKind(opposite)) ||
+						len(there.FindingsOfKind(opposite)) != len(back.FindingsOfKind(kind)) {
 						t.Errorf("%s, %s to %s: findings are %s, and not %s on the way back", series, a.name, b.name, kind, opposite)
 					}
 				}
-				if a.name == b.name && (there.Any() || len(there.Events) > 0) {
+				if a.name == b.name && (there.HasChanges() || len(there.Events) > 0) {
 					t.Errorf("%s, %s differs from itself: %v", series, a.name, there.Events)
 				}
 			}
@@ -241,8 +242,8 @@ func TestCompare_GroupsManyChangesIntoOneEvent(t *testing.T) {
 			}
 		}
 		events := statediff.Compare(stateFromFacts(before), stateFromFacts(after)).Events
-		if len(events) != 1 || events[0].What != test.want || len(events[0].Entities) != 312 || events[0].Of != 512 {
-			t.Errorf("want that 312 of 512 %s, got %d events: %+v", test.want, len(events), events[0].What)
+		if len(events) != 1 || events[0].Description != test.want || len(events[0].Entities) != 312 || events[0].TotalEntities != 512 {
+			t.Errorf("want that 312 of 512 %s, got %d events: %+v", test.want, len(events), events[0].Description)
 		}
 	}
 }
@@ -266,7 +267,7 @@ func TestCompare_ReportsEditedSegmentsInOrder(t *testing.T) {
 		return &statediff.State{Chains: map[cluster.LogID]*snapshots.Log{log.ID: log}}
 	}
 	for _, e := range statediff.Compare(newState(before), newState(after)).Events {
-		got = append(got, e.What)
+		got = append(got, e.Description)
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
@@ -288,7 +289,7 @@ func TestCompare_DetectsDifferentCluster(t *testing.T) {
 		{newState("a", "2"), newState("a", "0"), ""},
 		{&statediff.State{}, newState("a", "0"), ""},
 	} {
-		if got := statediff.Compare(test.before, test.after).Headline; got != test.want {
+		if got := statediff.Compare(test.before, test.after).IdentityWarning; got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
@@ -299,9 +300,9 @@ func TestCompare_DetectsDifferentCluster(t *testing.T) {
 func TestCompare_PartiallyCapturedPartitionIsNotRemoved(t *testing.T) {
 	before := stateFromFacts(map[string]factTexts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"}})
 	after := stateFromFacts(map[string]factTexts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9"}})
-	d := statediff.Compare(before.Lasting(), after.Lasting())
-	if len(d.Events) > 0 || !slices.Equal(d.Unseen, []string{"partition policies"}) {
-		t.Errorf("got %v, and not captured any more: %v", d.Events, d.Unseen)
+	d := statediff.Compare(before.DurableState(), after.DurableState())
+	if len(d.Events) > 0 || !slices.Equal(d.NoLongerCaptured, []string{"partition policies"}) {
+		t.Errorf("got %v, and not captured any more: %v", d.Events, d.NoLongerCaptured)
 	}
 }
 
@@ -329,7 +330,7 @@ func TestCompare_ComparesSettingsPerNode(t *testing.T) {
 		var described []string
 		for _, event := range statediff.Compare(before, test.after).Events {
 			if event.Kind == "setting" {
-				described = append(described, event.What)
+				described = append(described, event.Description)
 			}
 		}
 		if got := strings.Join(described, ", "); got != test.want {

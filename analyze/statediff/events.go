@@ -17,20 +17,20 @@ type Event struct {
 	// Fact is the name of the fact that changed, or empty if the entities were added or removed.
 	Fact string `json:"fact"`
 	// Description is the change in words, such as "moved from N2 to N4".
-	What string `json:"what"`
+	Description string `json:"what"`
 	// TotalEntities is the number of entities of this kind in either state, changed or not.
-	Of       int           `json:"of"`
-	Weight   Significance  `json:"weight"`
-	Entities []*FactChange `json:"entities"`
+	TotalEntities int           `json:"of"`
+	Significance  Significance  `json:"weight"`
+	Entities      []*FactChange `json:"entities"`
 }
 
 // A FactChange is the change of one fact of one entity. Before is empty if the entity was added,
 // and After if it was removed.
 type FactChange struct {
-	Entity string        `json:"entity"` // entity name, such as "N4"
-	ID     uint32        `json:"-"`
-	Before analyze.Value `json:"before"`
-	After  analyze.Value `json:"after"`
+	Entity string            `json:"entity"` // entity name, such as "N4"
+	ID     uint32            `json:"-"`
+	Before analyze.FactValue `json:"before"`
+	After  analyze.FactValue `json:"after"`
 }
 
 // A Significance classifies an event by how unusual it is.
@@ -38,14 +38,15 @@ type Significance string
 
 // The significance levels, in ascending order.
 const (
-	Growth Significance = "growth" // continuous progress of any cluster in use
+	SignificanceGrowth Significance = "growth" // continuous progress of any cluster in use
 	// happens occasionally in a healthy cluster, without an operator
-	Usual   Significance = "usual"
-	Change  Significance = "change"  // caused by an operator
-	Lasting Significance = "lasting" // caused by an operator or a failure; stored in golden files
+	SignificanceRoutine Significance = "usual"
+	SignificanceManual  Significance = "change" // caused by an operator
+	// caused by an operator or a failure; stored in golden files
+	SignificanceDurable Significance = "lasting"
 )
 
-var significanceOrder = []Significance{Lasting, Change, Usual, Growth}
+var significanceOrder = []Significance{SignificanceDurable, SignificanceManual, SignificanceRoutine, SignificanceGrowth}
 
 // A factSpec defines how significant a change of one fact is and how to describe it. A nil describe
 // produces no events.
@@ -58,84 +59,84 @@ type factSpec struct {
 // A changeDescriber describes the change from before to after. Each higher level, up to
 // coarsestLevel, omits detail so that more changes share a description. It returns "" for a change
 // that should not be reported.
-type changeDescriber func(level int, before, after analyze.Value) string
+type changeDescriber func(level int, before, after analyze.FactValue) string
 
 // factSpecs lists the compared facts. Events of equal significance appear in this order. An empty
 // fact name stands for the existence of the entity.
 var factSpecs = []factSpec{
-	{"condition", "service", Lasting, describeTransition("service")},
-	{"condition", configuredServiceFact, Lasting, describeTransition(configuredServiceFact)},
-	{"condition", "data", Lasting, describeTransition("data")},
-	{"condition", "reserve", Lasting, describeTransition("reserve")},
-	{"cluster", "name", Lasting, describeQuotedTransition("name")},
-	{"cluster", "fingerprint", Lasting, describeWithFormat("is another one: its fingerprint was %v, and is %v")},
-	{"cluster", "log provider", Lasting, describeTransition("log provider")},
-	{"cluster", "log replication", Lasting, describeTransition("log replication")},
-	{"cluster", "nodeset size", Lasting, describeTransition("nodeset size")},
-	{"cluster", "partition replication", Lasting, describeTransition("partition replication")},
-	{"cluster", "nodes", Lasting, nil},
-	{"cluster", "logs", Change, nil},
-	{"cluster", "partitions", Lasting, nil},
-	{"cluster", "settings", Lasting, nil},
-	{"cluster", "services", Lasting, nil},
-	{"node", "", Lasting, describeExistence("joined the cluster", "left the cluster")},
-	{"node", "liveness", Lasting, describeByNewValue(string(snapshots.Dead), "stopped answering", "came back")},
-	{"node", "run", Usual, describeCounter("restarted", "went back to an earlier run")},
-	{"node", "name", Lasting, describeQuotedTransition("name")},
-	{"node", "roles", Lasting, describeTransition("roles")},
-	{"node", "storage", Lasting, describeTransition("log server")},
-	{"node", "worker", Lasting, describeTransition("worker")},
-	{"node", "metadata", Lasting, describeTransition("metadata server")},
-	{"node", "release", Lasting, describeTransition("Restate")},
-	{"node", "location", Lasting, describeTransition("location")},
-	{"node", "address", Usual, describeQuotedTransition("address")},
-	{"log", "", Lasting, describeExistence("created", "gone")},
-	{"log", "state", Change, describeByNewValue(string(analyze.SealedSegment), "sealed", "reopened")},
-	{"log", "nodes", Usual, describeNodeMove},
-	{"log", "replication", Change, describeTransition("replication")},
-	{"log", "segment", Usual, describeCounter("continued in a new segment", "back in an earlier segment")},
-	{"log", "nodes of segment", Change, func(level int, before, after analyze.Value) string {
+	{"condition", "service", SignificanceDurable, describeTransition("service")},
+	{"condition", configuredServiceFact, SignificanceDurable, describeTransition(configuredServiceFact)},
+	{"condition", "data", SignificanceDurable, describeTransition("data")},
+	{"condition", "reserve", SignificanceDurable, describeTransition("reserve")},
+	{"cluster", "name", SignificanceDurable, describeQuotedTransition("name")},
+	{"cluster", "fingerprint", SignificanceDurable, describeWithFormat("is another one: its fingerprint was %v, and is %v")},
+	{"cluster", "log provider", SignificanceDurable, describeTransition("log provider")},
+	{"cluster", "log replication", SignificanceDurable, describeTransition("log replication")},
+	{"cluster", "nodeset size", SignificanceDurable, describeTransition("nodeset size")},
+	{"cluster", "partition replication", SignificanceDurable, describeTransition("partition replication")},
+	{"cluster", "nodes", SignificanceDurable, nil},
+	{"cluster", "logs", SignificanceManual, nil},
+	{"cluster", "partitions", SignificanceDurable, nil},
+	{"cluster", "settings", SignificanceDurable, nil},
+	{"cluster", "services", SignificanceDurable, nil},
+	{"node", "", SignificanceDurable, describeExistence("joined the cluster", "left the cluster")},
+	{"node", "liveness", SignificanceDurable, describeByNewValue(string(snapshots.Dead), "stopped answering", "came back")},
+	{"node", "run", SignificanceRoutine, describeCounter("restarted", "went back to an earlier run")},
+	{"node", "name", SignificanceDurable, describeQuotedTransition("name")},
+	{"node", "roles", SignificanceDurable, describeTransition("roles")},
+	{"node", "storage", SignificanceDurable, describeTransition("log server")},
+	{"node", "worker", SignificanceDurable, describeTransition("worker")},
+	{"node", "metadata", SignificanceDurable, describeTransition("metadata server")},
+	{"node", "release", SignificanceDurable, describeTransition("Restate")},
+	{"node", "location", SignificanceDurable, describeTransition("location")},
+	{"node", "address", SignificanceRoutine, describeQuotedTransition("address")},
+	{"log", "", SignificanceDurable, describeExistence("created", "gone")},
+	{"log", "state", SignificanceManual, describeByNewValue(string(analyze.SealedSegment), "sealed", "reopened")},
+	{"log", "nodes", SignificanceRoutine, describeNodeMove},
+	{"log", "replication", SignificanceManual, describeTransition("replication")},
+	{"log", "segment", SignificanceRoutine, describeCounter("continued in a new segment", "back in an earlier segment")},
+	{"log", "nodes of segment", SignificanceManual, func(level int, before, after analyze.FactValue) string {
 		return "segment edited: " + describeNodeMove(level, before, after)
 	}},
-	{"log", "trimmed", Usual, describeIncreaseOnly("trimmed")},
-	{"log", "start", Usual, describeCounter("trimmed", "less trimmed")},
-	{"partition", "", Lasting, describeExistence("created", "gone")},
-	{"partition", "keys", Change, describeTransition("keys")},
-	{"partition", "replicas", Lasting, describeNodeMove},
-	{"partition", "leader", Usual, func(level int, before, after analyze.Value) string {
+	{"log", "trimmed", SignificanceRoutine, describeIncreaseOnly("trimmed")},
+	{"log", "start", SignificanceRoutine, describeCounter("trimmed", "less trimmed")},
+	{"partition", "", SignificanceDurable, describeExistence("created", "gone")},
+	{"partition", "keys", SignificanceManual, describeTransition("keys")},
+	{"partition", "replicas", SignificanceDurable, describeNodeMove},
+	{"partition", "leader", SignificanceRoutine, func(level int, before, after analyze.FactValue) string {
 		return "led by " + []string{after.Text + " instead of " + before.Text,
 			"another node instead of " + before.Text, after.Text, "another node"}[level]
 	}},
-	{"partition", "policies", Lasting, describeTransition("policies")},
-	{"partition", "snapshot", Usual, describeIncreaseOnly("saved in a new snapshot")},
-	{"partition", "applied", Growth, describeIncreaseOnly("applied more records")},
-	{"setting", "", Lasting, describeExistence("now set", "no longer set")},
-	{"setting", uniformValueFact, Lasting, func(_ int, before, after analyze.Value) string {
+	{"partition", "policies", SignificanceDurable, describeTransition("policies")},
+	{"partition", "snapshot", SignificanceRoutine, describeIncreaseOnly("saved in a new snapshot")},
+	{"partition", "applied", SignificanceGrowth, describeIncreaseOnly("applied more records")},
+	{"setting", "", SignificanceDurable, describeExistence("now set", "no longer set")},
+	{"setting", uniformValueFact, SignificanceDurable, func(_ int, before, after analyze.FactValue) string {
 		if before.Text == after.Text { // only the secret part of the value changed
-			return analyze.Value{Text: "changed", On: after.On}.String()
+			return analyze.FactValue{Text: "changed", ChangedOn: after.ChangedOn}.String()
 		}
 		return before.Text + " → " + after.String()
 	}},
-	{"service", "", Lasting, describeExistence("registered", "removed")},
-	{"service", "deployment", Lasting, describeWithFormat("served by %[2]v, no longer by %[1]v")},
-	{"deployment", "", Change, describeExistence("registered", "removed")},
-	{"deployment", "endpoint", Change, describeTransition("endpoint")},
-	{"deployment", "services", Change, describeTransition("services")},
-	{"subscription", "", Change, describeExistence("created", "removed")},
-	{"subscription", "handler", Change, describeTransition("handler")},
+	{"service", "", SignificanceDurable, describeExistence("registered", "removed")},
+	{"service", "deployment", SignificanceDurable, describeWithFormat("served by %[2]v, no longer by %[1]v")},
+	{"deployment", "", SignificanceManual, describeExistence("registered", "removed")},
+	{"deployment", "endpoint", SignificanceManual, describeTransition("endpoint")},
+	{"deployment", "services", SignificanceManual, describeTransition("services")},
+	{"subscription", "", SignificanceManual, describeExistence("created", "removed")},
+	{"subscription", "handler", SignificanceManual, describeTransition("handler")},
 }
 
 // isDurableFact reports whether golden files store the named fact of an entity kind. They store the
 // value of a setting on every node.
 func isDurableFact(kind, name string) bool {
 	return kind == "setting" || slices.ContainsFunc(factSpecs, func(f factSpec) bool {
-		return f.kind == kind && f.name == name && f.significance == Lasting
+		return f.kind == kind && f.name == name && f.significance == SignificanceDurable
 	})
 }
 
 // describeTransition describes a change as "label: old → new", or as "label changed" above level 0.
 func describeTransition(label string) changeDescriber {
-	return func(level int, before, after analyze.Value) string {
+	return func(level int, before, after analyze.FactValue) string {
 		if level == 0 {
 			return label + ": " + before.Text + " → " + after.Text
 		}
@@ -146,8 +147,10 @@ func describeTransition(label string) changeDescriber {
 // describeQuotedTransition is like describeTransition for untrusted text, which it quotes if
 // necessary.
 func describeQuotedTransition(label string) changeDescriber {
-	quoted := func(v analyze.Value) analyze.Value { return analyze.Value{Text: text.Untrusted(v.Text).String()} }
-	return func(level int, before, after analyze.Value) string {
+	quoted := func(v analyze.FactValue) analyze.FactValue {
+		return analyze.FactValue{Text: text.Untrusted(v.Text).String()}
+	}
+	return func(level int, before, after analyze.FactValue) string {
 		return describeTransition(label)(level, quoted(before), quoted(after))
 	}
 }
@@ -155,7 +158,7 @@ func describeQuotedTransition(label string) changeDescriber {
 // describeByNewValue describes a change as ifEqual if the new value equals value, and as otherwise
 // if it does not.
 func describeByNewValue(value, ifEqual, otherwise string) changeDescriber {
-	return func(_ int, _, after analyze.Value) string {
+	return func(_ int, _, after analyze.FactValue) string {
 		if after.Text == value {
 			return ifEqual
 		}
@@ -165,7 +168,7 @@ func describeByNewValue(value, ifEqual, otherwise string) changeDescriber {
 
 // describeWithFormat describes a change by formatting sentence with the old and the new value.
 func describeWithFormat(sentence string) changeDescriber {
-	return func(_ int, before, after analyze.Value) string { return fmt.Sprintf(sentence, before, after) }
+	return func(_ int, before, after analyze.FactValue) string { return fmt.Sprintf(sentence, before, after) }
 }
 
 func describeExistence(added, removed string) changeDescriber {
@@ -174,7 +177,7 @@ func describeExistence(added, removed string) changeDescriber {
 
 // describeCounter describes the increase of a number as more, and its decrease as less.
 func describeCounter(more, less string) changeDescriber {
-	return func(_ int, before, after analyze.Value) string {
+	return func(_ int, before, after analyze.FactValue) string {
 		if before.Number < after.Number {
 			return more
 		}
@@ -188,9 +191,9 @@ func describeIncreaseOnly(more string) changeDescriber { return describeCounter(
 
 // describeNodeMove describes the change of a set of nodes. Level 0 names the removed and the added
 // nodes, level 1 only the removed, level 2 only the added, and level 3 neither.
-func describeNodeMove(level int, before, after analyze.Value) string {
-	subtract := func(set, others analyze.Value) string {
-		return wording.Joined(slices.DeleteFunc(slices.Clone(set.Nodes), func(id cluster.NodeID) bool {
+func describeNodeMove(level int, before, after analyze.FactValue) string {
+	subtract := func(set, others analyze.FactValue) string {
+		return wording.Join(slices.DeleteFunc(slices.Clone(set.Nodes), func(id cluster.NodeID) bool {
 			return slices.Contains(others.Nodes, id)
 		}), ", ")
 	}
@@ -243,7 +246,13 @@ func (f *factSpec) groupIntoEvents(changes []*FactChange, total int) (list []Eve
 		if !known {
 			i = len(list)
 			eventIndex[description] = i
-			list = append(list, Event{Kind: f.kind, Fact: f.name, What: description, Of: total, Weight: f.significance})
+			list = append(list, Event{
+				Kind:          f.kind,
+				Fact:          f.name,
+				Description:   description,
+				TotalEntities: total,
+				Significance:  f.significance,
+			})
 		}
 		list[i].Entities = append(list[i].Entities, c)
 	}

@@ -60,10 +60,10 @@ func StateOf(r *analyze.Result) *State {
 		return state
 	}
 	metadata := r.Snapshot.EffectiveMetadata()
-	state.addStatus(r.Condition)
+	state.addStatus(r.Health)
 	state.addClusterFacts(r.Snapshot, &metadata)
 	if metadata.Nodes != nil {
-		state.addNodes(r.Snapshot, metadata.Nodes, r.Condition)
+		state.addNodes(r.Snapshot, metadata.Nodes, r.Health)
 		state.recentRestart = len(metadata.Nodes.Registered(func(n *snapshots.Node) bool {
 			uptime := r.Snapshot.Observations.Uptime(n.ID)
 			return uptime > 0 && uptime < restartSettleTime
@@ -103,7 +103,7 @@ func (state *State) addStatus(c *remediation.Diagnosis) {
 		facts.Add("data", c.Data)
 	}
 	if c.Basis == health.Observed && c.Service != health.UndecidedService {
-		redundancy := analyze.None
+		redundancy := analyze.NoneText
 		if c.ToleratesNodeFailure() {
 			redundancy = "any one node can be lost"
 		}
@@ -115,14 +115,14 @@ func (state *State) addStatus(c *remediation.Diagnosis) {
 // that was captured completely.
 func (state *State) addClusterFacts(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
 	facts := state.factsFor(analyze.WholeCluster)
-	facts.Known("name", string(s.ClusterName()))
+	facts.AddIfNotEmpty("name", string(s.ClusterName()))
 	if s.Nodes != nil && s.Nodes.Fingerprint != 0 {
 		facts.Add("fingerprint", s.Nodes.Fingerprint)
 	}
 	if s.Logs != nil && s.Logs.DefaultProvider != nil {
 		provider := analyze.DescribeProvider(s.Logs.DefaultProvider)
 		facts.Add("log provider", provider.Kind)
-		facts.Known("log replication", provider.Replication)
+		facts.AddIfNotEmpty("log replication", provider.Replication)
 		facts.Add("nodeset size", provider.TargetNodesetSize)
 	}
 	if s.Partitions != nil && s.Partitions.Replication != (cluster.Replication{}) {
@@ -145,7 +145,7 @@ func (state *State) addClusterFacts(s *snapshots.Snapshot, metadata *snapshots.C
 	if s.Registry != nil && s.Registry.Document.Complete {
 		facts.Add("deployments", len(s.Registry.Deployments))
 		services := 0
-		for _, served := range s.Registry.Serving() {
+		for _, served := range s.Registry.ServicesByDeployment() {
 			services += len(served)
 		}
 		facts.Add("services", services)
@@ -163,21 +163,21 @@ func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfig
 		if node.Unreadable {
 			continue
 		}
-		facts.Known("name", string(node.Name))
-		facts.Add("roles", wording.Joined(slices.Sorted(slices.Values(node.Roles)), " "))
-		facts.Add("location", cmp.Or(node.Location.String(), analyze.None))
-		facts.Known("storage", string(node.Storage))
-		facts.Known("worker", string(node.Worker))
-		facts.Known("metadata", string(node.Metadata))
+		facts.AddIfNotEmpty("name", string(node.Name))
+		facts.Add("roles", wording.Join(slices.Sorted(slices.Values(node.Roles)), " "))
+		facts.Add("location", cmp.Or(node.Location.String(), analyze.NoneText))
+		facts.AddIfNotEmpty("storage", string(node.StorageState))
+		facts.AddIfNotEmpty("worker", string(node.WorkerState))
+		facts.AddIfNotEmpty("metadata", string(node.MetadataServerState))
 		facts.Add("release", "unknown") // nodes report their release only since Restate 1.6
 		if !node.Release.IsZero() {
 			facts.Add("release", node.Release)
 		}
-		facts.Known("address", string(node.Address))
+		facts.AddIfNotEmpty("address", string(node.Address))
 		if node.Generation.Generation > 0 {
-			facts.Count("run", uint64(node.Generation.Generation))
+			facts.AddCounter("run", uint64(node.Generation.Generation))
 		}
-		facts.Known("liveness", string(analyze.Liveness(s, c, node.ID)))
+		facts.AddIfNotEmpty("liveness", string(analyze.NodeLiveness(s, c, node.ID)))
 	}
 }
 
@@ -187,7 +187,7 @@ var redundantSettings = []string{"advertised-address", "cluster-name", "location
 
 // addServerSettings records the settings that running nodes reported: one value if all nodes agree,
 // and otherwise one for each node.
-func (state *State) addServerSettings(live *snapshots.Live) {
+func (state *State) addServerSettings(live *snapshots.LiveState) {
 	if live == nil || len(live.Settings) == 0 {
 		return
 	}
@@ -195,22 +195,23 @@ func (state *State) addServerSettings(live *snapshots.Live) {
 	for i := range live.Settings {
 		setting := &live.Settings[i]
 		nodes = append(nodes, setting.Node)
-		value := analyze.Value{Text: strings.ToValidUTF8(setting.Value, "\uFFFD")}
+		value := analyze.FactValue{Text: strings.ToValidUTF8(setting.Value, "\uFFFD")}
 		switch {
 		case slices.Contains(redundantSettings, setting.Key):
 			continue
-		case !setting.Is(setting.Value):
-			value.Text, value.Secret = cmp.Or(value.Text, "(secret)"), setting.Hash
-		case setting.Key == snapshots.MetadataAddresses: // the order of the addresses is irrelevant
-			value.Text = strings.ToValidUTF8(strings.Join(slices.Sorted(slices.Values(setting.Texts())), ", "), "\uFFFD")
+		case !setting.HasValue(setting.Value):
+			value.Text, value.SecretHash = cmp.Or(value.Text, "(secret)"), setting.Hash
+		// the order of the addresses is irrelevant
+		case setting.Key == snapshots.SettingMetadataAddresses:
+			value.Text = strings.ToValidUTF8(strings.Join(slices.Sorted(slices.Values(setting.StringList())), ", "), "\uFFFD")
 		}
 		state.factsFor(analyze.NamedEntity("setting", setting.Key))[setting.Node.String()] = value
 	}
-	reporting := analyze.NodeSet(nodes)
+	reporting := analyze.NodeSetValue(nodes)
 	state.factsFor(analyze.WholeCluster)["settings"] = reporting
 	for e, facts := range state.Facts {
 		if e.Kind == "setting" && len(facts) == len(reporting.Nodes) {
-			if values := slices.CompactFunc(slices.Collect(maps.Values(facts)), analyze.Value.Same); len(values) == 1 {
+			if values := slices.CompactFunc(slices.Collect(maps.Values(facts)), analyze.FactValue.Equal); len(values) == 1 {
 				state.Facts[e] = analyze.Facts{uniformValueFact: values[0]}
 			}
 		}
@@ -228,17 +229,17 @@ func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMet
 			continue
 		}
 		if point := s.Live.TrimPoint(log); point.Worker != nil {
-			facts.Count("trimmed", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
+			facts.AddCounter("trimmed", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
 		} else if metadata.Logs.Document.Complete {
-			facts.Count("start", uint64(log.Head().BaseLSN))
+			facts.AddCounter("start", uint64(log.Head().BaseLSN))
 		}
 		facts.Add("state", analyze.SealedSegment)
 		if tail.Kind != snapshots.SealMarker {
 			facts.Add("state", analyze.OpenSegment)
-			facts.Count("segment", uint64(tail.Index))
+			facts.AddCounter("segment", uint64(tail.Index))
 		}
 		if tail.Placement != nil {
-			facts["nodes"] = analyze.NodeSet(tail.Placement.Nodeset)
+			facts["nodes"] = analyze.NodeSetValue(tail.Placement.Nodeset)
 			facts.Add("replication", tail.Placement.Replication)
 		}
 	}
@@ -270,9 +271,9 @@ func (state *State) addPartitions(s *snapshots.Snapshot, metadata *snapshots.Cac
 			facts.Add("leader", epoch.Leader.Node.ID)
 		}
 		if epoch.Current != nil {
-			facts["replicas"] = analyze.NodeSet(epoch.Current.ReplicaSet)
+			facts["replicas"] = analyze.NodeSetValue(epoch.Current.ReplicaSet)
 		}
-		if s.Remembered(documents.EpochMetadata) {
+		if s.IsFromCache(documents.EpochMetadata) {
 			continue // cached epoch metadata does not include the policies
 		}
 		var set []string
@@ -285,15 +286,15 @@ func (state *State) addPartitions(s *snapshots.Snapshot, metadata *snapshots.Cac
 		if epoch.Affinity != nil {
 			set = append(set, "led by "+epoch.Affinity.String())
 		}
-		facts.Add("policies", cmp.Or(strings.Join(set, ", "), analyze.None))
+		facts.Add("policies", cmp.Or(strings.Join(set, ", "), analyze.NoneText))
 	}
 	if s.Live == nil {
 		return
 	}
 	for _, processor := range s.Live.Processors {
 		facts := state.factsFor(analyze.NumberedEntity("partition", processor.Partition))
-		facts.Count("applied", max(facts["applied"].Number, uint64(processor.LastAppliedLSN)))
-		facts.Count("snapshot", max(facts["snapshot"].Number, uint64(processor.ArchivedLSN)))
+		facts.AddCounter("applied", max(facts["applied"].Number, uint64(processor.LastAppliedLSN)))
+		facts.AddCounter("snapshot", max(facts["snapshot"].Number, uint64(processor.ArchivedLSN)))
 	}
 }
 
@@ -305,14 +306,14 @@ func (state *State) addServices(registry *schema.Registry) {
 	}
 	for _, deployment := range registry.Deployments {
 		facts := state.factsFor(analyze.NamedEntity("deployment", deployment.ID))
-		facts.Known("endpoint", deployment.Endpoint.String())
+		facts.AddIfNotEmpty("endpoint", deployment.Endpoint.String())
 		var services []string
 		for _, service := range deployment.Services {
 			services = append(services, service.Name.String())
 		}
-		facts.Add("services", cmp.Or(strings.Join(services, " "), analyze.None))
+		facts.Add("services", cmp.Or(strings.Join(services, " "), analyze.NoneText))
 	}
-	for id, services := range registry.Serving() {
+	for id, services := range registry.ServicesByDeployment() {
 		for _, service := range services {
 			state.factsFor(analyze.NamedEntity("service", service.Name)).Add("deployment",
 				fmt.Sprintf("%s, revision %d", id, service.Revision))

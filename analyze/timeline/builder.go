@@ -32,8 +32,8 @@ type (
 	messagesByKind map[serverlog.Kind][]message
 )
 
-func (m message) startTime() Time { return m.At }
-func (p process) startTime() Time { return p.First }
+func (m message) startTime() Time { return m.Time }
+func (p process) startTime() Time { return p.FirstTime }
 
 // A nodeHistory holds the messages from and about one node, and what is inferred from them.
 type nodeHistory struct {
@@ -62,21 +62,21 @@ func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapsh
 		byPartition: make(map[uint32][]message),
 	}
 	for _, log := range logs {
-		b.droppedBefore, b.To = max(b.droppedBefore, log.Since), max(b.To, log.Last)
+		b.droppedBefore, b.To = max(b.droppedBefore, log.DroppedBefore), max(b.To, log.LastTime)
 	}
 	for _, log := range logs {
 		b.addLog(log)
 	}
 	for _, log := range logs { // a server that has not joined a cluster has no node id
-		if first := log.Processes[0]; !b.node(log.Node()).Log && log.Last >= b.droppedBefore &&
-			(!first.Begins || first.Last < b.To-minute) {
+		if first := log.Processes[0]; !b.node(log.NodeID()).HasLog && log.LastTime >= b.droppedBefore &&
+			(!first.HasStart || first.LastTime < b.To-minute) {
 			b.unidentifiedLogs, b.allLogsSince = b.unidentifiedLogs+1, endOfTime
 		}
 	}
 	slices.SortStableFunc(b.messages, compareStartTimes)
 	// Logs that were collected one after another contain the same messages.
 	b.messages = slices.CompactFunc(b.messages, func(a, b message) bool {
-		return a.At == b.At && a.Kind == b.Kind && a.ID == b.ID && a.Peer == b.Peer && a.By.Node.ID == b.By.Node.ID
+		return a.Time == b.Time && a.Kind == b.Kind && a.ID == b.ID && a.Peer == b.Peer && a.Process.Node.ID == b.Process.Node.ID
 	})
 	for _, m := range b.messages {
 		b.indexMessage(m)
@@ -98,8 +98,8 @@ func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapsh
 	}
 	for _, n := range b.sortedNodes {
 		n.Since = b.From
-		if n.Log && n.processes[0].Begins {
-			n.Since = n.processes[0].First
+		if n.HasLog && n.processes[0].HasStart {
+			n.Since = n.processes[0].FirstTime
 		}
 		n.displayName = cmp.Or(n.Name, n.ID.String())
 		if n.Name != "" && named[n.Name] > 1 {
@@ -112,29 +112,29 @@ func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapsh
 
 func (b *builder) addLog(log *serverlog.Log) {
 	for i := range log.Messages {
-		if log.Messages[i].At >= b.droppedBefore {
+		if log.Messages[i].Time >= b.droppedBefore {
 			b.messages = append(b.messages, message{&log.Messages[i]})
 		}
 	}
 	for _, p := range log.Processes {
-		if p.Last < b.droppedBefore {
+		if p.LastTime < b.droppedBefore {
 			continue
 		}
-		b.From = min(cmp.Or(b.From, endOfTime), max(p.First, b.droppedBefore))
+		b.From = min(cmp.Or(b.From, endOfTime), max(p.FirstTime, b.droppedBefore))
 		n := b.getOrAddNode(p.Node.ID)
 		n.Name, b.Cluster = cmp.Or(p.Name, n.Name), cmp.Or(b.Cluster, p.Cluster)
-		if !log.OnlyWarns() {
-			n.processes, n.Log = append(n.processes, process{p}), true
+		if !log.IsStderrOnly() {
+			n.processes, n.HasLog = append(n.processes, process{p}), true
 			b.mayOmitLeaders = b.mayOmitLeaders || !p.Release.AtLeast(1, 7, 4)
 		}
 	}
-	n := b.node(log.Node())
+	n := b.node(log.NodeID())
 	n.lines, n.warnings = n.lines+log.Lines, n.warnings+log.Warnings
-	n.clockLead, n.hasSubsecondTimes = cmp.Or(n.clockLead, log.Ahead), n.hasSubsecondTimes || log.Exact
+	n.clockLead, n.hasSubsecondTimes = cmp.Or(n.clockLead, log.ClockLead), n.hasSubsecondTimes || log.HasSubsecondTimes
 }
 
 func (b *builder) indexMessage(m message) {
-	by, peer := b.getOrAddNode(m.By.Node.ID), b.getOrAddNode(m.Peer.ID)
+	by, peer := b.getOrAddNode(m.Process.Node.ID), b.getOrAddNode(m.Peer.ID)
 	if by.ID != 0 {
 		by.messages, by.ownMessages[m.Kind] = append(by.messages, m), append(by.ownMessages[m.Kind], m)
 	}
@@ -143,13 +143,14 @@ func (b *builder) indexMessage(m message) {
 	}
 	b.byKind[m.Kind] = append(b.byKind[m.Kind], m)
 	switch m.Kind {
-	case serverlog.MembersChanged:
+	case serverlog.MetadataMembersChanged:
 		for _, id := range m.Nodes {
 			b.getOrAddNode(id)
 		}
-	case serverlog.Led, serverlog.Conceded, serverlog.ProcessorStopped, serverlog.ProcessorFailed,
-		serverlog.WriteFailed, serverlog.Extended,
-		serverlog.NotExtended, serverlog.Improving, serverlog.AppendFailed, serverlog.NotLed, serverlog.Moved, serverlog.CaughtUp:
+	case serverlog.BecameLeader, serverlog.LeadershipConceded, serverlog.ProcessorStopped, serverlog.ProcessorFailed,
+		serverlog.AppendWaveFailed, serverlog.LogReconfigured,
+		serverlog.ReconfigurationFailed, serverlog.PlacementImproving, serverlog.AppendFailed,
+		serverlog.LeaderElectionFailed, serverlog.ReplicaSetChanged, serverlog.ProcessorCaughtUp:
 		b.byPartition[m.ID] = append(b.byPartition[m.ID], m)
 	}
 }
@@ -158,7 +159,7 @@ func (b *builder) indexMessage(m message) {
 func (b *builder) getOrAddNode(id cluster.NodeID) *nodeHistory {
 	if id != 0 && b.nodes[id] == nil && len(b.nodes) < maxNodes {
 		b.nodes[id] = &nodeHistory{
-			Node:         Node{ID: id, Away: []Downtime{}},
+			Node:         Node{ID: id, Downtimes: []Downtime{}},
 			ownMessages:  make(messagesByKind),
 			peerMessages: make(messagesByKind),
 		}
@@ -178,21 +179,21 @@ func (b *builder) node(id cluster.NodeID) *nodeHistory {
 // logCoverageStart returns the time from which the node's log shows which partitions it leads: 0 if
 // the log begins with the node's first start, and endOfTime if there is no log.
 func (n *nodeHistory) logCoverageStart() Time {
-	if !n.Log {
+	if !n.HasLog {
 		return endOfTime
-	} else if n.processes[0].Begins && n.processes[0].Node.Generation == 1 {
+	} else if n.processes[0].HasStart && n.processes[0].Node.Generation == 1 {
 		return 0
 	}
-	return n.processes[0].First
+	return n.processes[0].FirstTime
 }
 
 // processAt returns the node's process at the given time, or nil if no process has logged both
 // before and after that time.
 func (n *nodeHistory) processAt(at Time) *serverlog.Process {
 	for _, p := range slices.Backward(n.processes[:countBefore(n.processes, at+1)]) {
-		if at < p.Last {
+		if at < p.LastTime {
 			return p.Process
-		} else if p.Begins { // earlier processes had exited before this one started
+		} else if p.HasStart { // earlier processes had exited before this one started
 			break
 		}
 	}
@@ -202,8 +203,8 @@ func (n *nodeHistory) processAt(at Time) *serverlog.Process {
 // lastDowntime returns the latest downtime of n that began at or before the given time, or nil if
 // there is none.
 func (n *nodeHistory) lastDowntime(at Time) *Downtime {
-	if i := countBefore(n.Away, at+1); i > 0 {
-		return &n.Away[i-1]
+	if i := countBefore(n.Downtimes, at+1); i > 0 {
+		return &n.Downtimes[i-1]
 	}
 	return nil
 }

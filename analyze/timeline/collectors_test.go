@@ -18,7 +18,7 @@ import (
 func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
 	const saved = "../../snapshots/testdata/saved-logs/"
 	content, err := os.ReadFile(saved + "truth.json")
-	var truths map[string]testincident.Truth
+	var truths map[string]testincident.GroundTruth
 	if err == nil {
 		err = json.Unmarshal(content, &truths)
 	}
@@ -38,7 +38,9 @@ func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
 			}
 			truth, got := truths[filepath.Base(how)], timeline.New(logs)
 			for i := range got.Partitions { // ignore the shutdown at the end of the recording
-				got.Partitions[i].Silent = slices.DeleteFunc(got.Partitions[i].Silent, func(s timeline.Interval) bool { return s.To == 0 })
+				got.Partitions[i].Outages = slices.DeleteFunc(got.Partitions[i].Outages, func(s timeline.Interval) bool {
+					return s.To == 0
+				})
 			}
 			truth.Check(t, got, true, 1500*time.Millisecond)
 			if len(got.Nodes) != 3 {

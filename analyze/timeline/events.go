@@ -16,14 +16,14 @@ import (
 func (n *nodeHistory) newEvent(at Time, kind, format string, arguments ...any) Event {
 	what := fmt.Sprintf(format, arguments...)
 	return Event{
-		Time:  at,
-		Last:  at,
-		Count: 1,
-		Node:  cluster.OptionalNodeID(n.ID),
-		Name:  n.displayName,
-		Kind:  kind,
-		What:  what,
-		Title: strings.TrimSpace(n.displayName + " " + what),
+		Time:        at,
+		LastTime:    at,
+		Count:       1,
+		Node:        cluster.OptionalNodeID(n.ID),
+		Name:        n.displayName,
+		Kind:        kind,
+		Description: what,
+		Title:       strings.TrimSpace(n.displayName + " " + what),
 	}
 }
 
@@ -35,27 +35,27 @@ func (b *builder) collectEvents() []Event {
 	}
 	list = append(append(list, b.episodeEvents()...), b.brokenLinkEvents()...)
 	waited := slices.DeleteFunc(unavailabilitiesOf(b.Partitions), func(s unavailability) bool {
-		return s.Why != whyAppendBackoff || !s.AtLeast
+		return s.Explanation != whyAppendBackoff || !s.AtLeast
 	})
 	for _, group := range groupOutages(waited, Interval.end, timeTolerance) {
 		logs := partitionIDs(group)
 		e := new(nodeHistory).newEvent(group[0].To, kindLogWritable, "%s %s written again",
-			wording.Numbered("log", logs), wording.Agree(len(logs), "is", "are"))
+			wording.NounWithIDs("log", logs), wording.Plural(len(logs), "is", "are"))
 		e.Partitions = logs
 		list = append(list, e)
 	}
-	for _, e := range b.Changes {
+	for _, e := range b.MetadataChanges {
 		// node removals appear only in the metadata, not in server logs
 		if id := cluster.NodeID(e.Node); e.Kind == kindRemoved && e.Time != 0 && b.From != 0 {
 			n := cmp.Or(b.nodes[id], &nodeHistory{Node: Node{ID: id}, displayName: e.Name})
-			list = append(list, n.newEvent(e.Time, kindRemoved, "%s", e.What))
+			list = append(list, n.newEvent(e.Time, kindRemoved, "%s", e.Description))
 		}
 	}
-	changed := b.byKind[serverlog.MembersChanged]
+	changed := b.byKind[serverlog.MetadataMembersChanged]
 	for i := 1; i < len(changed); i++ {
 		for _, id := range changed[i-1].Nodes {
 			if !slices.Contains(changed[i].Nodes, id) {
-				list = append(list, b.node(id).newEvent(changed[i].At, kindLeftMetadataStore, "left the metadata store"))
+				list = append(list, b.node(id).newEvent(changed[i].Time, kindLeftMetadataStore, "left the metadata store"))
 			}
 		}
 	}
@@ -64,33 +64,34 @@ func (b *builder) collectEvents() []Event {
 
 // nodeEvents returns the downtimes, restarts, clock corrections and the joining of n as events.
 func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
-	for _, downtime := range n.Away {
+	for _, downtime := range n.Downtimes {
 		what, why := causePhrases[downtime.Cause], reasonSuffix(downtime.Reason)
 		switch {
-		case downtime.Starts > 0:
-			e := n.newEvent(downtime.Failed, kindStartFailed, "ended at %s start%s", wording.Agree(downtime.Starts, "its", "each"), why)
-			e.Last, e.Count = max(downtime.To, downtime.Failed), downtime.Starts
+		case downtime.FailedStarts > 0:
+			e := n.newEvent(downtime.FirstFailedStart, kindStartFailed, "ended at %s start%s",
+				wording.Plural(downtime.FailedStarts, "its", "each"), why)
+			e.LastTime, e.Count = max(downtime.To, downtime.FirstFailedStart), downtime.FailedStarts
 			list, why = append(list, e), ""
-		case downtime.Cause.Paused() && downtime.To != 0:
-			what += " for " + wording.Length(downtime.length())
+		case downtime.Cause.ProcessSurvives() && downtime.To != 0:
+			what += " for " + wording.Duration(downtime.length())
 		case downtime.AtLeast:
 			what = "started after a crash that nobody saw"
 		case downtime.To == 0 && b.To-downtime.From > minute:
 			what += ", and did not come back"
 		case downtime.length() <= briefDowntime:
-			what += ", back after " + wording.Length(downtime.length()) + n.releaseChangeSuffix(downtime.To)
+			what += ", back after " + wording.Duration(downtime.length()) + n.releaseChangeSuffix(downtime.To)
 		}
 		list = append(list, n.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why))
-		if downtime.To-downtime.From > briefDowntime && !downtime.Cause.Paused() {
+		if downtime.To-downtime.From > briefDowntime && !downtime.Cause.ProcessSurvives() {
 			list = append(list, n.newEvent(downtime.To, kindStarted, "started%s", n.releaseChangeSuffix(downtime.To)))
 		}
 	}
-	if side := map[bool]string{true: "ahead of", false: "behind"}[n.clockLead > 0]; n.Log && n.clockLead != 0 {
-		list = append(list, n.newEvent(n.processes[0].First, "clock",
-			"had a clock %s %s the others: its times are corrected", wording.Length(n.clockLead.Abs()), side))
+	if side := map[bool]string{true: "ahead of", false: "behind"}[n.clockLead > 0]; n.HasLog && n.clockLead != 0 {
+		list = append(list, n.newEvent(n.processes[0].FirstTime, "clock",
+			"had a clock %s %s the others: its times are corrected", wording.Duration(n.clockLead.Abs()), side))
 	}
-	if n.logCoverageStart() == 0 && n.processes[0].First > b.From+minute {
-		list = append(list, n.newEvent(n.processes[0].First, kindJoined, "joined as a new node"))
+	if n.logCoverageStart() == 0 && n.processes[0].FirstTime > b.From+minute {
+		list = append(list, n.newEvent(n.processes[0].FirstTime, kindJoined, "joined as a new node"))
 	}
 	return list
 }
@@ -99,7 +100,7 @@ func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
 // started at the given time runs a different release than its predecessor, and otherwise "".
 func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 	i := countBefore(n.processes, at)
-	if i > 0 && i < len(n.processes) && n.processes[i].First == at {
+	if i > 0 && i < len(n.processes) && n.processes[i].FirstTime == at {
 		if was, is := n.processes[i-1].Release, n.processes[i].Release; was != is && !was.IsZero() && !is.IsZero() {
 			return fmt.Sprintf(" with Restate %v instead of %v", is, was)
 		}
@@ -113,22 +114,22 @@ func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
-	serverlog.TrimAsked:       {"trimmed", "log", "trimmed by hand beyond the newest snapshot", ""},
-	serverlog.Sealed:          {kindLogReconfigured, "log", "reconfigured by hand", ""},
-	serverlog.SealAsked:       {"sealed", "log", "sealed by hand", ""},
-	serverlog.SnapshotAsked:   {kindManualSnapshot, "snapshot of partition", "made by hand", ""},
-	serverlog.NotExtended:     {"not extended", "log", "gets no new segment", "get no new segment"},
-	serverlog.ProcessorFailed: {kindStartFailed, "partition", "does not start", "do not start"},
-	serverlog.FewServers:      {kindNoSpareLogServer, "log", "has no log server in reserve", "have no log server in reserve"},
-	serverlog.WriteFailed:     {"not written", "log", "cannot be written: too few log servers answer", ""},
-	serverlog.NotLed: {"no leader", "partition", "gets no new leader: the metadata store does not answer",
+	serverlog.TrimRequested:         {"trimmed", "log", "trimmed by hand beyond the newest snapshot", ""},
+	serverlog.SegmentSealed:         {kindLogReconfigured, "log", "reconfigured by hand", ""},
+	serverlog.SealRequested:         {"sealed", "log", "sealed by hand", ""},
+	serverlog.SnapshotRequested:     {kindManualSnapshot, "snapshot of partition", "made by hand", ""},
+	serverlog.ReconfigurationFailed: {"not extended", "log", "gets no new segment", "get no new segment"},
+	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "does not start", "do not start"},
+	serverlog.NoSpareLogServer:      {kindNoSpareLogServer, "log", "has no log server in reserve", "have no log server in reserve"},
+	serverlog.AppendWaveFailed:      {"not written", "log", "cannot be written: too few log servers answer", ""},
+	serverlog.LeaderElectionFailed: {"no leader", "partition", "gets no new leader: the metadata store does not answer",
 		"get no new leader: the metadata store does not answer"},
-	serverlog.ClockAhead:     {"clock", "", "had a clock ahead of the others", ""},
-	serverlog.DiskReplaced:   {"disk lost", "", "came back without its disk", ""},
-	serverlog.StoreClosed:    {"takes no records", "", "takes no records until somebody restarts it", ""},
-	serverlog.MemoryExceeded: {"memory", "", "may use more memory than it has", ""},
-	serverlog.Failed:         {kindStartFailed, "", "ended at its start", "ended at each start"},
-	serverlog.ServiceFailed:  {kindServiceDown, "", "did not answer", ""},
+	serverlog.PeerClockAhead:      {"clock", "", "had a clock ahead of the others", ""},
+	serverlog.PeerDiskReplaced:    {"disk lost", "", "came back without its disk", ""},
+	serverlog.LogStoreDisabled:    {"takes no records", "", "takes no records until somebody restarts it", ""},
+	serverlog.MemoryOvercommitted: {"memory", "", "may use more memory than it has", ""},
+	serverlog.FatalError:          {kindStartFailed, "", "ended at its start", "ended at each start"},
+	serverlog.ServiceUnreachable:  {kindServiceDown, "", "did not answer", ""},
 }
 
 // episodeGap is the longest pause between two messages that belong to the same episode.
@@ -144,16 +145,16 @@ type episodeKey struct {
 
 func episodeKeyOf(m message) (episodeKey, Interval) {
 	s := episodeKey{Kind: m.Kind, reason: m.Reason}
-	switch node := cmp.Or(m.Peer.ID, m.By.Node.ID); {
-	case m.Kind == serverlog.ServiceFailed:
-		s.name = "service at " + m.About
+	switch node := cmp.Or(m.Peer.ID, m.Process.Node.ID); {
+	case m.Kind == serverlog.ServiceUnreachable:
+		s.name = "service at " + m.Subject
 	case eventTemplates[m.Kind].noun != "":
 	case node == 0:
-		s.name = cmp.Or(m.By.Name, "The server")
+		s.name = cmp.Or(m.Process.Name, "The server")
 	default:
 		s.node = node
 	}
-	return s, Interval{From: m.At, To: m.Last}
+	return s, Interval{From: m.Time, To: m.LastTime}
 }
 
 // episodeEvents returns an event for each episode: a series of log messages with the same kind,
@@ -167,19 +168,19 @@ func (b *builder) episodeEvents() (list []Event) {
 		s, span := episodeKeyOf(run[0])
 		template, count := eventTemplates[s.Kind], 0
 		for _, m := range run {
-			span.To, count = max(span.To, m.Last), count+int(m.Count)
+			span.To, count = max(span.To, m.LastTime), count+int(m.Count)
 			if i, found := slices.BinarySearch(ids, cluster.PartitionID(m.ID)); !found && template.noun != "" {
 				ids = slices.Insert(ids, i, cluster.PartitionID(m.ID))
 			}
 		}
-		what := s.name + wording.Numbered(template.noun, ids) + " " +
-			wording.Agree(cmp.Or(len(ids), count), template.singular, cmp.Or(template.plural, template.singular))
+		what := s.name + wording.NounWithIDs(template.noun, ids) + " " +
+			wording.Plural(cmp.Or(len(ids), count), template.singular, cmp.Or(template.plural, template.singular))
 		e := b.node(s.node).newEvent(span.From, template.kind, "%s%s", strings.TrimSpace(what), reasonSuffix(s.reason))
-		e.Last, e.Count = span.To, count
+		e.LastTime, e.Count = span.To, count
 		e.Partitions = ids
 		list = append(list, e)
 	}
-	return slices.DeleteFunc(list, func(e Event) bool { return e.Kind == kindServiceDown && e.Last-e.Time <= timeTolerance })
+	return slices.DeleteFunc(list, func(e Event) bool { return e.Kind == kindServiceDown && e.LastTime-e.Time <= timeTolerance })
 }
 
 // isEpisodeMessage reports whether m belongs in an episode. It must be called in chronological
@@ -187,27 +188,27 @@ func (b *builder) episodeEvents() (list []Event) {
 // segment in nextSegments.
 func (b *builder) isEpisodeMessage(m message, snapshotLSNs, nextSegments map[uint32]uint64) bool {
 	switch m.Kind {
-	case serverlog.SnapshotMade:
+	case serverlog.SnapshotAvailable:
 		snapshotLSNs[m.ID] = max(snapshotLSNs[m.ID], m.Number)
-	case serverlog.TrimAsked:
+	case serverlog.TrimRequested:
 		newest, known := snapshotLSNs[m.ID]
-		return known && m.Number > newest && m.At >= b.allLogsSince
-	case serverlog.Sealed:
+		return known && m.Number > newest && m.Time >= b.allLogsSince
+	case serverlog.SegmentSealed:
 		// otherwise a node is catching up on a seal that it missed
 		isNew := m.Number >= nextSegments[m.ID]
 		nextSegments[m.ID] = max(nextSegments[m.ID], m.Number+1)
 		return isNew && b.isManualSeal(m)
-	case serverlog.NotExtended:
-		return m.Last-m.At+m.Wait >= briefDowntime/3
+	case serverlog.ReconfigurationFailed:
+		return m.LastTime-m.Time+m.Duration >= briefDowntime/3
 	case serverlog.ProcessorFailed:
-		return m.Reason != serverlog.Continues
-	case serverlog.ClockAhead: // a paused process sees all other clocks as ahead
-		by := b.node(m.By.Node.ID)
-		return !by.isDown(m.At, timeTolerance) || by.lastDowntime(m.At).Cause != Frozen
-	case serverlog.Failed: // for an identified node, the failure is reported as a downtime
-		return m.By.Node.ID == 0
+		return m.Reason != serverlog.ReasonFastForward
+	case serverlog.PeerClockAhead: // a paused process sees all other clocks as ahead
+		by := b.node(m.Process.Node.ID)
+		return !by.isDown(m.Time, timeTolerance) || by.lastDowntime(m.Time).Cause != Paused
+	case serverlog.FatalError: // for an identified node, the failure is reported as a downtime
+		return m.Process.Node.ID == 0
 	// with identified logs, these are reported as partition outages
-	case serverlog.WriteFailed, serverlog.NotLed:
+	case serverlog.AppendWaveFailed, serverlog.LeaderElectionFailed:
 		return b.unidentifiedLogs > 0
 	}
 	return eventTemplates[m.Kind].kind != ""
@@ -217,12 +218,12 @@ func (b *builder) isEpisodeMessage(m message, snapshotLSNs, nextSegments map[uin
 // automatically after failures, and log the cause within milliseconds of the seal. It returns false
 // unless the logs of all nodes cover that time.
 func (b *builder) isManualSeal(sealed message) bool {
-	at := sealed.At
+	at := sealed.Time
 	if at-briefDowntime < b.allLogsSince || firstOverlap(b.logGaps, Interval{From: at - episodeGap, To: at + timeTolerance}) != nil {
 		return false
 	}
-	for _, kind := range []serverlog.Kind{serverlog.WriteFailed, serverlog.AppendFailed, serverlog.Died,
-		serverlog.Lagged, serverlog.Ending, serverlog.PeerStopping} {
+	for _, kind := range []serverlog.Kind{serverlog.AppendWaveFailed, serverlog.AppendFailed, serverlog.PeerDead,
+		serverlog.ProcessPaused, serverlog.ShuttingDown, serverlog.PeerStopping} {
 		if len(startingBetween(b.byKind[kind], at-2*second, at+second)) > 0 {
 			return false
 		}
@@ -232,15 +233,15 @@ func (b *builder) isManualSeal(sealed message) bool {
 		return n.isDown(at, briefDowntime) && n.lastDowntime(at).To != 0
 	})
 	return !returned && !slices.ContainsFunc(slices.Concat(firstMessagesBetween(b.byPartition[sealed.ID],
-		at-episodeGap, at+2*second), firstMessagesBetween(b.byKind[serverlog.Sealed], at-2*second, at)), func(m message) bool {
-		just := m.At > at-2*second && m.ID == sealed.ID
+		at-episodeGap, at+2*second), firstMessagesBetween(b.byKind[serverlog.SegmentSealed], at-2*second, at)), func(m message) bool {
+		just := m.Time > at-2*second && m.ID == sealed.ID
 		switch m.Kind {
-		case serverlog.Improving, serverlog.Led:
+		case serverlog.PlacementImproving, serverlog.BecameLeader:
 			return just
-		case serverlog.Extended, serverlog.Sealed:
-			return just && m.At < at
+		case serverlog.LogReconfigured, serverlog.SegmentSealed:
+			return just && m.Time < at
 		}
-		return m.Kind == serverlog.WriteFailed
+		return m.Kind == serverlog.AppendWaveFailed
 	})
 }
 
@@ -255,16 +256,17 @@ func (b *builder) brokenLinkEvents() (list []Event) {
 	}
 	var reports []linkFailure
 	for _, m := range b.messages {
-		blamed, from := m.Nodes, m.At-firstAppendWaveTimeout
-		if m.Kind == serverlog.Disconnected {
-			blamed, from = []cluster.NodeID{m.Peer.ID}, m.At
-		} else if m.Kind != serverlog.WriteFailed {
+		blamed, from := m.Nodes, m.Time-firstAppendWaveTimeout
+		if m.Kind == serverlog.PeerDisconnected {
+			blamed, from = []cluster.NodeID{m.Peer.ID}, m.Time
+		} else if m.Kind != serverlog.AppendWaveFailed {
 			continue
 		}
 		for _, id := range blamed {
-			by, peer := b.node(m.By.Node.ID), b.node(id)
-			if by.ID != 0 && peer.ID != 0 && !by.isDown(m.At, 0) && !peer.isDown(m.At+timeTolerance, timeTolerance+briefDowntime) {
-				reports = append(reports, linkFailure{Interval{From: from, To: m.Last}, by.ID, id, m.Kind == serverlog.WriteFailed})
+			by, peer := b.node(m.Process.Node.ID), b.node(id)
+			if by.ID != 0 && peer.ID != 0 && !by.isDown(m.Time, 0) && !peer.isDown(m.Time+timeTolerance, timeTolerance+briefDowntime) {
+				reports = append(reports, linkFailure{Interval{From: from, To: m.LastTime}, by.ID, id,
+					m.Kind == serverlog.AppendWaveFailed})
 			}
 		}
 	}
@@ -280,8 +282,8 @@ func (b *builder) brokenLinkEvents() (list []Event) {
 		}
 		if mutual && failedAppend {
 			e := new(nodeHistory).newEvent(span.From, kindBrokenLink, "%s and %s did not reach each other for %s",
-				b.node(nodes[0]).displayName, b.node(nodes[1]).displayName, wording.Length(span.length()))
-			e.Last = span.To
+				b.node(nodes[0]).displayName, b.node(nodes[1]).displayName, wording.Duration(span.length()))
+			e.LastTime = span.To
 			list = append(list, e)
 		}
 	}

@@ -32,21 +32,21 @@ func TestNew_LimitsNodes(t *testing.T) {
 		lines = append(lines, fmt.Sprintf("%f INFO restate_node::failure_detector: N%d:1 transitioned from Alive to Dead(gossip-age=10)", 20+float64(i/2)/1e6, 2+i/2))
 	}
 	got := timeline.New(readLog(t, lines...))
-	if len(got.Nodes) != 1024 || !slices.ContainsFunc(got.Holes, func(hole string) bool {
+	if len(got.Nodes) != 1024 || !slices.ContainsFunc(got.Caveats, func(hole string) bool {
 		return strings.Contains(hole, "1,024 nodes or more")
 	}) {
-		t.Errorf("%d nodes, caveats %q", len(got.Nodes), got.Holes)
+		t.Errorf("%d nodes, caveats %q", len(got.Nodes), got.Caveats)
 	}
-	if events := got.Told(0); len(events) != 1 || !strings.HasSuffix(events[0].Name, " and 1,016 more") {
+	if events := got.CondensedEvents(0); len(events) != 1 || !strings.HasSuffix(events[0].Name, " and 1,016 more") {
 		t.Errorf("got %d events, the first for %.100s", len(events), events[0].Name)
 	}
 }
 
 func TestCondensedEvents_NamesEachNodeOnce(t *testing.T) {
 	const died, returned = "INFO restate_node::failure_detector: N2:1 transitioned from Alive to Dead(gossip-age=1)", "INFO restate_node::failure_detector: N2:1 transitioned from Suspect(since 1ms) to Alive"
-	for _, e := range timeline.New(readLog(t, "20 "+died, "20.2 "+returned, "20.4 "+died, "20.6 "+returned)).Told(0) {
+	for _, e := range timeline.New(readLog(t, "20 "+died, "20.2 "+returned, "20.4 "+died, "20.6 "+returned)).CondensedEvents(0) {
 		if e.Name != "N2" {
-			t.Errorf("%q %s", e.Name, e.What)
+			t.Errorf("%q %s", e.Name, e.Description)
 		}
 	}
 }
@@ -55,11 +55,12 @@ func TestCondensedEvents_NamesEachNodeOnce(t *testing.T) {
 func TestCondensedEvents_KeepsTextAfterCommas(t *testing.T) {
 	const what = "logs 0, 2 reconfigured by hand"
 	got := timeline.Timeline{Events: []timeline.Event{
-		{Time: 1, Last: 1, Count: 1, Kind: "reconfigured", What: what},
-		{Time: 2, Last: 2, Count: 1, Kind: "cut off", Name: "east, 1", What: "was cut off from the others"},
-		{Time: 5e9, Last: 5e9, Count: 1, Kind: "reconfigured", What: what},
+		{Time: 1, LastTime: 1, Count: 1, Kind: "reconfigured", Description: what},
+		{Time: 2, LastTime: 2, Count: 1, Kind: "cut off", Name: "east, 1", Description: "was cut off from the others"},
+		{Time: 5e9, LastTime: 5e9, Count: 1, Kind: "reconfigured", Description: what},
 	}}
-	if events := got.Told(2); len(events) != 2 || events[0].Title != what || events[1].Title != "east, 1 was cut off from the others" {
+	if events := got.CondensedEvents(2); len(events) != 2 || events[0].Title != what ||
+		events[1].Title != "east, 1 was cut off from the others" {
 		t.Errorf("%+v", events)
 	}
 }

@@ -68,7 +68,7 @@ func TestNew_RandomLogGaps(t *testing.T) {
 				return (class.inAllLogs || m.server == server) && m.at > since && m.at < until
 			}), saveUnchanged)
 			if strings.HasPrefix(got.Headline, "Not known") {
-				got.Holes = append(got.Holes, got.Headline)
+				got.Caveats = append(got.Caveats, got.Headline)
 			}
 			diff := truth.Diff(got, false, minDetectableOutage(incident))
 			allClear := strings.HasPrefix(got.Headline, "All partitions answered")

@@ -24,7 +24,7 @@ import (
 
 const incidentsDir = "../../snapshots/testdata/incidents/"
 
-func readGroundTruth(t *testing.T, incident string) (truth testincident.Truth) {
+func readGroundTruth(t *testing.T, incident string) (truth testincident.GroundTruth) {
 	t.Helper()
 	content, err := os.ReadFile(incidentsDir + incident + "/truth.json")
 	if err == nil {
@@ -38,7 +38,7 @@ func readGroundTruth(t *testing.T, incident string) (truth testincident.Truth) {
 
 func parseIncidentLogs(t *testing.T, incident string) [][]*serverlog.Log {
 	t.Helper()
-	return testincident.Logs(t, incidentsDir+incident+"/logs.tar.gz")
+	return testincident.ParseLogs(t, incidentsDir+incident+"/logs.tar.gz")
 }
 
 // forEachIncident runs test as a subtest for each recorded incident that has a ground truth.
@@ -57,12 +57,12 @@ func forEachIncident(t *testing.T, test func(t *testing.T, incident string)) {
 // minDetectableOutage returns the shortest outage that a timeline must find in an incident. The
 // release is the suffix of the incident's name.
 func minDetectableOutage(incident string) time.Duration {
-	return testincident.MustFind(incident[strings.LastIndexByte(incident, '-')+1:])
+	return testincident.MinDetectableOutage(incident[strings.LastIndexByte(incident, '-')+1:])
 }
 
 func TestNew_OutagesMatchGroundTruth(t *testing.T) {
 	forEachIncident(t, func(t *testing.T, incident string) {
-		readGroundTruth(t, incident).Compare(t, parseIncidentLogs(t, incident), minDetectableOutage(incident))
+		readGroundTruth(t, incident).CheckLeaveOneOut(t, parseIncidentLogs(t, incident), minDetectableOutage(incident))
 	})
 }
 
@@ -73,10 +73,10 @@ func TestNew_FindsOutagesWithoutLeaderMessages(t *testing.T) {
 		files := parseIncidentLogs(t, incident)
 		for _, log := range slices.Concat(files...) {
 			log.Messages = slices.DeleteFunc(log.Messages, func(m serverlog.Message) bool {
-				return m.Kind == serverlog.Led || m.Kind == serverlog.Conceded
+				return m.Kind == serverlog.BecameLeader || m.Kind == serverlog.LeadershipConceded
 			})
 		}
-		readGroundTruth(t, incident).Compare(t, files, minDetectableOutage(incident))
+		readGroundTruth(t, incident).CheckLeaveOneOut(t, files, minDetectableOutage(incident))
 	})
 }
 
@@ -86,7 +86,7 @@ var timestampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\dT[0-9:.]+Z`)
 // Operators truncate each log at some line, or all logs at the same time.
 func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
 	forEachIncident(t, func(t *testing.T, incident string) {
-		truth, files := readGroundTruth(t, incident), testincident.Files(t, incidentsDir+incident+"/logs.tar.gz")
+		truth, files := readGroundTruth(t, incident), testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz")
 		var lines [][]string
 		for _, f := range files {
 			lines = append(lines, slices.Collect(strings.Lines(string(f.Content))))
@@ -116,13 +116,13 @@ func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
 					continue // the log was still empty at that time
 				}
 				f.Content = []byte(strings.Join(lines[i][first:end], ""))
-				logs = append(logs, f.Read(t)...)
+				logs = append(logs, f.Parse(t)...)
 			}
 			got := timeline.New(logs)
-			got.Holes = append(got.Holes, "the logs were truncated")
+			got.Caveats = append(got.Caveats, "the logs were truncated")
 			// a leader change appears longer if some of its messages are missing
 			for k := range got.Partitions {
-				got.Partitions[k].Silent = slices.DeleteFunc(got.Partitions[k].Silent, func(s timeline.Interval) bool {
+				got.Partitions[k].Outages = slices.DeleteFunc(got.Partitions[k].Outages, func(s timeline.Interval) bool {
 					return s.To != 0 &&
 						(s.To-s.From < timeline.Time(3*time.Second) || until != "" && s.To > got.To-timeline.Time(30*time.Second))
 				})
@@ -134,19 +134,19 @@ func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
 
 // A log that ends while its node is running hides which partitions the node led.
 func TestNew_ReportsLogThatEndsEarly(t *testing.T) {
-	files := testincident.Files(t, incidentsDir+"orders/logs.tar.gz")
+	files := testincident.ReadFiles(t, incidentsDir+"orders/logs.tar.gz")
 	var logs []*serverlog.Log
 	for _, f := range files {
 		if strings.HasSuffix(f.Name, "n1.log") {
 			end := bytes.Index(f.Content, []byte("2026-12-22T07:21"))
 			f.Content = f.Content[:bytes.LastIndexByte(f.Content[:end], '\n')+1]
 		}
-		logs = append(logs, f.Read(t)...)
+		logs = append(logs, f.Parse(t)...)
 	}
 	got := timeline.New(logs)
 	readGroundTruth(t, "orders").Check(t, got, false, minDetectableOutage("orders"))
-	if len(got.Holes) != 1 || !strings.Contains(got.Holes[0], "A log ends early") || !strings.Contains(got.Holes[0], "n1") {
-		t.Errorf("%q", got.Holes)
+	if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "A log ends early") || !strings.Contains(got.Caveats[0], "n1") {
+		t.Errorf("%q", got.Caveats)
 	}
 }
 
@@ -155,7 +155,7 @@ var prettyHeaderPattern = regexp.MustCompile(`^(?:\x1b\[[0-9;]*m)*\d{4}-\d\d-\d\
 
 // A server may write standard error to a separate file, and may rotate its log at any message.
 func TestNew_MergesFilesOfOneServer(t *testing.T) {
-	tree := archives.NewTree(os.DirFS(incidentsDir+"orders"), new(archives.Cache))
+	tree := archives.NewFS(os.DirFS(incidentsDir+"orders"), new(archives.Cache))
 	content, err := fs.ReadFile(tree, "logs.tar.gz/n1.log")
 	if err != nil {
 		t.Fatal(err)
@@ -198,13 +198,13 @@ func TestNew_MergesFilesOfOneServer(t *testing.T) {
 // caveat.
 func TestNew_ReportsWholeSecondTimestamps(t *testing.T) {
 	var logs []*serverlog.Log
-	for _, f := range testincident.Files(t, incidentsDir+"orders/logs.tar.gz") {
+	for _, f := range testincident.ReadFiles(t, incidentsDir+"orders/logs.tar.gz") {
 		f.Content = regexp.MustCompile(`(T[0-9:]+)\.\d+Z`).ReplaceAll(f.Content, []byte("${1}Z"))
-		logs = append(logs, f.Read(t)...)
+		logs = append(logs, f.Parse(t)...)
 	}
 	got := timeline.New(logs)
 	if !strings.HasPrefix(got.Headline, "No partition answered from 07:22:2") ||
-		!strings.Contains(strings.Join(got.Holes, " "), "whole seconds") {
-		t.Errorf("%s %q", got.Headline, got.Holes)
+		!strings.Contains(strings.Join(got.Caveats, " "), "whole seconds") {
+		t.Errorf("%s %q", got.Headline, got.Caveats)
 	}
 }

@@ -34,14 +34,14 @@ func (t *Timeline) summarize() {
 	case t.totalPartitions == 0 && failedStart >= 0:
 		t.Headline = t.Events[failedStart].Title + "."
 	case t.totalPartitions == 0 && len(t.unjoinedServers) > 0:
-		t.Headline = wording.Say(t.unjoinedServers, "has", "have") + " not joined a cluster."
+		t.Headline = wording.ListWithVerb(t.unjoinedServers, "has", "have") + " not joined a cluster."
 		t.Cause = "Does its cluster run elsewhere? Then set metadata-client.addresses to the metadata servers of the cluster. " +
 			"Never run restatectl provision then: it makes a second cluster. Only if there never was one, type: restatectl provision"
 	case len(all) > 0:
 		worst := slices.MaxFunc(all, func(a, b outage) int { return cmp.Compare(weight(a), weight(b)) })
 		t.Headline, t.Cause = t.describeOutage(worst), t.describeCause(worst)+t.otherOutagesSentence(all, worst)+t.recoverySentence()
 		return
-	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Holes) == 0:
+	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0:
 		t.Headline = map[bool]string{false: "All", true: "The chosen"}[len(t.Partitions) < t.totalPartitions] + " partitions answered."
 	default:
 		t.Headline = "Not known: these logs do not show whether all partitions answered."
@@ -53,17 +53,18 @@ func (t *Timeline) summarize() {
 // When all partitions were available, that outage is what clients noticed.
 func (t *Timeline) headlineServiceOutage() {
 	down := slices.DeleteFunc(slices.Clone(startingBetween(t.Events, 0, t.To+1)), func(e Event) bool {
-		return e.Kind != kindServiceDown || e.Last < t.From
+		return e.Kind != kindServiceDown || e.LastTime < t.From
 	})
 	if len(down) == 0 {
 		return
 	}
-	worst := slices.MaxFunc(down, func(a, b Event) int { return cmp.Compare(a.Last-a.Time, b.Last-b.Time) })
+	worst := slices.MaxFunc(down, func(a, b Event) int { return cmp.Compare(a.LastTime-a.Time, b.LastTime-b.Time) })
 	t.Cause = "That is not the cluster: start the service, or correct its address. " + t.Headline
-	t.Headline = fmt.Sprintf("The %s from %s on. The last error was at %s.", worst.What, t.Clock(worst.Time), t.Clock(worst.Last))
-	if i := slices.IndexFunc(down, func(e Event) bool { return e.What == worst.What && e.Time > worst.Last }); i >= 0 {
-		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s on.", worst.What, t.Clock(worst.Time),
-			t.Clock(worst.Last), t.Clock(down[i].Time))
+	t.Headline = fmt.Sprintf("The %s from %s on. The last error was at %s.", worst.Description,
+		t.FormatTime(worst.Time), t.FormatTime(worst.LastTime))
+	if i := slices.IndexFunc(down, func(e Event) bool { return e.Description == worst.Description && e.Time > worst.LastTime }); i >= 0 {
+		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s on.", worst.Description, t.FormatTime(worst.Time),
+			t.FormatTime(worst.LastTime), t.FormatTime(down[i].Time))
 	}
 }
 
@@ -74,10 +75,10 @@ func (t *Timeline) recoverySentence() string {
 	unknown := slices.ContainsFunc(t.Partitions, func(p Partition) bool {
 		return firstOverlap(p.Unknown, Interval{From: endOfTime}) != nil
 	})
-	if since == 0 || unknown || !t.logsCoverStart || len(t.Holes) > 0 {
+	if since == 0 || unknown || !t.logsCoverStart || len(t.Caveats) > 0 {
 		return ""
 	}
-	return " Since " + t.Clock(since) +
+	return " Since " + t.FormatTime(since) +
 		map[bool]string{false: ", all", true: ", the chosen partitions"}[len(t.Partitions) < t.totalPartitions] + " answer."
 }
 
@@ -91,21 +92,21 @@ func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
 	span := worst.span()
 	for _, o := range all {
 		if _, longest := o.durationRange(t.To); o.span().To != 0 && !o.span().overlaps(span) && longest >= minNotableOutage {
-			more = append(more, "at "+t.Clock(o[0].From)+" for "+wording.Length(longest))
+			more = append(more, "at "+t.FormatTime(o[0].From)+" for "+wording.Duration(longest))
 		}
 	}
 	if len(more) == 0 {
 		return ""
 	}
-	return wording.Agree(len(more), " Another outage was ", " Other outages were ") + wording.And(more) + "."
+	return wording.Plural(len(more), " Another outage was ", " Other outages were ") + wording.JoinAnd(more) + "."
 }
 
 // describeOutage returns a sentence that states which partitions were unavailable, from when and
 // for how long.
 func (t *Timeline) describeOutage(o outage) string {
-	at, span := t.Clock(o[0].From), o.span()
-	subject := wording.Sentence(o.describePartitions(t.totalPartitions))
-	what, ongoing := subject+" did not answer", subject+wording.Agree(len(o), " has", " have")+" not answered"
+	at, span := t.FormatTime(o[0].From), o.span()
+	subject := wording.Capitalize(o.describePartitions(t.totalPartitions))
+	what, ongoing := subject+" did not answer", subject+wording.Plural(len(o), " has", " have")+" not answered"
 	if t.logsCoverStart && len(o) == t.totalPartitions && t.totalPartitions > 1 {
 		what, ongoing = "No partition answered", "No partition answers"
 	}
@@ -114,19 +115,19 @@ func (t *Timeline) describeOutage(o outage) string {
 	switch {
 	case !slices.ContainsFunc(o, func(s unavailability) bool { return s.To != 0 }):
 		return fmt.Sprintf("%s since %s.", ongoing, at)
-	case len(o) > 8 || span.To != 0 && (longest-shortest < 2*second || wording.Length(shortest) == wording.Length(longest)):
-		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], wording.Between(shortest, longest), at)
+	case len(o) > 8 || span.To != 0 && (longest-shortest < 2*second || wording.Duration(shortest) == wording.Duration(longest)):
+		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], wording.DurationRange(shortest, longest), at)
 	}
 	var parts []string
 	all := groupOutages(o, Interval.length, second)
 	for _, group := range all {
-		how := " for " + atLeast[group[0].AtLeast] + wording.Length(group[0].length())
+		how := " for " + atLeast[group[0].AtLeast] + wording.Duration(group[0].length())
 		if group[0].To == 0 {
 			how = " until the end of the logs"
 		}
-		parts = append(parts, wording.And(partitionIDs(group))+how)
+		parts = append(parts, wording.JoinAnd(partitionIDs(group))+how)
 	}
-	return fmt.Sprintf("%s from %s on: %s %s.", what, at, wording.Agree(len(all[0]), "partition", "partitions"), strings.Join(parts, ", "))
+	return fmt.Sprintf("%s from %s on: %s %s.", what, at, wording.Plural(len(all[0]), "partition", "partitions"), strings.Join(parts, ", "))
 }
 
 // describeCause returns a sentence that states the cause of outage o.
@@ -134,25 +135,25 @@ func (t *Timeline) describeCause(o outage) string {
 	span := o.span()
 	during := func(kind string, in Interval, shortest Time) int {
 		return slices.IndexFunc(t.Events, func(e Event) bool {
-			return e.Kind == kind && e.Node == 0 && e.Last-e.Time >= shortest && in.overlaps(Interval{From: e.Time, To: e.Last})
+			return e.Kind == kind && e.Node == 0 && e.LastTime-e.Time >= shortest && in.overlaps(Interval{From: e.Time, To: e.LastTime})
 		})
 	}
 	began := startingBetween(t.downtimes, span.From-timeTolerance, span.From+timeTolerance+1)
 	failed, cut := during(kindStartFailed, span, briefDowntime), during(kindBrokenLink,
 		Interval{From: span.From, To: span.From + timeTolerance}, 0)
-	text := wording.Sentence(span.Why)
+	text := wording.Capitalize(span.Explanation)
 	switch {
 	// the nodes were back too soon to explain the outage
 	case failed >= 0 && !slices.ContainsFunc(began, func(a Downtime) bool { return a.length() > briefDowntime }):
-		text = wording.Sentence(t.Events[failed].What)
+		text = wording.Capitalize(t.Events[failed].Description)
 	case len(began) > 0:
 		text = t.describeNodeFailures(began, span.From)
 	case cut >= 0:
-		text = t.Events[cut].What
-	case len(o) > 1 && span.Why == whyAppendBackoff:
+		text = t.Events[cut].Description
+	case len(o) > 1 && span.Explanation == whyAppendBackoff:
 		text = "One log after the other waited for its next attempt"
 	}
-	if len(startingBetween(t.NoMajority, span.From-timeTolerance, span.From+timeTolerance+1)) > 0 {
+	if len(startingBetween(t.MetadataQuorumLosses, span.From-timeTolerance, span.From+timeTolerance+1)) > 0 {
 		text += ", and the metadata store lost its majority"
 	} else if during(kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}, 0) >= 0 {
 		text += ", and no log server was in reserve"
@@ -181,7 +182,7 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	verb := pluralizePhrase(causePhrases[cause])
 	if len(names) > 1 && !sequential {
 		slices.Sort(names)
-		return wording.And(names) + " " + verb + " at the same moment"
+		return wording.JoinAnd(names) + " " + verb + " at the same moment"
 	}
 	meanwhile := ""
 	// the operator may have restarted other nodes just before
@@ -196,7 +197,8 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 		}
 	}
 	if len(names) == 1 {
-		if last.Starts > 0 { // the reason belongs to the failed starts, not to the first failure
+		// the reason belongs to the failed starts, not to the first failure
+		if last.FailedStarts > 0 {
 			last.Reason = ""
 		}
 		return last.name + " " + causePhrases[cause] + meanwhile + reasonSuffix(last.Reason)
@@ -205,7 +207,7 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	if cause == Stopped && last.To != 0 {
 		verb, until = "were restarted", last.To
 	}
-	return wording.And(names) + " " + verb + " one after the other within " + wording.Length(until-first.From)
+	return wording.JoinAnd(names) + " " + verb + " one after the other within " + wording.Duration(until-first.From)
 }
 
 // An unavailability is an interval in which one partition did not serve requests.
@@ -217,10 +219,10 @@ type unavailability struct {
 
 func unavailabilitiesOf(partitions []Partition) (all []unavailability) {
 	for _, p := range partitions {
-		for _, s := range p.Silent {
+		for _, s := range p.Outages {
 			longer := func(o Interval) bool { return o.length() > s.length() }
 			all = append(all, unavailability{s, p.ID,
-				slices.ContainsFunc(startingBetween(p.Silent, s.From-briefDowntime, s.From+briefDowntime+1), longer)})
+				slices.ContainsFunc(startingBetween(p.Outages, s.From-briefDowntime, s.From+briefDowntime+1), longer)})
 		}
 	}
 	return all
@@ -257,10 +259,10 @@ func partitionIDs(o outage) (ids []cluster.PartitionID) {
 func (o outage) span() Interval {
 	last := slices.MaxFunc(o, func(a, b unavailability) int { return cmp.Compare(a.end(), b.end()) })
 	return Interval{
-		From:    o[0].From,
-		To:      last.To,
-		Why:     o[0].Why,
-		AtLeast: slices.ContainsFunc(o, func(s unavailability) bool { return s.AtLeast }),
+		From:        o[0].From,
+		To:          last.To,
+		Explanation: o[0].Explanation,
+		AtLeast:     slices.ContainsFunc(o, func(s unavailability) bool { return s.AtLeast }),
 	}
 }
 
@@ -278,10 +280,10 @@ func (o outage) durationRange(end Time) (shortest, longest Time) {
 // partitions".
 func (o outage) describePartitions(total int) string {
 	if len(o) == 2 {
-		return "partitions " + wording.And(partitionIDs(o))
+		return "partitions " + wording.JoinAnd(partitionIDs(o))
 	}
-	if len(cluster.Ranges(partitionIDs(o))) <= 4 {
-		return wording.Numbered("partition", partitionIDs(o))
+	if len(cluster.FormatRanges(partitionIDs(o))) <= 4 {
+		return wording.NounWithIDs("partition", partitionIDs(o))
 	}
 	return fmt.Sprintf("%d of %s", len(o), wording.Count(total, "partition"))
 }
@@ -290,9 +292,9 @@ func (o outage) describePartitions(total int) string {
 // unavailable or recovered at that time.
 func (t *Timeline) annotateEffects() {
 	for i := range t.Events {
-		t.Events[i].Effect, t.Events[i].Harm = "", false
+		t.Events[i].Effect, t.Events[i].CausedOutage = "", false
 	}
-	for _, lost := range t.NoMajority {
+	for _, lost := range t.MetadataQuorumLosses {
 		if e := t.closestEvent(lost.From); e != nil && lost.length() > timeTolerance {
 			e.Effect = "no metadata majority"
 		}
@@ -300,14 +302,14 @@ func (t *Timeline) annotateEffects() {
 	for _, o := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
 		shortest, longest := o.durationRange(t.To)
 		recoveryAnnotated := longest > briefDowntime && t.annotateRecovery(o)
-		what := o.describePartitions(t.totalPartitions) + " did not answer for " + wording.Between(shortest, longest)
+		what := o.describePartitions(t.totalPartitions) + " did not answer for " + wording.DurationRange(shortest, longest)
 		if ongoing := o.span().To == 0 || recoveryAnnotated; ongoing && t.logsCoverStart && len(o) == t.totalPartitions {
 			what = "no partition answers"
 		} else if ongoing {
-			what = o.describePartitions(t.totalPartitions) + " " + wording.Agree(len(o), "stops", "stop")
+			what = o.describePartitions(t.totalPartitions) + " " + wording.Plural(len(o), "stops", "stop")
 		}
 		if e := t.closestEvent(o[0].From); e != nil {
-			e.Effect, e.Harm = joinEffects(e.Effect, what), true
+			e.Effect, e.CausedOutage = joinEffects(e.Effect, what), true
 		}
 	}
 }
@@ -342,14 +344,14 @@ func (t *Timeline) annotateRecovery(o outage) bool {
 		var parts []string
 		all := groupOutages(ended, Interval.end, second)
 		for i, group := range all {
-			who := group.describePartitions(t.totalPartitions) + " " + wording.Agree(len(group), "answers", "answer")
+			who := group.describePartitions(t.totalPartitions) + " " + wording.Plural(len(group), "answers", "answer")
 			switch {
 			case len(all) > 3 && i == len(all)-1:
 				who = "the last"
 			case len(all) > 3 && i > 1:
 				continue
 			case i > 0 && len(group) <= 4:
-				who = wording.And(partitionIDs(group))
+				who = wording.JoinAnd(partitionIDs(group))
 			}
 			parts = append(parts, who+" at "+group[0].To.UTC().Format(time.TimeOnly))
 			if group.span().AtLeast {

@@ -84,8 +84,8 @@ func decodeStoreValue(value stores.Value) []*snapshots.Snapshot {
 		return nil
 	}
 	r := snapshots.NewReader(value.Key)
-	if printed, err := valuejson.New(value.Key, value.Payload); err == nil {
-		r.Value(text.FromBytes(value.Key, printed.Text), value.Key, 0)
+	if printed, err := valuejson.Render(value.Key, value.Payload); err == nil {
+		r.ReadStoreValue(text.FromBytes(value.Key, printed.Text), value.Key, 0)
 	}
 	return splitByDocument(r.Snapshot())
 }
@@ -95,8 +95,8 @@ func decodeStoreValue(value stores.Value) []*snapshots.Snapshot {
 // are skipped, because they name the previous version.
 func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
 	for _, m := range slices.Backward(b.byKind[kind]) {
-		if m.Number == number && m.Reason == "" && (kind != serverlog.Led || m.ID == uint32(id)) {
-			return m.At
+		if m.Number == number && m.Reason == "" && (kind != serverlog.BecameLeader || m.ID == uint32(id)) {
+			return m.Time
 		}
 	}
 	return 0
@@ -126,30 +126,30 @@ func (b *builder) diffDocument(before, now *snapshots.Snapshot) (list []Event) {
 			case was == nil || was.Removed:
 			case node.Removed:
 				add(was, kindRemoved, "was removed from the cluster")
-			case was.Storage != node.Storage:
-				add(node, "storage state", "has the storage state %v, before %v", node.Storage, was.Storage)
+			case was.StorageState != node.StorageState:
+				add(node, "storage state", "has the storage state %v, before %v", node.StorageState, was.StorageState)
 			case was.Generation != node.Generation:
 				add(node, kindStarted, "started as %v", node.Generation)
 			}
 		}
 	case len(now.Epochs) == 1 && len(before.Epochs) == 1:
 		epoch, was := now.Epochs[0], before.Epochs[0]
-		logged = b.timeOfVersion(serverlog.Led, epoch.Partition, uint64(epoch.Epoch))
+		logged = b.timeOfVersion(serverlog.BecameLeader, epoch.Partition, uint64(epoch.Epoch))
 		if epoch.Current != nil && was.Current != nil && !slices.Equal(was.Current.ReplicaSet, epoch.Current.ReplicaSet) {
 			at = epoch.Current.ModifiedAt
 			add(nil, "moved", "partition %d runs on %s, before on %s", epoch.Partition,
-				wording.And(epoch.Current.ReplicaSet), wording.And(was.Current.ReplicaSet))
+				wording.JoinAnd(epoch.Current.ReplicaSet), wording.JoinAnd(was.Current.ReplicaSet))
 			at = time.Time{}
 		}
 		if epoch.Leader != nil && was.Leader != nil && was.Leader.Node.ID != epoch.Leader.Node.ID {
 			add(nil, "leader", "partition %d led by %v", epoch.Partition, epoch.Leader.Node.ID)
 		}
 	case now.Logs != nil && before.Logs != nil:
-		logged = b.timeOfVersion(serverlog.Extended, 0, uint64(now.Documents[0].Version))
+		logged = b.timeOfVersion(serverlog.LogReconfigured, 0, uint64(now.Documents[0].Version))
 		for log := range now.Logs.All() {
 			was, tail := before.Logs.Get(log.ID), log.Tail()
 			if was != nil && was.Tail() != nil && tail != nil && tail.Index > was.Tail().Index && tail.Placement != nil {
-				add(nil, "segment", "log %d continues in segment %d on %s", log.ID, tail.Index, wording.And(tail.Placement.Nodeset))
+				add(nil, "segment", "log %d continues in segment %d on %s", log.ID, tail.Index, wording.JoinAnd(tail.Placement.Nodeset))
 			}
 		}
 	}

@@ -28,18 +28,18 @@ func loadTimeline(t *testing.T, path string) *timeline.Timeline {
 
 func TestNew_OutagesAccurateToThreeSeconds(t *testing.T) {
 	const off = 3 * time.Second
-	var truths map[string]testincident.Truth
+	var truths map[string]testincident.GroundTruth
 	content, err := os.ReadFile(storiesDir + "truth.json")
 	if err != nil || json.Unmarshal(content, &truths) != nil || len(truths) != 4 {
 		t.Fatal(len(truths), err)
 	}
 	for name, truth := range truths {
 		got := loadTimeline(t, storiesDir+name+".tar.gz")
-		if len(got.Partitions) != len(truth) || len(got.Holes) > 0 {
-			t.Errorf("%s: %d partitions, %q", name, len(got.Partitions), got.Holes)
+		if len(got.Partitions) != len(truth) || len(got.Caveats) > 0 {
+			t.Errorf("%s: %d partitions, %q", name, len(got.Partitions), got.Caveats)
 		}
 		for _, p := range got.Partitions {
-			reported := p.Silent
+			reported := p.Outages
 			for _, real := range truth[p.ID] {
 				same := func(s timeline.Interval) bool {
 					return s.From.UTC().Sub(real.From).Abs() < off && s.To.UTC().Sub(real.To).Abs() < off
@@ -96,7 +96,7 @@ func TestNew_ReportsDuplicateProcess(t *testing.T) {
 		"2026-12-22T07:00:30.5Z INFO restate_node: My Node ID is N1:2 node_name=n1\n" +
 		"2026-12-22T07:00:32.0Z INFO restate_node: Restate node roles [worker] were started\n" +
 		"2026-12-22T07:00:35.0Z INFO restate_worker: Processor became leader of epoch e3 partition_id=0\n" +
-		"2026-12-22T07:05:00.0Z INFO restate_worker: Rebalancing the memory budget\n")}.Read(t)
+		"2026-12-22T07:05:00.0Z INFO restate_worker: Rebalancing the memory budget\n")}.Parse(t)
 	got := renderTimeline(timeline.New(append(first, second...)))
 	if !strings.Contains(got, "n1 ended: a second process was started as the same node") ||
 		strings.Contains(got, "crash") || strings.Contains(got, "did not come back") {
@@ -111,7 +111,7 @@ func TestHeadline_GivesReasonForFailedStarts(t *testing.T) {
 		log += at + ".1Z" + startLine + "\n" + at +
 			".2Z ERROR restate_server: Restate application failed error=building worker failed: Unsupported protocol: file:///secret\n"
 	}
-	if got := timeline.New(testincident.File{Name: "n1.log", Content: []byte(log)}.Read(t)); got.Headline != "n1 ended at each start: Unsupported protocol: file://…." {
+	if got := timeline.New(testincident.File{Name: "n1.log", Content: []byte(log)}.Parse(t)); got.Headline != "n1 ended at each start: Unsupported protocol: file://…." {
 		t.Error(renderTimeline(got))
 	}
 }

@@ -25,7 +25,7 @@ type rawMessage struct{ at, server, text string }
 // readMessages returns the messages of all servers of an incident, in chronological order.
 func readMessages(t *testing.T, incident string) (all []rawMessage) {
 	t.Helper()
-	for _, f := range testincident.Files(t, incidentsDir+incident+"/logs.tar.gz") {
+	for _, f := range testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz") {
 		for line := range strings.Lines(string(f.Content)) {
 			if at := timestampPattern.FindString(line[:min(len(line), 45)]); at != "" {
 				all = append(all, rawMessage{at: at, server: strings.TrimSuffix(path.Base(f.Name), ".log")})
@@ -48,7 +48,7 @@ func buildTimeline(t *testing.T, messages []rawMessage, save func(i int, m rawMe
 	}
 	var logs []*serverlog.Log
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		logs = append(logs, testincident.File{Name: name, Content: files[name]}.Read(t)...)
+		logs = append(logs, testincident.File{Name: name, Content: files[name]}.Parse(t)...)
 	}
 	return timeline.New(logs)
 }
@@ -69,8 +69,8 @@ func wrapEachLine(format string) func(int, rawMessage) (string, string) {
 }
 
 func renderTimeline(got *timeline.Timeline) string {
-	lines := append([]string{got.Headline, got.Cause}, got.Holes...)
-	for _, e := range got.Told(0) {
+	lines := append([]string{got.Headline, got.Cause}, got.Caveats...)
+	for _, e := range got.CondensedEvents(0) {
 		lines = append(lines, e.Title+": "+e.Effect)
 	}
 	return strings.Join(lines, "\n")
@@ -170,8 +170,9 @@ func TestNew_ReportsLogGapInsteadOfOutage(t *testing.T) {
 					return m.server == server && m.at[11:] > gap[0] && m.at[11:] < gap[1]
 				}), saveUnchanged)
 				truth.Check(t, got, false, minDetectableOutage("orders"))
-				if len(got.Holes) != 1 || !strings.Contains(got.Holes[0], "Lines are missing") || !strings.Contains(got.Holes[0], server) {
-					t.Errorf("%q", got.Holes)
+				if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "Lines are missing") ||
+					!strings.Contains(got.Caveats[0], server) {
+					t.Errorf("%q", got.Caveats)
 				}
 			})
 		}
@@ -186,7 +187,7 @@ func TestNew_ReportsMissingLogLevels(t *testing.T) {
 		return m.server + ".log", level.ReplaceAllString(m.text, "")
 	})
 	readGroundTruth(t, "orders").Check(t, got, true, minDetectableOutage("orders"))
-	if len(got.Holes) != 1 || !strings.Contains(got.Holes[0], "n1, n2 and n3 have no warning at all. The levels were lost") {
+	if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "n1, n2 and n3 have no warning at all. The levels were lost") {
 		t.Error(renderTimeline(got))
 	}
 }

@@ -23,11 +23,11 @@ func New(logs []*serverlog.Log, captures ...*snapshots.Snapshot) *Timeline {
 	b := newBuilder(t, logs, captures)
 	b.findDowntimes()
 	b.findLogGaps()
-	t.NoMajority, t.Changes = b.findMetadataQuorumLosses(), b.metadataChanges(captures)
+	t.MetadataQuorumLosses, t.MetadataChanges = b.findMetadataQuorumLosses(), b.metadataChanges(captures)
 	for _, id := range slices.Sorted(maps.Keys(b.byPartition)) {
 		t.Partitions = append(t.Partitions, b.analyzePartition(id))
 	}
-	t.totalPartitions, t.Holes = len(t.Partitions), b.collectCaveats(logs)
+	t.totalPartitions, t.Caveats = len(t.Partitions), b.collectCaveats(logs)
 	t.Events = b.collectEvents()
 	slices.SortStableFunc(t.Events, compareStartTimes)
 	t.annotateEffects()
@@ -37,7 +37,7 @@ func New(logs []*serverlog.Log, captures ...*snapshots.Snapshot) *Timeline {
 
 // collectCaveats returns a sentence for each way in which the logs are incomplete.
 func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
-	caveats, clock := []string{}, b.Clock
+	caveats, clock := []string{}, b.FormatTime
 	addIf := func(applies bool, parts ...string) {
 		if applies {
 			caveats = append(caveats, strings.Join(parts, ""))
@@ -45,9 +45,9 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 	}
 	var missing, late, gaps, early, withoutWarnings, wholeSeconds []string
 	for _, n := range b.sortedNodes {
-		if !n.Log {
+		if !n.HasLog {
 			missing = append(missing, n.displayName)
-		} else if !n.processes[0].Begins || n.logCoverageStart() > b.From+timeTolerance {
+		} else if !n.processes[0].HasStart || n.logCoverageStart() > b.From+timeTolerance {
 			late = append(late, clock(n.logCoverageStart())+" ("+n.displayName+")")
 		}
 		for _, gap := range n.logGaps {
@@ -65,25 +65,26 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 		}
 	}
 	const mayMiss = ": outages may be missing."
-	mixed := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Mixed })
-	addIf(len(gaps) > 0, "Lines are missing between ", wording.And(gaps), mayMiss)
-	addIf(len(early) > 0, wording.Agree(len(early), "A log ends", "Logs end"), " early, at ", wording.And(early), mayMiss)
-	addIf(len(late) > 0, wording.Agree(len(late), "A log begins", "Logs begin"), " late, at ", wording.And(late), mayMiss)
+	mixed := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Interleaved })
+	addIf(len(gaps) > 0, "Lines are missing between ", wording.JoinAnd(gaps), mayMiss)
+	addIf(len(early) > 0, wording.Plural(len(early), "A log ends", "Logs end"), " early, at ", wording.JoinAnd(early), mayMiss)
+	addIf(len(late) > 0, wording.Plural(len(late), "A log begins", "Logs begin"), " late, at ", wording.JoinAnd(late), mayMiss)
 	addIf(mixed, "Several servers wrote into one log, and nothing tells their lines apart", mayMiss, " Save a file for each server.")
 	addIf(b.unidentifiedLogs > 0 && !mixed,
-		wording.Counted(b.unidentifiedLogs, "log", "does not say which node wrote it",
+		wording.CountWithVerb(b.unidentifiedLogs, "log", "does not say which node wrote it",
 			"do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
 	addIf(b.unidentifiedLogs == 0 && len(missing) > 0,
-		wording.Say(missing, "has no log here: what it led is not known.", "have no log here: what they led is not known."))
+		wording.ListWithVerb(missing, "has no log here: what it led is not known.", "have no log here: what they led is not known."))
 	addIf(b.droppedBefore != 0, "There are too many events: those before ",
 		b.droppedBefore.UTC().Format(time.DateTime), " are left out. Cut the logs to see them.")
 	addIf(len(b.sortedNodes) == maxNodes, "The logs name ", wording.Count(maxNodes, "node"), " or more: any others are left out.")
-	addIf(len(wholeSeconds) > 0, "The ", wording.Agree(len(wholeSeconds), "log of ", "logs of "),
-		wording.Say(wholeSeconds, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
+	addIf(len(wholeSeconds) > 0, "The ", wording.Plural(len(wholeSeconds), "log of ", "logs of "),
+		wording.ListWithVerb(wholeSeconds, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
 	// without downtimes, a server may have had nothing to warn about
 	calm := len(b.downtimes) == 0 && slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
-	addIf(!calm && len(withoutWarnings) > 0, "The ", wording.Agree(len(withoutWarnings), "log", "logs"), " of ",
-		wording.Say(withoutWarnings, "has", "have"), " no warning at all. The levels were lost, or standard error is missing", mayMiss)
+	addIf(!calm && len(withoutWarnings) > 0, "The ", wording.Plural(len(withoutWarnings), "log", "logs"), " of ",
+		wording.ListWithVerb(withoutWarnings, "has", "have"),
+		" no warning at all. The levels were lost, or standard error is missing", mayMiss)
 	if i := slices.IndexFunc(b.Partitions, func(p Partition) bool { return len(p.Unknown) > 0 }); i >= 0 {
 		addIf(len(caveats) == 0, "No line says who led partition ", fmt.Sprint(b.Partitions[i].ID), " after ",
 			clock(b.Partitions[i].Unknown[0].From), mayMiss)
@@ -97,7 +98,7 @@ const minLinesToExpectWarning = 50
 
 // NewPerCluster groups logs and captures by cluster fingerprint and returns a timeline for each
 // cluster, sorted by cluster name. A cluster with neither logs nor metadata changes is omitted.
-func Each(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (timelines []*Timeline) {
+func NewPerCluster(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (timelines []*Timeline) {
 	known := make(dirFingerprints)
 	for _, log := range logs {
 		known.add(logDir(log), log.Fingerprint)
@@ -116,7 +117,7 @@ func Each(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (timelines []*
 	}
 	all := slices.AppendSeq(slices.Collect(maps.Keys(logsOf)), maps.Keys(capturesOf))
 	for _, fingerprint := range slices.Compact(slices.Sorted(slices.Values(all))) {
-		if t := New(logsOf[fingerprint], capturesOf[fingerprint]...); len(logsOf[fingerprint]) > 0 || len(t.Changes) > 0 {
+		if t := New(logsOf[fingerprint], capturesOf[fingerprint]...); len(logsOf[fingerprint]) > 0 || len(t.MetadataChanges) > 0 {
 			timelines = append(timelines, t)
 		}
 	}
@@ -159,16 +160,16 @@ const maxListedNames = 8
 // nodes merged. While there are more than limit events, it also merges events of the same kind,
 // routine ones first and those that caused an outage last. The result can still exceed limit. A
 // limit of 0 disables this second step.
-func (t *Timeline) Told(limit int) (events []Event) {
+func (t *Timeline) CondensedEvents(limit int) (events []Event) {
 	kinds := slices.Clone(routineKinds)
 	for _, same := range groupConsecutive(t.Events, second, func(e Event) (string, Interval) {
-		return e.Kind + e.What, Interval{From: e.Time, To: e.Time}
+		return e.Kind + e.Description, Interval{From: e.Time, To: e.Time}
 	}) {
 		e := same[0]
 		e.nodeNames = []string{e.Name}
 		for _, other := range same[1:] {
 			e.nodeNames = append(e.nodeNames, other.Name)
-			e.Effect, e.Harm = joinEffects(e.Effect, other.Effect), e.Harm || other.Harm
+			e.Effect, e.CausedOutage = joinEffects(e.Effect, other.Effect), e.CausedOutage || other.CausedOutage
 		}
 		e.nodeNames = slices.Compact(slices.Sorted(slices.Values(e.nodeNames)))
 		events = append(events, e)
@@ -187,15 +188,15 @@ func (t *Timeline) Told(limit int) (events []Event) {
 	}
 	for i := range events {
 		e := &events[i]
-		if e.Last > e.Time+briefDowntime && e.Count > 1 {
-			e.What += fmt.Sprintf(", %s until %s", wording.Count(e.Count, "time"), t.Clock(e.Last))
+		if e.LastTime > e.Time+briefDowntime && e.Count > 1 {
+			e.Description += fmt.Sprintf(", %s until %s", wording.Count(e.Count, "time"), t.FormatTime(e.LastTime))
 		}
-		if kind := Cause(e.Kind); len(e.nodeNames) > 1 && (kind == kindRemoved || kind == CutOff || kind == Slow) {
-			e.What = pluralizePhrase(e.What)
+		if kind := Cause(e.Kind); len(e.nodeNames) > 1 && (kind == kindRemoved || kind == Isolated || kind == Slow) {
+			e.Description = pluralizePhrase(e.Description)
 		}
-		e.Name, e.Title = strings.Join(e.nodeNames, ", "), strings.TrimSpace(wording.And(e.nodeNames)+" "+e.What)
+		e.Name, e.Title = strings.Join(e.nodeNames, ", "), strings.TrimSpace(wording.JoinAnd(e.nodeNames)+" "+e.Description)
 		if len(e.nodeNames) > maxListedNames {
-			e.Name = wording.And(e.nodeNames)
+			e.Name = wording.JoinAnd(e.nodeNames)
 		}
 	}
 	return events
@@ -203,7 +204,7 @@ func (t *Timeline) Told(limit int) (events []Event) {
 
 // IsRoutine reports whether the event is of a kind that occurs in normal operation and caused no
 // outage.
-func (e *Event) Routine() bool { return !e.Harm && slices.Contains(routineKinds, e.Kind) }
+func (e *Event) IsRoutine() bool { return !e.CausedOutage && slices.Contains(routineKinds, e.Kind) }
 
 // mergeEvents merges the events of the given kind whose CausedOutage equals causedOutage and that
 // follow each other within window.
@@ -211,18 +212,19 @@ func mergeEvents(events []Event, kind string, causedOutage bool, window Time) (l
 	last := -1
 	for _, e := range events {
 		switch {
-		case e.Kind != kind || e.Harm != causedOutage:
+		case e.Kind != kind || e.CausedOutage != causedOutage:
 			list = append(list, e)
-		case last < 0 || e.Time-list[last].Last > window:
+		case last < 0 || e.Time-list[last].LastTime > window:
 			last, list = len(list), append(list, e)
 		default:
 			first := &list[last]
-			first.Count, first.Last = first.Count+e.Count, e.Last
+			first.Count, first.LastTime = first.Count+e.Count, e.LastTime
 			first.Effect = map[bool]string{true: "each time, partitions did not answer"}[causedOutage]
 			first.nodeNames = append(first.nodeNames,
 				slices.DeleteFunc(e.nodeNames, func(name string) bool { return slices.Contains(first.nodeNames, name) })...)
-			if e.What != first.What { // the texts differ in the length of the downtime
-				first.What = cmp.Or(causePhrases[Cause(kind)], first.What)
+			// the texts differ in the length of the downtime
+			if e.Description != first.Description {
+				first.Description = cmp.Or(causePhrases[Cause(kind)], first.Description)
 			}
 		}
 	}
@@ -245,15 +247,16 @@ func (t *Timeline) Select(s Selection) {
 	chosen := func(id cluster.PartitionID) bool { return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id) }
 	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !chosen(p.ID) })
 	for i := range t.Partitions {
-		t.Partitions[i].Silent = slices.DeleteFunc(t.Partitions[i].Silent, isOutside)
+		t.Partitions[i].Outages = slices.DeleteFunc(t.Partitions[i].Outages, isOutside)
 		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, isOutside)
 	}
-	t.NoMajority = slices.DeleteFunc(t.NoMajority, isOutside)
+	t.MetadataQuorumLosses = slices.DeleteFunc(t.MetadataQuorumLosses, isOutside)
 	covered := Interval{From: t.From, To: t.To}
 	if !isOutside(covered) && s.Since != 0 && s.Since < t.From {
-		t.Holes = append(t.Holes, "The logs begin at "+t.Clock(t.From)+": what happened before is missing.")
+		t.Caveats = append(t.Caveats, "The logs begin at "+t.FormatTime(t.From)+": what happened before is missing.")
 	}
-	notCoveredHeadline := "Not known. The logs have nothing from that time: they go from " + t.Clock(t.From) + " to " + t.Clock(t.To) + "."
+	notCoveredHeadline := "Not known. The logs have nothing from that time: they go from " + t.FormatTime(t.From) +
+		" to " + t.FormatTime(t.To) + "."
 	t.From, t.To = max(t.From, s.Since), min(t.To, window.end())
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
 		return len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, chosen)
@@ -264,14 +267,14 @@ func (t *Timeline) Select(s Selection) {
 		t.Headline, t.Cause = notCoveredHeadline, ""
 	}
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
-		matchesNode := func(given string) bool { return slices.Contains(t.Called(given), cluster.NodeID(e.Node)) }
-		return isOutside(Interval{From: e.Time, To: e.Last}) || len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, matchesNode)
+		matchesNode := func(given string) bool { return slices.Contains(t.LookupNodes(given), cluster.NodeID(e.Node)) }
+		return isOutside(Interval{From: e.Time, To: e.LastTime}) || len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, matchesNode)
 	})
 }
 
 // LookupNodes returns the ids of the nodes that have name as their name or as their id, such as
 // "N3".
-func (t *Timeline) Called(name string) (ids []cluster.NodeID) {
+func (t *Timeline) LookupNodes(name string) (ids []cluster.NodeID) {
 	for _, n := range t.Nodes {
 		if strings.EqualFold(n.ID.String(), name) || n.Name == name {
 			ids = append(ids, n.ID)

@@ -46,7 +46,7 @@ func (b *builder) analyzePartition(id uint32) Partition {
 	messages := b.byPartition[id]
 	leaderships := b.loggedLeaderships(messages)
 	failed := slices.IndexFunc(messages, func(m message) bool {
-		return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.Continues
+		return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.ReasonFastForward
 	})
 	switch {
 	// a node went down before the first known leader
@@ -54,7 +54,7 @@ func (b *builder) analyzePartition(id uint32) Partition {
 		p.Unknown = []Interval{{From: b.From, To: leaderships[0].From}}
 	case len(leaderships) > 0:
 	case failed >= 0 && b.logsCoverStart && len(b.logGaps) == 0 && !b.mayOmitLeaders:
-		p.Silent = []Interval{{From: messages[failed].At, Why: "it does not start" + reasonSuffix(messages[failed].Reason)}}
+		p.Outages = []Interval{{From: messages[failed].Time, Explanation: "it does not start" + reasonSuffix(messages[failed].Reason)}}
 		return p
 	default: // no leader is logged, as with releases up to 1.7.2
 		if !b.logsCoverStart {
@@ -69,7 +69,7 @@ func (b *builder) analyzePartition(id uint32) Partition {
 		known := b.leaderCertainUntil(l, next, messages)
 		add := func(s Interval, sure bool) {
 			if sure {
-				p.Silent = append(p.Silent, s)
+				p.Outages = append(p.Outages, s)
 			} else if s.length() >= minOutage {
 				p.Unknown = append(p.Unknown, Interval{From: s.From, To: s.To})
 			}
@@ -83,17 +83,17 @@ func (b *builder) analyzePartition(id uint32) Partition {
 		for _, m := range startingBetween(messages, l.From, l.end()) {
 			switch {
 			// an isolated leader is replaced by another node
-			case l.ID == 0 || l.ID != m.By.Node.ID || l.isDown(m.At, 0):
-			case m.Kind == serverlog.WriteFailed:
+			case l.ID == 0 || l.ID != m.Process.Node.ID || l.isDown(m.Time, 0):
+			case m.Kind == serverlog.AppendWaveFailed:
 				s := b.appendBackoffInterval(m, leaderships)
 				add(s, (s.To != 0 || s.From >= b.allLogsSince) && !b.mayHideLeader(s, l.nodeHistory) &&
 					(!b.logsCoverStart || next.epoch <= l.epoch+2))
-			case (m.Kind == serverlog.Extended || m.Kind == serverlog.NotExtended) && m.Wait > slowReconfiguration:
-				add(Interval{From: m.Last - m.Wait, To: m.Last, Why: "its log got no new segment"}, true)
+			case (m.Kind == serverlog.LogReconfigured || m.Kind == serverlog.ReconfigurationFailed) && m.Duration > slowReconfiguration:
+				add(Interval{From: m.LastTime - m.Duration, To: m.LastTime, Explanation: "its log got no new segment"}, true)
 			}
 		}
 	}
-	p.Silent = slices.DeleteFunc(mergeOverlapping(p.Silent), func(s Interval) bool { return s.length() < minOutage })
+	p.Outages = slices.DeleteFunc(mergeOverlapping(p.Outages), func(s Interval) bool { return s.length() < minOutage })
 	p.Unknown = mergeOverlapping(p.Unknown)
 	return p
 }
@@ -103,14 +103,14 @@ func (b *builder) analyzePartition(id uint32) Partition {
 func (b *builder) leaderCertainUntil(l, next leadership, messages []message) Time {
 	during := startingBetween(messages, l.From+timeTolerance, l.end())
 	ofOther := func(m message) bool {
-		return m.Kind == serverlog.Improving && (m.By.Node.ID != l.ID || m.By.First > l.From)
+		return m.Kind == serverlog.PlacementImproving && (m.Process.Node.ID != l.ID || m.Process.FirstTime > l.From)
 	}
 	// A failed election consumes one epoch. Otherwise, a skipped epoch means an unlogged leader,
 	// which may be the node that went down.
-	skips := next.epoch > l.epoch+2 || next.epoch != 0 && len(startingBetween(l.Away, l.From, l.end())) == 0 &&
+	skips := next.epoch > l.epoch+2 || next.epoch != 0 && len(startingBetween(l.Downtimes, l.From, l.end())) == 0 &&
 		len(startingBetween(b.downtimes, l.From, l.end())) > 0
 	leads := func(m message) bool {
-		return m.isPartitionFailure() || m.Kind == serverlog.WriteFailed && m.By.Node.ID == l.ID
+		return m.isPartitionFailure() || m.Kind == serverlog.AppendWaveFailed && m.Process.Node.ID == l.ID
 	}
 	switch gap := firstOverlap(b.logGaps, l.Interval); {
 	case next.directlyFollows(l):
@@ -123,7 +123,7 @@ func (b *builder) leaderCertainUntil(l, next leadership, messages []message) Tim
 }
 
 func (m message) isPartitionFailure() bool {
-	return m.Kind == serverlog.ProcessorFailed || m.Kind == serverlog.NotExtended
+	return m.Kind == serverlog.ProcessorFailed || m.Kind == serverlog.ReconfigurationFailed
 }
 
 // isOutageExplained reports whether the logs account for the whole duration of s. If they do not,
@@ -137,15 +137,16 @@ func (b *builder) isOutageExplained(s Interval, l, next leadership, messages []m
 	explained := []Interval{{From: s.From, To: s.From + failoverTime}}
 	for _, n := range b.sortedNodes {
 		if downtime := n.lastDowntime(end); downtime != nil && downtime.end() > s.From &&
-			(downtime.To != 0 || downtime.Cause != CutOff) && (n != l.nodeHistory || len(b.sortedNodes) < 3) {
+			(downtime.To != 0 || downtime.Cause != Isolated) && (n != l.nodeHistory || len(b.sortedNodes) < 3) {
 			explained = append(explained, Interval{From: downtime.From, To: downtime.end() + failoverTime})
 		}
 	}
 	for _, m := range startingBetween(messages, s.From, end+1) {
 		if m.isPartitionFailure() {
-			explained = append(explained, Interval{From: m.At - briefDowntime, To: m.Last + 2*briefDowntime})
-		} else if m.Kind == serverlog.NotLed || m.Kind == serverlog.Extended || m.Kind == serverlog.CaughtUp && m.At == end {
-			explained = append(explained, Interval{From: m.At - max(m.Wait, briefDowntime), To: m.Last + failoverTime})
+			explained = append(explained, Interval{From: m.Time - briefDowntime, To: m.LastTime + 2*briefDowntime})
+		} else if m.Kind == serverlog.LeaderElectionFailed || m.Kind == serverlog.LogReconfigured ||
+			m.Kind == serverlog.ProcessorCaughtUp && m.Time == end {
+			explained = append(explained, Interval{From: m.Time - max(m.Duration, briefDowntime), To: m.LastTime + failoverTime})
 		}
 	}
 	return mergeOverlapping(explained)[0].To >= end && (b.logsCoverStart || s.From >= b.allLogsSince+timeTolerance)
@@ -155,10 +156,10 @@ func (b *builder) isOutageExplained(s Interval, l, next leadership, messages []m
 // epoch order.
 func (b *builder) loggedLeaderships(messages []message) (leaderships []leadership) {
 	for _, m := range messages {
-		if m.Kind == serverlog.Led {
-			leaderships = append(leaderships, leadership{Interval{From: m.At}, b.node(m.By.Node.ID), m.Number, false})
-		} else if m.Kind == serverlog.Conceded && m.Number != 0 && m.Peer.ID != 0 {
-			leaderships = append(leaderships, leadership{Interval{From: m.At}, b.node(m.Peer.ID), m.Number, true})
+		if m.Kind == serverlog.BecameLeader {
+			leaderships = append(leaderships, leadership{Interval{From: m.Time}, b.node(m.Process.Node.ID), m.Number, false})
+		} else if m.Kind == serverlog.LeadershipConceded && m.Number != 0 && m.Peer.ID != 0 {
+			leaderships = append(leaderships, leadership{Interval{From: m.Time}, b.node(m.Peer.ID), m.Number, true})
 		}
 	}
 	slices.SortStableFunc(leaderships, func(a, b leadership) int { return cmp.Compare(a.epoch, b.epoch) })
@@ -178,58 +179,58 @@ func (b *builder) inferLeaderships(messages []message) (leaderships []leadership
 	}
 	// any node may be a replica until a message names the replica set
 	replicas := slices.Collect(maps.Keys(b.nodes))
-	if i := slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
+	if i := slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ReplicaSetChanged }); i >= 0 {
 		replicas = messages[i].Nodes
 	}
 	since := b.From // when the current replica set took effect
 	for _, m := range messages {
-		if m.Kind == serverlog.Moved {
+		if m.Kind == serverlog.ReplicaSetChanged {
 			leader := b.node(preferredLeader(m))
 			// the replica set changed because the leader went down
-			if downtime := leader.lastDowntime(m.At); leaderships == nil && leader.isDown(m.At, briefDowntime) &&
+			if downtime := leader.lastDowntime(m.Time); leaderships == nil && leader.isDown(m.Time, briefDowntime) &&
 				downtime.From >= max(b.allLogsSince, since) {
 				add(since, leader)
 			}
-			since = m.At
+			since = m.Time
 		}
-		by := b.node(m.By.Node.ID)
-		if by.isDown(m.At, 0) {
+		by := b.node(m.Process.Node.ID)
+		if by.isDown(m.Time, 0) {
 			continue // an isolated node's messages do not reflect the cluster
 		}
 		var leader *nodeHistory
 		for i := len(leaderships) - 1; i >= 0 && leader == nil; i-- {
-			if leaderships[i].From <= m.At {
+			if leaderships[i].From <= m.Time {
 				leader = leaderships[i].nodeHistory
 			}
 		}
-		replaces := m.Kind == serverlog.AppendFailed || m.Kind == serverlog.NotLed
-		if m.Kind == serverlog.Extended && leader == nil {
-			if downtime := b.lastDowntimeOfAll(replicas, m.At-m.Wait); downtime != nil {
+		replaces := m.Kind == serverlog.AppendFailed || m.Kind == serverlog.LeaderElectionFailed
+		if m.Kind == serverlog.LogReconfigured && leader == nil {
+			if downtime := b.lastDowntimeOfAll(replicas, m.Time-m.Duration); downtime != nil {
 				add(downtime.From, b.node(downtime.node))
 			} else {
-				replaces = m.Wait > 0
+				replaces = m.Duration > 0
 			}
 		}
 		// the writer replaces a leader that just went down; after a network partition this takes
 		// longer
-		for _, downtime := range startingBetween(b.downtimes, m.At-briefDowntime, m.At+1) {
+		for _, downtime := range startingBetween(b.downtimes, m.Time-briefDowntime, m.Time+1) {
 			n := b.node(downtime.node)
-			if just := m.At-downtime.From <= timeTolerance || leader == nil && downtime.Cause == CutOff; replaces &&
-				just && (leader == nil || !leader.isDown(m.At, 0)) && n != by && n != leader {
+			if just := m.Time-downtime.From <= timeTolerance || leader == nil && downtime.Cause == Isolated; replaces &&
+				just && (leader == nil || !leader.isDown(m.Time, 0)) && n != by && n != leader {
 				add(downtime.From, n)
 			}
 		}
 		switch {
-		case m.Kind == serverlog.Extended:
+		case m.Kind == serverlog.LogReconfigured:
 			add(caughtUpTime(messages, m), by)
-		case m.Kind != serverlog.WriteFailed && m.Kind != serverlog.Improving:
+		case m.Kind != serverlog.AppendWaveFailed && m.Kind != serverlog.PlacementImproving:
 		// the writer may have led since its last start
-		case leader == nil && by.lastDowntime(m.At) != nil:
-			add(max(m.By.First, by.lastDowntime(m.At).To), by)
+		case leader == nil && by.lastDowntime(m.Time) != nil:
+			add(max(m.Process.FirstTime, by.lastDowntime(m.Time).To), by)
 		case leader == nil:
-			add(max(m.By.First, b.From), by)
-		case leader.ID != by.ID && !leader.isDown(m.At, 0):
-			leaderships = append(leaderships, leadership{Interval: Interval{From: m.At}, nodeHistory: by, indirect: true})
+			add(max(m.Process.FirstTime, b.From), by)
+		case leader.ID != by.ID && !leader.isDown(m.Time, 0):
+			leaderships = append(leaderships, leadership{Interval: Interval{From: m.Time}, nodeHistory: by, indirect: true})
 		}
 	}
 	if downtime := b.lastDowntimeOfAll(replicas, b.To); downtime != nil && leaderships == nil {
@@ -241,19 +242,19 @@ func (b *builder) inferLeaderships(messages []message) (leaderships []leadership
 // caughtUpTime returns when the node that logged a reconfiguration began to serve: after catching
 // up with the log if it had to, and otherwise at once.
 func caughtUpTime(messages []message, extended message) Time {
-	for _, m := range firstMessagesBetween(messages, extended.At, endOfTime) {
-		if m.Kind == serverlog.CaughtUp && m.By == extended.By && m.At-m.Wait <= extended.At {
-			return m.At
+	for _, m := range firstMessagesBetween(messages, extended.Time, endOfTime) {
+		if m.Kind == serverlog.ProcessorCaughtUp && m.Process == extended.Process && m.Time-m.Duration <= extended.Time {
+			return m.Time
 		}
 	}
-	return extended.At
+	return extended.Time
 }
 
 // preferredLeader returns the replica that leads while all replicas in a ReplicaSetChanged message
 // run: the first one up to Restate 1.6, and the last one in 1.7.0 to 1.7.2. It returns 0 for
 // unknown releases and for later ones, which log replicas sorted by id.
 func preferredLeader(moved message) cluster.NodeID {
-	if release := moved.By.Release; len(moved.Nodes) == 0 || release.IsZero() || release.AtLeast(1, 7, 3) {
+	if release := moved.Process.Release; len(moved.Nodes) == 0 || release.IsZero() || release.AtLeast(1, 7, 3) {
 		return 0
 	} else if release.AtLeast(1, 7, 0) {
 		return moved.Nodes[len(moved.Nodes)-1]
@@ -282,17 +283,22 @@ func (b *builder) lastDowntimeOfAll(nodes []cluster.NodeID, at Time) *Downtime {
 // its processor stops.
 func (b *builder) leaderlessIntervals(l leadership, messages []message) (intervals []Interval) {
 	stopped := func(messages []message) int {
-		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == l.ID })
+		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.Process.Node.ID == l.ID })
 	}
-	for _, downtime := range startingBetween(l.Away, l.From, l.end()) {
+	for _, downtime := range startingBetween(l.Downtimes, l.From, l.end()) {
 		if downtime.To == l.From {
 			continue
 		}
-		s := Interval{From: downtime.From, To: l.To, Why: l.displayName + " " + causePhrases[downtime.Cause], AtLeast: downtime.AtLeast}
-		if soon := startingBetween(messages, s.From, s.From+briefDowntime); downtime.Cause == Stopped && stopped(soon) >= 0 {
-			s.From = soon[stopped(soon)].At
+		s := Interval{
+			From:        downtime.From,
+			To:          l.To,
+			Explanation: l.displayName + " " + causePhrases[downtime.Cause],
+			AtLeast:     downtime.AtLeast,
 		}
-		if downtime.Cause.Paused() && downtime.end()+timeTolerance < l.end() {
+		if soon := startingBetween(messages, s.From, s.From+briefDowntime); downtime.Cause == Stopped && stopped(soon) >= 0 {
+			s.From = soon[stopped(soon)].Time
+		}
+		if downtime.Cause.ProcessSurvives() && downtime.end()+timeTolerance < l.end() {
 			s.To = downtime.To
 		}
 		intervals = append(intervals, s)
@@ -303,7 +309,7 @@ func (b *builder) leaderlessIntervals(l leadership, messages []message) (interva
 	// With an inferred leadership, the node may already have been a follower when its processor
 	// stopped.
 	if during := startingBetween(messages, l.From+1, cmp.Or(l.To, b.To-briefDowntime)); l.ID != 0 && l.epoch != 0 && stopped(during) >= 0 {
-		intervals = append(intervals, Interval{From: during[stopped(during)].At, To: l.To, Why: l.displayName + " gave it up"})
+		intervals = append(intervals, Interval{From: during[stopped(during)].Time, To: l.To, Explanation: l.displayName + " gave it up"})
 	}
 	return intervals
 }
@@ -311,16 +317,16 @@ func (b *builder) leaderlessIntervals(l leadership, messages []message) (interva
 // appendBackoffInterval returns the outage that the AppendWaveFailed message m implies. The outage
 // ends with a new leader or with the next retry, whose success is not logged.
 func (b *builder) appendBackoffInterval(m message, leaderships []leadership) Interval {
-	s := Interval{To: m.Last + m.Wait, Why: whyAppendBackoff, AtLeast: true}
+	s := Interval{To: m.LastTime + m.Duration, Explanation: whyAppendBackoff, AtLeast: true}
 	if s.To > b.To {
 		s.To, s.AtLeast = 0, false // the retry is after the end of the logs and may fail too
 	}
 	for _, id := range m.Nodes {
-		if n := b.node(id); n.isDown(m.At, 0) {
-			s.From = max(s.From, n.lastDowntime(m.At).From)
+		if n := b.node(id); n.isDown(m.Time, 0) {
+			s.From = max(s.From, n.lastDowntime(m.Time).From)
 		}
 	}
-	s.From = cmp.Or(s.From, m.At-firstAppendWaveTimeout)
+	s.From = cmp.Or(s.From, m.Time-firstAppendWaveTimeout)
 	if others := startingBetween(leaderships, s.From+1, s.end()); len(others) > 0 {
 		s.To, s.AtLeast = others[0].From, false
 	}
@@ -333,6 +339,6 @@ func (b *builder) mayHideLeader(s Interval, leader *nodeHistory) bool {
 	// for an ongoing outage, it suffices that the logs cover its start
 	s.To = cmp.Or(s.To, s.From+2*timeTolerance)
 	return firstOverlap(b.logGaps, s) != nil || slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
-		return n != leader && n.Log && n.processes[len(n.processes)-1].Last < s.To-timeTolerance && !n.isDown(s.To, 0)
+		return n != leader && n.HasLog && n.processes[len(n.processes)-1].LastTime < s.To-timeTolerance && !n.isDown(s.To, 0)
 	})
 }

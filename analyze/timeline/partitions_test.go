@@ -45,8 +45,8 @@ const (
 // A paused leader resumes at once if no other node replaced it.
 func TestNew_PausedLeaderResumes(t *testing.T) {
 	p := timeline.New(readLog(t, becameLeaderLine, pauseLine, "90 INFO restate_worker: Rebalancing the memory budget")).Partitions[0]
-	if len(p.Silent) != 1 || p.Silent[0].To-p.Silent[0].From != 19500*serverlog.Millisecond {
-		t.Errorf("got %+v", p.Silent)
+	if len(p.Outages) != 1 || p.Outages[0].To-p.Outages[0].From != 19500*serverlog.Millisecond {
+		t.Errorf("got %+v", p.Outages)
 	}
 }
 
@@ -54,8 +54,8 @@ func TestNew_PausedLeaderResumes(t *testing.T) {
 func TestNew_LeaderWithoutLogIsUnknown(t *testing.T) {
 	p := timeline.New(readLog(t, becameLeaderLine, pauseLine,
 		"41 INFO restate_worker::partition::leadership: Every reign must end. Spent 31s as leader. Conceding to N3:1 at epoch e3 partition_id=0")).Partitions[0]
-	if len(p.Silent) != 0 || len(p.Unknown) == 0 || p.Unknown[0].From.UTC().Second() != 20 {
-		t.Errorf("outages: %+v, unknown: %+v", p.Silent, p.Unknown)
+	if len(p.Outages) != 0 || len(p.Unknown) == 0 || p.Unknown[0].From.UTC().Second() != 20 {
+		t.Errorf("outages: %+v, unknown: %+v", p.Outages, p.Unknown)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestNew_InfersLeaderFromReplicaOrder(t *testing.T) {
 			logs := readLog(t, pauseLine,
 				"45 INFO restate_admin: Transitioned from partition configuration v1 to v2 partition_id=0 old_replica_set="+replicas+" new_replica_set=[N2, N3]")
 			logs[0].Processes[0].Release, _ = cluster.ParseRelease(release)
-			if silent := timeline.New(logs).Partitions[0].Silent; len(silent) == 1 != (replicas == leads) {
+			if silent := timeline.New(logs).Partitions[0].Outages; len(silent) == 1 != (replicas == leads) {
 				t.Errorf("%s, %s: %+v", release, replicas, silent)
 			}
 		}

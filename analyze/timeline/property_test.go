@@ -31,30 +31,35 @@ func TestNewPerCluster_AcceptsArbitraryMessages(t *testing.T) {
 		for range rapid.IntRange(1, 4).Draw(r, "logs") {
 			log := &serverlog.Log{
 				Source:   text.FromBytes("n1.log", nil),
-				Last:     timeline.Time(start) + serverlog.Hour,
+				LastTime: timeline.Time(start) + serverlog.Hour,
 				Lines:    100,
 				Warnings: rapid.IntRange(0, 100).Draw(r, "warnings"),
 			}
 			for range rapid.IntRange(1, 3).Draw(r, "processes") {
 				first := at.Draw(r, "first")
 				last := min(first+wait.Draw(r, "length"), first+serverlog.Hour)
-				p := &serverlog.Process{Node: node.Draw(r, "of"), First: first, Last: last, Begins: rapid.Bool().Draw(r, "begins")}
+				p := &serverlog.Process{
+					Node:      node.Draw(r, "of"),
+					FirstTime: first,
+					LastTime:  last,
+					HasStart:  rapid.Bool().Draw(r, "begins"),
+				}
 				log.Processes = append(log.Processes, p)
 				for range rapid.IntRange(0, 12).Draw(r, "messages") {
 					written := at.Draw(r, "at")
 					log.Messages = append(log.Messages, serverlog.Message{
-						Kind: serverlog.Kind(rapid.Uint8Range(0, uint8(serverlog.Panicked)).Draw(r, "kind")), By: p,
+						Kind: serverlog.Kind(rapid.Uint8Range(0, uint8(serverlog.Panicked)).Draw(r, "kind")), Process: p,
 						Peer: node.Draw(r, "peer"), Count: 1,
 						Nodes: []cluster.NodeID{node.Draw(r, "replica").ID, node.Draw(r, "replica").ID}[:rapid.IntRange(0, 2).Draw(r, "replicas")],
-						At:    written, Last: written, Wait: wait.Draw(r, "wait"), ID: id.Draw(r, "id"),
+						Time:  written, LastTime: written, Duration: wait.Draw(r, "wait"), ID: id.Draw(r, "id"),
 						Number: rapid.Uint64Range(0, 4).Draw(r, "number"),
 					})
 				}
 			}
 			logs = append(logs, log)
 		}
-		for _, got := range timeline.Each(logs) {
-			got.Told(5)
+		for _, got := range timeline.NewPerCluster(logs) {
+			got.CondensedEvents(5)
 			got.Select(timeline.Selection{Since: at.Draw(r, "since"), Partitions: []cluster.PartitionID{0}})
 			if got.Headline == "" {
 				r.Error("there is no headline")

@@ -34,14 +34,14 @@ type Timeline struct {
 	Nodes      []Node      `json:"nodes"`
 	Partitions []Partition `json:"partitions"`
 	// MetadataQuorumLosses are the intervals in which the metadata store had no quorum.
-	NoMajority []Interval `json:"no_majority"`
+	MetadataQuorumLosses []Interval `json:"no_majority"`
 	// Events are in chronological order.
 	Events []Event `json:"events"`
 	// MetadataChanges are the changes found in captured metadata, in version order. Their time is 0
 	// (null in JSON) if it is not known.
-	Changes []Event `json:"changes,omitempty"`
+	MetadataChanges []Event `json:"changes,omitempty"`
 	// Caveats are sentences that describe where the logs are incomplete.
-	Holes []string `json:"holes"`
+	Caveats []string `json:"holes"`
 
 	totalPartitions int        // includes the partitions that Select removed
 	logsCoverStart  bool       // the logs of all nodes cover the timeline from its start
@@ -51,7 +51,7 @@ type Timeline struct {
 
 // FormatTime formats a time of day in UTC, preceded by the date if the timeline spans more than 20
 // hours.
-func (t *Timeline) Clock(at Time) string {
+func (t *Timeline) FormatTime(at Time) string {
 	if t.To-t.From > 20*hour {
 		return at.UTC().Format("2 Jan 15:04:05")
 	}
@@ -66,10 +66,10 @@ type Node struct {
 	// timeline.
 	Since Time `json:"since"`
 	// HasLog is true if the input includes a log of this node.
-	Log bool `json:"log"`
+	HasLog bool `json:"log"`
 	// Downtimes are the intervals in which the node was down, paused or isolated, in chronological
 	// order.
-	Away []Downtime `json:"away"`
+	Downtimes []Downtime `json:"away"`
 }
 
 // An Event is one entry of the timeline, such as a crash or a log reconfiguration.
@@ -82,16 +82,16 @@ type Event struct {
 	Kind string                 `json:"event"`
 	// Title is a sentence without a final period. Description is the same text without the node
 	// name.
-	Title string `json:"title"`
-	What  string `json:"what"`
+	Title       string `json:"title"`
+	Description string `json:"what"`
 	// Partitions lists the affected partitions or logs. It is empty for events of a node.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 	// Effect describes the impact on partitions. CausedOutage is true if some became unavailable.
-	Effect string `json:"effect,omitempty"`
-	Harm   bool   `json:"harm,omitempty"`
+	Effect       string `json:"effect,omitempty"`
+	CausedOutage bool   `json:"harm,omitempty"`
 	// Count is the number of occurrences between Time and LastTime.
-	Count int  `json:"count"`
-	Last  Time `json:"last"`
+	Count    int  `json:"count"`
+	LastTime Time `json:"last"`
 
 	nodeNames []string // node names of all events merged into this one
 }
@@ -137,9 +137,9 @@ const (
 // An Interval is a period in which something was unavailable. To is 0 if the period is ongoing at
 // the end of the logs.
 type Interval struct {
-	From Time   `json:"from"`
-	To   Time   `json:"to"`
-	Why  string `json:"why,omitempty"`
+	From        Time   `json:"from"`
+	To          Time   `json:"to"`
+	Explanation string `json:"why,omitempty"`
 	// AtLeast is true if the length is a lower bound.
 	AtLeast bool `json:"at_least,omitempty"`
 }
@@ -210,13 +210,13 @@ func groupConsecutive[T any, K comparable](items []T, maxGap Time, keyAndSpan fu
 // responds again. AtLeast is true if the downtime may have begun earlier.
 type Downtime struct {
 	Interval
-	Up    Time  `json:"up"` // when all of the node's roles had started again
-	Cause Cause `json:"cause"`
+	ReadyTime Time  `json:"up"` // when all of the node's roles had started again
+	Cause     Cause `json:"cause"`
 	// FirstFailedStart is the time of the first failed start, and FailedStarts counts those before
 	// To.
-	Failed Time             `json:"failed,omitzero"`
-	Starts int              `json:"failed_starts,omitempty"`
-	Reason serverlog.Reason `json:"reason,omitempty"`
+	FirstFailedStart Time             `json:"failed,omitzero"`
+	FailedStarts     int              `json:"failed_starts,omitempty"`
+	Reason           serverlog.Reason `json:"reason,omitempty"`
 
 	name string // display name of the node
 	node cluster.NodeID
@@ -235,21 +235,21 @@ type Cause string
 
 // The causes of a downtime.
 const (
-	Stopped Cause = "stopped" // the operator stopped the node
-	Crashed Cause = "crashed"
-	Ended   Cause = "ended" // the process exited by itself and logged why
-	Frozen  Cause = "frozen"
-	CutOff  Cause = "cut off" // the node ran, but its peers could not reach it
-	Slow    Cause = "slow"    // the node ran, but its gossip arrived too late
+	Stopped  Cause = "stopped" // the operator stopped the node
+	Crashed  Cause = "crashed"
+	Exited   Cause = "ended" // the process exited by itself and logged why
+	Paused   Cause = "frozen"
+	Isolated Cause = "cut off" // the node ran, but its peers could not reach it
+	Slow     Cause = "slow"    // the node ran, but its gossip arrived too late
 	// Unreachable is a node without a log that its peers could not reach. It may have been paused,
 	// isolated or down.
-	Unreached Cause = "unreached"
+	Unreachable Cause = "unreached"
 )
 
 // causePhrases maps each cause to the phrase that follows the node's name in an event.
 var causePhrases = map[Cause]string{
-	Stopped: "stopped on purpose", Crashed: "crashed", Ended: "ended", Frozen: "froze",
-	CutOff: "was cut off from the others", Slow: "was too slow for the others", Unreached: "could not be reached",
+	Stopped: "stopped on purpose", Crashed: "crashed", Exited: "ended", Paused: "froze",
+	Isolated: "was cut off from the others", Slow: "was too slow for the others", Unreachable: "could not be reached",
 }
 
 // pluralizePhrase adapts a phrase about one node to several nodes.
@@ -260,7 +260,9 @@ func joinEffects(effect, other string) string { return strings.Trim(effect+"; "+
 
 // ProcessSurvives reports whether the node's process may have continued after a downtime with this
 // cause, without a restart.
-func (c Cause) Paused() bool { return c == Frozen || c == CutOff || c == Slow || c == Unreached }
+func (c Cause) ProcessSurvives() bool {
+	return c == Paused || c == Isolated || c == Slow || c == Unreachable
+}
 
 // A Partition is the availability history of one partition.
 type Partition struct {
@@ -269,6 +271,6 @@ type Partition struct {
 	Since Time `json:"since"`
 	// Outages are the intervals in which the partition was unavailable. Unknown are those in which
 	// the logs do not identify its leader.
-	Silent  []Interval `json:"silent"`
+	Outages []Interval `json:"silent"`
 	Unknown []Interval `json:"unknown,omitempty"`
 }

@@ -41,15 +41,15 @@ func settingEnabled(setting string) detector {
 		named := make(map[text.Untrusted]bool)
 		for _, c := range s.Configs {
 			named[c.NodeName] = true
-			if c.Has(setting) && !c.Off(setting) {
-				a.add(c.At(setting), "%s sets %s", c.Source.Name, setting)
+			if c.Has(setting) && !c.IsDisabled(setting) {
+				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 			}
 		}
-		for _, found := range s.Live.Set(setting) {
-			a.add(found.At(), "%v runs with %s", found.Node, setting)
+		for _, found := range s.Live.EnabledSettings(setting) {
+			a.add(found.Pos(), "%v runs with %s", found.Node, setting)
 		}
 		lacking := func(node *snapshots.Node) bool { return !named[node.Name] && !named[""] }
-		if !s.Captured(documents.LiveConfig) && (len(named) == 0 || slices.ContainsFunc(registeredNodes(s), lacking)) {
+		if !s.IsFullyCaptured(documents.LiveConfig) && (len(named) == 0 || slices.ContainsFunc(registeredNodes(s), lacking)) {
 			a.missing = "sql/config, or restate.toml of every node"
 		}
 		return a
@@ -71,7 +71,7 @@ func processorsByFeature(s *snapshots.Snapshot) map[string][]*snapshots.Processo
 // withProcessors returns the detection with an observation added for each partition processor.
 func (a detection) withProcessors(processors []*snapshots.ProcessorStatus) detection {
 	for _, p := range processors {
-		a.add(p.At(), "partition %d on %v", p.Partition, p.Node.ID)
+		a.add(p.Pos(), "partition %d on %v", p.Partition, p.Node.ID)
 	}
 	return a
 }
@@ -88,8 +88,8 @@ func featureOrSettingEnabled(feature, setting string) detector {
 func settingContains(setting, part string) detector {
 	return func(s *snapshots.Snapshot) (a detection) {
 		for _, c := range s.Configs {
-			if slices.ContainsFunc(c.Texts(setting), func(text string) bool { return strings.Contains(text, part) }) {
-				a.add(c.At(setting), "%s sets %s", c.Source.Name, setting)
+			if slices.ContainsFunc(c.Strings(setting), func(text string) bool { return strings.Contains(text, part) }) {
+				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 			}
 		}
 		return a
@@ -101,7 +101,7 @@ func dataDirContains(entry string) detector {
 	return func(s *snapshots.Snapshot) (a detection) {
 		for _, listing := range s.Listings {
 			if listing.Has(entry) {
-				a.add(listing.At(entry), "%s lists %s", listing.Source.Name, entry)
+				a.add(listing.Pos(entry), "%s lists %s", listing.Source.Name, entry)
 			}
 		}
 		return a
@@ -109,10 +109,10 @@ func dataDirContains(entry string) detector {
 }
 
 func detectClusterFeatures(s *snapshots.Snapshot) (a detection) {
-	if s.Nodes == nil || s.Remembered(documents.NodesConfig) {
+	if s.Nodes == nil || s.IsFromCache(documents.NodesConfig) {
 		a.missing = "nodes_config"
 	} else if len(s.Nodes.Features) > 0 {
-		a.add(s.Nodes.FeaturesAt, "%s", strings.Join(s.Nodes.Features, ", "))
+		a.add(s.Nodes.FeaturesPos, "%s", strings.Join(s.Nodes.Features, ", "))
 	}
 	return a
 }
@@ -120,7 +120,7 @@ func detectClusterFeatures(s *snapshots.Snapshot) (a detection) {
 func detectMultiDBLayout(s *snapshots.Snapshot) (a detection) {
 	for _, marker := range s.Markers {
 		if marker.MultiDB {
-			a.add(marker.MultiDBAt, "%s: use_multi_db_layout", marker.Document.Source.Name)
+			a.add(marker.MultiDBPos, "%s: use_multi_db_layout", marker.Document.Source.Name)
 		}
 	}
 	if len(s.Markers) < len(registeredNodes(s)) {
@@ -136,7 +136,7 @@ func detectV2SnapshotPointers(s *snapshots.Snapshot) (a detection) {
 	}
 	for _, latest := range s.Repository.Latest {
 		if latest.Format == "V2" {
-			a.add(latest.FormatAt, "%s", latest.FormatAt.Source.Name)
+			a.add(latest.FormatPos, "%s", latest.FormatPos.Source.Name)
 		}
 	}
 	return a
@@ -147,11 +147,11 @@ func detectPartitionPolicies(s *snapshots.Snapshot) (a detection) {
 	for _, epoch := range s.Epochs {
 		switch {
 		case epoch.LeadershipFreeze != nil:
-			a.add(epoch.LeadershipFreeze.At, "leadership of partition %d", epoch.Partition)
+			a.add(epoch.LeadershipFreeze.Pos, "leadership of partition %d", epoch.Partition)
 		case epoch.Affinity != nil:
-			a.add(epoch.Affinity.At, "leadership of partition %d", epoch.Partition)
+			a.add(epoch.Affinity.Pos, "leadership of partition %d", epoch.Partition)
 		case epoch.PlacementFreeze != nil:
-			a.add(epoch.PlacementFreeze.At, "placement of partition %d", epoch.Partition)
+			a.add(epoch.PlacementFreeze.Pos, "placement of partition %d", epoch.Partition)
 		}
 	}
 	return a
@@ -162,13 +162,13 @@ func detectPartitionPolicies(s *snapshots.Snapshot) (a detection) {
 // assigned to any node.
 func nodesMissingVqueuesSetting(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 	missing := make(map[cluster.NodeID]bool)
-	if s.Captured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
+	if s.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
 		for _, node := range registeredNodes(s) {
 			if !node.Release.AtLeast(1, 8, 0) {
 				missing[node.ID] = true
 			}
 		}
-		for _, on := range s.Live.Set("experimental-enable-vqueues") {
+		for _, on := range s.Live.EnabledSettings("experimental-enable-vqueues") {
 			delete(missing, on.Node)
 		}
 	}
@@ -193,8 +193,8 @@ func detectUnmigratedPartitions(s *snapshots.Snapshot) (a detection) {
 		}
 	}
 	if len(left) > 0 {
-		a.add(s.Partitions.Document.At(s.Partitions.Document.Offset, ""), "%d of %d partitions: %s", len(left),
-			s.Partitions.Len(), wording.Numbers(left))
+		a.add(s.Partitions.Document.Pos(s.Partitions.Document.Offset, ""), "%d of %d partitions: %s", len(left),
+			s.Partitions.Len(), wording.IDRanges(left))
 	}
 	return a
 }
@@ -206,8 +206,8 @@ func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
 		return a
 	}
 	for _, d := range s.Registry.Deployments {
-		if d.ProtocolStart > 0 && d.ProtocolStart <= 3 {
-			a.add(d.ProtocolAt, "deployment %s speaks V%d to V%d", d.ID, d.ProtocolStart, d.ProtocolEnd)
+		if d.MinProtocol > 0 && d.MinProtocol <= 3 {
+			a.add(d.ProtocolPos, "deployment %s speaks V%d to V%d", d.ID, d.MinProtocol, d.MaxProtocol)
 		}
 	}
 	return a
@@ -217,12 +217,12 @@ func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
 // Restate 1.7 and 1.8.
 func detectCustomInvocationLimit(s *snapshots.Snapshot) (a detection) {
 	const limit = "worker.invoker.concurrent-invocations-limit"
-	if !s.Captured(documents.LiveConfig) {
+	if !s.IsFullyCaptured(documents.LiveConfig) {
 		return settingEnabled(limit)(s)
 	}
-	for _, setting := range s.Live.Set(limit) {
+	for _, setting := range s.Live.EnabledSettings(limit) {
 		if setting.Value != "1000" && setting.Value != "24000" {
-			a.add(setting.At(), "%s of %v", setting.Value, setting.Node)
+			a.add(setting.Pos(), "%s of %v", setting.Value, setting.Node)
 		}
 	}
 	return a
@@ -248,7 +248,7 @@ func detectPendingCompactSchema(s *snapshots.Snapshot) (a detection) {
 	a = settingEnabled("experimental-enable-schema-bilrost-encoding")(s)
 	for _, node := range registeredNodes(s) {
 		if node.Release.AtLeast(1, 9, 0) {
-			a.add(node.ReleaseAt, "%v runs Restate %v", node.ID, node.Release)
+			a.add(node.ReleasePos, "%v runs Restate %v", node.ID, node.Release)
 		}
 	}
 	return a
@@ -257,7 +257,7 @@ func detectPendingCompactSchema(s *snapshots.Snapshot) (a detection) {
 // detectReplicatedPartitions finds a partition replication of more than one replica.
 func detectReplicatedPartitions(s *snapshots.Snapshot) (a detection) {
 	if s.Partitions != nil && s.Partitions.Replication.Copies() > 1 {
-		a.add(s.Partitions.ReplicationAt, "replication %v", s.Partitions.Replication)
+		a.add(s.Partitions.ReplicationPos, "replication %v", s.Partitions.Replication)
 	}
 	return a
 }

@@ -19,7 +19,7 @@ import (
 
 // ErrUnknownRelease is returned by Evaluate if neither the capture nor the request shows which
 // release the cluster runs.
-var ErrNoAnswer = errors.New("nothing shows which release the cluster runs. Add nodes_config or a .cluster-marker to the capture, or use --from")
+var ErrUnknownRelease = errors.New("nothing shows which release the cluster runs. Add nodes_config or a .cluster-marker to the capture, or use --from")
 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
@@ -50,11 +50,11 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 		request: request, nodes: registeredNodes(s), report: &Report{
 			SchemaVersion: schemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
-			Running:     []Run{}, Blockers: []Item{}, Warnings: []Item{}, Undecided: []Item{}, Steps: []remediation.Step{},
+			Running:     []ReleaseGroup{}, Blockers: []Reason{}, Warnings: []Reason{}, Undecided: []Reason{}, Steps: []remediation.Step{},
 		}}
 	e.determineReleases()
 	if e.oldest.IsZero() {
-		return nil, ErrNoAnswer
+		return nil, ErrUnknownRelease
 	}
 	if err := e.validateRequest(); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 		if request.To.IsZero() {
 			e.request.To, e.request.RollbackTo = e.newest, cluster.Release{}
 		}
-		report.Instead, e.report = &other, &other
+		report.Alternative, e.report = &other, &other
 		e.evaluate()
 	}
 	return report, nil
@@ -79,10 +79,10 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 func (e *evaluator) determineReleases() {
 	fallback := e.request.From
 	for _, marker := range e.Markers {
-		if fallback.IsZero() || marker.Current.Compare(fallback) < 0 {
-			fallback = marker.Current
+		if fallback.IsZero() || marker.CurrentRelease.Compare(fallback) < 0 {
+			fallback = marker.CurrentRelease
 		}
-		e.newestEver = maxRelease(e.newestEver, marker.Max)
+		e.newestEver = maxRelease(e.newestEver, marker.MaxRelease)
 	}
 	assumed := fallback.IsZero()
 	if assumed && len(e.nodes) > 0 {
@@ -91,17 +91,17 @@ func (e *evaluator) determineReleases() {
 			fallback = release1x(4, 0)
 		}
 	}
-	runs := make(map[cluster.Release]Run)
+	runs := make(map[cluster.Release]ReleaseGroup)
 	for _, node := range e.nodes {
 		release := node.Release
 		if release.IsZero() {
 			release = fallback
 		}
-		runs[release] = Run{release, append(runs[release].Nodes, node.ID), assumed && node.Release.IsZero()}
+		runs[release] = ReleaseGroup{release, append(runs[release].Nodes, node.ID), assumed && node.Release.IsZero()}
 	}
 	e.oldest, e.newest = fallback, fallback
 	if len(runs) > 0 {
-		all := slices.SortedFunc(maps.Values(runs), func(a, b Run) int { return a.Release.Compare(b.Release) })
+		all := slices.SortedFunc(maps.Values(runs), func(a, b ReleaseGroup) int { return a.Release.Compare(b.Release) })
 		e.oldest, e.newest = all[0].Release, all[len(all)-1].Release
 		e.report.Running = all
 	}
@@ -144,7 +144,7 @@ func (e *evaluator) validateRequest() error {
 func (e *evaluator) evaluate() {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
 	e.report.To, e.report.RollbackTo = to, rollbackTo
-	e.upgradeEndsOutage = !to.IsZero() && !e.ReadsSchema(e.oldest) && e.ReadsSchema(to) &&
+	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(e.oldest) && e.CanReadSchema(to) &&
 		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
 	e.checkClusterStatus()
 	if to.IsZero() {
@@ -153,9 +153,9 @@ func (e *evaluator) evaluate() {
 	} else {
 		e.evaluateUpgrade()
 	}
-	e.report.Verdict = Go
+	e.report.Verdict = VerdictGo
 	if len(e.report.Blockers) > 0 || e.request.RequireComplete && len(e.report.Undecided) > 0 {
-		e.report.Verdict = NoGo
+		e.report.Verdict = VerdictNoGo
 	}
 }
 
@@ -163,9 +163,9 @@ func (e *evaluator) evaluate() {
 // a partition's leadership is frozen.
 func (e *evaluator) checkClusterStatus() {
 	now := e.status
-	item := Item{
+	item := Reason{
 		Check:    upgradeBlockedID,
-		Row:      "condition",
+		GateID:   "condition",
 		Message:  now.Headline.String(),
 		Steps:    now.Steps,
 		Evidence: "Restate documentation, upgrading: a rolling upgrade needs the other nodes",
@@ -188,7 +188,7 @@ func (e *evaluator) checkClusterStatus() {
 	var partitions []cluster.PartitionID
 	for _, epoch := range e.Epochs {
 		if epoch.LeadershipFreeze != nil {
-			frozen.add(epoch.LeadershipFreeze.At, "partition %d", epoch.Partition)
+			frozen.add(epoch.LeadershipFreeze.Pos, "partition %d", epoch.Partition)
 			partitions = append(partitions, epoch.Partition)
 		}
 	}
@@ -207,7 +207,7 @@ func (e *evaluator) checkClusterStatus() {
 
 // appendReason appends item to items. It drops locations without a file and makes the item's slices
 // non-nil, so that they encode as JSON arrays.
-func appendReason(items *[]Item, item Item) {
+func appendReason(items *[]Reason, item Reason) {
 	item.Locations = slices.DeleteFunc(append([]text.Position{}, item.Locations...), func(p text.Position) bool { return p.File == "" })
 	item.Steps = append([]remediation.Step{}, item.Steps...)
 	*items = append(*items, item)
@@ -216,11 +216,11 @@ func appendReason(items *[]Item, item Item) {
 // reportGate reports a gate as a blocker or warning if the detection has observations, and as
 // undecided if a blocking gate lacks evidence.
 func (e *evaluator) reportGate(g *gate, check string, a detection) {
-	item := Item{Check: check, Row: g.id, Message: g.message, Steps: g.steps, Evidence: g.evidence, oldestAllowed: g.oldestAllowed}
+	item := Reason{Check: check, GateID: g.id, Message: g.message, Steps: g.steps, Evidence: g.evidence, oldestAllowed: g.oldestAllowed}
 	switch {
 	case len(a.observed) > 0:
 		files := slices.CompactFunc(a.positions, func(a, b text.Position) bool { return a.File == b.File })
-		item.Observed, item.Locations = wording.And(a.observed), files[:min(len(files), maxLocations)]
+		item.Observed, item.Locations = wording.JoinAnd(a.observed), files[:min(len(files), maxLocations)]
 		if g.isBlocker {
 			appendReason(&e.report.Blockers, item)
 		} else {
@@ -247,13 +247,13 @@ func (e *evaluator) checkRules(target cluster.Release) {
 	for _, p := range atTarget.Problems() {
 		f := p.Causes[0]
 		worse := p.Severity > before[f.Fingerprint]
-		item := Item{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.At}, Steps: f.Steps}
+		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, Steps: f.Steps}
 		if more := len(p.Causes) - 1; more > 0 {
 			item.Message += fmt.Sprintf(" (check lists %d more)", more)
 		}
 		switch {
 		// resolved by the restarts, or reported by a gate
-		case f.Rule == "version-skew" || f.Rule == "schema-unreadable" && (e.ReadsSchema(target) || e.request.To.IsZero()):
+		case f.Rule == "version-skew" || f.Rule == "schema-unreadable" && (e.CanReadSchema(target) || e.request.To.IsZero()):
 		case p.Outage && len(e.report.Blockers) > 0: // already reported by checkClusterStatus
 		case p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
 			appendReason(&e.report.Blockers, item)
@@ -264,19 +264,19 @@ func (e *evaluator) checkRules(target cluster.Release) {
 	unchecked := make(map[string][]string) // rule ids, keyed by the documents that they lack
 	for _, o := range atTarget.Outcomes {
 		if o.State == analyze.Crashed {
-			e.report.Crashed = append(e.report.Crashed, o.Rule+": "+o.Crash)
+			e.report.CrashedRules = append(e.report.CrashedRules, o.Rule+": "+o.Crash)
 		}
 		// less severe rules could not produce a blocker
 		if len(o.Missing) > 0 && o.Severity == lint.Error {
-			lacking := wording.Joined(o.Missing, ", ")
+			lacking := wording.Join(o.Missing, ", ")
 			unchecked[lacking] = append(unchecked[lacking], o.Rule)
 		}
 	}
 	for _, missing := range slices.Sorted(maps.Keys(unchecked)) {
-		appendReason(&e.report.Undecided, Item{
+		appendReason(&e.report.Undecided, Reason{
 			Check:   upgradeBlockedID,
-			Row:     "rules",
-			Message: wording.And(unchecked[missing]),
+			GateID:  "rules",
+			Message: wording.JoinAnd(unchecked[missing]),
 			Missing: missing,
 		})
 	}
@@ -314,22 +314,22 @@ func (e *evaluator) evaluateUpgrade() {
 	if !e.request.RollbackTo.IsZero() {
 		e.evaluateRollback()
 	}
-	e.report.WayBack = e.rollbackOutlook(to)
+	e.report.RollbackOutlook = e.rollbackOutlook(to)
 	e.addRemediationSteps(e.report.Blockers)
 	nodes := e.nodesToRestart(next)
 	switch {
 	case len(nodes) == 0 && len(e.nodes) > 0:
-		e.report.Warnings = []Item{} // no node restarts, so the warnings do not apply
+		e.report.Warnings = []Reason{} // no node restarts, so the warnings do not apply
 		return
 	case e.upgradeEndsOutage:
 		e.report.Steps = append(e.report.Steps, e.status.Steps...)
-	case !e.ReadsSchema(next): // no partition would start on that release
+	case !e.CanReadSchema(next): // no partition would start on that release
 		return
 	default:
 		if !isSameMinor(e.oldest, next) {
 			e.report.Steps = append(e.report.Steps, lookupRelease(next).preparationSteps...)
 		}
-		e.addRemediationSteps(slices.DeleteFunc(slices.Clone(e.report.Warnings), func(i Item) bool { return i.Check == noRollbackID }))
+		e.addRemediationSteps(slices.DeleteFunc(slices.Clone(e.report.Warnings), func(i Reason) bool { return i.Check == noRollbackID }))
 		e.addRestartStep(nodes, next)
 	}
 	if next != e.request.To {
@@ -355,7 +355,7 @@ func (e *evaluator) nodesToRestart(target cluster.Release) (ids []cluster.NodeID
 }
 
 func (e *evaluator) addRestartStep(nodes []cluster.NodeID, target cluster.Release) {
-	nodeList, ordering := wording.And(nodes), ", one after the other, in this order. Wait until each is back."
+	nodeList, ordering := wording.JoinAnd(nodes), ", one after the other, in this order. Wait until each is back."
 	switch len(nodes) {
 	case 0:
 		nodeList = "all nodes"
@@ -368,8 +368,8 @@ func (e *evaluator) addRestartStep(nodes []cluster.NodeID, target cluster.Releas
 
 // addRemediationSteps appends the steps of items to the report, without duplicates. If any rollback
 // gate only restricts the target release, the strictest such gate replaces all rollback gates.
-func (e *evaluator) addRemediationSteps(items []Item) {
-	var strictest Item
+func (e *evaluator) addRemediationSteps(items []Reason) {
+	var strictest Reason
 	for _, b := range items {
 		if b.Check == noRollbackID && b.oldestAllowed.Compare(strictest.oldestAllowed) > 0 {
 			strictest = b
@@ -441,7 +441,8 @@ func (e *evaluator) checkPartitionFeatures(check string, target cluster.Release)
 	processors := processorsByFeature(e.Snapshot)
 	for _, name := range slices.Sorted(maps.Keys(processors)) {
 		feature, known := partitionFeatures[name]
-		reported := feature.gateID != "" && slices.ContainsFunc(e.report.Blockers, func(i Item) bool { return i.Row == feature.gateID })
+		reported := feature.gateID != "" &&
+			slices.ContainsFunc(e.report.Blockers, func(i Reason) bool { return i.GateID == feature.gateID })
 		if reported || known && target.Compare(feature.since) >= 0 {
 			continue
 		}
@@ -474,9 +475,9 @@ func (e *evaluator) reportUnknownRelease(check string, release cluster.Release) 
 // Request.UsedFeatures.
 func (e *evaluator) detectOrDeclared(g *gate) detection {
 	a := g.detect(e.Snapshot)
-	if slices.Contains(e.request.Uses, g.id) {
+	if slices.Contains(e.request.UsedFeatures, g.id) {
 		a.add(text.Position{}, "you said that %s is in use", g.id)
-	} else if slices.Contains(e.request.Uses, NoFeature) {
+	} else if slices.Contains(e.request.UsedFeatures, NoFeature) {
 		a.missing = ""
 	}
 	return a
@@ -487,8 +488,8 @@ func (e *evaluator) detectOrDeclared(g *gate) detection {
 func (e *evaluator) oldestCompatibleRelease(newest cluster.Release) (oldest cluster.Release) {
 	oldest = lookupRelease(newest).minRollbackTo
 	for _, marker := range e.Markers {
-		if !isSameMinor(marker.MinForward, oldest) {
-			oldest = maxRelease(oldest, marker.MinForward)
+		if !isSameMinor(marker.MinCompatibleRelease, oldest) {
+			oldest = maxRelease(oldest, marker.MinCompatibleRelease)
 		}
 	}
 	return oldest
@@ -499,7 +500,7 @@ func (e *evaluator) oldestCompatibleRelease(newest cluster.Release) (oldest clus
 // the upgrade.
 func (e *evaluator) rollbackOutlook(to minorRelease) string {
 	target := lookupRelease(to.minRollbackTo).latestPatch
-	if target.IsZero() || slices.ContainsFunc(e.report.Blockers, func(i Item) bool { return i.Row == "partition-feature" }) {
+	if target.IsZero() || slices.ContainsFunc(e.report.Blockers, func(i Reason) bool { return i.GateID == "partition-feature" }) {
 		return ""
 	}
 	trial := *e

@@ -65,7 +65,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 				if encoded, err := json.Marshal(report); err != nil || bytes.Contains(encoded, []byte(`":null`)) {
 					t.Errorf("%v, or a list is none: %s", err, encoded)
 				}
-				for ; report != nil; report = report.Instead {
+				for ; report != nil; report = report.Alternative {
 					title := fmt.Sprintf("%s to %s", report.From, report.To)
 					if report.To.IsZero() {
 						title = fmt.Sprintf("%s back to %s", report.From, report.RollbackTo)
@@ -89,19 +89,19 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 // cluster status, which have their own golden files.
 func summarizeReport(r *Report, now *remediation.Diagnosis) string {
 	var text strings.Builder
-	for mark, items := range [][]Item{r.Blockers, r.Warnings} {
+	for mark, items := range [][]Reason{r.Blockers, r.Warnings} {
 		for _, item := range items {
-			if item.Row == "skips-release" || item.Row == "too-far-back" || mark == 1 && item.Row == "condition" {
+			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "condition" {
 				item.Observed = item.Message // only these messages vary between captures
 			}
-			fmt.Fprintf(&text, "  %s %s: %s\n", []string{"blocker", "warning"}[mark], cmp.Or(item.Row, item.Check), item.Observed)
+			fmt.Fprintf(&text, "  %s %s: %s\n", []string{"blocker", "warning"}[mark], cmp.Or(item.GateID, item.Check), item.Observed)
 		}
 	}
 	if len(r.Undecided) > 0 {
 		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(reasonIDs(r.Undecided)), ", "))
 	}
-	if r.WayBack != "" {
-		fmt.Fprintf(&text, "  way back: %s\n", r.WayBack)
+	if r.RollbackOutlook != "" {
+		fmt.Fprintf(&text, "  way back: %s\n", r.RollbackOutlook)
 	}
 	steps := r.Steps
 	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, remediation.Step.Equal) {

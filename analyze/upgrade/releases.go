@@ -310,7 +310,7 @@ var partitionFeatures = map[string]struct {
 }
 
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature.
-func Features() (names []string) {
+func FeatureNames() (names []string) {
 	for _, h := range rollbackGates {
 		names = append(names, h.id)
 	}

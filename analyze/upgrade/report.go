@@ -33,7 +33,7 @@ type Request struct {
 	From cluster.Release
 	// UsedFeatures declares features that are in use although the capture may not show them. See
 	// FeatureNames and NoFeature.
-	Uses            []string
+	UsedFeatures    []string
 	RequireComplete bool
 	rules           []*lint.Rule
 	// Settings are the options of rules, keyed by rule id. Severity overrides and suppressions
@@ -50,8 +50,8 @@ type Verdict string
 
 // The verdicts on an upgrade or rollback.
 const (
-	Go   Verdict = "go"
-	NoGo Verdict = "no go"
+	VerdictGo   Verdict = "go"
+	VerdictNoGo Verdict = "no go"
 )
 
 // A Report is the verdict on an upgrade or rollback, with its reasons and steps. Its JSON form
@@ -64,28 +64,28 @@ type Report struct {
 	// From is the oldest release that any node runs. Running groups the nodes by release, oldest
 	// first.
 	From       cluster.Release `json:"from"`
-	Running    []Run           `json:"running"`
+	Running    []ReleaseGroup  `json:"running"`
 	To         cluster.Release `json:"to,omitzero"`
 	RollbackTo cluster.Release `json:"rollback_to,omitzero"`
 	Verdict    Verdict         `json:"verdict"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
-	WayBack   string `json:"way_back,omitempty"`
-	Blockers  []Item `json:"blockers"`
-	Warnings  []Item `json:"warnings"`
-	Undecided []Item `json:"undecided"`
+	RollbackOutlook string   `json:"way_back,omitempty"`
+	Blockers        []Reason `json:"blockers"`
+	Warnings        []Reason `json:"warnings"`
+	Undecided       []Reason `json:"undecided"`
 	// Steps are the operator's actions in order: first those that clear the blockers, then the
 	// restarts. The list is empty if there is nothing to do.
 	Steps []remediation.Step `json:"steps"`
 	// Alternative evaluates the opposite direction if the nodes run different minor releases. It is
 	// nil otherwise.
-	Instead *Report `json:"instead,omitempty"`
+	Alternative *Report `json:"instead,omitempty"`
 
 	// CrashedRules has the id and panic message of each rule that crashed.
-	Crashed []string `json:"-"`
+	CrashedRules []string `json:"-"`
 }
 
 // A ReleaseGroup is a Restate release and the nodes that run it.
-type Run struct {
+type ReleaseGroup struct {
 	Release cluster.Release
 	Nodes   []cluster.NodeID
 	// Assumed is set if the release was inferred instead of reported. Release is then the first
@@ -94,26 +94,26 @@ type Run struct {
 }
 
 // String returns a description such as "1.7.12 on N1 and N2".
-func (r Run) String() string {
+func (r ReleaseGroup) String() string {
 	if !r.Assumed {
-		return r.Release.String() + " on " + wording.And(r.Nodes)
+		return r.Release.String() + " on " + wording.JoinAnd(r.Nodes)
 	}
 	release := "1.5"
 	if !r.Release.AtLeast(1, 5, 0) {
 		release = "1.4 or older"
 	}
-	return release + " (assumed: " + wording.Say(r.Nodes, "reports no version)", "report no version)")
+	return release + " (assumed: " + wording.ListWithVerb(r.Nodes, "reports no version)", "report no version)")
 }
 
 // MarshalText encodes the group as its String form.
-func (r Run) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
+func (r ReleaseGroup) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // A Reason is one blocker, warning or undecided check in a Report.
-type Item struct {
+type Reason struct {
 	// Check is the id of a lint rule, or of one of GateRules. In the latter case, GateID identifies
 	// the specific gate.
 	Check   string `json:"check"`
-	Row     string `json:"row,omitempty"`
+	GateID  string `json:"row,omitempty"`
 	Message string `json:"message"`
 	// Observed is the evidence from the capture. For an undecided check, Missing names the
 	// documents that would decide it.
@@ -130,8 +130,8 @@ type Item struct {
 // returns the errors of reading the sources.
 func (r *Report) Locate() error {
 	var all []*text.Position
-	for ; r != nil; r = r.Instead {
-		for _, items := range [][]Item{r.Blockers, r.Warnings, r.Undecided} {
+	for ; r != nil; r = r.Alternative {
+		for _, items := range [][]Reason{r.Blockers, r.Warnings, r.Undecided} {
 			for i := range items {
 				for k := range items[i].Locations {
 					all = append(all, &items[i].Locations[k])
@@ -139,7 +139,7 @@ func (r *Report) Locate() error {
 			}
 		}
 	}
-	_, err := analyze.Locate(all)
+	_, err := analyze.ResolvePositions(all)
 	return err
 }
 
@@ -154,12 +154,12 @@ const (
 
 // GateRules returns the rules that document the upgrade and rollback gates, sorted by id. They have
 // no check function of their own.
-func Gates() []*lint.Rule { return slices.Clone(gateRules) }
+func GateRules() []*lint.Rule { return slices.Clone(gateRules) }
 
 //go:embed docs
 var docs embed.FS
 
 var gateRules = []*lint.Rule{
-	lint.Documented(docs, lint.Rule{ID: noRollbackID, Severity: lint.Warning, Category: gateCategory}),
-	lint.Documented(docs, lint.Rule{ID: upgradeBlockedID, Severity: lint.Error, Category: gateCategory}),
+	lint.WithDocs(docs, lint.Rule{ID: noRollbackID, Severity: lint.Warning, Category: gateCategory}),
+	lint.WithDocs(docs, lint.Rule{ID: upgradeBlockedID, Severity: lint.Error, Category: gateCategory}),
 }

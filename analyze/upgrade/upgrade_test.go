@@ -79,12 +79,12 @@ func mustEvaluate(t testing.TB, files map[string]string, to, back string) *Repor
 }
 
 // reasonIDs returns the gate id of each item, or its rule id if it has no gate.
-func reasonIDs(items []Item) (names []string) {
+func reasonIDs(items []Reason) (names []string) {
 	for _, item := range items {
-		if item.Row == "" {
-			item.Row = item.Check
+		if item.GateID == "" {
+			item.GateID = item.Check
 		}
-		names = append(names, item.Row)
+		names = append(names, item.GateID)
 	}
 	return names
 }
@@ -103,32 +103,33 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		want              Verdict
 		blocker, step     string
 	}{
-		{"healthy-3node-1.7.12", "1.8.1", "", Go, "", "Restart N1, N2 and N3 with Restate 1.8.1"},
-		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "1.8", "", Go, "", "Restart N2 and N3 with Restate 1.8.1"},
-		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7", Go, "", "Restart N1 with Restate 1.7.14"},
-		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7.12", Go, "", "Restart N1 with Restate 1.7.12"},
-		{"half-rolled-back", "", "1.7", Go, "", "experimental-enable-vqueues = true"},
-		{"half-rolled-back", "1.8", "", Go, "", "with Restate 1.8.1"},
-		{"healthy-3node-1.8.1-1-idle", "", "1.7.12", Go, "", "Restart N1, N2 and N3 with Restate 1.7.12"},
-		{"healthy-3node-1.8.1-1-idle", "", "1.7.2", NoGo, "too-far-back", ""},
-		{"healthy-3node-1.8.1-1-idle", "", "1.6", NoGo, "too-far-back", ""},
-		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", Go, "", ""},
-		{"compact-schema", "", "1.7", NoGo, "schema-in-bilrost", ""},
-		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", NoGo, "condition", "See whether N4 can read the snapshots"},
-		{"faults-1.8.1-20-rollback-outage", "1.8", "", Go, "", "Start all nodes with Restate 1.8.1"},
-		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", NoGo, "condition", "Start all nodes with Restate 1.8.1"},
+		{"healthy-3node-1.7.12", "1.8.1", "", VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.8.1"},
+		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "1.8", "", VerdictGo, "", "Restart N2 and N3 with Restate 1.8.1"},
+		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7", VerdictGo, "", "Restart N1 with Restate 1.7.14"},
+		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7.12", VerdictGo, "", "Restart N1 with Restate 1.7.12"},
+		{"half-rolled-back", "", "1.7", VerdictGo, "", "experimental-enable-vqueues = true"},
+		{"half-rolled-back", "1.8", "", VerdictGo, "", "with Restate 1.8.1"},
+		{"healthy-3node-1.8.1-1-idle", "", "1.7.12", VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.7.12"},
+		{"healthy-3node-1.8.1-1-idle", "", "1.7.2", VerdictNoGo, "too-far-back", ""},
+		{"healthy-3node-1.8.1-1-idle", "", "1.6", VerdictNoGo, "too-far-back", ""},
+		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", VerdictGo, "", ""},
+		{"compact-schema", "", "1.7", VerdictNoGo, "schema-in-bilrost", ""},
+		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "condition", "See whether N4 can read the snapshots"},
+		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Start all nodes with Restate 1.8.1"},
+		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "condition", "Start all nodes with Restate 1.8.1"},
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
 		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)
 		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(reasonIDs(report.Blockers), c.blocker) {
 			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, reasonIDs(report.Blockers))
 		}
-		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == Go && text != "" {
+		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == VerdictGo && text != "" {
 			t.Errorf("%s: the steps are\n%s\nwithout %q", name, text, c.step)
 		}
 		half := strings.HasPrefix(c.capture, "upgrade") || c.capture == "half-rolled-back"
-		if (report.Instead != nil) != half || half && (report.Instead.Verdict != Go || (report.Instead.To.IsZero()) != (c.to != "")) {
-			t.Errorf("%s: the other way out is %+v", name, report.Instead)
+		if (report.Alternative != nil) != half ||
+			half && (report.Alternative.Verdict != VerdictGo || (report.Alternative.To.IsZero()) != (c.to != "")) {
+			t.Errorf("%s: the other way out is %+v", name, report.Alternative)
 		}
 	}
 }
@@ -146,8 +147,9 @@ func TestUpgrade_RestartsOnlyNodeThatCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "compact-schema")
 	files["metadata/nodes_config.json"] = strings.Replace(files["metadata/nodes_config.json"], `"1.8.1"`, `"1.7.12"`, 1)
 	report := mustEvaluate(t, files, "1.8", "")
-	if report.Verdict != Go || !strings.Contains(stepsText(report), "Restart N8 with Restate 1.8.1.") || report.Instead.Verdict != NoGo {
-		t.Errorf("%s\n%s\nor %s", report.Verdict, stepsText(report), report.Instead.Verdict)
+	if report.Verdict != VerdictGo || !strings.Contains(stepsText(report), "Restart N8 with Restate 1.8.1.") ||
+		report.Alternative.Verdict != VerdictNoGo {
+		t.Errorf("%s\n%s\nor %s", report.Verdict, stepsText(report), report.Alternative.Verdict)
 	}
 }
 
@@ -241,7 +243,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		if i >= len(upgradeGates) {
 			running, there, past = h.since, Request{RollbackTo: older}, Request{RollbackTo: older, From: older}
 		}
-		met := func(running cluster.Release, request Request, with bool) *Item {
+		met := func(running cluster.Release, request Request, with bool) *Reason {
 			files := singleNodeFiles(running.String())
 			if with {
 				files[document[0]] = strings.ReplaceAll(document[1], "1.7.12", running.String())
@@ -300,8 +302,8 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 		files := singleNodeFiles(c.running)
 		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
 		report := mustEvaluate(t, files, c.to, c.back)
-		found := slices.ContainsFunc(report.Blockers, func(i Item) bool { return c.want != "" && strings.Contains(i.Message, c.want) })
-		if found != (c.want != "") || (report.Verdict == NoGo) != found {
+		found := slices.ContainsFunc(report.Blockers, func(i Reason) bool { return c.want != "" && strings.Contains(i.Message, c.want) })
+		if found != (c.want != "") || (report.Verdict == VerdictNoGo) != found {
 			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.Blockers)
 		}
 	}
@@ -321,7 +323,7 @@ func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 	} {
 		files := singleNodeFiles(c.running)
 		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
-		if got := mustEvaluate(t, files, c.to, "").WayBack; !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+		if got := mustEvaluate(t, files, c.to, "").RollbackOutlook; !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}
@@ -332,7 +334,7 @@ func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\nexperimental_enable_vqueues = true\n[common]\nexperimental-enable-vqueues = true\n"
-	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != Go {
+	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != VerdictGo {
 		t.Errorf("%q", reasonIDs(report.Blockers))
 	}
 }
@@ -344,23 +346,23 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		want        Verdict
 		step        string
 	}{
-		{"1.7.2", "1.8", NoGo, "Restart N1 with Restate 1.7.14"},
-		{"1.7.3", "1.8", Go, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.6.2", "1.8", NoGo, "Restart N1 with Restate 1.7.14\nrestatectl status\nCapture again, and ask again."},
-		{"1.6.2", "1.7", Go, "Restart N1 with Restate 1.7.14"},
-		{"1.7.12", "1.7.13", Go, "Restart N1 with Restate 1.7.13"},
-		{"1.7.12", "1.7.12", Go, ""},
-		{"1.5.0", "1.6", Go, "Restart N1 with Restate 1.6.2"},
-		{"1.6.0", "1.7", Go, "Restart N1 with Restate 1.7.14"},
-		{"1.4.0", "1.6", NoGo, ""},
-		{"1.8.0", "back 1.7.3", Go, "Set experimental-enable-vqueues = true in restate.toml of all nodes."},
-		{"1.8.0", "back 1.7.2", NoGo, "Choose 1.7.14 as the way back."},
-		{"1.7.12", "back 1.7.3", Go, "Restart N1 with Restate 1.7.3"},
-		{"1.7.12", "1.8.1 back 1.7.3", Go, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.7.12", "1.8.1 back 1.7.2", NoGo, "Choose 1.7.14 as the way back."},
-		{"1.7.0", "back 1.6.0", Go, "Restart N1 with Restate 1.6.0"},
-		{"1.7.0", "back 1.5.3", NoGo, "Choose 1.6.2 as the way back."},
-		{"1.6.0", "back 1.5.0", Go, "Restart N1 with Restate 1.5.0"},
+		{"1.7.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14"},
+		{"1.7.3", "1.8", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
+		{"1.6.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14\nrestatectl status\nCapture again, and ask again."},
+		{"1.6.2", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
+		{"1.7.12", "1.7.13", VerdictGo, "Restart N1 with Restate 1.7.13"},
+		{"1.7.12", "1.7.12", VerdictGo, ""},
+		{"1.5.0", "1.6", VerdictGo, "Restart N1 with Restate 1.6.2"},
+		{"1.6.0", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
+		{"1.4.0", "1.6", VerdictNoGo, ""},
+		{"1.8.0", "back 1.7.3", VerdictGo, "Set experimental-enable-vqueues = true in restate.toml of all nodes."},
+		{"1.8.0", "back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the way back."},
+		{"1.7.12", "back 1.7.3", VerdictGo, "Restart N1 with Restate 1.7.3"},
+		{"1.7.12", "1.8.1 back 1.7.3", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
+		{"1.7.12", "1.8.1 back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the way back."},
+		{"1.7.0", "back 1.6.0", VerdictGo, "Restart N1 with Restate 1.6.0"},
+		{"1.7.0", "back 1.5.3", VerdictNoGo, "Choose 1.6.2 as the way back."},
+		{"1.6.0", "back 1.5.0", VerdictGo, "Restart N1 with Restate 1.5.0"},
 	} {
 		to, back, _ := strings.Cut(c.to, "back ")
 		report := mustEvaluate(t, singleNodeFiles(c.running), strings.TrimSpace(to), back)
@@ -381,7 +383,7 @@ func TestEvaluate_UnknownReleaseIsUndecided(t *testing.T) {
 			if err != nil {
 				continue // the request is invalid for this cluster
 			}
-			for _, r := range []*Report{report, report.Instead} {
+			for _, r := range []*Report{report, report.Alternative} {
 				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" ||
 					r.To.IsZero() && running > "1.9") && !slices.Contains(reasonIDs(r.Undecided), "unknown-release") {
 					t.Errorf("%s to %s, or back to %s: undecided is %q", running, r.To, r.RollbackTo, reasonIDs(r.Undecided))
@@ -417,7 +419,7 @@ func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
 		"0": "1.4 or older (assumed: N1 reports no version)",
 	} {
 		files["nodes_config.json"] = strings.Replace(config, `"cluster_fingerprint": 7`, `"cluster_fingerprint": `+fingerprint, 1)
-		if report := mustEvaluate(t, files, "1.6", ""); wording.Joined(report.Running, ";") != want ||
+		if report := mustEvaluate(t, files, "1.6", ""); wording.Join(report.Running, ";") != want ||
 			report.From.String() != want[:3]+".0" {
 			t.Errorf("%s, and runs %q", report.From, report.Running)
 		}
@@ -429,7 +431,7 @@ func TestEvaluate_FromOverridesInferredRelease(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
 	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: release1x(5, 3), To: release1x(6, 2)})
-	if err != nil || wording.Joined(report.Running, ";") != "1.5.3 on N1" {
+	if err != nil || wording.Join(report.Running, ";") != "1.5.3 on N1" {
 		t.Errorf("%v, and runs %q", err, report.Running)
 	}
 }
@@ -442,7 +444,7 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"worker.invoker.concurrent-invocations-limit","value":%q}]`, value)
 		observed := ""
 		for _, warning := range mustEvaluate(t, files, "1.8", "").Warnings {
-			if warning.Row == "invocations-limit" {
+			if warning.GateID == "invocations-limit" {
 				observed = warning.Observed
 			}
 		}
@@ -476,7 +478,7 @@ func TestParseTarget(t *testing.T) {
 
 func TestEvaluate_RequiresKnownRunningRelease(t *testing.T) {
 	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`}
-	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12)}); !errors.Is(err, ErrNoAnswer) {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12)}); !errors.Is(err, ErrUnknownRelease) {
 		t.Errorf("%v, %+v", err, report)
 	}
 	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12), From: release1x(6, 2)}); err != nil || !strings.HasPrefix(stepsText(report), "Restart all nodes with Restate 1.7.12") {
@@ -512,16 +514,16 @@ func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 		request Request
 		want    Verdict
 	}{
-		{Request{RollbackTo: release1x(6, 2)}, Go},
-		{Request{RollbackTo: release1x(6, 2), RequireComplete: true}, NoGo},
-		{Request{RollbackTo: release1x(6, 2), Uses: []string{"vqueues"}}, NoGo},
-		{Request{RollbackTo: release1x(6, 2), Uses: []string{NoFeature}}, Go},
+		{Request{RollbackTo: release1x(6, 2)}, VerdictGo},
+		{Request{RollbackTo: release1x(6, 2), RequireComplete: true}, VerdictNoGo},
+		{Request{RollbackTo: release1x(6, 2), UsedFeatures: []string{"vqueues"}}, VerdictNoGo},
+		{Request{RollbackTo: release1x(6, 2), UsedFeatures: []string{NoFeature}}, VerdictGo},
 	} {
 		report, err := Evaluate("test", s, rules.All(), c.request)
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
 		}
-		if none := slices.Contains(c.request.Uses, NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "protocol-7") {
+		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "protocol-7") {
 			t.Errorf("%+v: %q", c.request, reasonIDs(report.Undecided))
 		}
 	}
@@ -585,7 +587,7 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 				got += warning.Message + ": " + warning.Observed
 			}
 		}
-		if report.Verdict != Go || got != want {
+		if report.Verdict != VerdictGo || got != want {
 			t.Errorf("%s: %s, %q", capture, report.Verdict, got)
 		}
 	}

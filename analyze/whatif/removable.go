@@ -17,31 +17,31 @@ import (
 )
 
 // A RemovalVerdict states whether a node can be removed from its cluster.
-type Verdict string
+type RemovalVerdict string
 
 // The verdicts on removing a node.
 const (
 	// RemovalSafe means that nothing depends on the node. It also applies to a node that was
 	// removed cleanly.
-	Safe Verdict = "safe"
+	RemovalSafe RemovalVerdict = "safe"
 	// RemovalBlocked means that the cluster still depends on the node.
-	Blocked Verdict = "blocked"
+	RemovalBlocked RemovalVerdict = "blocked"
 	// RemovedTooEarly means that the node was removed while the cluster depended on it, and
 	// metadata still references it.
-	RemovedTooEarly Verdict = "already removed too early"
+	RemovedTooEarly RemovalVerdict = "already removed too early"
 	// RemovalUndecided means that no blocker was found, but the capture lacks evidence.
-	NotKnown Verdict = "undecided"
+	RemovalUndecided RemovalVerdict = "undecided"
 )
 
 // A RemovalReport states which nodes of a cluster can be removed.
-type Removable struct {
-	analyze.Heading
-	Condition *remediation.Diagnosis `json:"condition"`
+type RemovalReport struct {
+	analyze.Header
+	Status *remediation.Diagnosis `json:"condition"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
 	Nodes []NodeRemoval `json:"nodes"`
 	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two
 	// registered nodes were selected.
-	Together *Together `json:"together,omitempty"`
+	JointRemoval *JointRemoval `json:"together,omitempty"`
 	// Undecided lists the checks that lacked evidence. If there are any, no verdict is RemovalSafe.
 	Undecided []analyze.UndecidedPart `json:"undecided"`
 	Gaps      []analyze.Gap           `json:"gaps"`
@@ -57,16 +57,16 @@ type NodeRemoval struct {
 	StorageState cluster.StorageState `json:"storage_state,omitempty"`
 	WorkerState  cluster.WorkerState  `json:"worker_state,omitempty"`
 
-	Verdict Verdict `json:"verdict"`
+	Verdict RemovalVerdict `json:"verdict"`
 	// Blockers are the reasons why the node cannot be removed. For a node that was removed too
 	// early, they are the remaining references to it.
-	Blockers   []Blocker        `json:"blockers"`
-	Restatectl RestatectlAnswer `json:"restatectl"`
+	Blockers   []Blocker            `json:"blockers"`
+	Restatectl RestatectlPrediction `json:"restatectl"`
 	// Steps, in order, make the removal safe or repair a premature one.
 	Steps []remediation.Step `json:"steps"`
 	// RemainingRisk lists the nodes that become single points of failure after the removal. It is
 	// nil in a report on all nodes, and if the node holds neither logs nor metadata.
-	Afterwards *Afterwards `json:"afterwards,omitempty"`
+	RemainingRisk *RemainingRisk `json:"afterwards,omitempty"`
 }
 
 // Limits of a report on all nodes: the loglets listed for each blocker, and the number of nodes up
@@ -78,20 +78,20 @@ const (
 
 // NewRemovalReport evaluates the removal of the selected nodes, or of each node if selectors is
 // empty. The parameters and errors are those of NewWhatIf.
-func NewRemovable(version string, s *snapshots.Snapshot, selectors []string) (*Removable, error) {
-	ids, err := analyze.NodesOf(s, selectors)
+func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string) (*RemovalReport, error) {
+	ids, err := analyze.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
 	all := len(selectors) == 0
 	if all {
-		ids = analyze.ListedNodes(s)
+		ids = analyze.ConfiguredNodes(s)
 	}
 	r := &removalChecker{
 		snapshot:   s,
 		status:     remediation.Diagnose(s),
 		undecided:  analyze.UndecidedParts{},
-		references: noderefs.To(s, ids...),
+		references: noderefs.ForNodes(s, ids...),
 	}
 	r.scenarios = r.status.Evidence().Scenarios()
 	r.recordMissingEvidence()
@@ -99,12 +99,12 @@ func NewRemovable(version string, s *snapshots.Snapshot, selectors []string) (*R
 		r.undecided.Add("capacity", fmt.Sprintf("there are more than %d nodes. Name some to see whether enough nodes would remain", maxSimulatedRemovals))
 		r.canSimulate = false
 	}
-	answer := &Removable{
-		Heading:   analyze.NewHeading(version, s),
-		Condition: r.status,
+	answer := &RemovalReport{
+		Header:    analyze.NewHeader(version, s),
+		Status:    r.status,
 		Nodes:     []NodeRemoval{},
 		Undecided: r.undecided,
-		Gaps:      analyze.GapsOf(s),
+		Gaps:      analyze.ListGaps(s),
 	}
 	for _, id := range ids {
 		removal := r.evaluateNode(id)
@@ -118,22 +118,22 @@ func NewRemovable(version string, s *snapshots.Snapshot, selectors []string) (*R
 			}) {
 				r.leavingMetadata = append(r.leavingMetadata, id)
 			}
-			removal.Afterwards = r.remainingRisk(analyze.NodeList{id})
+			removal.RemainingRisk = r.remainingRisk(analyze.NodeList{id})
 		}
 		answer.Nodes = append(answer.Nodes, removal)
 	}
 	if !all {
-		answer.Together = r.evaluateJointRemoval(ids)
+		answer.JointRemoval = r.evaluateJointRemoval(ids)
 	}
 	return answer, nil
 }
 
 func (r *removalChecker) recordMissingEvidence() {
 	s := r.snapshot
-	unreadable, _ := s.Nodes.Unreadable()
+	unreadable, _ := s.Nodes.UnreadableIDs()
 	r.canSimulate = len(unreadable) == 0
 	if !r.canSimulate {
-		r.undecided.Add("nodes", "nobody can tell what would remain without a node: "+analyze.CannotBeRead(unreadable),
+		r.undecided.Add("nodes", "nobody can tell what would remain without a node: "+analyze.UnreadableNodesMessage(unreadable),
 			documents.NodesConfig)
 	}
 	if s.ClusterMismatch() != nil {
@@ -143,47 +143,48 @@ func (r *removalChecker) recordMissingEvidence() {
 	switch {
 	case s.Logs == nil:
 		r.undecided.Add("nodesets", "the capture does not show which nodesets name a node", documents.BifrostConfig)
-	case !s.Captured(documents.BifrostConfig):
+	case !s.IsFullyCaptured(documents.BifrostConfig):
 		r.undecided.Add("nodesets", "some logs could not be read", documents.BifrostConfig)
-	case r.references.Undecodable > 0:
-		r.undecided.Add("nodesets", "the nodeset of "+wording.Count(r.references.Undecodable, "segment")+" cannot be decoded", documents.BifrostConfig)
+	case r.references.UndecodableSegments > 0:
+		r.undecided.Add("nodesets", "the nodeset of "+wording.Count(r.references.UndecodableSegments, "segment")+
+			" cannot be decoded", documents.BifrostConfig)
 	}
-	if !s.Captured(documents.EpochMetadata) {
+	if !s.IsFullyCaptured(documents.EpochMetadata) {
 		r.undecided.Add("replica sets",
 			"the capture does not show which replica sets and leadership policies name a node", documents.EpochMetadata)
 	} else if slices.ContainsFunc(s.Epochs, func(e *snapshots.Epoch) bool { return e.Current == nil }) {
 		r.undecided.Add("replica sets", "the epoch metadata has no replica sets, as up to Restate 1.3")
 	}
-	if !s.Captured(documents.PartitionTable) {
+	if !s.IsFullyCaptured(documents.PartitionTable) {
 		r.undecided.Add("capacity", "the capture does not show how many copies partitions need", documents.PartitionTable)
 	}
 }
 
 func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
-	node, refs := r.snapshot.Nodes.Get(id), r.references.Of(id)
+	node, refs := r.snapshot.Nodes.Get(id), r.references.Lookup(id)
 	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id), Restatectl: r.predictRestatectl(node, refs)}
 	registered := removal.Class == cluster.Active
 	blockers := r.collectBlockers(node, refs, registered)
 	if registered {
 		removal.Name, removal.Roles = node.Name, slices.Sorted(slices.Values(node.Roles))
-		removal.StorageState, removal.WorkerState = node.Storage, node.Worker
+		removal.StorageState, removal.WorkerState = node.StorageState, node.WorkerState
 	}
 	removal.Blockers = analyze.OrEmpty(blockers)
 	switch {
 	case node != nil && node.Unreadable:
-		removal.Verdict = NotKnown // an unreadable entry may be a node or a tombstone
-	case node != nil && node.Removed && refs.Needed():
+		removal.Verdict = RemovalUndecided // an unreadable entry may be a node or a tombstone
+	case node != nil && node.Removed && refs.IsNeeded():
 		removal.Verdict = RemovedTooEarly
 	case len(blockers) > 0:
-		removal.Verdict = Blocked
+		removal.Verdict = RemovalBlocked
 	case len(r.undecided) > 0:
-		removal.Verdict = NotKnown
+		removal.Verdict = RemovalUndecided
 	default:
-		removal.Verdict = Safe
+		removal.Verdict = RemovalSafe
 	}
 	var steps []remediation.Step
 	switch {
-	case r.status.Service == health.Outage && removal.Verdict != Safe:
+	case r.status.Service == health.Outage && removal.Verdict != RemovalSafe:
 		steps = slices.Clone(r.status.Steps)
 		if registered {
 			steps = append(steps, remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(node.ID)}.Steps(r.snapshot)...)
@@ -201,7 +202,7 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 		steps = append(steps, needs.Steps(r.snapshot)...)
 	case node != nil && node.Unreadable:
 		steps = []remediation.Step{{Do: message.New("See what it is."), Command: message.New("restatectl nodes list")}}
-	case refs.Needed():
+	case refs.IsNeeded():
 		steps = remediation.RemovalActions(r.status, r.references, refs, true).Steps(r.snapshot)
 	}
 	removal.Steps = analyze.OrEmpty(steps)

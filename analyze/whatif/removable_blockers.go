@@ -22,24 +22,24 @@ type BlockerKind string
 
 // The kinds of removal blockers.
 const (
-	BlockedByOutage            BlockerKind = "outage"
-	BlockedByMissingSnapshot   BlockerKind = "snapshot-missing"
-	BlockedByStorageState      BlockerKind = "storage-state"
-	BlockedByOpenNodeset       BlockerKind = "nodeset-open"
-	BlockedBySealedNodeset     BlockerKind = "nodeset-sealed"
-	BlockedByTrimmedNodeset    BlockerKind = "nodeset-trimmed"
-	BlockedBySequencer         BlockerKind = "sequencer"
-	BlockedByProvider          BlockerKind = "default-provider"
-	BlockedByLocalLoglet       BlockerKind = "local-loglet"
-	BlockedByMetadata          BlockerKind = "metadata-member"
-	BlockedByReplicaSet        BlockerKind = "replica-set"
-	BlockedByNextReplicaSet    BlockerKind = "next-replica-set"
-	BlockedByPin               BlockerKind = "leadership-pin"
-	BlockedByFreeze            BlockerKind = "leadership-freeze"
-	BlockedByWorkerState       BlockerKind = "worker-state"
-	BlockedByRole              BlockerKind = "last-of-role"
-	BlockedByLogCapacity       BlockerKind = "log-capacity"
-	BlockedByPartitionCapacity BlockerKind = "partition-capacity"
+	BlockedByOutage             BlockerKind = "outage"
+	BlockedByMissingSnapshot    BlockerKind = "snapshot-missing"
+	BlockedByStorageState       BlockerKind = "storage-state"
+	BlockedByOpenNodeset        BlockerKind = "nodeset-open"
+	BlockedBySealedNodeset      BlockerKind = "nodeset-sealed"
+	BlockedByTrimmedNodeset     BlockerKind = "nodeset-trimmed"
+	BlockedBySequencer          BlockerKind = "sequencer"
+	BlockedByDefaultProvider    BlockerKind = "default-provider"
+	BlockedByLocalLoglet        BlockerKind = "local-loglet"
+	BlockedByMetadataMembership BlockerKind = "metadata-member"
+	BlockedByReplicaSet         BlockerKind = "replica-set"
+	BlockedByNextReplicaSet     BlockerKind = "next-replica-set"
+	BlockedByLeaderPin          BlockerKind = "leadership-pin"
+	BlockedByLeadershipFreeze   BlockerKind = "leadership-freeze"
+	BlockedByWorkerState        BlockerKind = "worker-state"
+	BlockedByLastOfRole         BlockerKind = "last-of-role"
+	BlockedByLogCapacity        BlockerKind = "log-capacity"
+	BlockedByPartitionCapacity  BlockerKind = "partition-capacity"
 )
 
 // A Blocker is one reason why a node cannot be removed yet.
@@ -91,7 +91,7 @@ func (b *blockerSummaries) addPartitions(kind BlockerKind, ids []cluster.Partiti
 
 // collectBlockers returns everything that prevents the removal of node. For an unregistered node,
 // which may be nil, it returns only the references to it.
-func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.Node, registered bool) blockerSummaries {
+func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.NodeRefs, registered bool) blockerSummaries {
 	var b blockerSummaries
 	if registered {
 		if r.status.Service == health.Outage {
@@ -101,34 +101,34 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 			b.addIf(without.Service == health.Outage, BlockedByOutage,
 				"without it, the cluster would have an outage: "+without.Headline.String())
 		}
-		b.addPartitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(refs.Current), func(id cluster.PartitionID) bool {
+		b.addPartitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(refs.CurrentReplicaOf), func(id cluster.PartitionID) bool {
 			return !slices.Contains(r.status.SnapshotCoverage.Missing, id)
 		}), "data is at risk: no usable snapshot can replace its copy of")
-		b.addIf(node.Storage == cluster.StorageReadWrite, BlockedByStorageState,
+		b.addIf(node.StorageState == cluster.StorageReadWrite, BlockedByStorageState,
 			"its storage state is read-write: it is still chosen for new segments")
-		b.addIf(node.Has(cluster.RoleWorker) && node.Worker == cluster.WorkerActive && !r.status.IsUnresponsive(node.ID),
+		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState == cluster.WorkerActive && !r.status.IsUnresponsive(node.ID),
 			BlockedByWorkerState, "its worker state is active: it is still chosen for replica sets")
-		b.addIf(isMetadataServer(node), BlockedByMetadata, "it is a member of the metadata store")
+		b.addIf(isMetadataServer(node), BlockedByMetadataMembership, "it is a member of the metadata store")
 	}
-	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Only(noderefs.Open), "it is in the nodeset of", "open segment")
-	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Only(noderefs.Sealed), "it is in the nodeset of", "sealed segment")
-	b.addLoglets(BlockedBySequencer, refs.Sequences.Only(noderefs.Open), "it is the sequencer of", "open segment")
-	b.addPartitions(BlockedByReplicaSet, refs.Current, "it is in the replica set of")
-	b.addPartitions(BlockedByNextReplicaSet, refs.Next, "it is in the pending replica set of")
-	b.addPartitions(BlockedByPin, refs.Pinned, "it is pinned as the leader of")
-	b.addPartitions(BlockedByFreeze, refs.Frozen, "a frozen election keeps it the leader of")
+	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Filter(noderefs.Open), "it is in the nodeset of", "open segment")
+	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Filter(noderefs.Sealed), "it is in the nodeset of", "sealed segment")
+	b.addLoglets(BlockedBySequencer, refs.SequencerOf.Filter(noderefs.Open), "it is the sequencer of", "open segment")
+	b.addPartitions(BlockedByReplicaSet, refs.CurrentReplicaOf, "it is in the replica set of")
+	b.addPartitions(BlockedByNextReplicaSet, refs.NextReplicaOf, "it is in the pending replica set of")
+	b.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "it is pinned as the leader of")
+	b.addPartitions(BlockedByLeadershipFreeze, refs.FrozenLeaderOf, "a frozen election keeps it the leader of")
 	if !registered {
 		return b
 	}
 	// Trimmed segments hold no needed data, but restatectl refuses to remove a node in their
 	// nodesets.
-	b.addLoglets(BlockedByTrimmedNodeset, refs.Nodesets.Only(noderefs.Trimmed),
+	b.addLoglets(BlockedByTrimmedNodeset, refs.Nodesets.Filter(noderefs.Trimmed),
 		"until the next trim it is in the nodeset of", "trimmed segment")
 	if r.hasSingleNodeProvider() {
-		b.addIf(true, BlockedByProvider,
+		b.addIf(true, BlockedByDefaultProvider,
 			fmt.Sprintf("new segments are of kind %v: a single node holds them", r.snapshot.Logs.DefaultProvider.Kind))
 	}
-	b.addLoglets(BlockedByLocalLoglet, r.references.Local, "the metadata does not tell which node holds", "local segment")
+	b.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments, "the metadata does not tell which node holds", "local segment")
 	return append(b, r.capacityBlockers(analyze.NodeList{node.ID})...)
 }
 
@@ -153,7 +153,7 @@ func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSu
 		}
 	}
 	roles := slices.DeleteFunc(slices.Sorted(maps.Keys(left)), func(role cluster.Role) bool { return left[role] || !role.Known() })
-	b.addIf(len(roles) > 0, BlockedByRole, "roles that no other node has: "+wording.Joined(roles, ", "))
+	b.addIf(len(roles) > 0, BlockedByLastOfRole, "roles that no other node has: "+wording.Join(roles, ", "))
 	logs, partitions := r.logShortage(leaving), r.partitionShortage(leaving)
 	b.addIf(logs != "", BlockedByLogCapacity, logs)
 	b.addIf(partitions != "", BlockedByPartitionCapacity, partitions)
@@ -163,12 +163,12 @@ func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSu
 // isMetadataServer reports whether node is a metadata cluster member and has the metadata-server
 // role. restatectl ignores the membership of a node without the role.
 func isMetadataServer(node *snapshots.Node) bool {
-	return node.IsMetadataMember() && node.Has(cluster.RoleMetadataServer)
+	return node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer)
 }
 
 // remainingMetadataMembers returns the members of the metadata cluster that are not leaving.
 func (r *removalChecker) remainingMetadataMembers(leaving analyze.NodeList) analyze.NodeList {
-	return analyze.IdsOf(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+	return analyze.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 		return isMetadataServer(node) && !leaving.Has(node.ID)
 	}))
 }
@@ -185,9 +185,9 @@ func (r *removalChecker) anyNodeMatches(leaving analyze.NodeList, holds func(*sn
 // logShortage explains why no nodeset could be selected without the leaving nodes. It returns "" if
 // a nodeset could be selected, or if none of them is a log server.
 func (r *removalChecker) logShortage(leaving analyze.NodeList) string {
-	provider := r.snapshot.Logs.Replicates()
+	provider := r.snapshot.Logs.ReplicatedProvider()
 	if provider.Kind != snapshots.Replicated || !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool {
-		return node.Has(cluster.RoleLogServer) || node.IsNodesetCandidate()
+		return node.HasRole(cluster.RoleLogServer) || node.IsNodesetCandidate()
 	}) {
 		return ""
 	}
@@ -199,7 +199,7 @@ func (r *removalChecker) logShortage(leaving analyze.NodeList) string {
 // returns "" if a replica set could be selected, or if none of them is a worker.
 func (r *removalChecker) partitionShortage(leaving analyze.NodeList) string {
 	table := r.snapshot.Partitions
-	if !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool { return node.Has(cluster.RoleWorker) }) || table == nil {
+	if !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) }) || table == nil {
 		return ""
 	}
 	replication := table.Replication
@@ -212,40 +212,40 @@ func (r *removalChecker) partitionShortage(leaving analyze.NodeList) string {
 }
 
 func describeShortage(
-	leaving analyze.NodeList, candidates, property string, replication cluster.Replication, answer *SelectionAnswer,
+	leaving analyze.NodeList, candidates, property string, replication cluster.Replication, answer *NodeSelection,
 ) string {
 	switch {
 	case answer.Possible:
 		return ""
-	case len(answer.Missing) == 0:
+	case len(answer.Shortfalls) == 0:
 		return fmt.Sprintf("%s %v cannot be fulfilled while %s no location", property, replication,
-			wording.Say(answer.Unlocated, "has", "have"))
+			wording.ListWithVerb(answer.WithoutLocation, "has", "have"))
 	}
 	return fmt.Sprintf("without %s, the remaining %s have only %s for %s %v",
-		wording.Agree(len(leaving), "it", "them"), candidates, wording.And(answer.Missing), property, replication)
+		wording.Plural(len(leaving), "it", "them"), candidates, wording.JoinAnd(answer.Shortfalls), property, replication)
 }
 
 // requiredActions returns the actions that clear the blockers of a registered node or, if there are
 // none, that stop and remove it.
-func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.Node, blockers []Blocker) remediation.ActionSet {
+func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.NodeRefs, blockers []Blocker) remediation.ActionSet {
 	needs, thisNode := remediation.RemovalActions(r.status, r.references, refs, r.status.IsUnresponsive(node.ID)), message.Nodes(node.ID)
 	var shortages []string
 	for _, b := range blockers {
 		switch b.Kind {
-		case BlockedByRole, BlockedByLogCapacity, BlockedByPartitionCapacity:
+		case BlockedByLastOfRole, BlockedByLogCapacity, BlockedByPartitionCapacity:
 			shortages = append(shortages, b.Message)
 			needs[remediation.AddNode] = message.Args{Text: strings.Join(shortages, "; ")}
-		case BlockedByProvider:
+		case BlockedByDefaultProvider:
 			needs[remediation.ReplicateLogs] = message.Args{}
 		case BlockedByStorageState:
 			needs[remediation.DrainLogServer] = thisNode
 		case BlockedByWorkerState:
 			needs[remediation.DrainWorker] = thisNode
-		case BlockedByMetadata:
+		case BlockedByMetadataMembership:
 			r.planMetadataExit(needs, node.ID)
 		}
 	}
-	if node.Storage == cluster.StorageDataLoss && r.status.DependsOnLostNodes() {
+	if node.StorageState == cluster.StorageDataLoss && r.status.DependsOnLostNodes() {
 		needs[remediation.AllowEmptyDiskBeforeTrim] = thisNode
 		needs[remediation.StartEmptyBeforeTrim] = thisNode
 		needs[remediation.AwaitWritableBeforeTrim] = thisNode
@@ -269,14 +269,14 @@ func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.No
 // nodes: before a running node is drained, but after a dead node is replaced, because the other
 // nodes are critical until then.
 func (r *removalChecker) scheduleRepositorySetup(needs remediation.ActionSet, leaving cluster.NodeID) {
-	critical := analyze.IdsOf(r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.status.IsCritical(n.ID) }))
+	critical := analyze.NodeIDs(r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.status.IsCritical(n.ID) }))
 	action := remediation.ConfigureSnapshotsBeforeDrain
 	if r.status.IsUnresponsive(leaving) {
 		action = remediation.ConfigureSnapshots
 	}
 	if slices.Equal(r.status.Unresponsive, analyze.NodeList{leaving}) {
 		if after := r.remainingRisk(analyze.NodeList{leaving}); after != nil {
-			critical = slices.Compact(slices.Sorted(slices.Values(slices.Concat(after.Writes, after.Metadata))))
+			critical = slices.Compact(slices.Sorted(slices.Values(slices.Concat(after.CriticalForWrites, after.CriticalForMetadata))))
 		}
 	}
 	delete(needs, remediation.ConfigureSnapshots)
@@ -288,7 +288,7 @@ func (r *removalChecker) scheduleRepositorySetup(needs remediation.ActionSet, le
 // another node first.
 func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList) bool {
 	return len(r.remainingMetadataMembers(leaving)) == 0 ||
-		r.scenarios.Removing(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
+		r.scenarios.AfterRemoval(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
 }
 
 // planMetadataExit adds the actions that remove a node from the metadata cluster. If fewer than
@@ -299,8 +299,9 @@ func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluste
 		return // leaving would break the metadata quorum, so the other members must recover first
 	}
 	for node := range r.snapshot.Nodes.All() {
-		stays := node.Worker != cluster.WorkerDraining && node.Storage != cluster.StorageReadOnly && !r.status.IsUnresponsive(node.ID)
-		if len(left) < 3 && stays && !node.Removed && node.Has(cluster.RoleMetadataServer) && !node.IsMetadataMember() {
+		stays := node.WorkerState != cluster.WorkerDraining && node.StorageState != cluster.StorageReadOnly &&
+			!r.status.IsUnresponsive(node.ID)
+		if len(left) < 3 && stays && !node.Removed && node.HasRole(cluster.RoleMetadataServer) && !node.IsMetadataMember() {
 			needs[remediation.AddMetadataMember] = message.Nodes(node.ID)
 			left = append(left, node.ID)
 			break
@@ -315,58 +316,58 @@ func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluste
 // RemainingRisk lists the single points of failure that remain after nodes are drained and removed.
 // A list is nil if it is unknown, or if the removal itself already breaks that function, which a
 // blocker then reports.
-type Afterwards struct {
+type RemainingRisk struct {
 	// CriticalForWrites are the nodes whose individual failure would prevent new segments with the
 	// default replication.
-	Writes []cluster.NodeID `json:"stops_writes"`
+	CriticalForWrites []cluster.NodeID `json:"stops_writes"`
 	// CriticalForMetadata are the nodes whose individual failure would break the metadata quorum.
-	Metadata []cluster.NodeID `json:"loses_metadata_quorum"`
+	CriticalForMetadata []cluster.NodeID `json:"loses_metadata_quorum"`
 	// Warning describes both lists in one sentence. It is empty if both are empty.
 	Warning string `json:"warning,omitempty"`
 }
 
 // A JointRemoval holds the consequences of removing several nodes together that the verdict on each
 // node does not show.
-type Together struct {
+type JointRemoval struct {
 	Nodes []cluster.NodeID `json:"nodes"`
 	// Blockers are the roles, capacity and quorum that the cluster would lack without all of Nodes.
-	Blockers   []Blocker   `json:"blockers"`
-	Afterwards *Afterwards `json:"afterwards,omitempty"`
+	Blockers      []Blocker      `json:"blockers"`
+	RemainingRisk *RemainingRisk `json:"afterwards,omitempty"`
 }
 
 // remainingRisk computes the single points of failure after the leaving nodes are removed. It
 // returns nil if they hold neither logs nor metadata, or if the remaining cluster cannot be
 // simulated.
-func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *Afterwards {
+func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk {
 	if !r.canSimulate || !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool {
-		return node.IsNodesetCandidate() || node.Has(cluster.RoleLogServer) || node.Has(cluster.RoleMetadataServer)
+		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) || node.HasRole(cluster.RoleMetadataServer)
 	}) {
 		return nil
 	}
-	rest := r.scenarios.Removing(leaving...)
+	rest := r.scenarios.AfterRemoval(leaving...)
 	// criticalNodes returns the live nodes whose failure makes the property uncertain or false, or
 	// nil if the property does not hold in the first place.
 	criticalNodes := func(holds func(*sim.Scenario) sim.Tristate) []cluster.NodeID {
 		if rest.Worst(holds) != sim.Yes {
 			return nil
 		}
-		return slices.DeleteFunc(analyze.OrEmpty(analyze.LivingNodes(r.snapshot, r.status)), func(id cluster.NodeID) bool {
+		return slices.DeleteFunc(analyze.OrEmpty(analyze.ResponsiveNodes(r.snapshot, r.status)), func(id cluster.NodeID) bool {
 			return rest.Without(id).Worst(holds) == sim.Yes
 		})
 	}
-	a := &Afterwards{}
-	if r.snapshot.Logs.Replicates().Kind == snapshots.Replicated {
-		a.Writes = criticalNodes((*sim.Scenario).CanPlaceSegment)
+	a := &RemainingRisk{}
+	if r.snapshot.Logs.ReplicatedProvider().Kind == snapshots.Replicated {
+		a.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment)
 	}
 	if r.status.Metadata.Members > 0 {
-		a.Metadata = criticalNodes((*sim.Scenario).HasMetadataQuorum)
+		a.CriticalForMetadata = criticalNodes((*sim.Scenario).HasMetadataQuorum)
 	}
 	var warnings []string
-	if len(a.Writes) > 0 {
-		warnings = append(warnings, "no log can get a new segment if "+wording.Or(a.Writes)+" stops")
+	if len(a.CriticalForWrites) > 0 {
+		warnings = append(warnings, "no log can get a new segment if "+wording.JoinOr(a.CriticalForWrites)+" stops")
 	}
-	if len(a.Metadata) > 0 {
-		warnings = append(warnings, "the metadata store has no majority if "+wording.Or(a.Metadata)+" stops")
+	if len(a.CriticalForMetadata) > 0 {
+		warnings = append(warnings, "the metadata store has no majority if "+wording.JoinOr(a.CriticalForMetadata)+" stops")
 	}
 	if len(warnings) > 0 {
 		a.Warning = "after this, " + strings.Join(warnings, ", and ") + ": consider adding a node first"
@@ -376,12 +377,12 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *Afterwards {
 
 // evaluateJointRemoval evaluates removing the registered nodes among ids together. It returns nil
 // if there are fewer than two.
-func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList) *Together {
+func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList) *JointRemoval {
 	leaving := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return r.snapshot.Nodes.Class(id) != cluster.Active })
 	if len(leaving) < 2 {
 		return nil
 	}
 	b := r.capacityBlockers(leaving)
 	b.addIf(r.canSimulate && !r.keepsMetadataQuorum(leaving), BlockedByOutage, "without them, too few of the other metadata servers vote")
-	return &Together{Nodes: leaving, Blockers: analyze.OrEmpty(b), Afterwards: r.remainingRisk(leaving)}
+	return &JointRemoval{Nodes: leaving, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(leaving)}
 }

@@ -18,25 +18,25 @@ type RestatectlReason string
 
 // The reasons, in the order of restatectl's checks (Restate 1.2.2 to 1.7).
 const (
-	GroundUnregistered RestatectlReason = "not registered" // accepts and changes nothing
-	GroundReadWrite    RestatectlReason = "read-write"     // refuses
+	ReasonNotRegistered    RestatectlReason = "not registered" // accepts and changes nothing
+	ReasonStorageReadWrite RestatectlReason = "read-write"     // refuses
 	// skips the log checks; accepts unless the node is a metadata member
-	GroundDisabled RestatectlReason = "disabled"
-	GroundProvider RestatectlReason = "default provider" // refuses
+	ReasonStorageDisabled RestatectlReason = "disabled"
+	ReasonDefaultProvider RestatectlReason = "default provider" // refuses
 	// refuses because of a nodeset or a local segment
-	GroundLoglet RestatectlReason = "loglet"
+	ReasonUsedByLoglet RestatectlReason = "loglet"
 	// panics on a loglet with an unexpected id
-	GroundPanic    RestatectlReason = "panic"
-	GroundMetadata RestatectlReason = "metadata member" // refuses
-	GroundNothing  RestatectlReason = ""                // accepts: all of its checks pass
+	ReasonRestatectlPanics RestatectlReason = "panic"
+	ReasonMetadataMember   RestatectlReason = "metadata member" // refuses
+	ReasonNone             RestatectlReason = ""                // accepts: all of its checks pass
 )
 
 // A RestatectlPrediction is the expected outcome of `restatectl nodes remove`. That command does
 // not check partitions, sequencers, the worker state, or the capacity of the remaining nodes.
-type RestatectlAnswer struct {
+type RestatectlPrediction struct {
 	// Accepts is nil if the outcome depends on metadata that was not captured or is unreadable.
 	Accepts *bool            `json:"accepts"`
-	Ground  RestatectlReason `json:"ground,omitempty"`
+	Reason  RestatectlReason `json:"ground,omitempty"`
 	// Refusals are the error messages that restatectl may print. It prints only one, and the loglet
 	// that it names varies between runs.
 	Refusals []string `json:"refusals"`
@@ -44,48 +44,50 @@ type RestatectlAnswer struct {
 
 // predictRestatectl mirrors the checks of `restatectl nodes remove` in their order. The messages
 // are those of Restate 1.7.12 (tools/restatectl/src/commands/node/disable_node_checker.rs).
-func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.Node) RestatectlAnswer {
-	answer := func(accepts bool, reason RestatectlReason, refusals ...string) RestatectlAnswer {
-		return RestatectlAnswer{Accepts: &accepts, Ground: reason, Refusals: analyze.OrEmpty(refusals)}
+func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.NodeRefs) RestatectlPrediction {
+	answer := func(accepts bool, reason RestatectlReason, refusals ...string) RestatectlPrediction {
+		return RestatectlPrediction{Accepts: &accepts, Reason: reason, Refusals: analyze.OrEmpty(refusals)}
 	}
-	accepts := answer(true, GroundNothing)
+	accepts := answer(true, ReasonNone)
 	switch {
 	case node == nil || node.Removed:
-		return answer(true, GroundUnregistered)
+		return answer(true, ReasonNotRegistered)
 	case node.Unreadable:
-		return RestatectlAnswer{Refusals: []string{}}
-	case node.Storage == cluster.StorageReadWrite:
-		return answer(false, GroundReadWrite, "log server cannot be disabled because it is in read-write state")
-	case node.Storage == cluster.StorageDisabled:
-		accepts.Ground = GroundDisabled
+		return RestatectlPrediction{Refusals: []string{}}
+	case node.StorageState == cluster.StorageReadWrite:
+		return answer(false, ReasonStorageReadWrite, "log server cannot be disabled because it is in read-write state")
+	case node.StorageState == cluster.StorageDisabled:
+		accepts.Reason = ReasonStorageDisabled
 	case r.hasSingleNodeProvider():
-		return answer(false, GroundProvider,
+		return answer(false, ReasonDefaultProvider,
 			fmt.Sprintf("current default loglet provider '%v', does not support disabling nodes", r.snapshot.Logs.DefaultProvider.Kind))
-	case len(refs.Nodesets)+len(r.references.Local) > 0:
-		return answer(false, GroundLoglet, r.logletRefusals(refs)...)
-	case r.references.Unaddressable:
-		return answer(false, GroundPanic, "to be present")
-	case !r.snapshot.Captured(documents.BifrostConfig) || r.references.Undecodable > 0:
+	case len(refs.Nodesets)+len(r.references.LocalSegments) > 0:
+		return answer(false, ReasonUsedByLoglet, r.logletRefusals(refs)...)
+	case r.references.HasNonstandardLogletID:
+		return answer(false, ReasonRestatectlPanics, "to be present")
+	case !r.snapshot.IsFullyCaptured(documents.BifrostConfig) || r.references.UndecodableSegments > 0:
 		accepts.Accepts = nil
 	}
 	if isMetadataServer(node) {
-		return answer(false, GroundMetadata, "metadata server is an active member")
+		return answer(false, ReasonMetadataMember, "metadata server is an active member")
 	}
 	return accepts
 }
 
 // logletRefusals returns restatectl's error message for each log that blocks the removal.
 // restatectl reports the first segment of a log that is local or has the node in its nodeset.
-func (r *removalChecker) logletRefusals(refs *noderefs.Node) (messages []string) {
-	all := slices.Concat(refs.Nodesets, r.references.Local)
-	slices.SortFunc(all, func(a, b noderefs.Segment) int { return cmp.Or(cmp.Compare(a.Log.ID, b.Log.ID), a.Place-b.Place) })
+func (r *removalChecker) logletRefusals(refs *noderefs.NodeRefs) (messages []string) {
+	all := slices.Concat(refs.Nodesets, r.references.LocalSegments)
+	slices.SortFunc(all, func(a, b noderefs.Segment) int {
+		return cmp.Or(cmp.Compare(a.Log.ID, b.Log.ID), a.ChainIndex-b.ChainIndex)
+	})
 	for _, first := range slices.CompactFunc(all, func(a, b noderefs.Segment) bool { return a.Log.ID == b.Log.ID }) {
-		if first.Get().Kind == snapshots.Replicated {
+		if first.Metadata().Kind == snapshots.Replicated {
 			messages = append(messages,
 				fmt.Sprintf("log server is part of a node set of loglet %v. You need to trim this loglet before disabling the log server", first))
 		} else {
 			messages = append(messages,
-				fmt.Sprintf("loglet %v of kind %v requires node %v. You need to trim this loglet before disabling the node", first, first.Get().Kind, refs.ID))
+				fmt.Sprintf("loglet %v of kind %v requires node %v. You need to trim this loglet before disabling the node", first, first.Metadata().Kind, refs.ID))
 		}
 	}
 	return messages

@@ -29,7 +29,7 @@ import (
 
 func removalOf(t *testing.T, s *snapshots.Snapshot, id cluster.NodeID) whatif.NodeRemoval {
 	t.Helper()
-	answer, err := whatif.NewRemovable("", s, []string{id.String()})
+	answer, err := whatif.NewRemovalReport("", s, []string{id.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,24 +72,25 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 	for _, example := range []struct {
 		step     string
 		node     cluster.NodeID
-		verdict  whatif.Verdict
+		verdict  whatif.RemovalVerdict
 		blockers []string
 		accepts  bool
 		ground   whatif.RestatectlReason
 		printed  []string // messages that restatectl printed
 	}{
-		{"0-before", 4, whatif.Blocked,
+		{"0-before", 4, whatif.RemovalBlocked,
 			[]string{"storage-state", "worker-state", "nodeset-open 0_8 3_5", "nodeset-sealed 0_0 1_0 2_0 3_0",
-				"sequencer 0_8 3_5", "replica-set 0 2 3"}, false, whatif.GroundReadWrite, []string{readWriteRefusal}},
-		{"1-read-only", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{loglet2Refusal, loglet1Refusal}},
-		{"2-gone", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{loglet2Refusal}},
-		{"3-disabled", 4, whatif.Blocked, []string{sealed}, true, whatif.GroundDisabled, nil},
-		{"4-tombstone", 4, whatif.RemovedTooEarly, []string{sealed}, true, whatif.GroundUnregistered, nil},
-		{"0-before", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
-		{"1-read-only", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
-		{"2-gone", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
-		{"3-disabled", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
-		{"4-tombstone", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
+				"sequencer 0_8 3_5", "replica-set 0 2 3"}, false, whatif.ReasonStorageReadWrite, []string{readWriteRefusal}},
+		{"1-read-only", 4, whatif.RemovalBlocked, []string{sealed}, false, whatif.ReasonUsedByLoglet,
+			[]string{loglet2Refusal, loglet1Refusal}},
+		{"2-gone", 4, whatif.RemovalBlocked, []string{sealed}, false, whatif.ReasonUsedByLoglet, []string{loglet2Refusal}},
+		{"3-disabled", 4, whatif.RemovalBlocked, []string{sealed}, true, whatif.ReasonStorageDisabled, nil},
+		{"4-tombstone", 4, whatif.RemovedTooEarly, []string{sealed}, true, whatif.ReasonNotRegistered, nil},
+		{"0-before", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
+		{"1-read-only", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
+		{"2-gone", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
+		{"3-disabled", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
+		{"4-tombstone", 5, whatif.RemovalBlocked, []string{"worker-state", "replica-set 1"}, true, whatif.ReasonNone, nil},
 	} {
 		t.Run(fmt.Sprintf("%s/%v", example.step, example.node), func(t *testing.T) {
 			s := openCapture(t, "removed-node-1.7.12/"+example.step)
@@ -99,8 +100,8 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 					example.verdict, example.blockers)
 			}
 			answer := removal.Restatectl
-			if *answer.Accepts != example.accepts || answer.Ground != example.ground {
-				t.Errorf("got %v on ground %q, want %v, %q", *answer.Accepts, answer.Ground, example.accepts, example.ground)
+			if *answer.Accepts != example.accepts || answer.Reason != example.ground {
+				t.Errorf("got %v on ground %q, want %v, %q", *answer.Accepts, answer.Reason, example.accepts, example.ground)
 			}
 			for _, message := range example.printed {
 				if !slices.Contains(answer.Refusals, message) {
@@ -110,7 +111,7 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 			if example.accepts != (len(answer.Refusals) == 0) || !slices.IsSorted(answer.Refusals) {
 				t.Errorf("accepts %v with refusals %q", example.accepts, answer.Refusals)
 			}
-			if example.ground == whatif.GroundLoglet && len(answer.Refusals) != 4 {
+			if example.ground == whatif.ReasonUsedByLoglet && len(answer.Refusals) != 4 {
 				t.Errorf("one message for each of four logs may be printed, got %q", answer.Refusals)
 			}
 		})
@@ -159,7 +160,7 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 		"unknown": openCapture(t, "unknown-node-1.7.12/b-tail-segment"),
 		"zones":   openCapture(t, "zone-aware-1.7.12/0-healthy"),
 	} {
-		answer, err := whatif.NewRemovable("", s, nil)
+		answer, err := whatif.NewRemovalReport("", s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -238,7 +239,7 @@ func drainedCluster() *syntheticCluster {
 
 func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 	removal := removalOf(t, drainedCluster().snapshot(t), 4)
-	if removal.Verdict != whatif.Safe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
+	if removal.Verdict != whatif.RemovalSafe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("got %+v", removal)
 	}
 	if want := []string{"# Stop N4.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}; !slices.Equal(stepLines(removal), want) {
@@ -296,7 +297,7 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 		if got != example.want {
 			t.Errorf("%s: got %s\nwant %s", example.name, got, example.want)
 		}
-		if (removal.Verdict == whatif.Safe) != (len(removal.Blockers) == 0) {
+		if (removal.Verdict == whatif.RemovalSafe) != (len(removal.Blockers) == 0) {
 			t.Errorf("%s: %s with %d blockers", example.name, removal.Verdict, len(removal.Blockers))
 		}
 	}
@@ -320,7 +321,7 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 		return removalOf(t, s, 4)
 	}
 	removal := read(logs)
-	if got := removal.Restatectl.Refusals; removal.Verdict != whatif.Blocked ||
+	if got := removal.Restatectl.Refusals; removal.Verdict != whatif.RemovalBlocked ||
 		!slices.Equal(blockerSummaries(removal), []string{"local-loglet 7_0"}) ||
 		!slices.Equal(got, []string{"loglet 7_0 of kind local requires node N4. You need to trim this loglet before disabling the node"}) {
 		t.Errorf("got %+v", removal)
@@ -329,11 +330,11 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 	m.logs[0][0].nodeset = []uint32{1, 4}
 	both := strings.Replace(string(m.files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`,
 		`[1,{"index":0,"kind":"local","params":"7"}],[5,{"index":1,"kind":"replicated"`, 1)
-	if got := read(both).Restatectl; got.Ground != whatif.GroundLoglet || len(got.Refusals) != 1 {
+	if got := read(both).Restatectl; got.Reason != whatif.ReasonUsedByLoglet || len(got.Refusals) != 1 {
 		t.Errorf("got %+v", got)
 	}
 	removal = read(regexp.MustCompile(`"default_provider":\{.*?\}\}`).ReplaceAllString(logs, `"default_provider":"local"`))
-	if got := removal.Restatectl; got.Ground != whatif.GroundProvider ||
+	if got := removal.Restatectl; got.Reason != whatif.ReasonDefaultProvider ||
 		!slices.Equal(got.Refusals, []string{"current default loglet provider 'local', does not support disabling nodes"}) {
 		t.Errorf("got %+v", got)
 	}
@@ -351,11 +352,11 @@ func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := whatif.NewRemovable("", s, []string{"N4"})
+		answer, err := whatif.NewRemovalReport("", s, []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if removal := answer.Nodes[0]; removal.Verdict != whatif.NotKnown || len(answer.Undecided) == 0 {
+		if removal := answer.Nodes[0]; removal.Verdict != whatif.RemovalUndecided || len(answer.Undecided) == 0 {
 			t.Errorf("without %s: %s, undecided %+v", document, removal.Verdict, answer.Undecided)
 		} else if accepts := removal.Restatectl.Accepts; (accepts == nil) != (document == "bifrost_config.json") {
 			t.Errorf("without %s: restatectl accepts %v", document, accepts)
@@ -367,7 +368,8 @@ func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
 	m := drainedCluster()
 	m.nodes[3].removed = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != whatif.Safe || removal.Class != cluster.Removed || len(stepLines(removal)) > 0 || !*removal.Restatectl.Accepts {
+	if removal.Verdict != whatif.RemovalSafe || removal.Class != cluster.Removed || len(stepLines(removal)) > 0 ||
+		!*removal.Restatectl.Accepts {
 		t.Errorf("a tombstone that nothing names: %+v", removal)
 	}
 	m.replicas[0] = []uint32{1, 4}
@@ -375,12 +377,12 @@ func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
 	if removal.Verdict != whatif.RemovedTooEarly || len(stepLines(removal)) == 0 {
 		t.Errorf("a tombstone in a replica set: %+v", removal)
 	}
-	if _, err := whatif.NewRemovable("", m.snapshot(t), []string{"N9"}); err == nil ||
+	if _, err := whatif.NewRemovalReport("", m.snapshot(t), []string{"N9"}); err == nil ||
 		err.Error() != "N9: neither the nodes configuration nor a nodeset names it; there are N1, N2, N3 and N4" {
 		t.Errorf("a stranger: %v", err)
 	}
 	m.logs[0][0].nodeset = []uint32{1, 9}
-	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != whatif.Blocked || removal.Class != cluster.Unknown {
+	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != whatif.RemovalBlocked || removal.Class != cluster.Unknown {
 		t.Errorf("an unknown member: %+v", removal)
 	}
 }
@@ -407,24 +409,24 @@ func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
 
 // After one of three nodes is removed, both remaining nodes are single points of failure.
 func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
-	answer, err := whatif.NewRemovable("", openCapture(t, "healthy-3node-1.7.12"), []string{"n2"})
+	answer, err := whatif.NewRemovalReport("", openCapture(t, "healthy-3node-1.7.12"), []string{"n2"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := &whatif.Afterwards{
-		Writes: []cluster.NodeID{1, 3}, Metadata: []cluster.NodeID{1, 3},
+	want := &whatif.RemainingRisk{
+		CriticalForWrites: []cluster.NodeID{1, 3}, CriticalForMetadata: []cluster.NodeID{1, 3},
 		Warning: "after this, no log can get a new segment if N1 or N3 stops, and the metadata store has no majority if N1 or N3 stops: consider adding a node first",
 	}
-	if got := answer.Nodes[0].Afterwards; !reflect.DeepEqual(got, want) || answer.Together != nil {
+	if got := answer.Nodes[0].RemainingRisk; !reflect.DeepEqual(got, want) || answer.JointRemoval != nil {
 		t.Errorf("got %+v", got)
 	}
 	// a fourth log server, and a worker that stores no logs
 	for _, node := range []string{"N4", "N5"} {
-		answer, err := whatif.NewRemovable("", openCapture(t, "removed-node-1.7.12/0-before"), []string{node})
+		answer, err := whatif.NewRemovalReport("", openCapture(t, "removed-node-1.7.12/0-before"), []string{node})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := answer.Nodes[0].Afterwards; got != nil && got.Warning != "" {
+		if got := answer.Nodes[0].RemainingRisk; got != nil && got.Warning != "" {
 			t.Errorf("without %s: %+v", node, got)
 		}
 	}
@@ -440,8 +442,8 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 			"{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
 		s := m.snapshot(t)
 		replication := s.Logs.DefaultProvider.Replication
-		chosen := func(words ...string) whatif.SelectionAnswer {
-			answer, err := whatif.NewReplicationAnswer("", s, replication, words)
+		chosen := func(words ...string) whatif.NodeSelection {
+			answer, err := whatif.NewReplicationReport("", s, replication, words)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -452,11 +454,11 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 				continue
 			}
 			name := cluster.NodeID(leaves.id).String()
-			answer, err := whatif.NewRemovable("", s, []string{name})
+			answer, err := whatif.NewRemovalReport("", s, []string{name})
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := answer.Nodes[0].Afterwards
+			got := answer.Nodes[0].RemainingRisk
 			if got == nil {
 				if leaves.storage == "read-write" || len(leaves.roles) > 1 {
 					t.Errorf("without %s: nothing is said", name)
@@ -464,7 +466,7 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 				continue
 			}
 			left := chosen(name)
-			if (got.Writes != nil) != left.Possible {
+			if (got.CriticalForWrites != nil) != left.Possible {
 				t.Errorf("without %s: %+v, but possible %v", name, got, left.Possible)
 			}
 			for _, other := range m.nodes {
@@ -473,19 +475,19 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 					continue
 				}
 				both := chosen(name, word)
-				if left.Possible && slices.Contains(got.Writes, cluster.NodeID(other.id)) == both.Possible {
+				if left.Possible && slices.Contains(got.CriticalForWrites, cluster.NodeID(other.id)) == both.Possible {
 					t.Errorf("without %s: %+v, but without %s as well: %v", name, got, word, both.Possible)
 				}
-				together, err := whatif.NewRemovable("", s, []string{name, word})
+				together, err := whatif.NewRemovalReport("", s, []string{name, word})
 				if err != nil {
 					t.Fatal(err)
 				}
 				holds := leaves.storage == "read-write" || other.storage == "read-write" ||
 					slices.Contains(leaves.roles, "log-server") || slices.Contains(other.roles, "log-server")
-				if short := slices.ContainsFunc(together.Together.Blockers, func(b whatif.Blocker) bool {
+				if short := slices.ContainsFunc(together.JointRemoval.Blockers, func(b whatif.Blocker) bool {
 					return b.Kind == whatif.BlockedByLogCapacity
 				}); short != (holds && !both.Possible) {
-					t.Errorf("without %s and %s: %+v, but possible %v", name, word, together.Together, both.Possible)
+					t.Errorf("without %s and %s: %+v, but possible %v", name, word, together.JointRemoval, both.Possible)
 				}
 			}
 			members, votes := 0, 0
@@ -498,7 +500,7 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 					votes++
 				}
 			}
-			if fragile := votes == members/2+1; (len(got.Metadata) > 0) != fragile {
+			if fragile := votes == members/2+1; (len(got.CriticalForMetadata) > 0) != fragile {
 				t.Errorf("without %s: %+v of %d members", name, got, members)
 			}
 			if got.Warning == "" {
@@ -535,7 +537,7 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 		{config, "zone:eu.a", "N1 N2"},
 		{config, "n5", `error: "n5" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; there are N1, N2, N3 and N4`},
 	} {
-		answer, err := whatif.NewRemovable("", read(example.config), []string{example.word})
+		answer, err := whatif.NewRemovalReport("", read(example.config), []string{example.word})
 		var names []string
 		if err != nil {
 			names = append(names, "error: "+err.Error())
@@ -615,7 +617,7 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 	m := drainedCluster()
 	m.nodes[3].unreadable = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if want := []string{"# See what it is.", "restatectl nodes list"}; removal.Verdict != whatif.NotKnown ||
+	if want := []string{"# See what it is.", "restatectl nodes list"}; removal.Verdict != whatif.RemovalUndecided ||
 		removal.Restatectl.Accepts != nil || !slices.Equal(stepLines(removal), want) {
 		t.Errorf("an entry: %+v", removal)
 	}
@@ -629,11 +631,11 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 	} {
 		files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, damage, 1))
 		s, _ := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
-		answer, err := whatif.NewRemovable("", s, []string{"N4"})
+		answer, err := whatif.NewRemovalReport("", s, []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if removal := answer.Nodes[0]; removal.Verdict != whatif.NotKnown || removal.Restatectl.Accepts != nil ||
+		if removal := answer.Nodes[0]; removal.Verdict != whatif.RemovalUndecided || removal.Restatectl.Accepts != nil ||
 			len(answer.Undecided) != 1 || answer.Undecided[0].Reason != reason {
 			t.Errorf("%s: want %q, got %+v", damage, reason, answer)
 		}
@@ -644,7 +646,7 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
 	m := drainedCluster()
 	m.logReplication = "{zone: 2}"
-	if got := removalOf(t, m.snapshot(t), 4).Afterwards; !slices.Equal(got.Writes, []cluster.NodeID{3}) ||
+	if got := removalOf(t, m.snapshot(t), 4).RemainingRisk; !slices.Equal(got.CriticalForWrites, []cluster.NodeID{3}) ||
 		got.Warning != "after this, no log can get a new segment if N3 stops: consider adding a node first" {
 		t.Errorf("got %+v", got)
 	}
@@ -671,7 +673,7 @@ func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
 // A report on all nodes lists only a few loglets for each blocker, and skips the simulation in very
 // large clusters.
 func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
-	answer, err := whatif.NewRemovable("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
+	answer, err := whatif.NewRemovalReport("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -686,7 +688,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := whatif.NewRemovable("", s, nil)
+		answer, err := whatif.NewRemovalReport("", s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -717,7 +719,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, dead := range map[string]int{path: 1, two: 2} {
-		answer, err := whatif.NewRemovable("", testcapture.ReadFile(t, path), []string{"N3"})
+		answer, err := whatif.NewRemovalReport("", testcapture.ReadFile(t, path), []string{"N3"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -727,9 +729,9 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 			})
 		}
 		restart := place("restart them one by one")
-		if len(answer.Condition.Unresponsive) != dead || restart < place("logs reconfigure") ||
+		if len(answer.Status.Unresponsive) != dead || restart < place("logs reconfigure") ||
 			restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
-			t.Errorf("without %v: the steps are %+v", answer.Condition.Unresponsive, answer.Nodes[0].Steps)
+			t.Errorf("without %v: the steps are %+v", answer.Status.Unresponsive, answer.Nodes[0].Steps)
 		}
 	}
 }
@@ -745,7 +747,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		fmt.Fprintf(&text, "== %s\n", name)
 		for node := range all[name].Nodes.All() {
-			answer, err := whatif.NewRemovable("", all[name], []string{node.ID.String()})
+			answer, err := whatif.NewRemovalReport("", all[name], []string{node.ID.String()})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -761,14 +763,15 @@ func TestRemoval_RealCaptures(t *testing.T) {
 			for _, undecided := range answer.Undecided {
 				fmt.Fprintf(&text, "  undecided %s: %s\n", undecided.Part, undecided.Reason)
 			}
-			if restatectl := removal.Restatectl; restatectl.Accepts == nil || *restatectl.Accepts != (removal.Verdict == whatif.Safe) {
-				fmt.Fprintf(&text, "  restatectl finds %q\n", restatectl.Ground)
+			if restatectl := removal.Restatectl; restatectl.Accepts == nil ||
+				*restatectl.Accepts != (removal.Verdict == whatif.RemovalSafe) {
+				fmt.Fprintf(&text, "  restatectl finds %q\n", restatectl.Reason)
 			}
-			if removal.Afterwards != nil && removal.Afterwards.Warning != "" {
-				fmt.Fprintf(&text, "  %s\n", removal.Afterwards.Warning)
+			if removal.RemainingRisk != nil && removal.RemainingRisk.Warning != "" {
+				fmt.Fprintf(&text, "  %s\n", removal.RemainingRisk.Warning)
 			}
 			steps := removal.Steps
-			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) &&
+			if now := answer.Status.Steps; len(now) > 0 && len(steps) >= len(now) &&
 				slices.EqualFunc(steps[:len(now)], now, remediation.Step.Equal) {
 				steps = slices.Concat([]remediation.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now):])
 			}
@@ -811,7 +814,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 
 // N4 is unresponsive, so removing two other members would break the metadata quorum.
 func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
-	answer, err := whatif.NewRemovable("",
+	answer, err := whatif.NewRemovalReport("",
 		testcapture.ReadFile(t, "../health/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
 	if err != nil {
 		t.Fatal(err)
@@ -822,8 +825,8 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 			leave++
 		}
 	}
-	if leave > 1 || len(answer.Together.Blockers) == 0 {
-		t.Errorf("%d nodes leave the store, and in the way of both is %v", leave, answer.Together.Blockers)
+	if leave > 1 || len(answer.JointRemoval.Blockers) == 0 {
+		t.Errorf("%d nodes leave the store, and in the way of both is %v", leave, answer.JointRemoval.Blockers)
 	}
 }
 

@@ -11,50 +11,50 @@ import (
 
 // A ReplicationReport states whether the registered nodes can satisfy a replication property, as
 // the default for new log segments and for partitions.
-type ReplicationAnswer struct {
-	analyze.Heading
+type ReplicationReport struct {
+	analyze.Header
 	// AssumedDown are the nodes that are assumed to have failed and are excluded from the
 	// candidates.
-	Without     []cluster.NodeID `json:"without"`
+	AssumedDown []cluster.NodeID `json:"without"`
 	Replication string           `json:"replication"`
-	Logs        SelectionAnswer  `json:"logs"`
+	Logs        NodeSelection    `json:"logs"`
 	// Partitions is nil if no worker is registered.
-	Partitions *SelectionAnswer        `json:"partitions"`
+	Partitions *NodeSelection          `json:"partitions"`
 	Undecided  []analyze.UndecidedPart `json:"undecided"`
 	Gaps       []analyze.Gap           `json:"gaps"`
 }
 
 // A NodeSelection is the result of simulating Restate's selection of a nodeset or a replica set.
-type SelectionAnswer struct {
+type NodeSelection struct {
 	Possible bool `json:"possible"`
 	// CurrentReplication is the cluster's current default. It is empty if that is unknown or not a
 	// replication property.
-	Now string `json:"now,omitempty"`
+	CurrentReplication string `json:"now,omitempty"`
 	// WeakerThanCurrent is set if the evaluated property requires fewer copies than the current
 	// default at some scope.
-	Weaker bool `json:"weaker,omitempty"`
+	WeakerThanCurrent bool `json:"weaker,omitempty"`
 	// Candidates are the read-write log servers, or the active workers, sorted by id.
 	Candidates []cluster.NodeID `json:"candidates"`
 	// Shortfalls describe the scopes that have too few failure domains, such as "1 of 2 zones".
-	Missing []string `json:"missing"`
+	Shortfalls []string `json:"missing"`
 	// WithoutLocation are the candidates that lack a location that the property requires. One such
 	// log server makes every nodeset selection fail; replica set selection skips such workers.
-	Unlocated []cluster.NodeID `json:"without_location"`
+	WithoutLocation []cluster.NodeID `json:"without_location"`
 	// Size is the number of selected nodes, or 0 if selection is impossible. TargetSize is the
 	// configured nodeset size, or 0 for automatic.
-	Size   int `json:"size"`
-	Target int `json:"target_size,omitempty"`
+	Size       int `json:"size"`
+	TargetSize int `json:"target_size,omitempty"`
 	// ExampleNodeset is a nodeset that Restate might select for one segment. Other segments may get
 	// other nodes.
-	Example []cluster.NodeID `json:"example,omitempty"`
+	ExampleNodeset []cluster.NodeID `json:"example,omitempty"`
 	// Tolerance is the worst-case fault tolerance of ExampleNodeset. It is nil if selection is
 	// impossible, and for replica sets, where any one member can lead.
-	Survives *Survival `json:"survives,omitempty"`
+	Tolerance *ToleranceByScope `json:"survives,omitempty"`
 }
 
 // ToleranceByScope is the number of simultaneous node, zone and region failures that a nodeset
 // survives in the worst case.
-type Survival struct {
+type ToleranceByScope struct {
 	Nodes   FaultTolerance  `json:"nodes"`
 	Zones   *FaultTolerance `json:"zones,omitempty"`   // nil if no member has a zone
 	Regions *FaultTolerance `json:"regions,omitempty"` // nil if no member has a region
@@ -69,21 +69,21 @@ type FaultTolerance struct {
 
 // IsPossible reports whether the property can be satisfied for logs and, if a worker is registered,
 // for partitions.
-func (r *ReplicationAnswer) Possible() bool {
+func (r *ReplicationReport) IsPossible() bool {
 	return r.Logs.Possible && (r.Partitions == nil || r.Partitions.Possible)
 }
 
 // NewReplicationReport evaluates replication as the cluster's default, assuming that the selected
 // nodes are down. The other parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes
 // if an entry of the nodes configuration is unreadable.
-func NewReplicationAnswer(
+func NewReplicationReport(
 	version string, s *snapshots.Snapshot, replication cluster.Replication, selectors []string,
-) (*ReplicationAnswer, error) {
-	down, err := analyze.NodesOf(s, selectors)
+) (*ReplicationReport, error) {
+	down, err := analyze.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
-	if err := analyze.ReadNodes(s); err != nil {
+	if err := analyze.CheckNodesReadable(s); err != nil {
 		return nil, err
 	}
 	undecided := analyze.UndecidedParts{}
@@ -95,31 +95,31 @@ func NewReplicationAnswer(
 	if partitions == nil {
 		undecided.Add("partitions", "no node has the role worker")
 	}
-	return &ReplicationAnswer{
-		Heading: analyze.NewHeading(version, s), Without: analyze.OrEmpty(down), Replication: replication.String(),
-		Logs: selectNodeset(s, replication, down), Partitions: partitions, Undecided: undecided, Gaps: analyze.GapsOf(s),
+	return &ReplicationReport{
+		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down), Replication: replication.String(),
+		Logs: selectNodeset(s, replication, down), Partitions: partitions, Undecided: undecided, Gaps: analyze.ListGaps(s),
 	}, nil
 }
 
-func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) SelectionAnswer {
-	provider := s.Logs.Replicates()
+func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) NodeSelection {
+	provider := s.Logs.ReplicatedProvider()
 	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return node.IsNodesetCandidate() && !down.Has(node.ID) })
 	target := int(provider.TargetNodesetSize)
 	selection := cluster.SelectNodeset(candidates, replication, target)
 	answer := newNodeSelection(replication, provider.Replication, candidates, selection)
-	answer.Target = target
+	answer.TargetSize = target
 	if answer.Possible {
 		nodeset := selection.Nodeset()
-		answer.Example, answer.Survives = cluster.IDs(nodeset), toleranceByScope(nodeset, replication)
+		answer.ExampleNodeset, answer.Tolerance = cluster.IDs(nodeset), toleranceByScope(nodeset, replication)
 	}
 	return answer
 }
 
-func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) *SelectionAnswer {
-	if len(s.Nodes.Registered(func(node *snapshots.Node) bool { return node.Has(cluster.RoleWorker) })) == 0 {
+func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) *NodeSelection {
+	if len(s.Nodes.Registered(func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) })) == 0 {
 		return nil
 	}
-	takes := s.Nodes.TakesPartitions()
+	takes := s.Nodes.ReplicaCandidateFilter()
 	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return takes(node) && !down.Has(node.ID) })
 	now := cluster.Replication{}
 	if s.Partitions != nil {
@@ -129,19 +129,20 @@ func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, do
 	return &answer
 }
 
-func newNodeSelection(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) SelectionAnswer {
-	answer := SelectionAnswer{
+func newNodeSelection(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) NodeSelection {
+	answer := NodeSelection{
 		Possible: chosen.Possible(), Size: chosen.Size,
-		Candidates: cluster.IDs(candidates), Missing: analyze.ShortfallWords(chosen.Missing), Unlocated: analyze.OrEmpty(chosen.Unlocated),
+		Candidates: cluster.IDs(candidates), Shortfalls: analyze.FormatShortfalls(chosen.Shortfalls),
+		WithoutLocation: analyze.OrEmpty(chosen.Unlocated),
 	}
 	if now != (cluster.Replication{}) {
-		answer.Now, answer.Weaker = now.String(), replication.Weaker(now)
+		answer.CurrentReplication, answer.WeakerThanCurrent = now.String(), replication.IsWeakerThan(now)
 	}
 	return answer
 }
 
-func toleranceByScope(nodeset []cluster.Member, replication cluster.Replication) *Survival {
-	result := &Survival{Nodes: nodeFaultTolerance(nodeset, replication)}
+func toleranceByScope(nodeset []cluster.Member, replication cluster.Replication) *ToleranceByScope {
+	result := &ToleranceByScope{Nodes: nodeFaultTolerance(nodeset, replication)}
 	checker := cluster.NewChecker(nodeset, replication)
 	losable := func(scope cluster.Scope) *FaultTolerance {
 		domains := cluster.DomainsAt(scope, nodeset)

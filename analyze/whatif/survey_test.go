@@ -45,13 +45,13 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			m.makeHealthy()
 		}
 		s := m.snapshotWithLiveness(t)
-		now := analyze.Check(s, nil, analyze.Options{}).Condition
+		now := analyze.Check(s, nil, analyze.Options{}).Health
 		if now.Service == health.Outage {
 			outages++
 		} else {
 			fine++
 		}
-		survey, err := whatif.NewSurvey("", s, rules.All(), nil)
+		survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,14 +59,14 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			t.Errorf("the survey starts from %+v, want %+v", survey.Before, now)
 		}
 		plan, err := upgrade.Evaluate("", s, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8}})
-		if err != nil && !errors.Is(err, upgrade.ErrNoAnswer) {
+		if err != nil && !errors.Is(err, upgrade.ErrUnknownRelease) {
 			t.Fatal(err)
 		}
-		if err == nil && now.Service == health.Outage && plan.Verdict != upgrade.NoGo {
+		if err == nil && now.Service == health.Outage && plan.Verdict != upgrade.VerdictNoGo {
 			t.Errorf("an upgrade may start: %s", now.Headline)
 		}
 		survives := true
-		for _, loss := range survey.Losses {
+		for _, loss := range survey.Failures {
 			w, err := whatif.NewWhatIf("", s, rules.All(), nodeSelectors(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
@@ -75,25 +75,25 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Errorf("the steps without %v are %+v", loss.Nodes, w.Before.Steps)
 			}
 			w.Before.Steps = now.Steps // ignore the additional steps that come from findings
-			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After, loss.Condition) {
-				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Condition)
+			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After, loss.Status) {
+				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Status)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot
 			// be sealed keeps working if no node attempts the seal.
 			stopped := now.Metadata.State == health.Stopped || len(now.Logs.Stopped) > 0
-			if stopped && loss.Condition.Service != health.Outage {
+			if stopped && loss.Status.Service != health.Outage {
 				t.Errorf("the loss of %v ends an outage", loss.Nodes)
 			}
 			if len(loss.Nodes) > 1 || loss.Domain != "" {
 				continue
 			}
-			survives = survives && loss.Condition.Service != health.Outage
-			r, err := whatif.NewRemovable("", s, nodeSelectors(loss.Nodes))
+			survives = survives && loss.Status.Service != health.Outage
+			r, err := whatif.NewRemovalReport("", s, nodeSelectors(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := r.Nodes[0]; loss.Condition.Service == health.Outage && got.Verdict != whatif.Blocked {
-				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, loss.Condition.Headline)
+			if got := r.Nodes[0]; loss.Status.Service == health.Outage && got.Verdict != whatif.RemovalBlocked {
+				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, loss.Status.Headline)
 			}
 		}
 		if strings.Contains(now.Headline.String(), "Any one node can be lost.") && !survives {
@@ -108,7 +108,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 // A capture may claim an unrealistically large cluster. The reports must skip the expensive
 // simulations and state that they did.
 func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
-	made := testcluster.Cluster{Nodes: 1200, Zones: 5, Logs: 6, Segments: 1, Members: 1200}
+	made := testcluster.Cluster{Nodes: 1200, Zones: 5, Logs: 6, Segments: 1, NodesetSize: 1200}
 	s, err := load.Read("made up", made.FS(), made.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
@@ -116,11 +116,11 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 	isUndecided := func(undecided []analyze.UndecidedPart, part string) bool {
 		return slices.ContainsFunc(undecided, func(u analyze.UndecidedPart) bool { return u.Part == part })
 	}
-	survey, err := whatif.NewSurvey("", s, rules.All(), nil)
-	if err != nil || survey.Tried == 3 {
-		t.Errorf("survey: %v, sets of %d tried", err, survey.Tried)
+	survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil)
+	if err != nil || survey.MaxSetSizeTried == 3 {
+		t.Errorf("survey: %v, sets of %d tried", err, survey.MaxSetSizeTried)
 	}
-	removable, err := whatif.NewRemovable("", s, nil)
+	removable, err := whatif.NewRemovalReport("", s, nil)
 	if err != nil || len(removable.Nodes) != 1200 || !isUndecided(removable.Undecided, "capacity") {
 		t.Errorf("removable: %v, undecided %+v", err, removable.Undecided)
 	}
@@ -129,13 +129,13 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 // The work budget includes nodeset sizes, because every simulated failure examines every nodeset
 // member.
 func TestSurvey_BoundsWorkForLargeNodesets(t *testing.T) {
-	made := testcluster.Cluster{Nodes: 30, Logs: 4000, Segments: 1, Members: 30}
+	made := testcluster.Cluster{Nodes: 30, Logs: 4000, Segments: 1, NodesetSize: 30}
 	s, err := load.Read("made up", made.FS(), made.MetadataFiles()[:2]...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if survey, err := whatif.NewSurvey("", s, rules.All(), nil); err != nil || len(survey.Losses) > 12 {
-		t.Errorf("%v, tried %d losses of 4,000 nodesets with 30 members", err, len(survey.Losses))
+	if survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil); err != nil || len(survey.Failures) > 12 {
+		t.Errorf("%v, tried %d losses of 4,000 nodesets with 30 members", err, len(survey.Failures))
 	}
 }
 

@@ -27,9 +27,9 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 		t.Errorf("one log names it, the other has lost its node: %+v", logs)
 	}
 	for _, ask := range []func() error{
-		func() error { _, err := whatif.NewSurvey("", s, rules.All(), nil); return err },
+		func() error { _, err := whatif.NewFailureSurvey("", s, rules.All(), nil); return err },
 		func() error {
-			_, err := whatif.NewReplicationAnswer("", s, cluster.Replication{Node: 2}, nil)
+			_, err := whatif.NewReplicationReport("", s, cluster.Replication{Node: 2}, nil)
 			return err
 		},
 		func() error { _, err := whatif.NewWhatIf("", s, rules.All(), []string{"zone:eu.a"}); return err },
@@ -38,17 +38,18 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	}
-	r, err := whatif.NewRemovable("", s, nil)
+	r, err := whatif.NewRemovalReport("", s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, node := range r.Nodes {
-		if node.Verdict == whatif.Safe ||
-			node.Node == 3 && (node.Verdict != whatif.NotKnown || node.Restatectl.Accepts != nil || len(node.Blockers) == 0) {
+		if node.Verdict == whatif.RemovalSafe ||
+			node.Node == 3 && (node.Verdict != whatif.RemovalUndecided || node.Restatectl.Accepts != nil || len(node.Blockers) == 0) {
 			t.Errorf("%+v", node)
 		}
 		for _, b := range node.Blockers {
-			if b.Kind == whatif.BlockedByRole || b.Kind == whatif.BlockedByLogCapacity || b.Kind == whatif.BlockedByPartitionCapacity {
+			if b.Kind == whatif.BlockedByLastOfRole || b.Kind == whatif.BlockedByLogCapacity ||
+				b.Kind == whatif.BlockedByPartitionCapacity {
 				t.Errorf("%s: %s depends on N3", node.Node, b.Message)
 			}
 		}
@@ -71,7 +72,7 @@ func TestReports_TruncatedNodesConfiguration(t *testing.T) {
 	if _, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"}); !errors.Is(err, analyze.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := whatif.NewRemovable("", s, nil); !errors.Is(err, analyze.ErrNoNodes) {
+	if _, err := whatif.NewRemovalReport("", s, nil); !errors.Is(err, analyze.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -20,20 +20,20 @@ import (
 
 // A WhatIf compares the status of a captured cluster with its status after additional nodes fail.
 type WhatIf struct {
-	analyze.Heading
+	analyze.Header
 	// AssumedDown are the selected nodes, in ascending order.
-	Without []cluster.NodeID `json:"without"`
+	AssumedDown []cluster.NodeID `json:"without"`
 	// Before is the status as captured. Its steps also include the fixes that the selected nodes
 	// need before they can be restarted.
 	Before *remediation.Diagnosis `json:"before"`
 	After  *remediation.Diagnosis `json:"after"`
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
-	Pauses []cluster.PartitionID `json:"pauses,omitempty"`
+	PausedPartitions []cluster.PartitionID `json:"pauses,omitempty"`
 	// Bootstraps state how each partition could be rebuilt if all partition stores, and nothing
 	// else, were lost.
-	FreshStarts []health.Bootstrap `json:"fresh_starts"`
-	Gaps        []analyze.Gap      `json:"gaps"`
+	Bootstraps []health.Bootstrap `json:"fresh_starts"`
+	Gaps       []analyze.Gap      `json:"gaps"`
 }
 
 // NewWhatIf simulates the failure of the selected nodes. Each selector is a node id ("N3"), a node
@@ -43,19 +43,19 @@ type WhatIf struct {
 // It returns analyze.ErrNoNodes if the nodes configuration is missing or incomplete, and an error
 // that lists the selectors that match no node.
 func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
-	down, err := analyze.NodesOf(s, selectors)
+	down, err := analyze.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
 	evidence := sim.NewEvidence(s)
 	w := &WhatIf{
-		Heading: analyze.NewHeading(version, s), Without: analyze.OrEmpty(down),
+		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),
 		Before: remediation.DiagnoseEvidence(evidence), After: remediation.DiagnoseEvidence(evidence, down...),
-		FreshStarts: health.Bootstraps(evidence), Gaps: analyze.GapsOf(s),
+		Bootstraps: health.Bootstraps(evidence), Gaps: analyze.ListGaps(s),
 	}
 	for _, epoch := range s.EffectiveMetadata().Epochs {
 		if len(down) > 1 && epoch.Current != nil && len(epoch.Current.ReplicaSet) > 1 && isSuperset(down, epoch.Current.ReplicaSet) {
-			w.Pauses = append(w.Pauses, epoch.Partition)
+			w.PausedPartitions = append(w.PausedPartitions, epoch.Partition)
 		}
 	}
 	if len(down) > 0 {
@@ -67,8 +67,8 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 // CausesOutage reports whether the cluster has an outage without the selected nodes. An undecided
 // status counts too if one of the nodes is known to be critical or the cluster already had an
 // outage.
-func (w *WhatIf) Stops() bool {
-	needed := w.Before.Service == health.Outage || slices.ContainsFunc(w.Without, w.Before.IsCritical)
+func (w *WhatIf) CausesOutage() bool {
+	needed := w.Before.Service == health.Outage || slices.ContainsFunc(w.AssumedDown, w.Before.IsCritical)
 	return w.After.Service == health.Outage || w.After.Service == health.UndecidedService && needed
 }
 
@@ -77,8 +77,8 @@ func (w *WhatIf) Stops() bool {
 func restartPrerequisites(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf) (steps []remediation.Step) {
 	var seenWarnings []message.Message
 	for _, f := range analyze.Check(s, checks, analyze.Options{}).Findings {
-		warning := f.NoRestart()
-		aboutOtherNode := f.Subject.Node != nil && !slices.Contains(w.Without, *f.Subject.Node)
+		warning := f.RestartWarning()
+		aboutOtherNode := f.Subject.Node != nil && !slices.Contains(w.AssumedDown, *f.Subject.Node)
 		if warning == nil || slices.ContainsFunc(seenWarnings, warning.Equal) || aboutOtherNode ||
 			slices.ContainsFunc(w.Before.Steps, func(step remediation.Step) bool { return step.Command.Equal(f.Steps[0].Command) }) {
 			continue
@@ -93,34 +93,34 @@ func restartPrerequisites(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf)
 
 // HasUndecidedParts reports whether the capture leaves the availability of the metadata store, or
 // of any log or partition, undecided.
-func LeavesOpen(c *remediation.Diagnosis) bool {
+func HasUndecidedParts(c *remediation.Diagnosis) bool {
 	return c.Service == health.UndecidedService || c.Metadata.State == health.Undecided ||
 		c.Logs.Total == 0 || len(c.Logs.Undecided) > 0 || c.Partitions.Total == 0 || len(c.Partitions.Undecided) > 0
 }
 
 // A FailureSurvey lists which further node, zone and region failures a captured cluster survives.
-type Survey struct {
-	analyze.Heading
+type FailureSurvey struct {
+	analyze.Header
 	// AssumedDown are the nodes that are assumed to have failed before each simulated failure.
-	Without []cluster.NodeID       `json:"without"`
-	Before  *remediation.Diagnosis `json:"before"`
+	AssumedDown []cluster.NodeID       `json:"without"`
+	Before      *remediation.Diagnosis `json:"before"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
 	// A set is skipped if one of its subsets already causes an outage.
-	Losses []Loss `json:"losses"`
+	Failures []FailureCase `json:"losses"`
 	// MaxSetSizeTried is the largest size for which all sets of nodes were tried: 3, or less in
 	// small and in very large clusters.
-	Tried int `json:"largest_sets_tried"`
+	MaxSetSizeTried int `json:"largest_sets_tried"`
 	// Bootstraps has the same meaning as WhatIf.Bootstraps.
-	FreshStarts []health.Bootstrap `json:"fresh_starts"`
-	Gaps        []analyze.Gap      `json:"gaps"`
+	Bootstraps []health.Bootstrap `json:"fresh_starts"`
+	Gaps       []analyze.Gap      `json:"gaps"`
 }
 
 // A FailureCase is the simulated status of a cluster after some of its live nodes fail.
-type Loss struct {
+type FailureCase struct {
 	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
-	Domain    string                 `json:"domain,omitempty"`
-	Nodes     []cluster.NodeID       `json:"nodes"`
-	Condition *remediation.Diagnosis `json:"condition"`
+	Domain string                 `json:"domain,omitempty"`
+	Nodes  []cluster.NodeID       `json:"nodes"`
+	Status *remediation.Diagnosis `json:"condition"`
 }
 
 // surveyWorkBudget limits the number of simulated failures multiplied by the size of the cluster.
@@ -130,23 +130,23 @@ const surveyWorkBudget = 1_500_000
 // NewFailureSurvey simulates node, zone and region failures on top of the failure of the selected
 // nodes. The parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes if an entry of
 // the nodes configuration is unreadable.
-func NewSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*Survey, error) {
+func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*FailureSurvey, error) {
 	base, err := NewWhatIf(version, s, checks, selectors)
 	if err != nil {
 		return nil, err
 	}
-	if err := analyze.ReadNodes(s); err != nil {
+	if err := analyze.CheckNodesReadable(s); err != nil {
 		return nil, err
 	}
-	v := &Survey{
-		Heading:     base.Heading,
-		Without:     base.Without,
+	v := &FailureSurvey{
+		Header:      base.Header,
+		AssumedDown: base.AssumedDown,
 		Before:      base.After,
-		Losses:      []Loss{},
-		FreshStarts: base.FreshStarts,
+		Failures:    []FailureCase{},
+		Bootstraps:  base.Bootstraps,
 		Gaps:        base.Gaps,
 	}
-	living := analyze.LivingNodes(s, v.Before)
+	living := analyze.ResponsiveNodes(s, v.Before)
 	work := 1 + len(living) + v.Before.Logs.Total + v.Before.Partitions.Total
 	for log := range s.EffectiveMetadata().Logs.All() {
 		if tail := log.Tail(); tail != nil && tail.Placement != nil {
@@ -156,19 +156,19 @@ func NewSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 	budget := surveyWorkBudget / work
 	var fatal []analyze.NodeList
 	try := func(domain string, nodes analyze.NodeList) {
-		after := remediation.DiagnoseEvidence(v.Before.Evidence(), slices.Concat(v.Without, nodes)...)
-		v.Losses = append(v.Losses, Loss{Domain: domain, Nodes: nodes, Condition: after})
+		after := remediation.DiagnoseEvidence(v.Before.Evidence(), slices.Concat(v.AssumedDown, nodes)...)
+		v.Failures = append(v.Failures, FailureCase{Domain: domain, Nodes: nodes, Status: after})
 		if after.Service == health.Outage && domain == "" {
 			fatal = append(fatal, nodes)
 		}
 	}
-	for sets := 1; v.Tried < min(maxFailureSetSize, len(living)); v.Tried++ {
-		sets = sets * (len(living) - v.Tried) / (v.Tried + 1)
+	for sets := 1; v.MaxSetSizeTried < min(maxFailureSetSize, len(living)); v.MaxSetSizeTried++ {
+		sets = sets * (len(living) - v.MaxSetSizeTried) / (v.MaxSetSizeTried + 1)
 		budget -= sets
 		if budget < 0 {
 			break
 		}
-		for set := range subsets(living, v.Tried+1) {
+		for set := range subsets(living, v.MaxSetSizeTried+1) {
 			if !slices.ContainsFunc(fatal, func(smaller analyze.NodeList) bool { return isSuperset(set, smaller) }) {
 				try("", set)
 			}

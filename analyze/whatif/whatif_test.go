@@ -54,7 +54,7 @@ func TestWhatIf_ResolvesSelectors(t *testing.T) {
 		if err != nil {
 			got = "error: " + err.Error()
 		} else {
-			got = strings.Join(nodeSelectors(w.Without), " ")
+			got = strings.Join(nodeSelectors(w.AssumedDown), " ")
 		}
 		if got != example.want {
 			t.Errorf("%q: got %s\nwant %s", example.words, got, example.want)
@@ -82,11 +82,11 @@ func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
 	if _, err := without(t, "nodes_config.json"); !errors.Is(err, analyze.ErrNoNodes) {
 		t.Errorf("without nodes: %v", err)
 	}
-	if w, err := without(t); err != nil || whatif.LeavesOpen(w.After) {
+	if w, err := without(t); err != nil || whatif.HasUndecidedParts(w.After) {
 		t.Errorf("complete: %v, %+v", err, w)
 	}
 	for _, name := range []string{"bifrost_config.json", "partition_table.json"} {
-		if w, err := without(t, name); err != nil || !whatif.LeavesOpen(w.After) {
+		if w, err := without(t, name); err != nil || !whatif.HasUndecidedParts(w.After) {
 			t.Errorf("without %s: %v, %+v", name, err, w)
 		}
 	}
@@ -137,17 +137,29 @@ func TestReplication_SmallCluster(t *testing.T) {
 		logs, partitions     bool
 		size                 int
 		missing              string
-		survives             whatif.Survival
+		survives             whatif.ToleranceByScope
 	}{
-		{replication: "1", logs: true, partitions: true, size: 2, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 1}}},
+		{
+			replication: "1",
+			logs:        true,
+			partitions:  true,
+			size:        2,
+			survives:    whatif.ToleranceByScope{Nodes: whatif.FaultTolerance{Writes: 1}},
+		},
 		{
 			replication: "2",
 			logs:        true,
 			partitions:  true,
 			size:        3,
-			survives:    whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 1, Sealing: 1}},
+			survives:    whatif.ToleranceByScope{Nodes: whatif.FaultTolerance{Writes: 1, Sealing: 1}},
 		},
-		{replication: "3", logs: true, partitions: true, size: 3, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Sealing: 2}}},
+		{
+			replication: "3",
+			logs:        true,
+			partitions:  true,
+			size:        3,
+			survives:    whatif.ToleranceByScope{Nodes: whatif.FaultTolerance{Sealing: 2}},
+		},
 		{replication: "4", missing: "3 of 4 nodes"},
 		{replication: "3", without: "N2", missing: "2 of 3 nodes"},
 		{
@@ -155,7 +167,7 @@ func TestReplication_SmallCluster(t *testing.T) {
 			logs:        true,
 			partitions:  true,
 			size:        3,
-			survives:    whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 0, Sealing: 1}},
+			survives:    whatif.ToleranceByScope{Nodes: whatif.FaultTolerance{Writes: 0, Sealing: 1}},
 		},
 		{replication: "{zone: 2}", without: "N3", missing: "1 of 2 zones"},
 		{replication: "{zone: 3}", missing: "2 of 3 zones"},
@@ -165,14 +177,14 @@ func TestReplication_SmallCluster(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := whatif.NewReplicationAnswer("", smallCluster().snapshot(t), replication, strings.Fields(example.without))
+		answer, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), replication, strings.Fields(example.without))
 		if err != nil {
 			t.Fatal(err)
 		}
 		logs := answer.Logs
 		if logs.Possible != example.logs || answer.Partitions.Possible != example.partitions || logs.Size != example.size ||
-			strings.Join(logs.Missing, ", ") != example.missing ||
-			logs.Possible && logs.Survives.Nodes != example.survives.Nodes || len(logs.Example) != logs.Size {
+			strings.Join(logs.Shortfalls, ", ") != example.missing ||
+			logs.Possible && logs.Tolerance.Nodes != example.survives.Nodes || len(logs.ExampleNodeset) != logs.Size {
 			t.Errorf("%+v:\n got %+v\n and %+v", example, logs, answer.Partitions)
 		}
 	}
@@ -198,14 +210,14 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 			r.Region = uint8(rapid.IntRange(1, int(max(1, min(r.Node, r.Zone)))).Draw(t, "region"))
 		}
 		s := m.snapshot(t)
-		answer, err := whatif.NewReplicationAnswer("", s, r, nil)
+		answer, err := whatif.NewReplicationReport("", s, r, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !answer.Logs.Possible {
 			return
 		}
-		ids := answer.Logs.Example
+		ids := answer.Logs.ExampleNodeset
 		var members []cluster.Member
 		for _, id := range ids {
 			members = append(members, s.Nodes.Member(id))
@@ -226,8 +238,8 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 		if writes < 0 {
 			return
 		}
-		if got := answer.Logs.Survives.Nodes; got.Writes != writes || got.Sealing != seals {
-			t.Errorf("%v of %v: got %+v, want writes %d, sealing %d", r, answer.Logs.Example, got, writes, seals)
+		if got := answer.Logs.Tolerance.Nodes; got.Writes != writes || got.Sealing != seals {
+			t.Errorf("%v of %v: got %+v, want writes %d, sealing %d", r, answer.Logs.ExampleNodeset, got, writes, seals)
 		}
 	})
 }

@@ -45,7 +45,7 @@ func (p *Problem) Error() string {
 	if p.Line > 0 {
 		position = fmt.Sprintf(":%d:%d", p.Line, p.Column)
 	}
-	return format.Clean(text.Untrusted(p.File).String() + position + ": " + p.Message)
+	return format.Sanitize(text.Untrusted(p.File).String() + position + ": " + p.Message)
 }
 
 func newDecodeProblem(file string, err error) *Problem {

@@ -84,7 +84,7 @@ func (a *Suppressor) Apply(result *analyze.Result) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	result.Suppress(func(f *lint.Finding) *lint.Suppression {
-		entity := f.Subject.Entity()
+		entity := f.Subject.Key()
 		var active *trackedSuppression
 		var expired []*trackedSuppression
 		for _, e := range a.entries {
@@ -119,7 +119,7 @@ func (a *Suppressor) Apply(result *analyze.Result) {
 }
 
 // isDecided reports whether a rule reached a conclusion, which includes being not applicable.
-func isDecided(state analyze.State) bool {
+func isDecided(state analyze.OutcomeState) bool {
 	return state != analyze.Undecided && state != analyze.Crashed
 }
 
@@ -135,7 +135,7 @@ func (a *Suppressor) MarkUnreadable(capture string) {
 
 // Remarks returns a remark for each expired entry, and for each entry that matched no finding
 // although all rules that it covers were decided. Call it after the last Apply.
-func (a *Suppressor) Remarks() (remarks []analyze.Remark) {
+func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, e := range a.entries {
 		kind, what := analyze.ExpiredEntry, "matches nothing in what was checked"
 		switch {
@@ -143,13 +143,13 @@ func (a *Suppressor) Remarks() (remarks []analyze.Remark) {
 			what = fmt.Sprintf("expired on %s, and matches nothing any more", e.Expires)
 		case e.expired:
 			what = fmt.Sprintf("expired on %s, and %s again", e.Expires,
-				wording.Counted(e.reactivatedFindings, "finding", "counts", "count"))
+				wording.CountWithVerb(e.reactivatedFindings, "finding", "counts", "count"))
 		case e.matchedFindings > 0 || !e.captureChecked || e.inconclusive:
 			continue
 		default:
 			kind = analyze.UnusedEntry
 		}
-		remark := analyze.NewRemark(kind, a.file.Name)
+		remark := analyze.NewConfigNotice(kind, a.file.Name)
 		remark.Line, remark.Entry = e.line, e.Rule+"@"+e.Entity
 		remark.Message = fmt.Sprintf("the suppression of %s at %s %s", e.Rule, e.Entity, what)
 		remarks = append(remarks, remark)

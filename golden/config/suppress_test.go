@@ -119,10 +119,10 @@ func newFinding(rule string, segment uint32, node string) lint.Finding {
 	if id, err := cluster.ParseNodeID(node); err == nil {
 		subject.Node = &id
 	}
-	return lint.Finding{Rule: rule, Severity: lint.Warning, Subject: subject, Fingerprint: rule + "@" + subject.Entity()}
+	return lint.Finding{Rule: rule, Severity: lint.Warning, Subject: subject, Fingerprint: rule + "@" + subject.Key()}
 }
 
-func newResult(name string, state analyze.State, findings ...lint.Finding) *analyze.Result {
+func newResult(name string, state analyze.OutcomeState, findings ...lint.Finding) *analyze.Result {
 	r := &analyze.Result{Name: text.Untrusted(name), Findings: findings}
 	for _, rule := range rules.All() {
 		o := analyze.Outcome{Rule: rule.ID, State: state}
@@ -233,7 +233,7 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 - {rule: "*", entity: "**/segment/1/**", snapshot: "s*", reason: b}
 - {rule: trim-gap, entity: "**", reason: c}
 `)
-	states := rapid.SampledFrom([]analyze.State{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
+	states := rapid.SampledFrom([]analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 4).Draw(t, "snapshots")
 		var checked []func() *analyze.Result

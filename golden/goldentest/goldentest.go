@@ -66,7 +66,7 @@ func describeMismatch(v *golden.Verdict) string {
 	if v.Problem != "" {
 		return v.Problem
 	}
-	text := format.Text{}.Of(format.Difference(v.Difference.Difference))
+	text := format.TextOptions{}.Render(format.Difference(v.Difference.Difference))
 	for _, fact := range v.AddedFacts {
 		text += "not in the golden: " + fact + "\n"
 	}

@@ -97,7 +97,15 @@ func BenchmarkCaptures(b *testing.B) {
 func BenchmarkLargeLogs(b *testing.B) {
 	for _, shape := range []struct{ kept, faults int }{{5, 0}, {1, 0}, {5, 1000}} {
 		b.Run(fmt.Sprintf("kept=%d,faults=%d", shape.kept, shape.faults), func(b *testing.B) {
-			c := testcluster.Cluster{Nodes: 24, Zones: 3, Logs: 6400, Segments: 49, Members: 9, Kept: shape.kept, Unknown: shape.faults}
+			c := testcluster.Cluster{
+				Nodes:               24,
+				Zones:               3,
+				Logs:                6400,
+				Segments:            49,
+				NodesetSize:         9,
+				SegmentsPerNodeset:  shape.kept,
+				UnknownNodeSegments: shape.faults,
+			}
 			dir := b.TempDir()
 			for name, text := range map[string][]byte{"bifrost_config.json": c.LogsConfig(), "nodes_config.json": c.NodesConfig()} {
 				if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
@@ -115,8 +123,8 @@ func BenchmarkLargeLogs(b *testing.B) {
 // The budget is twice the time of checking both captures.
 func BenchmarkDiff(b *testing.B) {
 	for name, cluster := range map[string]testcluster.Cluster{
-		"partitions=512": {Nodes: 24, Zones: 3, Logs: 512, Members: 9},
-		"logs=100MB":     {Nodes: 24, Zones: 3, Logs: 6400, Segments: 49, Members: 9, Kept: 5},
+		"partitions=512": {Nodes: 24, Zones: 3, Logs: 512, NodesetSize: 9},
+		"logs=100MB":     {Nodes: 24, Zones: 3, Logs: 6400, Segments: 49, NodesetSize: 9, SegmentsPerNodeset: 5},
 	} {
 		b.Run(name, func(b *testing.B) {
 			dir := b.TempDir()

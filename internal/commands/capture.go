@@ -39,13 +39,13 @@ func captureCommand() commandSpec {
 		var calls strings.Builder
 		for _, files := range captureFileFlags {
 			for _, name := range c.StringSlice(files.name) {
-				calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellWord(format.Clean(name)) + "\n")
+				calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellQuote(format.Sanitize(name)) + "\n")
 			}
 		}
 		// a single pass, so a flag value is never taken for a placeholder
 		c.print(strings.NewReplacer(
-			"address=''\n", "address="+wording.ShellWord(format.Clean(c.String("address")))+"\n",
-			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.PlainSettings(), " "), 73), "\n")+"'\n",
+			"address=''\n", "address="+wording.ShellQuote(format.Sanitize(c.String("address")))+"\n",
+			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",
 			"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
 		).Replace(captureScript))
 		return nil

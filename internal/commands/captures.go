@@ -56,7 +56,7 @@ func countStdinArguments(arguments []string) (n int) {
 }
 
 // findArgumentCaptures validates the positional arguments and passes them to findCaptures.
-func (c *invocation) findArgumentCaptures() ([]analyze.Failure, error) {
+func (c *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
 	arguments, err := c.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
@@ -66,14 +66,14 @@ func (c *invocation) findArgumentCaptures() ([]analyze.Failure, error) {
 
 // findCaptures appends the captures that arguments name to c.inputs. It prints an error for each
 // path that cannot be used, and returns those paths, as the user typed them, as failures.
-func (c *invocation) findCaptures(arguments ...string) (failures []analyze.Failure) {
-	captures, err := load.FindWith(c.Stdin, arguments...)
+func (c *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure) {
+	captures, err := load.FindWithStdin(c.Stdin, arguments...)
 	c.inputs = append(c.inputs, captures...)
 	for _, problem := range splitErrors(err) {
 		c.reportIOError(problem)
-		failure := analyze.Failure{Capture: ".", Reason: problem.Error()}
+		failure := analyze.CaptureFailure{Capture: ".", Reason: problem.Error()}
 		if pathErr, ok := errors.AsType[*load.PathError](problem); ok {
-			failure = analyze.Failure{Capture: text.Untrusted(pathErr.Name()), Path: pathErr.Path, Reason: pathErr.Err.Error()}
+			failure = analyze.CaptureFailure{Capture: text.Untrusted(pathErr.Name()), Path: pathErr.Path, Reason: pathErr.Err.Error()}
 		}
 		failures = append(failures, failure)
 	}
@@ -123,7 +123,7 @@ func (c *invocation) loadCapture(argument, expectedCount string) (*snapshots.Sna
 func analysisError(s *snapshots.Snapshot, flag string, err error) error {
 	text := formatMessage("%s: %v", s.Name, err)
 	switch {
-	case errors.Is(err, analyze.ErrNoNodes), errors.Is(err, upgrade.ErrNoAnswer), errors.Is(err, recovery.ErrNoRecovery):
+	case errors.Is(err, analyze.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease), errors.Is(err, recovery.ErrNoRecovery):
 		return errors.New(text)
 	case flag != "":
 		return usageErrorf("%s: %s", flag, text)
@@ -136,7 +136,7 @@ func analysisError(s *snapshots.Snapshot, flag string, err error) error {
 type captureOutcome[T any] struct {
 	value   T
 	err     error
-	failure *analyze.Failure
+	failure *analyze.CaptureFailure
 }
 
 // processCapture reads a capture and calls process on it. It recovers from a panic and returns it
@@ -144,13 +144,17 @@ type captureOutcome[T any] struct {
 func processCapture[T any](capture load.Capture, process func(load.Capture, *snapshots.Snapshot) (T, error)) (o captureOutcome[T]) {
 	defer func() {
 		if problem := recover(); problem != nil {
-			o.failure = &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: cmp.Or(fmt.Sprint(problem), "panic"), Crashed: true}
+			o.failure = &analyze.CaptureFailure{
+				Capture: text.Untrusted(capture.Name),
+				Reason:  cmp.Or(fmt.Sprint(problem), "panic"),
+				Crashed: true,
+			}
 		}
 	}()
 	s, err := capture.Read()
 	if err != nil {
 		err = s.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(s.Observations))
-		return captureOutcome[T]{failure: &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
+		return captureOutcome[T]{failure: &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
 	}
 	o.value, o.err = process(capture, s)
 	return o
@@ -188,7 +192,7 @@ func processCaptures[T any](
 			pending[i] = nil
 			if f := o.failure; f != nil && f.Crashed {
 				c.raiseExitCode(exitCrashed)
-				c.printError("%s: internal error, please report it: %s", f.Capture, format.Clean(f.Reason))
+				c.printError("%s: internal error, please report it: %s", f.Capture, format.Sanitize(f.Reason))
 			} else if f != nil {
 				c.reportIOError(fmt.Errorf("%s: %s", f.Capture, f.Reason))
 			}

@@ -23,7 +23,7 @@ func Run(arguments []string, env Environment) (code int) {
 	c := newInvocation(env)
 	defer func() {
 		if problem := recover(); problem != nil {
-			c.printError("internal error, please report it: %s", format.Clean(fmt.Sprint(problem)))
+			c.printError("internal error, please report it: %s", format.Sanitize(fmt.Sprint(problem)))
 			code = int(exitCrashed)
 		}
 	}()

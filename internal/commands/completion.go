@@ -50,7 +50,7 @@ func printCompletions(c *cli.Context, words []string) {
 	case last == "-" || (last == c.Command.Name || last == "help") && c.Command.Subcommands != nil:
 		cli.DefaultCompleteWithFlags(c.Command)(c)
 	case c.Command.Name == "explain":
-		candidates = ruleCompletions(slices.Concat(rules.All(), upgrade.Gates()))
+		candidates = ruleCompletions(slices.Concat(rules.All(), upgrade.GateRules()))
 	case last == "completion":
 		candidates = supportedShells
 	}

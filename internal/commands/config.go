@@ -81,6 +81,6 @@ func runConfigShow(c *invocation) error {
 	if c.String("format") == "json" {
 		return format.EncodeJSON(c.stdout, map[string]any{"configurations": all})
 	}
-	c.print(wording.Joined(all, "\n"))
+	c.print(wording.Join(all, "\n"))
 	return nil
 }

@@ -40,7 +40,7 @@ func runDescribe(c *invocation) error {
 		return analysisError(s, "", err)
 	}
 	if c.String("format") == "json" {
-		if err := description.Hash(); err != nil {
+		if err := description.HashSources(); err != nil {
 			return err
 		}
 	}
@@ -49,8 +49,8 @@ func runDescribe(c *invocation) error {
 
 // parseDescribeView returns the sections that the flags and the optional LOGLET argument select.
 // The default is nodes, logs, partitions and services.
-func parseDescribeView(c *invocation) (analyze.View, error) {
-	view := analyze.View{
+func parseDescribeView(c *invocation) (analyze.DescribeOptions, error) {
+	view := analyze.DescribeOptions{
 		Nodes:      c.Bool("nodes"),
 		Logs:       c.Bool("logs"),
 		Partitions: c.Bool("partitions"),
@@ -78,8 +78,8 @@ func parseDescribeView(c *invocation) (analyze.View, error) {
 		}
 		view.Log = new(cluster.LogID(n))
 	}
-	if view == (analyze.View{}) {
-		view = analyze.View{Nodes: true, Logs: true, Partitions: true, Services: true}
+	if view == (analyze.DescribeOptions{}) {
+		view = analyze.DescribeOptions{Nodes: true, Logs: true, Partitions: true, Services: true}
 	}
 	return view, nil
 }

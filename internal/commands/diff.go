@@ -26,7 +26,7 @@ func runDiff(c *invocation) error {
 		return err
 	}
 	d := statediff.NewDiff(Version, before, after)
-	c.raiseExitCodeIf(d.Any(), exitFindings)
+	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
 	return c.writeAnswer(format.Diff(d))
 }
 
@@ -42,6 +42,6 @@ func checkDiffInput(c *invocation, argument string) (*analyze.Result, error) {
 		return nil, err
 	}
 	result := checker.check(s)
-	c.reportIOError(result.Locate())
+	c.reportIOError(result.ResolvePositions())
 	return result, nil
 }

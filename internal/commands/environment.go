@@ -125,7 +125,7 @@ func formatMessage(text string, args ...any) string {
 	filled := slices.Clone(args)
 	for i, arg := range args {
 		if err, ok := arg.(error); ok {
-			filled[i] = format.Clean(err.Error())
+			filled[i] = format.Sanitize(err.Error())
 		}
 	}
 	return fmt.Sprintf(text, filled...)

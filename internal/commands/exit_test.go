@@ -38,29 +38,29 @@ func TestWorstExitCode(t *testing.T) {
 }
 
 func TestExitCodeFor_Findings(t *testing.T) {
-	outcome := func(state analyze.State) analyze.Outcome { return analyze.Outcome{Rule: "r", State: state} }
+	outcome := func(state analyze.OutcomeState) analyze.Outcome { return analyze.Outcome{Rule: "r", State: state} }
 	tests := []struct {
 		name            string
 		failOn          lint.Severity
 		requireComplete bool
 		// highest unsuppressed severity; a suppressed error is always present
 		worst  lint.Severity
-		states []analyze.State
+		states []analyze.OutcomeState
 		want   exitCode
 	}{
-		{"nothing", lint.Note, true, 0, []analyze.State{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, exitOK},
+		{"nothing", lint.Note, true, 0, []analyze.OutcomeState{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, exitOK},
 		{"below the threshold", lint.Error, false, lint.Warning, nil, exitOK},
 		{"at the threshold", lint.Warning, false, lint.Warning, nil, exitFindings},
 		{"above the threshold", lint.Note, false, lint.Error, nil, exitFindings},
 		{"never", severityNever, false, lint.Error, nil, exitOK},
-		{"undecided", lint.Error, false, 0, []analyze.State{analyze.Undecided}, exitOK},
-		{"undecided where all is required", lint.Error, true, lint.Error, []analyze.State{analyze.Undecided}, exitUnreadable},
-		{"crashed", severityNever, true, lint.Error, []analyze.State{analyze.Undecided, analyze.Crashed}, exitCrashed},
+		{"undecided", lint.Error, false, 0, []analyze.OutcomeState{analyze.Undecided}, exitOK},
+		{"undecided where all is required", lint.Error, true, lint.Error, []analyze.OutcomeState{analyze.Undecided}, exitUnreadable},
+		{"crashed", severityNever, true, lint.Error, []analyze.OutcomeState{analyze.Undecided, analyze.Crashed}, exitCrashed},
 	}
 	for _, test := range tests {
 		result := &analyze.Result{
-			Condition: &remediation.Diagnosis{},
-			Findings:  []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}},
+			Health:   &remediation.Diagnosis{},
+			Findings: []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}},
 		}
 		if test.worst > 0 {
 			result.Findings = append(result.Findings, lint.Finding{Severity: test.worst})
@@ -89,7 +89,7 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 		{health.UndecidedService, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnreadable},
 		{health.Outage, health.UndecidedData, thresholds{failOn: lint.Error, requireComplete: true}, exitUnreadable},
 	} {
-		result := &analyze.Result{Condition: &remediation.Diagnosis{Status: health.Status{Service: test.service, Data: test.data}}}
+		result := &analyze.Result{Health: &remediation.Diagnosis{Status: health.Status{Service: test.service, Data: test.data}}}
 		if got := test.t.exitCodeFor(result); got != test.want {
 			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
 		}

@@ -74,7 +74,7 @@ func runExport(c *invocation) error {
 		}
 	}
 	for _, gap := range s.Gaps {
-		if gap.Source != "" && !gap.Null && (gap.Kind == "" || gap.Kind.Stored()) {
+		if gap.Source != "" && !gap.KeyNotFound && (gap.Kind == "" || gap.Kind.IsStored()) {
 			c.reportIOError(errors.New(gap.String()))
 		}
 	}
@@ -89,7 +89,7 @@ func documentsToExport(s *snapshots.Snapshot) map[string]*documents.Document {
 		// Keys that are absent from a copied store were never queried, so they are not exported as
 		// null. The schema registry is the exception.
 		stored := slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return s.StoreName(store) == gap.Source })
-		if gap.Null && gap.Key != "" && (gap.Kind == documents.SchemaRegistry || !stored) {
+		if gap.KeyNotFound && gap.Key != "" && (gap.Kind == documents.SchemaRegistry || !stored) {
 			files[gap.Key+".json"] = nil
 		}
 	}
@@ -97,7 +97,7 @@ func documentsToExport(s *snapshots.Snapshot) map[string]*documents.Document {
 		switch {
 		case d.Kind == documents.RuleBook, d.Kind == documents.SchemaRegistry && s.CompactSchema:
 			files[d.Key()+".decoded.json"] = d
-		case d.Kind.Stored():
+		case d.Kind.IsStored():
 			files[d.Key()+".json"] = d
 		}
 	}
@@ -112,7 +112,7 @@ func exportDocument(root *os.Root, name string, d *documents.Document) error {
 			return errors.New("it could not be read as a whole")
 		}
 		text.Reset()
-		if err := load.Print(text, d); err != nil {
+		if err := load.PrintDocument(text, d); err != nil {
 			return err
 		}
 	}

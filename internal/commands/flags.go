@@ -87,16 +87,16 @@ func findFlag(command *cli.Command, argument string) cli.DocGenerationFlag {
 
 // textStyle returns the settings of the text format (colors, width, verbosity), derived from the
 // flags, the environment variables and the terminal.
-func (c *invocation) textStyle() format.Text {
-	text := format.Text{All: c.Bool("all"), ShowSuppressed: c.Bool("show-suppressed")}
+func (c *invocation) textStyle() format.TextOptions {
+	text := format.TextOptions{ShowAll: c.Bool("all"), ShowSuppressed: c.Bool("show-suppressed")}
 	switch when, force := c.String("color"), c.Getenv("FORCE_COLOR"); {
 	case when == "always":
-		text.Palette.On = true
+		text.Palette.Enabled = true
 	case when == "never" || c.Getenv("NO_COLOR") != "":
 	case force != "":
-		text.Palette.On = force != "0"
+		text.Palette.Enabled = force != "0"
 	default:
-		text.Palette.On = c.Getenv("TERM") != "dumb" && isTerminal(c.Stdout)
+		text.Palette.Enabled = c.Getenv("TERM") != "dumb" && isTerminal(c.Stdout)
 	}
 	if isTerminal(c.Stdout) {
 		text.Width, _, _ = term.GetSize(int(c.Stdout.(*os.File).Fd())) // 0 if the width is unknown

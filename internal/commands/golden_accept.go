@@ -64,7 +64,7 @@ func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
 	var current analyze.Result
 	isNew := make(map[string]bool)
 	for _, c := range verdict.Findings {
-		if c.Kind != statediff.Gone && c.Kind != statediff.Unseen {
+		if c.Kind != statediff.FindingResolved && c.Kind != statediff.FindingUndecided {
 			current.Findings = append(current.Findings, *c.Finding)
 			isNew[c.Fingerprint] = verdict.IsNewError(c)
 		}

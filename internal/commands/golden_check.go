@@ -13,7 +13,7 @@ import (
 
 func goldenCheckCommand() commandSpec {
 	formats := slices.DeleteFunc(format.Formats(), func(f format.Format) bool {
-		return f.Name != "text" && f.Name != "json" && format.VerdictFormats[f.Name] == nil
+		return f.Name != "text" && f.Name != "json" && format.GoldenResultFormats[f.Name] == nil
 	})
 	flags := goldenFlags("compare", "write the reports that differ to `DIR`", formatFlags(formats, allFlag())...)
 	return commandSpec{name: "check", argsUsage: "CAPTURE...", flags: flags, run: goldenAction(false, runGoldenCheck)}
@@ -26,10 +26,10 @@ func runGoldenCheck(run *goldenRun) error {
 		return err
 	}
 	var differing []*golden.Verdict
-	var listed []format.Verdict
+	var listed []format.GoldenResult
 	for _, v := range run.verdicts {
 		run.reportVerdict(v)
-		entry := format.Verdict{Capture: v.Capture, Problem: v.Problem}
+		entry := format.GoldenResult{Capture: v.Capture, Problem: v.Problem}
 		if v.State == golden.Matching && run.pending != nil {
 			run.reportIOError(run.pending.Remove(v.Capture))
 		} else if v.State != golden.Matching && v.Difference != nil {
@@ -50,7 +50,7 @@ func runGoldenCheck(run *goldenRun) error {
 	counts := golden.CountVerdicts(run.verdicts)
 	run.printSummaryIfRedirected(counts.String)
 	for _, o := range run.outputs {
-		if write := format.VerdictFormats[o.format.Name]; write != nil {
+		if write := format.GoldenResultFormats[o.format.Name]; write != nil {
 			run.reportIOError(write(o.options.Text, o.writer, listed))
 		} else if o.format.Name == "json" {
 			run.reportIOError(golden.WriteJSON(o.writer, run.verdicts, orphaned, run.remarks))
@@ -92,8 +92,8 @@ func printNextSteps(run *goldenRun, counts golden.VerdictCounts, differing []*go
 		run.printError("accept it first: %s", suggestedGoldenCommand(run, "accept", "pending"))
 	case len(outdated) > 0:
 		run.printError("%s what this version reports, such as %s. To add it: %s",
-			wording.Counted(len(outdated), "golden", "lacks", "lack"),
-			format.Clean(outdated[len(outdated)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
+			wording.CountWithVerb(len(outdated), "golden", "lacks", "lack"),
+			format.Sanitize(outdated[len(outdated)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
 	}
 }
 
@@ -123,14 +123,14 @@ func suggestedGoldenCommand(run *goldenRun, command string, flags ...string) str
 	words := []string{Name, "golden", command}
 	for _, flag := range append(flags, "dir", "config") {
 		if run.IsSet(flag) {
-			words = append(words, "--"+flag, wording.ShellPath(run.String(flag)))
+			words = append(words, "--"+flag, wording.ShellQuotePath(run.String(flag)))
 		}
 	}
 	if run.Bool("no-config") {
 		words = append(words, "--no-config")
 	}
 	for _, argument := range arguments {
-		words = append(words, load.Typed(argument))
+		words = append(words, load.QuoteArg(argument))
 	}
 	return strings.Join(words, " ")
 }

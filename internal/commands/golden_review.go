@@ -29,7 +29,7 @@ func runGoldenReview(run *goldenRun) error {
 	a := &reviewPrompter{
 		invocation:    run.invocation,
 		input:         bufio.NewScanner(run.Stdin),
-		style:         format.Text{Palette: run.textStyle().Palette},
+		style:         format.TextOptions{Palette: run.textStyle().Palette},
 		acceptedRules: make(map[string]bool),
 	}
 	for _, verdict := range run.verdicts {
@@ -75,11 +75,11 @@ func reviewQuestions(verdict *golden.Verdict) (questions []reviewQuestion) {
 			title:   verdict.Summary(),
 			details: format.Difference(&statediff.Difference{Findings: verdict.Findings}),
 		}}
-	case len(verdict.Events)+len(verdict.Unseen) > 0:
+	case len(verdict.Events)+len(verdict.NoLongerCaptured) > 0:
 		questions = []reviewQuestion{{
 			key:     golden.ClusterKey,
 			title:   "the cluster",
-			details: format.Difference(&statediff.Difference{Events: verdict.Events, Unseen: verdict.Unseen}),
+			details: format.Difference(&statediff.Difference{Events: verdict.Events, NoLongerCaptured: verdict.NoLongerCaptured}),
 		}}
 	}
 	for _, c := range verdict.Findings {
@@ -100,7 +100,7 @@ const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  all of this rule: [
 type reviewPrompter struct {
 	*invocation
 	input *bufio.Scanner
-	style format.Text
+	style format.TextOptions
 	// These fields record answers that also apply to later questions: "A", "q" and "ar".
 	acceptRest, skipRest bool
 	acceptedRules        map[string]bool
@@ -120,7 +120,7 @@ func (a *reviewPrompter) reviewCapture(name string, questions []reviewQuestion) 
 		if len(asked) == 0 {
 			a.print("\n== " + displayName(name) + " ==\n")
 		}
-		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.title, a.style.Of(q.details)))
+		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.title, a.style.Render(q.details)))
 		switch answer := a.readAnswer(q); {
 		case answer != "b":
 			accepted[q.key], asked = answer != "s" && answer != "q", append(asked, i)
@@ -148,7 +148,7 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 		}
 		answer := strings.TrimSpace(a.input.Text())
 		if !isTerminal(a.Stdin) { // echo the answer, since no terminal did
-			a.print(format.Clean(answer) + "\n")
+			a.print(format.Sanitize(answer) + "\n")
 		}
 		switch rule := rules.Find(q.rule); {
 		case (answer == "ar" || answer == "e") && q.rule == "":
@@ -158,7 +158,7 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 		case answer == "e" && rule == nil:
 			a.print("\nthis version has no rule " + displayName(q.rule) + "\n")
 		case answer == "e":
-			a.print("\n" + a.style.Of(format.Explain(rule)))
+			a.print("\n" + a.style.Render(format.Explain(rule)))
 		case answer == "?":
 			a.print("\n" + reviewHelp)
 		default:

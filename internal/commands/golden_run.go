@@ -48,7 +48,7 @@ type goldenRun struct {
 	fromPending      bool
 	allCapturesFound bool // no argument failed to resolve
 	verdicts         []*golden.Verdict
-	remarks          []analyze.Remark
+	remarks          []analyze.ConfigNotice
 }
 
 // goldenAction returns a command action that compares reports with their goldens and then calls
@@ -158,7 +158,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return comparison{crash: &result.Outcomes[i]}, nil
 		}
-		err := result.Locate()
+		err := result.ResolvePositions()
 		return comparison{verdict: run.compareWithGolden(golden.FromResult(result))}, err
 	}) {
 		verdict, crash := outcome.value.verdict, outcome.value.crash
@@ -171,7 +171,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		case crash != nil:
 			verdict = golden.UnreadableVerdict(capture.Name, "the rule "+crash.Rule+" crashed")
 			run.raiseExitCode(exitCrashed)
-			run.printError("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Clean(crash.Crash))
+			run.printError("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Sanitize(crash.Crash))
 		case verdict.State == golden.Matching && outputStore != &run.store:
 			// nothing to write; release the memory for large fleets
 			verdict.Accepted, verdict.Current = nil, nil
@@ -224,12 +224,12 @@ func (run *goldenRun) reportVerdict(verdict *golden.Verdict) {
 }
 
 // formatChanges returns, for each verdict, a summary line followed by the list of changes.
-func formatChanges(style format.Text, verdicts ...*golden.Verdict) string {
+func formatChanges(style format.TextOptions, verdicts ...*golden.Verdict) string {
 	var text strings.Builder
 	for _, v := range verdicts {
 		text.WriteString(displayName(v.Capture) + ": " + v.Summary() + "\n")
 		if v.Accepted != nil {
-			text.WriteString(style.Of(format.Difference(v.Difference.Difference)))
+			text.WriteString(style.Render(format.Difference(v.Difference.Difference)))
 		}
 	}
 	return text.String()

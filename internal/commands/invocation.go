@@ -88,7 +88,7 @@ func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
 func (c *invocation) printError(text string, args ...any) {
 	lines := strings.Split(formatMessage(text, args...), "\n")
 	for i := range lines {
-		lines[i] = format.Clean(lines[i])
+		lines[i] = format.Sanitize(lines[i])
 	}
 	// A failure to write to standard error cannot be reported anywhere.
 	_, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n"))

@@ -185,10 +185,10 @@ func (c *invocation) writeAnswer(a format.Answer) error {
 	if err := c.openOutputs(format.Options{Tool: toolInfo, Text: c.textStyle()}); err != nil {
 		return err
 	}
-	c.printSummaryIfRedirected(a.Gist)
+	c.printSummaryIfRedirected(a.Summary)
 	var errs *multierror.Error
 	for _, o := range c.outputs {
-		errs = multierror.Append(errs, o.format.Answer(o.writer, o.options, a))
+		errs = multierror.Append(errs, o.format.WriteAnswer(o.writer, o.options, a))
 	}
 	return errs.ErrorOrNil()
 }
@@ -208,14 +208,14 @@ func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
 	}
 	r := &reportWriter{invocation: c}
 	for _, o := range c.outputs {
-		r.formats, r.printers = append(r.formats, o.format), append(r.printers, o.format.New(o.writer, o.options))
+		r.formats, r.printers = append(r.formats, o.format), append(r.printers, o.format.NewPrinter(o.writer, o.options))
 	}
 	return r, nil
 }
 
 func (r *reportWriter) writeResult(result *analyze.Result) {
 	r.Add(result)
-	r.invocation.printSummaryIfRedirected(func() string { return format.Line(result) })
+	r.invocation.printSummaryIfRedirected(func() string { return format.StatusLine(result) })
 	for _, printer := range r.printers {
 		r.invocation.reportIOError(printer.Result(result))
 	}

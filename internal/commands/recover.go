@@ -38,7 +38,7 @@ func runRecover(c *invocation) error {
 	dir := c.String("output")
 	if c.IsSet("verify") && (c.IsSet("lost") || c.IsSet("new-store") || c.IsSet("output")) {
 		return usageErrorf("--verify goes without --lost, --new-store and --output: the plan has them")
-	} else if format.Clean(dir) != dir {
+	} else if format.Sanitize(dir) != dir {
 		return usageErrorf("--output: commands will name this directory: leave out what a terminal cannot show")
 	}
 	lost, err := parseNodeSelectors("--lost", c.StringSlice("lost"))
@@ -51,16 +51,16 @@ func runRecover(c *invocation) error {
 	} else if c.IsSet("verify") {
 		return verifyRecovery(c, s, c.String("verify"))
 	}
-	request := recovery.Request{Lost: lost, NewStore: c.Bool("new-store"), Dir: wording.ShellPath(cmp.Or(dir, "plan"))}
+	request := recovery.Request{Lost: lost, NewStore: c.Bool("new-store"), Dir: wording.ShellQuotePath(cmp.Or(dir, "plan"))}
 	if dir == "" {
-		request.Write = "restate-lint recover "
+		request.WriteCommand = "restate-lint recover "
 		if len(lost) > 0 {
-			request.Write += "--lost=" + wording.ShellWord(strings.Join(lost, ",")) + " "
+			request.WriteCommand += "--lost=" + wording.ShellQuote(strings.Join(lost, ",")) + " "
 		}
 		if request.NewStore {
-			request.Write += "--new-store "
+			request.WriteCommand += "--new-store "
 		}
-		request.Write += "--output plan " + load.Typed(c.Args().First())
+		request.WriteCommand += "--output plan " + load.QuoteArg(c.Args().First())
 	}
 	plan, err := recovery.NewPlan(Version, s, c.inputs[0].FS, request)
 	if err != nil {
@@ -71,7 +71,7 @@ func runRecover(c *invocation) error {
 			return err
 		}
 	}
-	return c.writeAnswer(format.Recovery(plan))
+	return c.writeAnswer(format.RecoveryPlan(plan))
 }
 
 // maxPlanBytes limits the size of a saved recovery plan. A plan for 65,536 partitions takes about
@@ -85,13 +85,13 @@ func verifyRecovery(c *invocation, s *snapshots.Snapshot, dir string) error {
 		return usageErrorf("--verify: %v", fileError(dir, err))
 	}
 	result, err := recovery.Verify(Version, s, text)
-	if errors.Is(err, recovery.ErrOtherPlan) {
+	if errors.Is(err, recovery.ErrPlanMismatch) {
 		return usageErrorf("--verify: %s %v", displayName(dir), err)
 	} else if err != nil {
 		return analysisError(s, "--verify", err)
 	}
 	c.raiseExitCodeIf(!result.Complete, exitFindings)
-	return c.writeAnswer(format.Recovered(result))
+	return c.writeAnswer(format.RecoveryOutcome(result))
 }
 
 // writePlan creates dir, which must not exist, and writes the recovery plan and the files that its
@@ -101,7 +101,7 @@ func writePlan(capture load.Capture, dir string, plan *recovery.Plan) error {
 	if err := cmp.Or(checkOutsideCaptureDir(capture, dir), format.EncodeJSON(&saved, plan)); err != nil {
 		return err
 	}
-	plan.Files[recovery.PlanFile], plan.Files["plan.txt"] = saved.Bytes(), []byte(format.Text{}.Of(format.Recovery(plan)))
+	plan.Files[recovery.PlanFile], plan.Files["plan.txt"] = saved.Bytes(), []byte(format.TextOptions{}.Render(format.RecoveryPlan(plan)))
 	if pathExists(filepath.Join(filepath.Dir(dir), "CURRENT")) {
 		return usageErrorf("--output: %s is in a database", displayName(dir))
 	} else if err := os.Mkdir(dir, 0o700); errors.Is(err, fs.ErrExist) {

@@ -21,14 +21,16 @@ func redactCommand() commandSpec {
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`, a tar archive (default: standard output)"},
 		&cli.StringFlag{
 			Name:  "keep",
-			Usage: "leave some names as they are: `KINDS` are " + redact.Nodes + ", " + redact.Services + ", or both with a comma",
+			Usage: "leave some names as they are: `KINDS` are " + redact.KeepNodes + ", " + redact.KeepServices + ", or both with a comma",
 		},
 		&cli.StringFlag{Name: "names", Usage: "write to `FILE` what each name was. Do not share it"},
 	}}
 }
 
 func runRedact(c *invocation) error {
-	keep, kinds := strings.FieldsFunc(c.String("keep"), func(r rune) bool { return r == ',' }), []string{redact.Nodes, redact.Services}
+	keep, kinds := strings.FieldsFunc(c.String("keep"), func(r rune) bool {
+		return r == ','
+	}), []string{redact.KeepNodes, redact.KeepServices}
 	var errs *multierror.Error
 	for _, kind := range keep {
 		if !slices.Contains(kinds, kind) {
@@ -48,14 +50,14 @@ func runRedact(c *invocation) error {
 	if err != nil {
 		return err
 	}
-	archive, err := redact.Archive(r.Files)
+	archive, err := redact.MakeTar(r.Files)
 	if err != nil {
 		return err
 	}
 	if namesFile != "" {
 		var names []byte
-		for _, name := range slices.Sorted(maps.Keys(r.Names)) {
-			names = fmt.Appendf(names, "%s\t%v\n", name, text.Untrusted(r.Names[name]))
+		for _, name := range slices.Sorted(maps.Keys(r.Originals)) {
+			names = fmt.Appendf(names, "%s\t%v\n", name, text.Untrusted(r.Originals[name]))
 		}
 		errs = multierror.Append(errs, writePrivateFile(c, namesFile, names))
 	}
@@ -66,7 +68,7 @@ func runRedact(c *invocation) error {
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s replaced, %s left out", wording.Count(len(r.Names), "name"), wording.Count(r.LeftOut, "field"))
+	text := fmt.Sprintf("%s replaced, %s left out", wording.Count(len(r.Originals), "name"), wording.Count(r.OmittedFields, "field"))
 	if r.Stores > 0 {
 		text += "; of " + wording.Count(r.Stores, "database") + ", only the documents are there"
 	}
@@ -78,8 +80,8 @@ func minimizeCommand() commandSpec {
 	return commandSpec{name: "minimize", argsUsage: "CAPTURE", run: runMinimize, flags: []cli.Flag{
 		&cli.StringFlag{
 			Name:  "keep",
-			Usage: "the `FINDING` that has to stay: a rule, a fingerprint, or " + redact.Verdict,
-			Value: redact.Verdict,
+			Usage: "the `FINDING` that has to stay: a rule, a fingerprint, or " + redact.KeepVerdict,
+			Value: redact.KeepVerdict,
 		},
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE` (default: standard output)"},
 	}}

@@ -39,18 +39,18 @@ func runRemovable(c *invocation) error {
 	if err != nil {
 		return err
 	}
-	answer, err := whatif.NewRemovable(Version, s, selectors)
+	answer, err := whatif.NewRemovalReport(Version, s, selectors)
 	if err != nil {
 		return analysisError(s, "", err)
 	}
 	// when all nodes are listed, nodes that are still needed are not a failure
 	named := len(selectors) > 0
 	for _, node := range answer.Nodes {
-		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.Blocked && named, exitFindings)
-		c.raiseExitCodeIf(node.Verdict == whatif.NotKnown && named, exitUnreadable)
+		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.RemovalBlocked && named, exitFindings)
+		c.raiseExitCodeIf(node.Verdict == whatif.RemovalUndecided && named, exitUnreadable)
 	}
-	c.raiseExitCodeIf(answer.Condition.Service == health.Outage ||
-		answer.Together != nil && len(answer.Together.Blockers) > 0, exitFindings)
-	c.raiseExitCodeIf(s.Damaged(), exitUnreadable)
+	c.raiseExitCodeIf(answer.Status.Service == health.Outage ||
+		answer.JointRemoval != nil && len(answer.JointRemoval.Blockers) > 0, exitFindings)
+	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	return c.writeAnswer(format.Removable(answer, !named))
 }

@@ -32,7 +32,7 @@ func runRender(c *invocation) error {
 	}
 	c.inputs = []load.Capture{{Name: name, Path: name}}
 	text, thresholds := c.textStyle(), c.effectiveThresholds(nil)
-	text.Show, text.Named = thresholds.show, len(saved.Captures) > 1
+	text.MinSeverity, text.MultipleCaptures = thresholds.show, len(saved.Captures) > 1
 	report, err := c.openReport(format.Options{
 		Tool:   saved.Tool,
 		Rules:  rules.All(),
@@ -42,9 +42,9 @@ func runRender(c *invocation) error {
 	if err != nil {
 		return err
 	}
-	report.Remarks, report.Failures = saved.Remarks, saved.Failures
-	for _, remark := range saved.Remarks {
-		c.printError("%s", format.Clean(remark.String()))
+	report.Remarks, report.Failures = saved.ConfigNotices, saved.Failures
+	for _, remark := range saved.ConfigNotices {
+		c.printError("%s", format.Sanitize(remark.String()))
 	}
 	for _, result := range saved.Captures {
 		report.writeResult(result)

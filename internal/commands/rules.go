@@ -42,12 +42,12 @@ func explainCommand() commandSpec {
 }
 
 func runExplain(c *invocation) error {
-	all := slices.Concat(rules.All(), upgrade.Gates())
+	all := slices.Concat(rules.All(), upgrade.GateRules())
 	switch {
 	case c.Bool("all") && c.Args().Present():
 		return usageErrorf("explain takes a RULE or --all, not both")
 	case c.Bool("all") && c.String("format") == "markdown":
-		return c.writeAnswer(format.Reference(all))
+		return c.writeAnswer(format.RuleReference(all))
 	case c.Bool("all"):
 		return c.writeAnswer(format.Explain(all...))
 	case !c.Args().Present():

@@ -77,7 +77,7 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 				for k, f := range result.Findings {
 					matches := doublestar.MatchUnvalidated(test.snapshot, string(result.Name)) &&
 						doublestar.MatchUnvalidated(test.rule, f.Rule) &&
-						doublestar.MatchUnvalidated(test.entity, f.Subject.Entity())
+						doublestar.MatchUnvalidated(test.entity, f.Subject.Key())
 					switch {
 					case (f.Suppressed != nil) != matches:
 						t.Errorf("%v: %s: suppressed is %v", test, f.Fingerprint, f.Suppressed)

@@ -39,7 +39,7 @@ func runTimeline(c *invocation) error {
 		c.printError("%v", problem)
 		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), exitUnreadable)
 	}
-	timelines := timeline.Each(logs, captures...)
+	timelines := timeline.NewPerCluster(logs, captures...)
 	if len(timelines) == 0 {
 		if c.exitCode == exitOK {
 			return errors.New("found no log of a Restate server, and no metadata that shows changes")
@@ -100,7 +100,7 @@ func parseTimelineSelection(c *cli.Context, timelines []*timeline.Timeline) (s t
 	}
 	s.Nodes = c.StringSlice("node")
 	for _, given := range s.Nodes {
-		if !slices.ContainsFunc(timelines, func(t *timeline.Timeline) bool { return len(t.Called(given)) > 0 }) {
+		if !slices.ContainsFunc(timelines, func(t *timeline.Timeline) bool { return len(t.LookupNodes(given)) > 0 }) {
 			errs = multierror.Append(errs, usageErrorf("--node: the logs do not mention %q", given))
 		}
 	}

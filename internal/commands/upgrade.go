@@ -24,7 +24,7 @@ func upgradeCommand() commandSpec {
 		&cli.StringSliceFlag{
 			Name: "uses",
 			Usage: "the cluster uses this `FEATURE`; with \"none\", it uses no others than you name: " +
-				strings.Join(upgrade.Features(), ", "),
+				strings.Join(upgrade.FeatureNames(), ", "),
 		},
 		boolFlag("require-complete", "answer \"no go\" if something was not checked"),
 	)
@@ -37,10 +37,10 @@ func upgradeCommand() commandSpec {
 }
 
 func runUpgrade(c *invocation, request upgrade.Request) error {
-	request.Uses, request.RequireComplete = c.StringSlice("uses"), c.Bool("require-complete")
-	known := append(upgrade.Features(), upgrade.NoFeature)
+	request.UsedFeatures, request.RequireComplete = c.StringSlice("uses"), c.Bool("require-complete")
+	known := append(upgrade.FeatureNames(), upgrade.NoFeature)
 	var errs *multierror.Error
-	for _, feature := range request.Uses {
+	for _, feature := range request.UsedFeatures {
 		if !slices.Contains(known, feature) {
 			errs = multierror.Append(errs, usageErrorf("--uses: %q is not a feature%s", feature, spelling.DidYouMean(feature, known)))
 		}
@@ -69,11 +69,11 @@ func runUpgrade(c *invocation, request upgrade.Request) error {
 	}
 	c.raiseExitCodeIf(len(report.Blockers) > 0, exitFindings)
 	// "no go" only because evidence is missing
-	c.raiseExitCodeIf(len(report.Blockers) == 0 && report.Verdict == upgrade.NoGo, exitUnreadable)
-	c.raiseExitCodeIf(s.Damaged(), exitUnreadable)
-	for _, crash := range report.Crashed {
+	c.raiseExitCodeIf(len(report.Blockers) == 0 && report.Verdict == upgrade.VerdictNoGo, exitUnreadable)
+	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
+	for _, crash := range report.CrashedRules {
 		c.raiseExitCode(exitCrashed)
-		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Clean(crash))
+		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Sanitize(crash))
 	}
 	c.reportIOError(fileError(string(s.Name), report.Locate()))
 	return c.writeAnswer(format.Upgrade(report))

@@ -47,26 +47,26 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	}
 	answer := func(a format.Answer, stops, undecided bool) error {
 		c.raiseExitCodeIf(stops, exitFindings)
-		c.raiseExitCodeIf(s.Damaged() || undecided && c.Bool("require-complete"), exitUnreadable)
+		c.raiseExitCodeIf(s.HasDamagedFiles() || undecided && c.Bool("require-complete"), exitUnreadable)
 		return c.writeAnswer(a)
 	}
 	switch {
 	case c.IsSet("replication"):
-		a, err := whatif.NewReplicationAnswer(Version, s, replication, selectors)
+		a, err := whatif.NewReplicationReport(Version, s, replication, selectors)
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
-		return answer(format.Replication(a), !a.Possible(), len(a.Undecided) > 0)
+		return answer(format.Replication(a), !a.IsPossible(), len(a.Undecided) > 0)
 	case c.Bool("survey") || len(selectors) == 0:
-		a, err := whatif.NewSurvey(Version, s, rules.All(), selectors)
+		a, err := whatif.NewFailureSurvey(Version, s, rules.All(), selectors)
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
-		return answer(format.Survey(a), a.Before.Service == health.Outage, whatif.LeavesOpen(a.Before))
+		return answer(format.Survey(a), a.Before.Service == health.Outage, whatif.HasUndecidedParts(a.Before))
 	}
 	a, err := whatif.NewWhatIf(Version, s, rules.All(), selectors)
 	if err != nil {
 		return analysisError(s, "--without", err)
 	}
-	return answer(format.WhatIf(a), a.Stops(), whatif.LeavesOpen(a.After))
+	return answer(format.WhatIf(a), a.CausesOutage(), whatif.HasUndecidedParts(a.After))
 }

@@ -76,8 +76,8 @@ var loadAllowlist = sync.OnceValue(func() *allowlist {
 		l.log = append(l.log, logRule{patterns.compilePhrases("^", strings.Split(begins, "\n")),
 			patterns.compilePhrases("", strings.Split(parts, "\n  "))})
 	}
-	for _, name := range serverconfig.Names() {
-		if choice := serverconfig.Find(name).Type; strings.Contains(choice, "|") {
+	for _, name := range serverconfig.SettingNames() {
+		if choice := serverconfig.LookupSetting(name).Type; strings.Contains(choice, "|") {
 			lines["settings"] = append(lines["settings"], strings.ReplaceAll(choice, "|", " ")+": "+name)
 		}
 	}
@@ -190,7 +190,7 @@ var denyAll = &fieldRule{allowed: regexp.MustCompile(`^$`)}
 // forSetting returns the rule for a Restate setting, selected by its full name, its key or its
 // value type. It returns denyAll if the setting is unknown or unlisted.
 func (l ruleSet) forSetting(name string) *fieldRule {
-	known := serverconfig.Find(name)
+	known := serverconfig.LookupSetting(name)
 	if known == nil {
 		return denyAll
 	}
@@ -206,10 +206,10 @@ var typePrefixPattern = regexp.MustCompile(`^(?:[a-z]+|\d)`)
 
 // NonSecretSettings returns the sorted keys, without their tables, of the settings that never hold
 // a secret. Some identify the server, so their values are still replaced in a redacted capture.
-func PlainSettings() []string {
+func NonSecretSettings() []string {
 	names := []string{"base-dir", "cluster-name", "node-name"}
-	for _, name := range serverconfig.Names() {
-		if own := settingKey(name); own != "*" && !documents.SeemsSecret(name) && loadAllowlist().settings.forSetting(name) != denyAll {
+	for _, name := range serverconfig.SettingNames() {
+		if own := settingKey(name); own != "*" && !documents.IsSecretName(name) && loadAllowlist().settings.forSetting(name) != denyAll {
 			names = append(names, own)
 		}
 	}

@@ -92,7 +92,7 @@ var pseudonymPattern = regexp.MustCompile(`(?i:name)\d{6}`)
 // because the order of TOML keys depends on the pseudonyms.
 func redactNormalized(t *rapid.T, name, content string) string {
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	f, err := r.redactFile(load.Text{Name: name, Content: []byte(content)})
+	f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
 	if err != nil || f == nil {
 		return fmt.Sprint(err)
 	}
@@ -197,13 +197,13 @@ func TestRedactJSON_OutputIsIndependentOfSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var files []load.Text
+	var files []load.File
 	for _, capture := range captures {
-		all, _, err := capture.Texts()
+		all, _, err := capture.Extract()
 		if err != nil {
 			t.Fatal(err)
 		}
-		files = append(files, slices.DeleteFunc(all, func(f load.Text) bool {
+		files = append(files, slices.DeleteFunc(all, func(f load.File) bool {
 			return len(f.Content) > 64<<10 || len(findJSONLeaves(f.Content)) == 0
 		})...)
 	}
@@ -242,7 +242,7 @@ func TestRedactFile_IgnoresLookalikeFields(t *testing.T) {
 		"partition.log": logged + "Partition processor stopped partition_id=4111111111111111\n",
 	} {
 		r := &rewriter{pseudonymizer: newPseudonymizer()}
-		f, err := r.redactFile(load.Text{Name: name, Content: []byte(content)})
+		f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -264,14 +264,14 @@ func TestRedactFile_BoundsWork(t *testing.T) {
 		"n1.log":         strings.Repeat("2026-12-22T07:19:38.345291Z  WARN restate_bifrost: Append wave failed log_id=1\n", 200),
 	} {
 		r := &rewriter{pseudonymizer: newPseudonymizer(), work: maxWork - 1000}
-		f, err := r.redactFile(load.Text{Name: name, Content: []byte(content)})
+		f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
 		if err != nil || r.work <= maxWork || len(f.Content) > len(content)*2/3 {
 			t.Errorf("%s: %d of 1000 was spent, and %d of %d bytes written: %v", name, r.work-maxWork+1000,
 				len(f.Content), len(content), err)
 		}
 	}
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	f, err := r.redactFile(load.Text{Name: "deep.json", Content: []byte(document + `"logs":` + strings.Repeat("[", 1<<20))})
+	f, err := r.redactFile(load.File{Name: "deep.json", Content: []byte(document + `"logs":` + strings.Repeat("[", 1<<20))})
 	if err != nil || bytes.Count(f.Content, []byte("[")) > 2*maxJSONDepth {
 		t.Errorf("%d bytes of brackets: %v", len(f.Content), err)
 	}
@@ -283,25 +283,25 @@ func TestVerifySameReport_DetectsDifferences(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, _, err := capture[0].Texts()
+	files, _, err := capture[0].Extract()
 	if err != nil {
 		t.Fatal(err)
 	}
-	read := func(files []load.Text) *snapshots.Snapshot {
+	read := func(files []load.File) *snapshots.Snapshot {
 		reader := snapshots.NewReader("")
 		for _, f := range files {
-			reader.File(text.FromBytes(f.Name, f.Content), "", false)
+			reader.ReadFile(text.FromBytes(f.Name, f.Content), "", false)
 		}
 		return reader.Snapshot()
 	}
 	if err := newPseudonymizer().verifySameReport(read(files), files); err != nil {
 		t.Errorf("the same files: %v", err)
 	}
-	fewer := slices.DeleteFunc(slices.Clone(files), func(f load.Text) bool { return strings.Contains(f.Name, "nodes_config") })
+	fewer := slices.DeleteFunc(slices.Clone(files), func(f load.File) bool { return strings.Contains(f.Name, "nodes_config") })
 	if newPseudonymizer().verifySameReport(read(files), fewer) == nil {
 		t.Error("a document is missing, but verification passes")
 	}
-	if newPseudonymizer().verifySameReport(read(append(files, load.Text{Name: "notes.json", Content: []byte("{cut")})), files) == nil {
+	if newPseudonymizer().verifySameReport(read(append(files, load.File{Name: "notes.json", Content: []byte("{cut")})), files) == nil {
 		t.Error("the damage is gone, but verification passes")
 	}
 }

@@ -21,7 +21,7 @@ func TestNew_RedactsStatusDump(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := fstest.MapFS{"restate-status.json": {Data: testdump.Dump{}.Of(capture)}}
+	files := fstest.MapFS{"restate-status.json": {Data: testdump.Dump{}.FromCapture(capture)}}
 	redacted, err := redact.New(load.Capture{Name: "dump", FS: files, Files: []string{"restate-status.json"}}, "test")
 	if err != nil {
 		t.Fatal(err)

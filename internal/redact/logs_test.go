@@ -26,7 +26,7 @@ func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 	for _, log := range logs {
 		lines = append(lines, fmt.Sprint(log.Lines, log.Warnings, len(log.Processes)))
 		for _, m := range log.Messages {
-			m.By, m.Source, m.Offset = nil, nil, 0
+			m.Process, m.Source, m.Offset = nil, nil, 0
 			lines = append(lines, fmt.Sprintf("%+v", m))
 		}
 	}
@@ -61,7 +61,7 @@ func TestRedactLog_PreservesParsedMessages(t *testing.T) {
 			}
 			before := summarizeLog(t, header.Name, content)
 			r := &rewriter{pseudonymizer: newPseudonymizer()}
-			redacted, err := r.redactFile(load.Text{Name: header.Name, Content: content})
+			redacted, err := r.redactFile(load.File{Name: header.Name, Content: content})
 			if len(before) == 0 {
 				continue
 			} else if err != nil {
@@ -85,7 +85,7 @@ func TestRedactLog_ReplacesServiceAddress(t *testing.T) {
 	log := `{"timestamp":"2026-12-23T03:25:29.323582Z","level":"WARN","fields":{"message":"Invocation error, retrying in 550ms 647µs.",` +
 		`"error":"error when calling 'http://jo:secret@shop.internal:9080/': h2 pool connection error: Connection refused (os error 111)"},"target":"restate_invoker"}` + "\n"
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	redacted, err := r.redactFile(load.Text{Name: "n1.log", Content: []byte(log)})
+	redacted, err := r.redactFile(load.File{Name: "n1.log", Content: []byte(log)})
 	if err != nil {
 		t.Fatal(err)
 	}

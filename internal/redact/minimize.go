@@ -23,7 +23,7 @@ import (
 
 // KeepVerdict is the argument of Minimize that preserves the cluster's health verdict instead of a
 // finding.
-const Verdict = "verdict"
+const KeepVerdict = "verdict"
 
 // Minimize reduces the capture to a small txtar archive that still produces one finding. keep is a
 // rule id, a finding's fingerprint, or KeepVerdict. For a finding, the last file, "want", lists the
@@ -39,16 +39,16 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 	// understand.
 	slices.SortStableFunc(m.files, func(a, b *fragment) int { return cmp.Compare(removalOrder(a), removalOrder(b)) })
 	s := m.parse()
-	m.baselineDefects, m.baseline = len(s.Gaps)+len(s.Oddities), analyze.Check(s, rules.All(), analyze.Options{})
+	m.baselineDefects, m.baseline = len(s.Gaps)+len(s.Anomalies), analyze.Check(s, rules.All(), analyze.Options{})
 	i := slices.IndexFunc(m.baseline.Findings, func(f lint.Finding) bool { return f.Rule == keep || f.Fingerprint == keep })
 	if i >= 0 {
 		m.want = &m.baseline.Findings[i]
-	} else if keep != Verdict {
+	} else if keep != KeepVerdict {
 		return nil, errors.New("nothing is found by " + keep)
 	}
 	m.shrink(&m.files)
 	after := analyze.Check(m.parse(), rules.All(), analyze.Options{})
-	comment := after.Condition.Headline.String()
+	comment := after.Health.Headline.String()
 	if m.want != nil {
 		comment = m.want.Title + "."
 	}
@@ -79,7 +79,7 @@ type fragment struct {
 
 // splitFile returns the fragment for a file. Its children are the single value of a JSON file, or
 // the lines of any other file.
-func splitFile(f load.Text) *fragment {
+func splitFile(f load.File) *fragment {
 	all := &fragment{label: f.Name}
 	if json.Valid(f.Content) {
 		all.children = []*fragment{{start: string(bytes.TrimSpace(f.Content)), isJSON: true}}
@@ -148,7 +148,7 @@ func (m *minimizer) parse() *snapshots.Snapshot {
 	for _, f := range m.files {
 		content := f.appendTo(nil)
 		m.bytesParsed += len(content)
-		r.File(text.FromBytes(f.label, content), "", false)
+		r.ReadFile(text.FromBytes(f.label, content), "", false)
 	}
 	m.bytesParsed += attemptOverhead
 	return r.Snapshot()
@@ -159,7 +159,7 @@ func (m *minimizer) parse() *snapshots.Snapshot {
 func (m *minimizer) stillReproduces() bool {
 	s := m.parse()
 	sourceGaps := slices.DeleteFunc(slices.Clone(s.Gaps), func(gap documents.Gap) bool { return gap.Source == "" })
-	if len(sourceGaps)+len(s.Oddities) > m.baselineDefects {
+	if len(sourceGaps)+len(s.Anomalies) > m.baselineDefects {
 		return false
 	}
 	now, before := analyze.Check(s, rules.All(), analyze.Options{}), m.baseline
@@ -171,11 +171,11 @@ func (m *minimizer) stillReproduces() bool {
 			return false
 		}
 	}
-	if now.Condition.Service != before.Condition.Service || now.Condition.Data != before.Condition.Data {
+	if now.Health.Service != before.Health.Service || now.Health.Data != before.Health.Data {
 		return false
 	}
 	if m.want == nil {
-		return now.Condition.Headline.Equal(before.Condition.Headline)
+		return now.Health.Headline.Equal(before.Health.Headline)
 	}
 	return slices.ContainsFunc(now.Findings, same(m.want))
 }

@@ -44,7 +44,7 @@ func newPseudonymizer() *pseudonymizer {
 // replaceName returns the pseudonym of text. If text contains an unfilled placeholder, so does the
 // result, so that rules still report it.
 func (p *pseudonymizer) replaceName(text string) string {
-	name, found := p.pseudonym("", text), serverconfig.Placeholder.FindString(text)
+	name, found := p.pseudonym("", text), serverconfig.PlaceholderPattern.FindString(text)
 	if name == text || found == "" {
 		return name
 	}
@@ -108,7 +108,7 @@ func (p *pseudonymizer) replaceHost(host string) string {
 	case ip.IsLinkLocalUnicast():
 		return "169.254.1.1"
 	}
-	if !p.kept[host] && serverconfig.Placeholder.FindString(host) == "" {
+	if !p.kept[host] && serverconfig.PlaceholderPattern.FindString(host) == "" {
 		host = lower
 	}
 	if err == nil {
@@ -176,7 +176,7 @@ func (p *pseudonymizer) replaceAddress(text string) string {
 	query, _ := url.ParseQuery(strings.TrimPrefix(parts[6], "?"))
 	separator := "?"
 	for _, key := range slices.Sorted(maps.Keys(query)) {
-		if documents.SecretParameter(key) {
+		if documents.IsSecretParameter(key) {
 			out += separator + p.pseudonym("secret", strings.ToLower(key)) + "=x"
 			separator = "&"
 		}
@@ -192,15 +192,15 @@ const maxTypoLookups = 1000
 // its pseudonym otherwise. A misspelled key becomes another misspelling of the same setting, so
 // that rules suggest the same correction.
 func (p *pseudonymizer) replaceSettingKey(table, name string) string {
-	if serverconfig.Known(name) || loadAllowlist().settings[name] != nil {
+	if serverconfig.IsKnownKey(name) || loadAllowlist().settings[name] != nil {
 		return name
 	}
 	if p.pseudonyms[name] != "" || p.typoLookups == maxTypoLookups {
 		return p.replaceName(name)
 	}
 	p.typoLookups++
-	_, newest := serverconfig.Releases()
-	if meant := serverconfig.Renamed(strings.TrimPrefix(table+"."+name, "."), newest); meant != "" {
+	_, newest := serverconfig.TestedRange()
+	if meant := serverconfig.SuggestName(strings.TrimPrefix(table+"."+name, "."), newest); meant != "" {
 		replacement := settingKey(meant) + "x"
 		p.pseudonyms[name], p.originals[replacement] = replacement, name
 	}

@@ -15,19 +15,19 @@ import (
 // A Capture is a redacted capture that can be shared.
 type Capture struct {
 	// Files are sorted by name.
-	Files []load.Text
+	Files []load.File
 	// OmittedFields counts the fields that were dropped because the allowlist lacks them. Stores
 	// counts the databases that were replaced by their documents.
-	LeftOut, Stores int
+	OmittedFields, Stores int
 	// Originals maps each pseudonym to the string that it replaces. It must not be shared.
-	Names map[string]string
+	Originals map[string]string
 }
 
 // Kinds of names that New can keep: KeepNodes for node names and hosts, KeepServices for service
 // and handler names.
 const (
-	Nodes    = "nodes"
-	Services = "services"
+	KeepNodes    = "nodes"
+	KeepServices = "services"
 )
 
 // noticeFile is the file in a redacted capture that records which program redacted it.
@@ -43,13 +43,13 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 	if err != nil {
 		return nil, err
 	}
-	files, stores, err := original.Texts()
+	files, stores, err := original.Extract()
 	if err != nil {
 		return nil, err
 	}
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
 	r.learnNames(s, keep)
-	redacted := &Capture{Stores: stores, Names: r.originals}
+	redacted := &Capture{Stores: stores, Originals: r.originals}
 	for _, f := range files {
 		if f.Name == noticeFile {
 			continue
@@ -64,15 +64,15 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 			redacted.Files = append(redacted.Files, *rewritten)
 		}
 	}
-	redacted.LeftOut = r.omittedFields
+	redacted.OmittedFields = r.omittedFields
 	if err := r.verifySameReport(s, redacted.Files); err != nil {
 		return nil, err
 	}
-	redacted.Files = append(redacted.Files, load.Text{
+	redacted.Files = append(redacted.Files, load.File{
 		Name:    noticeFile,
 		Content: []byte(producer + " replaced the names and texts in this capture.\n"),
 	})
-	slices.SortFunc(redacted.Files, func(a, b load.Text) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(redacted.Files, func(a, b load.File) int { return cmp.Compare(a.Name, b.Name) })
 	return redacted, nil
 }
 
@@ -91,16 +91,16 @@ func (p *pseudonymizer) learnNames(s *snapshots.Snapshot, keep []string) {
 	if used := s.EffectiveMetadata(); used.Nodes != nil {
 		for node := range used.Nodes.All() {
 			if address, err := url.Parse(string(node.Address)); err == nil {
-				record("host", Nodes, address.Hostname())
+				record("host", KeepNodes, address.Hostname())
 			}
-			record("node", Nodes, string(node.Name))
+			record("node", KeepNodes, string(node.Name))
 		}
 	}
 	for _, service := range s.Registry.Services() {
-		record("service", Services, string(service.Name))
-		for _, deployment := range service.By {
+		record("service", KeepServices, string(service.Name))
+		for _, deployment := range service.Deployments {
 			for _, handler := range deployment.Handlers {
-				record("handler", Services, string(handler))
+				record("handler", KeepServices, string(handler))
 			}
 		}
 	}

@@ -70,7 +70,7 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 	inString := regexp.MustCompile(`"[^"\\]*"`)
 	all := realCaptures(t)
 	rapid.Check(t, func(t *rapid.T) {
-		texts, _, err := rapid.SampledFrom(all).Draw(t, "capture").Texts()
+		texts, _, err := rapid.SampledFrom(all).Draw(t, "capture").Extract()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,11 +86,11 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 			}
 			texts[file].Content = slices.Concat(content[:at[0]+1], []byte(text), content[at[1]-1:])
 		}
-		archive, err := redact.Archive(texts)
+		archive, err := redact.MakeTar(texts)
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := load.FindWith(bytes.NewReader(archive), "-")
+		found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
 		if err != nil || len(found) != 1 {
 			t.Skip("the marker made the capture unrecognizable")
 		}
@@ -188,8 +188,8 @@ const oneNodeConfig = `{"version":4,"cluster_name":"c","name_lookup":{"n1":1},"n
 // Deterministic pseudonyms would let an attacker try passwords until one yields the same output.
 func TestNew_PseudonymsAreRandom(t *testing.T) {
 	files := map[string]string{"nodes_config.json": oneNodeConfig}
-	if one, other := redactedFiles(t, files), redactedFiles(t, files); maps.Equal(one.Names, other.Names) {
-		t.Errorf("two runs gave the same pseudonyms: %v", one.Names)
+	if one, other := redactedFiles(t, files), redactedFiles(t, files); maps.Equal(one.Originals, other.Originals) {
+		t.Errorf("two runs gave the same pseudonyms: %v", one.Originals)
 	}
 }
 

@@ -61,18 +61,18 @@ var jsonStartPattern = regexp.MustCompile(`^[{[]`)
 
 // redactFile redacts f according to the kind of file that the parser recognizes. It returns nil and
 // no error for a file that the parser ignores.
-func (r *rewriter) redactFile(f load.Text) (*load.Text, error) {
+func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 	source := text.FromBytes(f.Name, f.Content)
 	reader := snapshots.NewReader("")
-	reader.File(source, "", false)
+	reader.ReadFile(source, "", false)
 	s := reader.Snapshot()
 	gaps := slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
-	out := &load.Text{Name: r.pseudonymizer.replaceFileName(f.Name)}
+	out := &load.File{Name: r.pseudonymizer.replaceFileName(f.Name)}
 	r.chargeWork(100)
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Manifest != nil || f.Name == load.Databases || len(s.Documents) > 0 && jsonStartPattern.Match(start)
+		s.Manifest != nil || f.Name == load.StoreSummaryFile || len(s.Documents) > 0 && jsonStartPattern.Match(start)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing
 	case len(s.ServerLogs) > 0:
@@ -86,15 +86,15 @@ func (r *rewriter) redactFile(f load.Text) (*load.Text, error) {
 		out.Content, err = r.redactManifests(f.Content)
 	case len(s.Configs) > 0:
 		out.Content, err = r.redactTOML(f.Content)
-	case len(s.Overridden) > 0:
-		for _, setting := range s.Overridden {
+	case len(s.EnvOverrides) > 0:
+		for _, setting := range s.EnvOverrides {
 			out.Content = fmt.Appendln(out.Content, r.redactVariableName("RESTATE_"+strings.ReplaceAll(setting, ".", "__")))
 		}
 	case len(s.Listings) > 0 || len(s.Documents) > 0:
 		out.Content = r.redactListing(f.Content)
 	case len(s.Observations) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
 		out.Content = formatNodeTable(s.Observations)
-	case len(gaps) > 0 && gaps[0].Null:
+	case len(gaps) > 0 && gaps[0].KeyNotFound:
 		out.Content = []byte("null\n")
 	case len(s.Observations) > 0 || len(gaps) > 0 && !gaps[0].Damaged:
 		out.Content = fmt.Appendln(nil, r.redactMessage(loadAllowlist().toolMessages, string(f.Content)))
@@ -186,7 +186,7 @@ func (r *rewriter) redactJSON(out []byte, v gjson.Result, fields ruleSet, rule *
 		v.ForEach(func(key, inner gjson.Result) bool {
 			name, childRule := key.Str, cmp.Or(fields[rule.name+"."+key.Str], fields[key.Str])
 			switch {
-			case rule.structure == "SECRET" && documents.SeemsSecret(name):
+			case rule.structure == "SECRET" && documents.IsSecretName(name):
 				name, childRule = r.pseudonym("secret", name), rule.forElement(name)
 			case rule.keyRule != nil && (childRule == nil || !strings.HasPrefix(childRule.name, rule.name+".")):
 				name, childRule = r.redactString(rule.keyRule, fields, name), rule.forElement(name)
@@ -252,8 +252,8 @@ func (r *rewriter) redactString(rule *fieldRule, fields ruleSet, text string) st
 	case "MESSAGE":
 		redacted := r.redactMessage(loadAllowlist().toolMessages, text)
 		// keep the length of a truncated message, which may not list every node
-		if len(text) >= snapshots.CutLength {
-			redacted += strings.Repeat(".", max(snapshots.CutLength-len(redacted), 0))
+		if len(text) >= snapshots.LegacyErrorLength {
+			redacted += strings.Repeat(".", max(snapshots.LegacyErrorLength-len(redacted), 0))
 		}
 		return redacted
 	case "SETTING":
@@ -347,8 +347,8 @@ func (r *rewriter) redactLog(source *text.Source, logs []*serverlog.Log) (out []
 	failures := make(map[serverlog.Time]string) // reasons of fatal errors, by time of the message
 	for _, log := range logs {
 		for i := range log.Messages {
-			if m := &log.Messages[i]; m.Kind == serverlog.Failed {
-				failures[m.At] = string(m.Reason)
+			if m := &log.Messages[i]; m.Kind == serverlog.FatalError {
+				failures[m.Time] = string(m.Reason)
 			}
 		}
 	}
@@ -361,19 +361,19 @@ func (r *rewriter) redactLog(source *text.Source, logs []*serverlog.Log) (out []
 		if !r.chargeWork(10) {
 			return
 		}
-		if line.Writer != "" {
-			out = fmt.Appendf(out, "%s | ", r.replaceName(line.Writer))
+		if line.Labels != "" {
+			out = fmt.Appendf(out, "%s | ", r.replaceName(line.Labels))
 		}
 		redacted := r.redactLogMessage(line.Text)
-		if reason := failures[line.At]; reason != "" && redacted != "" && !loadAllowlist().failureReasons.MatchString(redacted) {
+		if reason := failures[line.Time]; reason != "" && redacted != "" && !loadAllowlist().failureReasons.MatchString(redacted) {
 			redacted += " failed with: " + r.pseudonym("", reason)
 		}
 		level := "INFO"
-		if line.Grave {
+		if line.IsWarning {
 			level = "WARN"
 		}
 		out = fmt.Appendf(out, "%s %s restate_server: %s\n",
-			time.Unix(0, int64(line.At)).UTC().Format(time.RFC3339Nano), level, cmp.Or(redacted, "not shown"))
+			time.Unix(0, int64(line.Time)).UTC().Format(time.RFC3339Nano), level, cmp.Or(redacted, "not shown"))
 	})
 	return out, err
 }
@@ -417,8 +417,8 @@ func formatNodeTable(observations snapshots.Observations) (out []byte) {
 		case observation.Reason == snapshots.Joining:
 			out = append(out, "NODE  META    UPTIME\nn/a   Member  now\n"...)
 			continue
-		case observation.State == snapshots.Offline && observation.Reason.Said() != "":
-			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.Said())
+		case observation.State == snapshots.Offline && observation.Reason.ErrorFragment() != "":
+			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.ErrorFragment())
 			continue
 		case observation.State == snapshots.Dead:
 			out = fmt.Appendf(out, "NODE-ID  LAST-SEEN\n%-7v  now\n", node)
@@ -428,9 +428,9 @@ func formatNodeTable(observations snapshots.Observations) (out []byte) {
 		default:
 			out = append(out, "NODE-ID  METADATA  ROLES            UPTIME\n"...)
 		}
-		if observation.Metadata {
+		if observation.IsMetadataMember {
 			member, role = "Member", "metadata-server"
-		} else if observation.Standby {
+		} else if observation.IsStandby {
 			member = "Standby"
 		}
 		switch seconds := int(observation.Uptime.Seconds()); {
@@ -512,7 +512,7 @@ func (p *pseudonymizer) replaceFileName(name string) string {
 // redactTOML redacts the configuration file of a server. It returns an error if content is not one.
 func (r *rewriter) redactTOML(content []byte) ([]byte, error) {
 	// enforces the size limits that the TOML decoder lacks
-	if serverconfig.ReadFile(text.FromBytes("restate.toml", content), content) == nil {
+	if serverconfig.ParseFile(text.FromBytes("restate.toml", content), content) == nil {
 		return nil, errors.New("no configuration of a server")
 	}
 	var table map[string]any
@@ -557,7 +557,7 @@ func (r *rewriter) redactSettingText(setting, text string) string {
 	switch {
 	case neverSecretPattern.MatchString(text):
 		return text
-	case documents.SeemsSecret(setting):
+	case documents.IsSecretName(setting):
 		return "secret"
 	}
 	return r.redactString(loadAllowlist().settings.forSetting(setting), loadAllowlist().fields, text)
@@ -584,7 +584,7 @@ func (r *rewriter) redactVariableName(name string) string {
 	if !strings.HasPrefix(name, restateEnvPrefix) {
 		return r.replaceName(name)
 	}
-	return serverconfig.VariableOf(r.redactSettingName(settingForVariable(name)))
+	return serverconfig.VariableForSetting(r.redactSettingName(settingForVariable(name)))
 }
 
 // settingForVariable returns the setting that a RESTATE_ variable sets. It returns any other name

@@ -24,12 +24,12 @@ var ignoredReportKeys = []string{"at", "bytes", "column", "documents", "line", "
 
 // verifySameReport returns an error unless the redacted files produce the same report as original,
 // apart from pseudonyms and positions.
-func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []load.Text) error {
-	archive, err := Archive(files)
+func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []load.File) error {
+	archive, err := MakeTar(files)
 	if err != nil {
 		return err
 	}
-	found, err := load.FindWith(bytes.NewReader(archive), "-")
+	found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
 	if err == nil && len(found) != 1 {
 		err = errors.New("it is no longer one capture")
 	}
@@ -105,7 +105,7 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 
 // MakeTar returns a tar archive of files. It records no owner, time or other information about
 // their origin.
-func Archive(files []load.Text) ([]byte, error) {
+func MakeTar(files []load.File) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	for _, f := range files {

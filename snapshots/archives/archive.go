@@ -137,19 +137,19 @@ func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
 	switch {
 	case len(h.name) > maxNameLength:
 		a.addProblem(".", fmt.Sprintf("a member has a name of more than %d bytes, and is left out: %q", maxNameLength,
-			text.Shorten(h.name, 80)))
+			text.Truncate(h.name, 80)))
 		return nil
 	case n.mode.IsDir():
 		_, err := a.ensureDir(name)
 		return err
 	case name == ".":
-		a.addProblem(".", fmt.Sprintf("a member has no name, and is left out: %q", text.Shorten(h.name, 80)))
+		a.addProblem(".", fmt.Sprintf("a member has no name, and is left out: %q", text.Truncate(h.name, 80)))
 		return nil
 	case h.linkTarget != "":
 		target := a.nodes[cleanMemberName(h.linkTarget)]
 		if target == nil || !target.mode.IsRegular() {
 			a.addProblem(".", fmt.Sprintf("%q is a link to %q, which is not in the archive before it",
-				text.Shorten(h.name, 80), text.Shorten(h.linkTarget, 80)))
+				text.Truncate(h.name, 80), text.Truncate(h.linkTarget, 80)))
 			return nil
 		}
 		n.index, n.size = target.index, target.size
@@ -282,7 +282,7 @@ type memFile struct {
 }
 
 // NewMemFile returns an open file with the given name that reads content. The slice is not copied.
-func Held(name string, content []byte) fs.File {
+func NewMemFile(name string, content []byte) fs.File {
 	return memFile{bytes.NewReader(content), content, &memberNode{name: name, size: int64(len(content))}}
 }
 

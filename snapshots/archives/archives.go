@@ -72,7 +72,7 @@ func describeError(err error) string {
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
 		return "unpacking it takes more memory than its size allows: unpack it first"
 	}
-	reason := text.Underlying(err).Error()
+	reason := text.UnwrapPathError(err).Error()
 	for _, prefix := range []string{"archive/tar: ", "zip: ", "gzip: ", "flate: ", "zstd: "} {
 		reason = strings.TrimPrefix(reason, prefix)
 	}

@@ -81,7 +81,7 @@ func detectFormat(fsys fs.FS, name string, budget *extractionBudget) (format, er
 
 // IsCompressed reports whether head, the first four or more bytes of a file, begins a gzip or
 // Zstandard stream.
-func IsPacked(head []byte) bool { return matchMagic(head).compression != "" }
+func IsCompressed(head []byte) bool { return matchMagic(head).compression != "" }
 
 // isTarHeader reports whether block begins with a tar header that has a valid checksum.
 func isTarHeader(block []byte) bool {
@@ -175,9 +175,9 @@ func trimCompressionExt(name string) string {
 
 // TrimExtensions removes the compression and archive extensions from name: "metadata.tar.gz"
 // becomes "metadata".
-func Stem(name string) string {
+func TrimExtensions(name string) string {
 	name = trimCompressionExt(name)
-	if NamesArchive(name) {
+	if HasArchiveExtension(name) {
 		return strings.TrimSuffix(name, path.Ext(name))
 	}
 	return name
@@ -185,6 +185,6 @@ func Stem(name string) string {
 
 // HasArchiveExtension reports whether name ends in .tar, .zip, .tgz or .tzst, optionally followed
 // by a compression extension. Case is ignored.
-func NamesArchive(name string) bool {
+func HasArchiveExtension(name string) bool {
 	return slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, strings.ToLower(path.Ext(trimCompressionExt(name))))
 }

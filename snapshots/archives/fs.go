@@ -46,7 +46,7 @@ type mount struct {
 
 // NewFS returns an FS that wraps base and keeps small archive members in cache, which must not be
 // nil.
-func NewTree(base fs.FS, cache *Cache) *FS {
+func NewFS(base fs.FS, cache *Cache) *FS {
 	return &FS{
 		base:        base,
 		cache:       cache,
@@ -59,7 +59,7 @@ func NewTree(base fs.FS, cache *Cache) *FS {
 // openMount returns the contents of the archive m, indexing it on the first call.
 func (t *FS) openMount(m *mount) *FS {
 	m.once.Do(func() {
-		contents := NewTree(openArchive(t.base, m.name, m.format, m.budget, t.cache), t.cache)
+		contents := NewFS(openArchive(t.base, m.name, m.format, m.budget, t.cache), t.cache)
 		contents.depth, contents.budget = t.depth+1, m.budget
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -158,7 +158,7 @@ func (t *FS) Open(name string) (fs.File, error) {
 	}
 	if info, _ := t.Stat(name); info != nil && info.IsDir() {
 		entries, err := t.ReadDir(name)
-		return &openDir{Held(name, nil), info, entries}, err
+		return &openDir{NewMemFile(name, nil), info, entries}, err
 	}
 	return nil, err
 }
@@ -178,7 +178,7 @@ func (t *FS) OpenRegular(name string) (f fs.File, size int64, err error) {
 		if disk, ok := fsys.(interface{ ReadSmall(name string) []byte }); ok {
 			if content := disk.ReadSmall(inner); content != nil {
 				size = int64(len(content))
-				return Held(inner, content), nil
+				return NewMemFile(inner, content), nil
 			}
 		}
 		if f, err = fsys.Open(inner); err != nil {
@@ -191,7 +191,7 @@ func (t *FS) OpenRegular(name string) (f fs.File, size int64, err error) {
 	})
 	// never read such a file: a link may point to /proc/kmsg, which has size 0 but never ends
 	if err == nil && size == 0 {
-		return Held(name, []byte{}), 0, f.Close()
+		return NewMemFile(name, []byte{}), 0, f.Close()
 	}
 	return f, size, err
 }
@@ -336,7 +336,7 @@ func (t *FS) Problems() []Problem {
 //
 // The error is ErrNotArchive if the file is neither an archive nor compressed. Any other error
 // means that it is unreadable or in an unsupported format.
-func (t *FS) Enter(name string) (contents *FS, single bool, err error) {
+func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
 	m, err := t.probe(name)
 	switch {
 	case err != nil:

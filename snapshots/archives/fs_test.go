@@ -122,7 +122,7 @@ func newTestFS(content map[string][]byte) *FS {
 	for name, text := range content {
 		base[name] = &fstest.MapFile{Data: text, Mode: 0o644}
 	}
-	return NewTree(base, new(Cache))
+	return NewFS(base, new(Cache))
 }
 
 // readAllFiles returns the content of every regular file in tree.
@@ -465,7 +465,7 @@ func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
 		"x": "packed with xz, which is not read: unpack it first",
 		"y": "packed with bzip2, which is not read: unpack it first", "text": "not an archive",
 	} {
-		if _, _, err := tree.Enter(name); err == nil || err.Error() != want {
+		if _, _, err := tree.OpenArchive(name); err == nil || err.Error() != want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -484,7 +484,7 @@ func TestCache_ReadsSmallMembersInOnePass(t *testing.T) {
 	}}
 	for _, test := range []struct{ held, passes int64 }{{1 << 20, 1}, {60_000, 3}} {
 		maxCacheBytes = test.held
-		tree := NewTree(base, new(Cache))
+		tree := NewFS(base, new(Cache))
 		for range 2 {
 			for _, name := range []string{"a", "b"} {
 				if _, err := tree.ReadDir(name); err != nil {
@@ -519,7 +519,7 @@ func TestCache_PrefetchesInNameOrder(t *testing.T) {
 		headers = append(headers, &tar.Header{Name: name, Mode: 0o644, Typeflag: tar.TypeReg, Size: 50})
 	}
 	base := &countingFS{FS: fstest.MapFS{"fleet.tgz": {Data: makeGzip(t, makeTarWithHeaders(t, content, headers...))}}}
-	tree := NewTree(base, new(Cache))
+	tree := NewFS(base, new(Cache))
 	for _, name := range slices.Sorted(maps.Keys(content)) {
 		if got, err := fs.ReadFile(tree, "fleet.tgz/"+name); err != nil || string(got) != content[name] {
 			t.Fatal(name, string(got), err)
@@ -546,7 +546,7 @@ func (c *countingFS) Open(name string) (fs.File, error) {
 func TestReadDir_DoesNotProbeTextFiles(t *testing.T) {
 	packed := makeGzip(t, []byte("{}"))
 	base := &countingFS{FS: fstest.MapFS{"a.json": {Data: packed}, "b.toml": {Data: packed}, "c": {Data: packed}}}
-	tree := NewTree(base, new(Cache))
+	tree := NewFS(base, new(Cache))
 	if _, err := tree.ReadDir("."); err != nil {
 		t.Fatal(err)
 	}
@@ -555,12 +555,12 @@ func TestReadDir_DoesNotProbeTextFiles(t *testing.T) {
 		t.Errorf("%d files were opened", base.opened)
 	}
 	checkFiles(t, readAllFiles(t, tree), fileMap{"a.json": string(packed), "b.toml": string(packed), "c": "{}"})
-	inside, single, err := tree.Enter("a.json")
+	inside, single, err := tree.OpenArchive("a.json")
 	if err != nil || !single {
 		t.Fatal(single, err)
 	}
 	checkFiles(t, readAllFiles(t, inside), fileMap{"a.json": "{}"})
-	if !IsPacked(packed) || IsPacked([]byte("{}")) || IsPacked(nil) {
+	if !IsCompressed(packed) || IsCompressed([]byte("{}")) || IsCompressed(nil) {
 		t.Error("compressed data is not distinguished from text")
 	}
 }
@@ -573,7 +573,7 @@ func (deniedFS) Open(name string) (fs.File, error) {
 }
 
 func TestFS_ReturnsPermissionErrors(t *testing.T) {
-	tree := NewTree(deniedFS{}, new(Cache))
+	tree := NewFS(deniedFS{}, new(Cache))
 	for _, name := range []string{".", "a", "a/b.tar/c"} {
 		if _, err := tree.ReadDir(name); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("reading the directory %s: %v", name, err)

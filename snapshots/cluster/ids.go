@@ -182,7 +182,7 @@ func parseDecimal(digits string, limit uint64) (value uint64, ok bool) {
 }
 
 // FormatRanges collapses sorted ids into ranges of consecutive values, such as "0-3" and "7".
-func Ranges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) (ranges []string) {
+func FormatRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) (ranges []string) {
 	for start := 0; start < len(ids); {
 		end := start + 1
 		for end < len(ids) && ids[end] <= ids[end-1]+1 {

@@ -31,7 +31,7 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 			possible func(Replication) bool
 			most     func(int) int
 		}{
-			{LowerForLogs, func(p Replication) bool { return SelectNodeset(members, p, 0).Possible() }, MostCopies},
+			{LowerForLogs, func(p Replication) bool { return SelectNodeset(members, p, 0).Possible() }, MaxRecommendedCopies},
 			{LowerForPartitions, func(p Replication) bool { return SelectReplicas(members, p).Possible() }, maxPartitionCopies},
 		} {
 			if kind.possible(asked) {
@@ -60,7 +60,7 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 				for z := 1; z <= n && z <= zone; z++ {
 					for g := 1; g <= z && g <= region; g++ {
 						stricter := Replication{Node: uint8(n), Zone: uint8(z), Region: uint8(g)}
-						above := !stricter.Weaker(proposed) && proposed.Weaker(stricter)
+						above := !stricter.IsWeakerThan(proposed) && proposed.IsWeakerThan(stricter)
 						within := g <= limit(region, regions) && (z <= limit(zone, zones) || z <= g) &&
 							(n <= limit(node, len(members)) || n <= z)
 						if above && within && kind.possible(stricter) {

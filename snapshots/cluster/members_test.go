@@ -97,12 +97,12 @@ func TestChecker_WriteAndSealVerdicts(t *testing.T) {
 }
 
 func describeVerdicts(members []cluster.Member, replication cluster.Replication, release cluster.Release) string {
-	count := cluster.Count{Distinct: len(cluster.Distinct(members))}
+	count := cluster.MemberCounts{Distinct: len(cluster.Distinct(members))}
 	for _, member := range cluster.Distinct(members) {
 		count.Add(member)
 	}
 	checker := cluster.NewChecker(members, replication)
-	printed := fmt.Sprintf("%s %d effective", cluster.Describe(cluster.Distinct(members)), count.Effective())
+	printed := fmt.Sprintf("%s %d effective", cluster.FormatMembers(cluster.Distinct(members)), count.Effective())
 	for _, some := range []struct {
 		name  string
 		value int
@@ -115,7 +115,7 @@ func describeVerdicts(members []cluster.Member, replication cluster.Replication,
 		printed += " or not"
 	}
 	return printed + fmt.Sprintf(", writable %v, seal %s, short %v", isWritable(checker, release),
-		checker.FMajority(cluster.Member.MayAnswer), len(checker.Missing()) > 0)
+		checker.FMajority(cluster.Member.CanRespond), len(checker.Shortfalls()) > 0)
 }
 
 func isWritable(checker *cluster.Checker, release cluster.Release) bool {
@@ -129,9 +129,9 @@ func ExampleChecker() {
 		{Node: 1, Class: cluster.Active, State: cluster.StorageDataLoss},
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 2})
-	fmt.Println(cluster.Describe(members))
+	fmt.Println(cluster.FormatMembers(members))
 	fmt.Printf("%d effective, writable: %v, seal: %s\n", len(checker.Effective()),
-		isWritable(checker, cluster.Release{}), checker.FMajority(cluster.Member.MayAnswer))
+		isWritable(checker, cluster.Release{}), checker.FMajority(cluster.Member.CanRespond))
 	// Output:
 	// [N3, N4 (removed), N1 (data-loss)]
 	// 2 effective, writable: false, seal: success

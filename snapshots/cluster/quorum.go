@@ -22,7 +22,7 @@ type FMajority uint8
 
 const (
 	// NoFMajority means that the set has too few members.
-	None FMajority = iota
+	NoFMajority FMajority = iota
 	// BestEffort means that the set contains every authoritative member, but still does not rule
 	// out a write quorum.
 	BestEffort
@@ -62,7 +62,7 @@ type Checker struct {
 func NewChecker(members []Member, replication Replication) *Checker {
 	checker := &Checker{replication: replication, effective: Distinct(members), domains: make(map[Scope][][]Member)}
 	checker.effective = slices.DeleteFunc(checker.effective, func(member Member) bool {
-		return member.Class == Removed || member.Class != Unknown && member.State.Empty()
+		return member.Class == Removed || member.Class != Unknown && member.State.HoldsNoData()
 	})
 	for i, member := range checker.effective {
 		if member.Class == Unknown {
@@ -156,7 +156,7 @@ func (checker *Checker) WriteQuorum(in func(Member) bool) bool {
 // replication property.
 func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 	if checker.replication == (Replication{}) {
-		return None
+		return NoFMajority
 	}
 	out := func(member Member) bool { return !in(member) }
 	authoritative := func(member Member) bool { return member.State.Authoritative() }
@@ -186,13 +186,13 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 		}
 	}
 	if slices.ContainsFunc(checker.effective, func(member Member) bool { return authoritative(member) && out(member) }) {
-		return None
+		return NoFMajority
 	}
 	return BestEffort
 }
 
 // MemberCounts counts the distinct members of a nodeset by their class and storage state.
-type Count struct {
+type MemberCounts struct {
 	Distinct int
 	// Undetermined, Unknown and Removed count the members of those classes, and Disabled the Active
 	// members whose storage is disabled. If Undetermined is not 0, the evidence is too incomplete
@@ -203,8 +203,8 @@ type Count struct {
 }
 
 // Add counts member by its class and state. It does not increment Distinct.
-func (c *Count) Add(member Member) {
-	if member.Lost() {
+func (c *MemberCounts) Add(member Member) {
+	if member.IsLost() {
 		c.Lost++
 	}
 	switch {
@@ -214,13 +214,13 @@ func (c *Count) Add(member Member) {
 		c.Removed++
 	case member.Class != Active:
 		c.Undetermined++
-	case member.State.Empty():
+	case member.State.HoldsNoData():
 		c.Disabled++
 	}
 }
 
 // Effective returns the number of members over which Restate computes quorums.
-func (c *Count) Effective() int { return c.Distinct - c.Removed - c.Disabled }
+func (c *MemberCounts) Effective() int { return c.Distinct - c.Removed - c.Disabled }
 
 // Shortfall describes a scope at which a set of nodes spans fewer failure domains than a
 // replication property requires.
@@ -233,7 +233,7 @@ type Shortfall struct {
 
 // Shortfalls returns the scopes at which the effective nodeset cannot satisfy the replication
 // property, smallest scope first.
-func (checker *Checker) Missing() []Shortfall {
+func (checker *Checker) Shortfalls() []Shortfall {
 	return shortfalls(checker.effective, checker.replication)
 }
 
@@ -245,11 +245,11 @@ func (member Member) AcceptsWrites(release Release) bool {
 
 // CanRespond reports whether the member takes part in sealing and in finding the tail while it is
 // running.
-func (member Member) MayAnswer() bool { return member.Class == Active && member.State.MayAnswer() }
+func (member Member) CanRespond() bool { return member.Class == Active && member.State.CanRespond() }
 
 // IsLost reports whether the member has no usable copy of the nodeset's records.
-func (member Member) Lost() bool {
-	lost := member.State == StorageDataLoss || member.State == StorageGone || member.State.Empty()
+func (member Member) IsLost() bool {
+	lost := member.State == StorageDataLoss || member.State == StorageGone || member.State.HoldsNoData()
 	return member.Class == Removed || member.Class == Unknown || member.Class == Active && lost
 }
 
@@ -267,7 +267,7 @@ func (member Member) Label() string {
 
 // FormatMembers formats members with their labels: "[N1, N3 (data-loss), N4 (removed)]". Read-write
 // members have no label.
-func Describe(members []Member) string {
+func FormatMembers(members []Member) string {
 	printed := make([]string, len(members))
 	for i, member := range members {
 		printed[i] = member.Node.String()

@@ -103,13 +103,13 @@ func TestChecker_WorkedExamples(t *testing.T) {
 		writable    bool
 		majority    cluster.FMajority
 	}{
-		{"two of five", flat(5), cluster.Replication{Node: 3}, []cluster.NodeID{1, 2}, false, cluster.None},
+		{"two of five", flat(5), cluster.Replication{Node: 3}, []cluster.NodeID{1, 2}, false, cluster.NoFMajority},
 		{"three of five", flat(5), cluster.Replication{Node: 3}, []cluster.NodeID{2, 4, 5}, true, cluster.Success},
 		{"one of two", flat(2), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
-		{"one zone of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.None},
-		{"a zone and a half", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3}, true, cluster.None},
+		{"one zone of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.NoFMajority},
+		{"a zone and a half", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3}, true, cluster.NoFMajority},
 		{"two zones of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3, 4}, true, cluster.Success},
-		{"half of each zone", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 3, 5}, true, cluster.None},
+		{"half of each zone", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 3, 5}, true, cluster.NoFMajority},
 		{"half of two zones and all of one", zones(6), cluster.Replication{Node: 3, Zone: 2},
 			[]cluster.NodeID{1, 3, 5, 6}, true, cluster.Success},
 		{"the last effective member", with(flat(3), func(members []cluster.Member) {
@@ -120,12 +120,12 @@ func TestChecker_WorkedExamples(t *testing.T) {
 		}), cluster.Replication{Node: 2}, nil, false, cluster.BestEffort},
 		{"a zone that lost half of its data", with(zones(4), func(members []cluster.Member) {
 			members[1].State = cluster.StorageDataLoss
-		}), cluster.Replication{Node: 2, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.None},
+		}), cluster.Replication{Node: 2, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.NoFMajority},
 		{"a nodeset of nobody", nil, cluster.Replication{Node: 1}, nil, false, cluster.BestEffort},
 		{"a member that lost its data", with(flat(3), func(members []cluster.Member) {
 			members[0].State = cluster.StorageDataLoss
 		}), cluster.Replication{Node: 2}, []cluster.NodeID{1, 2}, true, cluster.SuccessWithRisk},
-		{"no scope given", flat(1), cluster.Replication{}, []cluster.NodeID{1}, false, cluster.None},
+		{"no scope given", flat(1), cluster.Replication{}, []cluster.NodeID{1}, false, cluster.NoFMajority},
 		{"a node listed twice", append(flat(2), flat(2)...), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
 	} {
 		t.Run(example.name, func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestChecker_HandlesHugeNodesets(t *testing.T) {
 		})
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 255, Zone: 255, Region: 255})
-	if seal := checker.FMajority(cluster.Member.MayAnswer); !isWritable(checker, cluster.Release{}) ||
+	if seal := checker.FMajority(cluster.Member.CanRespond); !isWritable(checker, cluster.Release{}) ||
 		seal != cluster.Success || len(checker.Effective()) != len(members) {
 		t.Errorf("got writable %v, seal %s, effective %d", isWritable(checker, cluster.Release{}), seal, len(checker.Effective()))
 	}
@@ -394,11 +394,11 @@ func TestChecker_NeverPanics(t *testing.T) {
 		})).Draw(t, "members")
 		replication := cluster.Replication{rapid.Uint8().Draw(t, "node"), rapid.Uint8().Draw(t, "zone"), rapid.Uint8().Draw(t, "region")}
 		checker := cluster.NewChecker(members, replication)
-		checker.FMajority(cluster.Member.MayAnswer)
-		if strings.Contains(cluster.Describe(members), "\x1b") {
+		checker.FMajority(cluster.Member.CanRespond)
+		if strings.Contains(cluster.FormatMembers(members), "\x1b") {
 			t.Fatal("a state from the capture is printed as it is")
 		}
-		if isWritable(checker, cluster.Release{}) && len(checker.Missing()) > 0 {
+		if isWritable(checker, cluster.Release{}) && len(checker.Shortfalls()) > 0 {
 			t.Fatal("writable although domains are missing")
 		}
 	})

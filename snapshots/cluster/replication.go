@@ -56,7 +56,7 @@ func ParseReplication(input string) (Replication, error) {
 	for entry := range strings.SplitSeq(list, ",") {
 		name, digits, _ := strings.Cut(entry, ":")
 		name, digits = strings.TrimSpace(name), strings.TrimSpace(digits)
-		given := replication.Given(name)
+		given := replication.FactorByName(name)
 		if given == nil {
 			return Replication{}, fmt.Errorf("invalid replication %q: scope %q is not node, zone or region", input, name)
 		}
@@ -79,7 +79,7 @@ func parseFactor(digits string) (uint8, bool) {
 
 // FactorByName returns a pointer to the factor of the named scope, ignoring case, or nil for an
 // unknown name.
-func (replication *Replication) Given(name string) *uint8 {
+func (replication *Replication) FactorByName(name string) *uint8 {
 	switch strings.ToLower(name) {
 	case "node":
 		return &replication.Node

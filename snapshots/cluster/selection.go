@@ -16,7 +16,7 @@ type Selection struct {
 	Size int
 	// Shortfalls lists the scopes at which the candidates cannot satisfy the replication property,
 	// smallest scope first. Any shortfall makes the selection fail.
-	Missing []Shortfall
+	Shortfalls []Shortfall
 	// Unlocated lists the candidates that lack a required location label. A single one makes
 	// nodeset selection fail, whereas replica set selection skips them.
 	Unlocated []NodeID
@@ -48,7 +48,7 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 			largestScope, factor = scope, given
 		}
 	}
-	selection := Selection{Missing: shortfalls(candidates, replication), candidates: candidates, largestScope: largestScope}
+	selection := Selection{Shortfalls: shortfalls(candidates, replication), candidates: candidates, largestScope: largestScope}
 	perDomain := make(map[Location]int)
 	for _, candidate := range candidates {
 		domain, located := candidate.Location.Domain(largestScope)
@@ -58,7 +58,7 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 		}
 		perDomain[domain]++
 	}
-	if len(selection.Missing) > 0 || len(selection.Unlocated) > 0 {
+	if len(selection.Shortfalls) > 0 || len(selection.Unlocated) > 0 {
 		return selection
 	}
 	if largestScope != NodeScope {
@@ -111,8 +111,8 @@ func SelectReplicas(candidates []Member, replication Replication) Selection {
 			selection.Unlocated = append(selection.Unlocated, candidate.Node)
 		}
 	}
-	selection.Missing = shortfalls(located, replication)
-	if len(selection.Missing) == 0 {
+	selection.Shortfalls = shortfalls(located, replication)
+	if len(selection.Shortfalls) == 0 {
 		selection.Size = replication.Copies()
 	}
 	return selection
@@ -128,7 +128,7 @@ func (replication Replication) hasRequiredLabels(location Location) bool {
 
 // IsWeakerThan reports whether the property guarantees less than other at some scope: fewer copies,
 // zones or regions. Two properties can each be weaker than the other.
-func (replication Replication) Weaker(other Replication) bool {
+func (replication Replication) IsWeakerThan(other Replication) bool {
 	mine, others := replication.impliedFactors(), other.impliedFactors()
 	return mine.Node < others.Node || mine.Zone < others.Zone || mine.Region < others.Region
 }
@@ -146,7 +146,7 @@ func (replication Replication) impliedFactors() Replication {
 // two of three zones, three of five nodes, and at least two. If every server has a zone, the result
 // constrains zones even if replication did not, so that the fewer copies do not share a zone.
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
-	lowered := lowerReplication(replication, servers, MostCopies)
+	lowered := lowerReplication(replication, servers, MaxRecommendedCopies)
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
 }
 
@@ -159,7 +159,7 @@ func LowerForPartitions(replication Replication, workers []Member) (Replication,
 
 // MaxRecommendedCopies returns the highest log replication factor to recommend for the given number
 // of log servers or domains. With three or more, that factor tolerates the loss of one.
-func MostCopies(available int) int { return max(min(available, 2), (available+1)/2) }
+func MaxRecommendedCopies(available int) int { return max(min(available, 2), (available+1)/2) }
 
 func maxPartitionCopies(have int) int { return min(have, 2) }
 

@@ -88,8 +88,8 @@ func TestSelectNodeset(t *testing.T) {
 
 func formatSelection(selection cluster.Selection) string {
 	text := fmt.Sprint(selection.Size)
-	if selection.Missing != nil {
-		text += fmt.Sprintf(", missing %v", selection.Missing)
+	if selection.Shortfalls != nil {
+		text += fmt.Sprintf(", missing %v", selection.Shortfalls)
 	}
 	if selection.Unlocated != nil {
 		text += ", unlocated ["
@@ -251,11 +251,11 @@ func TestReplicationIsWeakerThan(t *testing.T) {
 	} {
 		mine, _ := cluster.ParseReplication(example.mine)
 		other, _ := cluster.ParseReplication(example.other)
-		if got := mine.Weaker(other); got != example.want {
+		if got := mine.IsWeakerThan(other); got != example.want {
 			t.Errorf("%s weaker than %s: got %v", example.mine, example.other, got)
 		}
 	}
-	if (cluster.Replication{}).Weaker(cluster.Replication{}) || !(cluster.Replication{}).Weaker(cluster.Replication{Node: 1}) {
+	if (cluster.Replication{}).IsWeakerThan(cluster.Replication{}) || !(cluster.Replication{}).IsWeakerThan(cluster.Replication{Node: 1}) {
 		t.Error("a property without a scope is weaker than every other one, and not than itself")
 	}
 }

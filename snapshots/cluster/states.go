@@ -61,7 +61,7 @@ func (state StorageState) Known() bool { return slices.Contains(StorageStates, s
 
 // HoldsNoData reports whether a node in this state stores no records, and so is excluded from the
 // effective nodeset.
-func (state StorageState) Empty() bool { return state == StorageDisabled }
+func (state StorageState) HoldsNoData() bool { return state == StorageDisabled }
 
 // Authoritative reports whether the absence of a record from a node in this state proves that it
 // was never written there. That holds for all states but data-loss; Restate's own checker also
@@ -83,7 +83,7 @@ func (state StorageState) AcceptsWrites(release Release) bool {
 // CanRespond reports whether a running node in this state takes part in sealing and in finding the
 // tail. A log server refuses to start in the states disabled and data-loss (Restate 1.7), and gone
 // means that the node will not return.
-func (state StorageState) MayAnswer() bool {
+func (state StorageState) CanRespond() bool {
 	switch state {
 	case StorageGone, StorageDataLoss, StorageDisabled:
 		return false
@@ -125,12 +125,12 @@ var MetadataServerStates = []MetadataServerState{MetadataProvisioning, MetadataS
 
 // ProcessorMode is the role of a partition processor, in lower case. Restate 1.7.3 and later have
 // modes besides Leader and Follower, which are preserved.
-type Mode string
+type ProcessorMode string
 
 // The processor modes that all releases have.
 const (
-	Leader   Mode = "leader"
-	Follower Mode = "follower"
+	Leader   ProcessorMode = "leader"
+	Follower ProcessorMode = "follower"
 )
 
 // ReplayStatus is a partition processor's progress in replaying its log, or "" if the processor is

@@ -27,8 +27,8 @@ func TestStorageState_CapabilitiesMatchRestate(t *testing.T) {
 		"":                      {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
 	} {
 		got := abilities{
-			state.Known(), state.Empty(), state.Authoritative(),
-			state.AcceptsWrites(old), state.AcceptsWrites(recent), state.AcceptsWrites(cluster.Release{}), state.MayAnswer(),
+			state.Known(), state.HoldsNoData(), state.Authoritative(),
+			state.AcceptsWrites(old), state.AcceptsWrites(recent), state.AcceptsWrites(cluster.Release{}), state.CanRespond(),
 		}
 		if got != want {
 			t.Errorf("%q: got %+v, want %+v", state, got, want)

@@ -72,7 +72,7 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 func (l *Listing) Has(entry string) bool { _, ok := l.entryOffsets[entry]; return ok }
 
 // Pos returns the position of the first line that names entry.
-func (l *Listing) At(entry string) text.Position { return l.Source.At(l.entryOffsets[entry], "") }
+func (l *Listing) Pos(entry string) text.Position { return l.Source.Pos(l.entryOffsets[entry], "") }
 
 // A Marker is the cluster marker in a node's data directory (since Restate 1.0). It records the
 // cluster and the releases that the data belongs to. A server refuses to start if it is
@@ -86,29 +86,29 @@ type Marker struct {
 	// MaxRelease is the newest release that has ever used the data, CurrentRelease the last one
 	// that did, and MinCompatibleRelease the oldest that still may. Each is the zero Release if
 	// omitted; Restate 1.0 omits MinCompatibleRelease.
-	Max, Current, MinForward cluster.Release
+	MaxRelease, CurrentRelease, MinCompatibleRelease cluster.Release
 	// MultiDB is set if each partition has its own database, a layout that releases before 1.7 do
 	// not recognize.
 	MultiDB bool
 
 	// The positions of the marker's fields, or of the document for an omitted field.
-	ClusterNameAt, FingerprintAt, MultiDBAt text.Position
+	ClusterNamePos, FingerprintPos, MultiDBPos text.Position
 }
 
 // DecodeMarker decodes a cluster marker document. Invalid fields are recorded as anomalies of d.
 func DecodeMarker(d *documents.RawDocument) *Marker {
-	pos := d.Fields.At()
-	m := &Marker{Document: d.Document, ClusterNameAt: pos, FingerprintAt: pos, MultiDBAt: pos}
-	m.ClusterName = d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt).Text()
-	if n := text.Uint[uint64](d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintAt)); !text.LooksRounded(n) {
+	pos := d.Fields.Pos()
+	m := &Marker{Document: d.Document, ClusterNamePos: pos, FingerprintPos: pos, MultiDBPos: pos}
+	m.ClusterName = d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNamePos).Text()
+	if n := text.Uint[uint64](d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintPos)); !text.LooksRounded(n) {
 		m.Fingerprint = cluster.Fingerprint(n)
 	}
 	release := func(name string) cluster.Release {
-		return documents.Release(d.Fields.Optional(name, "release "+name, nil))
+		return documents.DecodeRelease(d.Fields.Optional(name, "release "+name, nil))
 	}
-	m.Max = release("max_version")
-	m.Current = release("current_version")
-	m.MinForward = release("min_forward_compatible_version")
-	m.MultiDB = d.Fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBAt).Flag()
+	m.MaxRelease = release("max_version")
+	m.CurrentRelease = release("current_version")
+	m.MinCompatibleRelease = release("min_forward_compatible_version")
+	m.MultiDB = d.Fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBPos).CheckedBool()
 	return m
 }

@@ -41,8 +41,8 @@ func (d *Document) Key() string {
 }
 
 // Pos returns the position of the value with the given source offset and JSON pointer.
-func (d *Document) At(offset int64, pointer string) text.Position {
-	return d.Source.At(offset, pointer)
+func (d *Document) Pos(offset int64, pointer string) text.Position {
+	return d.Source.Pos(offset, pointer)
 }
 
 // A Gap records that a document, or part of one, is missing, unreadable, truncated or of unknown
@@ -57,10 +57,10 @@ type Gap struct {
 	Source text.Untrusted
 	Reason string
 	// KeyNotFound is set if the metadata store is known not to have the key.
-	Null bool
+	KeyNotFound bool
 	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the
 	// schema registry because of the compact encoding of Restate 1.8.
-	Empty, Compact bool
+	Empty, CompactEncoding bool
 	// Damaged is set if the data was captured but is partly or wholly unreadable, because its file
 	// was truncated, emptied or overwritten.
 	Damaged bool
@@ -72,8 +72,8 @@ type GapCause string
 
 // The causes of gaps. The values appear in JSON reports.
 const (
-	SilentStore   GapCause = "silent-store"   // no request to the metadata store succeeded
-	FailedRequest GapCause = "failed-request" // restatectl exited with an error
+	StoreUnresponsive GapCause = "silent-store"   // no request to the metadata store succeeded
+	FailedRequest     GapCause = "failed-request" // restatectl exited with an error
 )
 
 // String formats the gap as "key (source): reason", leaving out an empty key or source.
@@ -96,14 +96,14 @@ func (d *Document) Text() ([]byte, error) {
 	defer f.Close()
 	var scanner text.Scanner
 	scanner.Reset(f)
-	raw, _, err := scanner.Value()
+	raw, _, err := scanner.ReadValue()
 	return raw, err
 }
 
 // FindDifferent returns those of others whose content differs from d. It ignores formatting and the
 // order of top-level arrays, because Restate prints nodes and logs in random order. An incomplete
 // or unreadable document always differs.
-func (d *Document) Differing(others ...*Document) (differing []*Document) {
+func (d *Document) FindDifferent(others ...*Document) (differing []*Document) {
 	want, err := d.contentHashes()
 	for _, other := range others {
 		same := err == nil && d.Complete && other.Complete && d.Kind == other.Kind && d.Version == other.Version

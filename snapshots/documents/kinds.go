@@ -61,29 +61,29 @@ const (
 const LivePrefix = "sql/"
 
 // ExpectedKinds lists the metadata documents that a complete capture contains.
-var Expected = []Kind{BifrostConfig, EpochMetadata, NodesConfig, PartitionTable, SchemaRegistry}
+var ExpectedKinds = []Kind{BifrostConfig, EpochMetadata, NodesConfig, PartitionTable, SchemaRegistry}
 
 // MarkerFile is the name of the cluster marker in a data directory. A capture may store the marker
 // under any name.
 const MarkerFile = ".cluster-marker"
 
 // IsStored reports whether documents of this kind are values in the metadata store.
-func (k Kind) Stored() bool {
-	return k == RuleBook || k == SchedulingPlan || slices.Contains(Expected, k)
+func (k Kind) IsStored() bool {
+	return k == RuleBook || k == SchedulingPlan || slices.Contains(ExpectedKinds, k)
 }
 
 // IsLive reports whether documents of this kind are SQL query results from running nodes.
-func (k Kind) Live() bool { return strings.HasPrefix(string(k), LivePrefix) }
+func (k Kind) IsLive() bool { return strings.HasPrefix(string(k), LivePrefix) }
 
 // Table returns the SQL table name for the kind of a query result. ok is false for other kinds.
 func (k Kind) Table() (name string, ok bool) { return strings.CutPrefix(string(k), LivePrefix) }
 
 // KindOf returns the kind of document stored under a metadata key, or "" for an unknown key.
 func KindOf(key string) Kind {
-	if _, ok := EpochKey(key); ok {
+	if _, ok := ParseEpochKey(key); ok {
 		return EpochMetadata
 	}
-	if kind := Kind(key); kind != EpochMetadata && kind.Stored() {
+	if kind := Kind(key); kind != EpochMetadata && kind.IsStored() {
 		return kind
 	}
 	return ""
@@ -91,7 +91,7 @@ func KindOf(key string) Kind {
 
 // ParseEpochKey extracts the partition id from a key such as "pp_epoch_3". ok is false for any
 // other key.
-func EpochKey(key string) (id cluster.PartitionID, ok bool) {
+func ParseEpochKey(key string) (id cluster.PartitionID, ok bool) {
 	digits, ok := strings.CutPrefix(key, "pp_epoch_")
 	n, err := strconv.ParseUint(digits, 10, 16)
 	return cluster.PartitionID(n), ok && err == nil
@@ -99,10 +99,10 @@ func EpochKey(key string) (id cluster.PartitionID, ok bool) {
 
 // KeyFromFileName returns the base name of a file without its extension, which for exported
 // metadata is the key.
-func KeyOf(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
+func KeyFromFileName(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
 
 // IsDocumentFileName reports whether a file is named after one of ExpectedKinds or the cluster
 // marker.
-func NamesDocument(name string) bool {
-	return slices.Contains(Expected, KindOf(KeyOf(name))) || path.Base(name) == MarkerFile
+func IsDocumentFileName(name string) bool {
+	return slices.Contains(ExpectedKinds, KindOf(KeyFromFileName(name))) || path.Base(name) == MarkerFile
 }

@@ -22,15 +22,15 @@ type RawDocument struct {
 	// element by element, so that one damaged element does not hide the others. ListComplete
 	// records whether all elements of such an array were read. SeenFields holds the names of the
 	// fields of both sorts.
-	Fields *text.Object
-	Lists  map[string][]text.Value
-	Whole  map[string]bool
-	Seen   map[string]bool
+	Fields       *text.Object
+	Lists        map[string][]text.Value
+	ListComplete map[string]bool
+	SeenFields   map[string]bool
 	// ReadErr is the error that stopped reading before the end of the document, or nil.
-	Broken error
+	ReadErr error
 
-	Oddities []text.Anomaly
-	Gaps     []string
+	Anomalies []text.Anomaly
+	Gaps      []string
 }
 
 // A ListReader may consume the scanner's next array, which is the value of the field name. If it
@@ -42,12 +42,12 @@ type ListReader func(scanner *text.Scanner, name string) (done bool, err error)
 func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList ListReader) {
 	*d = RawDocument{
 		Document: &Document{Source: source, Offset: scanner.Offset(), Complete: true},
-		Lists:    make(map[string][]text.Value), Whole: make(map[string]bool), Seen: make(map[string]bool),
+		Lists:    make(map[string][]text.Value), ListComplete: make(map[string]bool), SeenFields: make(map[string]bool),
 	}
-	d.Fields = text.NewObject(source, d.Offset, "", "document", &d.Oddities)
-	d.Broken = d.ReadObject(scanner, d.Fields, d.Seen, readList)
-	if d.Broken != nil {
-		d.Gap(d.Broken.Error())
+	d.Fields = text.NewObject(source, d.Offset, "", "document", &d.Anomalies)
+	d.ReadErr = d.ReadObject(scanner, d.Fields, d.SeenFields, readList)
+	if d.ReadErr != nil {
+		d.AddGap(d.ReadErr.Error())
 	}
 }
 
@@ -55,7 +55,7 @@ func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList 
 // element in messages.
 func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error {
 	whole := true
-	err := scanner.Each('[', text.MaxElements, func(n int) error {
+	err := scanner.EachElement('[', text.MaxElements, func(n int) error {
 		v, ok, err := d.ReadValue(scanner, "/"+name+"/"+strconv.Itoa(n), label, "entry "+strconv.Itoa(n)+" of "+name)
 		whole = whole && ok
 		if ok {
@@ -63,7 +63,7 @@ func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error 
 		}
 		return err
 	})
-	d.Whole[name] = whole && err == nil
+	d.ListComplete[name] = whole && err == nil
 	return err
 }
 
@@ -71,10 +71,10 @@ func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error 
 // separately, so that a damaged field does not hide the others. Arrays that readList consumes are
 // not added to o.
 func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader) error {
-	return scanner.Fields(func(name string, offset int64) error {
+	return scanner.EachField(func(name string, offset int64) error {
 		pointer := o.Pointer() + "/" + text.EscapePointer(name)
 		if seen[name] {
-			o.Add(text.Anomaly{Kind: text.DuplicateKey, At: d.At(offset, pointer), Value: strconv.Quote(name)})
+			o.AddAnomaly(text.Anomaly{Kind: text.DuplicateKey, Pos: d.Pos(offset, pointer), Value: strconv.Quote(name)})
 			return scanner.Skip()
 		}
 		if len(seen) < 1000 {
@@ -85,7 +85,7 @@ func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map
 				return err
 			}
 		}
-		v, ok, err := d.ReadValue(scanner, pointer, name, text.Shorten(name, 80))
+		v, ok, err := d.ReadValue(scanner, pointer, name, text.Truncate(name, 80))
 		if ok {
 			o.Set(name, v.Result)
 		}
@@ -97,31 +97,31 @@ func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map
 // JSON it records a gap at the described location and returns ok == false. After an error, the rest
 // of the document cannot be read.
 func (d *RawDocument) ReadValue(scanner *text.Scanner, pointer, label, location string) (v text.Value, ok bool, err error) {
-	raw, offset, err := scanner.Value()
+	raw, offset, err := scanner.ReadValue()
 	if err != nil {
 		return v, false, err
 	}
-	v, err = text.Parse(raw, d.Source, offset, pointer, label, &d.Oddities)
+	v, err = text.Parse(raw, d.Source, offset, pointer, label, &d.Anomalies)
 	if err != nil {
-		d.Gap(fmt.Sprintf("%s (byte %d): %v", location, offset, err))
+		d.AddGap(fmt.Sprintf("%s (byte %d): %v", location, offset, err))
 	}
 	return v, err == nil, nil
 }
 
 // DecodeList calls decode for each element of Lists[name]. It records a gap for each element for
 // which decode returns false, and returns their number.
-func (d *RawDocument) Each(name string, decode func(text.Value) bool) (failed int) {
+func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) (failed int) {
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
 			failed++
-			d.Gap(fmt.Sprintf("entry %s of %s (byte %d): not to be understood", v.Pointer()[len(name)+2:], name, v.At().Offset))
+			d.AddGap(fmt.Sprintf("entry %s of %s (byte %d): not to be understood", v.Pointer()[len(name)+2:], name, v.Pos().Offset))
 		}
 	}
 	return failed
 }
 
 // AddGap records that part of the document is unreadable, and marks the document as incomplete.
-func (d *RawDocument) Gap(reason string) {
+func (d *RawDocument) AddGap(reason string) {
 	d.Complete = false
 	if len(d.Gaps) < MaxGaps {
 		d.Gaps = append(d.Gaps, reason)
@@ -129,26 +129,26 @@ func (d *RawDocument) Gap(reason string) {
 }
 
 // ReportMissing records a gap for a missing part, unless ReadErr already explains its absence.
-func (d *RawDocument) Lacks(part string) {
-	if d.Broken == nil {
-		d.Gap("no " + part)
+func (d *RawDocument) ReportMissing(part string) {
+	if d.ReadErr == nil {
+		d.AddGap("no " + part)
 	}
 }
 
 // HasList reports whether the array field name was read with ReadList.
 func (d *RawDocument) HasList(name string) bool {
-	_, ok := d.Whole[name]
+	_, ok := d.ListComplete[name]
 	return ok
 }
 
 // HasAnyField reports whether the document has at least one of the named top-level fields.
-func (d *RawDocument) Has(names ...string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return d.Seen[name] })
+func (d *RawDocument) HasAnyField(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return d.SeenFields[name] })
 }
 
 // Required returns the field name, which messages will call label. The field counts as optional if
 // the document is already incomplete.
-func (d *RawDocument) Needed(name, label string) text.Value {
+func (d *RawDocument) Required(name, label string) text.Value {
 	if d.Complete {
 		return d.Fields.Get(name, label)
 	}
@@ -157,6 +157,6 @@ func (d *RawDocument) Needed(name, label string) text.Value {
 
 // DecodeRelease decodes a Restate version string. For an invalid one it records an anomaly and
 // returns the zero Release.
-func Release(v text.Value) cluster.Release {
-	return text.Parsed(v, cluster.ParseRelease, "a version such as 1.7.12")
+func DecodeRelease(v text.Value) cluster.Release {
+	return text.ParseString(v, cluster.ParseRelease, "a version such as 1.7.12")
 }

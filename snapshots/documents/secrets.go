@@ -11,13 +11,13 @@ var secretWords = []string{"authorization", "password", "passwd", "pwd", "passph
 
 // IsSecretName reports whether the name of a setting, header or property suggests that its value is
 // a password or token.
-func SeemsSecret(name string) bool {
+func IsSecretName(name string) bool {
 	name = strings.ToLower(name)
 	return slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(name, word) })
 }
 
 // IsSecretParameter reports whether the name of a URL query parameter suggests that its value is a
 // secret.
-func SecretParameter(name string) bool {
-	return SeemsSecret(name) || strings.HasPrefix(strings.ToLower(name), "x-amz-") || strings.EqualFold(name, "sig")
+func IsSecretParameter(name string) bool {
+	return IsSecretName(name) || strings.HasPrefix(strings.ToLower(name), "x-amz-") || strings.EqualFold(name, "sig")
 }

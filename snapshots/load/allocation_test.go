@@ -34,7 +34,7 @@ func measureAllocated(do func()) int {
 // capture that is found.
 func readFromStdin(text []byte) (all []*snapshots.Snapshot, errs []error) {
 	for _, given := range []string{stdinPath, stdinPath + "/..."} {
-		captures, err := FindWith(bytes.NewReader(text), given)
+		captures, err := FindWithStdin(bytes.NewReader(text), given)
 		errs = append(errs, err)
 		for _, c := range captures {
 			s, err := c.Read()
@@ -138,7 +138,7 @@ func hostileStores(t testing.TB) map[string]fstest.MapFS {
 	bolt := page(4, 0xED0CDAED|2<<32, 1<<20|0<<32, 1<<40, 0, 1<<40, 9)
 	log := func(frames func([]byte) []byte, record []byte) fstest.MapFS {
 		families := []testrocksdb.Family{{}, {ID: 1, Name: "data"}, {ID: 2, Name: "metadata"}}
-		text := testrocksdb.Log{Compressed: true, Frames: frames}.Encode(testrocksdb.Batch(1,
+		text := testrocksdb.Log{Compressed: true, CompressFunc: frames}.Encode(testrocksdb.EncodeBatch(1,
 			testrocksdb.Write{Family: 1, Op: testrocksdb.Put, Key: "l12345678"}), record)
 		return testrocksdb.Database("m", map[uint64][]byte{9: text}, nil, families...)
 	}
@@ -162,14 +162,14 @@ func hostileStores(t testing.TB) map[string]fstest.MapFS {
 		"object, bilrost": file("nodes_config", append([]byte{'e', 4, 1, 5, 0xff, 0xff, 0xff, 0xff, 0x7f, 4, 1, 5}, zeros[:900]...)),
 		"bare value":      file("nodes_config", deep),
 		"log of zeros":    log(nil, zeros),
-		"log of writes":   log(nil, testrocksdb.Batch(2, writes...)),
+		"log of writes":   log(nil, testrocksdb.EncodeBatch(2, writes...)),
 		"manifest": {
 			"m/CURRENT":    {Data: []byte("MANIFEST-7\n")},
 			"m/MANIFEST-7": {Data: testrocksdb.Log{Compressed: true}.Encode(zeros)},
 		},
-		"window in a log": log(large, testrocksdb.Batch(2, writes[:9]...)),
+		"window in a log": log(large, testrocksdb.EncodeBatch(2, writes[:9]...)),
 		"block of zeros": file("m/000020.sst",
-			testrocksdb.Table{Format: 6, Compression: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.Version{{
+			testrocksdb.Table{Format: 6, Compression: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.KeyVersion{{
 				Key:   "l12345678",
 				Op:    testrocksdb.Put,
 				Value: string(zeros),
@@ -277,7 +277,7 @@ func seedArchives(t testing.TB) (all [][]byte) {
 // formatSources renders the gaps of s and the origin of each of its documents.
 func formatSources(s *snapshots.Snapshot) string {
 	var b strings.Builder
-	fmt.Fprintln(&b, s.Name, len(s.Oddities), s.Gaps)
+	fmt.Fprintln(&b, s.Name, len(s.Anomalies), s.Gaps)
 	for _, d := range s.Documents {
 		fmt.Fprintln(&b, d.Key(), d.Version, d.Source.Name, d.Source.Size, d.Offset, d.Complete)
 	}

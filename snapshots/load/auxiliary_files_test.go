@@ -17,17 +17,18 @@ const markerText = `{"cluster_name":"c","cluster_fingerprint":125916870284271251
 
 func TestRead_KeepsEveryClusterMarker(t *testing.T) {
 	s, _ := readFileMap(map[string]string{"config/n2/.cluster-marker": markerText, "config/n1/marker": markerText})
-	if len(s.Markers) != 2 || len(s.Rivals) != 0 || len(s.Documents) != 2 {
-		t.Fatalf("%d markers, %d rivals, %d documents", len(s.Markers), len(s.Rivals), len(s.Documents))
+	if len(s.Markers) != 2 || len(s.Duplicates) != 0 || len(s.Documents) != 2 {
+		t.Fatalf("%d markers, %d rivals, %d documents", len(s.Markers), len(s.Duplicates), len(s.Documents))
 	}
 	m := s.Markers[0]
 	if m.Document.Source.Name != "config/n1/marker" || m.ClusterName != "c" || m.Fingerprint != 12591687028427125161 || !m.MultiDB ||
-		m.Max != (cluster.Release{Major: 1, Minor: 7, Patch: 12}) ||
-		m.Current != (cluster.Release{Major: 1, Minor: 7, Patch: 11}) || m.MinForward != (cluster.Release{Major: 1, Minor: 6}) {
+		m.MaxRelease != (cluster.Release{Major: 1, Minor: 7, Patch: 12}) ||
+		m.CurrentRelease != (cluster.Release{Major: 1, Minor: 7, Patch: 11}) ||
+		m.MinCompatibleRelease != (cluster.Release{Major: 1, Minor: 6}) {
 		t.Errorf("%+v", m)
 	}
-	if m.ClusterNameAt.Pointer != "/cluster_name" {
-		t.Errorf("cluster name at %q", m.ClusterNameAt.Pointer)
+	if m.ClusterNamePos.Pointer != "/cluster_name" {
+		t.Errorf("cluster name at %q", m.ClusterNamePos.Pointer)
 	}
 }
 
@@ -57,16 +58,16 @@ func TestRead_DetectsServerConfigByContent(t *testing.T) {
 		names = append(names, name)
 	}
 	if c.NodeName != "n1" || !c.Has("worker.invoker.retry-policy") || c.Has("worker.invoker.retry") ||
-		!c.Has("kafka-clusters") || c.Texts("kafka-clusters") != nil ||
+		!c.Has("kafka-clusters") || c.Strings("kafka-clusters") != nil ||
 		!slices.Equal(names, []string{"common", "disable-telemetry", "kafka-clusters", "metadata-client.addresses",
 			"node-name", "worker.invoker.retry-policy.type", "worker.snapshots.destination"}) ||
-		!slices.Equal(c.Texts("worker.snapshots.destination"), []string{"file:///x"}) ||
-		!slices.Equal(c.Texts("metadata-client.addresses"), []string{"a", "b"}) ||
-		!c.Off("disable-telemetry") || c.Off("metadata-client.addresses") {
+		!slices.Equal(c.Strings("worker.snapshots.destination"), []string{"file:///x"}) ||
+		!slices.Equal(c.Strings("metadata-client.addresses"), []string{"a", "b"}) ||
+		!c.IsDisabled("disable-telemetry") || c.IsDisabled("metadata-client.addresses") {
 		t.Errorf("%+v", c)
 	}
-	lines, err := c.Source.Lines([]text.Position{c.At("worker.invoker.retry-policy"), c.At("worker.snapshots"), c.At("nothing")})
-	if err != nil || lines[0].At.Line != 6 || lines[1].At.Line != 7 || lines[2].At.Line != 1 {
+	lines, err := c.Source.Lines([]text.Position{c.Pos("worker.invoker.retry-policy"), c.Pos("worker.snapshots"), c.Pos("nothing")})
+	if err != nil || lines[0].Pos.Line != 6 || lines[1].Pos.Line != 7 || lines[2].Pos.Line != 1 {
 		t.Errorf("%+v %v", lines, err)
 	}
 }
@@ -110,7 +111,7 @@ func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
 	} {
 		s, _ := readFileMap(map[string]string{"restate.toml": test.text})
 		for _, c := range s.Configs {
-			c.At("worker.nothing")
+			c.Pos("worker.nothing")
 		}
 		if is := len(s.Configs) == 1; is != test.is {
 			t.Errorf("%s: %v", name, is)
@@ -182,7 +183,7 @@ func FuzzReadAuxiliaryFile(f *testing.F) {
 		s, _ := Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
 		for _, c := range s.Configs {
 			c.Has("worker")
-			c.At("worker")
+			c.Pos("worker")
 		}
 	})
 }

@@ -64,8 +64,8 @@ func summarizeNodes(s *snapshots.Snapshot) map[string]string {
 	summary := make(map[string]string)
 	for n := range s.Nodes.All() {
 		if !n.Removed {
-			summary[n.ID.String()] = fmt.Sprint(n.Name, n.Generation, n.Address, len(n.Roles), n.Location, n.Storage,
-				n.Worker, n.Metadata, n.Release)
+			summary[n.ID.String()] = fmt.Sprint(n.Name, n.Generation, n.Address, len(n.Roles), n.Location, n.StorageState,
+				n.WorkerState, n.MetadataServerState, n.Release)
 		}
 	}
 	return summary

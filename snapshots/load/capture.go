@@ -83,41 +83,41 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	for _, name := range c.Files {
 		source := text.NewSource(c.FS, name)
 		// the parser reports any error when it reads the file
-		buffered, _ := source.Hold(min(bufferBudget, 1<<20))
+		buffered, _ := source.Load(min(bufferBudget, 1<<20))
 		bufferBudget -= int64(len(buffered))
 		source = decompressedSource(source, c.FS)
-		if head := source.Head(storescan.HeadSize); storescan.IsStore(name, head, source.Size) {
+		if head := source.Head(storescan.SniffSize); storescan.IsStoreCandidate(name, head, source.Size) {
 			storeFiles = append(storeFiles, name)
 		} else if databases := parseStoreSummary(source); databases != nil {
 			summarized = append(summarized, databases...)
 		} else {
-			r.File(source, "", onlyFile)
+			r.ReadFile(source, "", onlyFile)
 		}
 	}
 	siblingFS := c.FS
 	if file, ok := c.FS.(singleFileFS); ok {
 		siblingFS = rootedFS(filepath.Dir(string(file)))
 	}
-	for _, name := range r.Mounted() {
+	for _, name := range r.UnreadMounts() {
 		if info, err := fs.Stat(siblingFS, name); err == nil && info.Mode().IsRegular() {
-			r.File(text.NewSource(siblingFS, name), "", false)
+			r.ReadFile(text.NewSource(siblingFS, name), "", false)
 		}
 	}
 	scanned := storescan.Read(c.FS, storeFiles...)
-	for _, name := range scanned.Others {
-		r.File(text.NewSource(c.FS, name), "", onlyFile)
+	for _, name := range scanned.OtherFiles {
+		r.ReadFile(text.NewSource(c.FS, name), "", onlyFile)
 	}
-	for _, problem := range scanned.Unread {
-		r.Gap(documents.Gap{Source: text.Untrusted(problem.Source), Reason: problem.Reason})
+	for _, problem := range scanned.Unreadable {
+		r.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Reason: problem.Reason})
 	}
-	r.Stores(scanned.Stores, summarized)
+	r.ReadStores(scanned.Stores, summarized)
 	for _, gap := range archiveGaps(c.loc, c.Files) {
-		r.Gap(gap)
+		r.AddGap(gap)
 	}
 	s := r.Snapshot()
 	// Two inputs are useful without documents: a restate.toml before the cluster exists, and the
 	// error output of a cluster that did not respond.
-	if len(s.Documents) == 0 && !s.OnlySettings() && s.Unanswered() == "" {
+	if len(s.Documents) == 0 && !s.HasOnlySettings() && s.NoResponseReason() == "" {
 		return s, s.NoDocumentsError(onlyFile, "")
 	}
 	return s, nil
@@ -126,10 +126,10 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 // decompressedSource returns the decompressed content of source, under the same name, if the file
 // is compressed although its name does not say so. Otherwise it returns source.
 func decompressedSource(source *text.Source, fsys fs.FS) *text.Source {
-	if !archives.IsPacked(source.Head(4)) {
+	if !archives.IsCompressed(source.Head(4)) {
 		return source
 	}
-	contents, _, err := archives.NewTree(fsys, new(archives.Cache)).Enter(string(source.Name))
+	contents, _, err := archives.NewFS(fsys, new(archives.Cache)).OpenArchive(string(source.Name))
 	if err != nil {
 		return source
 	}
@@ -148,7 +148,7 @@ func Read(name string, fsys fs.FS, files ...string) (*snapshots.Snapshot, error)
 
 // PrintDocument writes d to w byte for byte as `restatectl metadata get` prints it, regardless of
 // the layout of its source. It returns an error if the document is damaged.
-func Print(w io.Writer, d *documents.Document) error {
+func PrintDocument(w io.Writer, d *documents.Document) error {
 	raw, err := d.Text()
 	if err != nil {
 		return err
@@ -182,7 +182,7 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 			affected = affected && belongsToCapture(files, source)
 		}
 		if affected {
-			gaps = append(gaps, snapshots.GapIn(source, problem.Reason))
+			gaps = append(gaps, snapshots.GapForFile(source, problem.Reason))
 		}
 	}
 	return gaps
@@ -192,7 +192,8 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 // subdirectories.
 func belongsToCapture(files []string, name string) bool {
 	first, _, _ := strings.Cut(name, "/")
-	return slices.Contains(files, name) || isClaimedDir(files, first) || first != name && isClaimedDir(files, archives.Stem(first))
+	return slices.Contains(files, name) || isClaimedDir(files, first) ||
+		first != name && isClaimedDir(files, archives.TrimExtensions(first))
 }
 
 // isClaimedDir reports whether the subdirectory name belongs to the capture that consists of files,

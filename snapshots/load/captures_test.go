@@ -47,12 +47,12 @@ func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 			for node := range s.Nodes.All() {
 				nodes[node.ID.String()] = "Tombstone"
 				if !node.Removed {
-					metadata := string(node.Metadata)
+					metadata := string(node.MetadataServerState)
 					if metadata == "provisioning" {
 						metadata = "-"
 					}
 					nodes[node.ID.String()] = fmt.Sprintf("gen %d, storage %s, worker %s, metadata %s",
-						node.Generation.Generation, node.Storage, node.Worker, metadata)
+						node.Generation.Generation, node.StorageState, node.WorkerState, metadata)
 				}
 			}
 			for id, want := range note.Derived.Nodes {
@@ -73,8 +73,8 @@ func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 			for log := range s.Logs.All() {
 				logs++
 				segments += len(log.Segments)
-				if len(log.Oddities) > 0 {
-					t.Errorf("log %d: oddities %v", log.ID, log.Oddities)
+				if len(log.Anomalies) > 0 {
+					t.Errorf("log %d: oddities %v", log.ID, log.Anomalies)
 				}
 				if len(log.Defects) > 0 != (strings.Contains(c.Name, "params-not-json") && log.ID == 0) {
 					t.Errorf("log %d: defects %v", log.ID, log.Defects)
@@ -83,8 +83,8 @@ func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 			if logs != note.Derived.Logs || segments != note.Derived.Segments || s.Partitions.Len() != note.Derived.Partitions {
 				t.Errorf("%d logs, %d segments, %d partitions, want %+v", logs, segments, s.Partitions.Len(), *note.Derived)
 			}
-			if len(s.Oddities) > 0 {
-				t.Errorf("oddities %v", s.Oddities)
+			if len(s.Anomalies) > 0 {
+				t.Errorf("oddities %v", s.Anomalies)
 			}
 			for _, gap := range s.Gaps {
 				switch {
@@ -98,7 +98,7 @@ func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 			}
 			for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig,
 				documents.PartitionTable, documents.EpochMetadata} {
-				if !s.Captured(kind) {
+				if !s.IsFullyCaptured(kind) {
 					t.Errorf("%s is not captured", kind)
 				}
 			}

@@ -19,11 +19,11 @@ func formatRegistry(r *schema.Registry) string {
 	addLine := func(args ...any) { lines = append(lines, fmt.Sprintln(args...)) }
 	secrets := func(owner any, secrets []schema.Secret) {
 		for _, secret := range secrets {
-			addLine(owner, "secret", secret.Of, secret.What)
+			addLine(owner, "secret", secret.Owner, secret.Description)
 		}
 	}
 	for _, d := range r.Deployments {
-		addLine(d.ID, d.Endpoint, d.ProtocolStart, d.ProtocolEnd, d.SDK)
+		addLine(d.ID, d.Endpoint, d.MinProtocol, d.MaxProtocol, d.SDK)
 		for _, service := range d.Services {
 			slices.Sort(service.Handlers)
 			addLine(d.ID, fmt.Sprint(service))
@@ -47,7 +47,7 @@ func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 		t.Fatal(err, want.CompactSchema)
 	}
 	got, err := Read("compact", os.DirFS(dir), "schema_registry")
-	if err != nil || !got.CompactSchema || !got.Captured(documents.SchemaRegistry) {
+	if err != nil || !got.CompactSchema || !got.IsFullyCaptured(documents.SchemaRegistry) {
 		t.Fatal(err, got.Gaps)
 	}
 	if got, want := formatRegistry(got.Registry), formatRegistry(want.Registry); got != want || strings.Count(got, "\n") < 10 {

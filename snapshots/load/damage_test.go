@@ -27,7 +27,7 @@ func TestRead_TruncationIsOneGap(t *testing.T) {
 	const text = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
 	for end := strings.Index(text, "[["); end < len(text); end++ {
 		s, err := readFileMap(map[string]string{"b.json": text[:end]})
-		if got := sourceGaps(s); err != nil || len(got) != 1 || s.Captured(documents.BifrostConfig) {
+		if got := sourceGaps(s); err != nil || len(got) != 1 || s.IsFullyCaptured(documents.BifrostConfig) {
 			t.Errorf("cut at %d: %v, gaps %q", end, err, got)
 		}
 	}
@@ -51,7 +51,7 @@ func TestRead_InvalidChainElementKeepsItsIndex(t *testing.T) {
 				broken := log.Defects[0].Segment
 				sound := 1 - broken
 				if log.Segments[broken].Kind != snapshots.UnknownKind || log.Segments[sound].Kind != snapshots.Local ||
-					log.Open(sound) != strings.HasSuffix(chain, good) {
+					log.IsOpen(sound) != strings.HasSuffix(chain, good) {
 					t.Errorf("%s: got %v", chain, log.Segments)
 				}
 			}
@@ -81,8 +81,8 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 		"x":                 {Mode: fs.ModeDevice},
 	}, t}
 	r := snapshots.NewReader("")
-	if r.HoldsDocument(text.NewSource(fsys, "pp_epoch_0.json")) || r.HoldsDocument(text.NewSource(fsys, "x")) ||
-		!r.HoldsDocument(text.NewSource(fsys, "nodes_config.json")) {
+	if r.ContainsDocument(text.NewSource(fsys, "pp_epoch_0.json")) || r.ContainsDocument(text.NewSource(fsys, "x")) ||
+		!r.ContainsDocument(text.NewSource(fsys, "nodes_config.json")) {
 		t.Error("a pipe looks like a document")
 	}
 	s, err := Read("", fsys, "nodes_config.json", "pp_epoch_0.json")

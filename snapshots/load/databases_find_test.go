@@ -27,8 +27,8 @@ func TestRead_MetadataServerMatchesRestatectlOutput(t *testing.T) {
 		!slices.Equal(sourceGaps(s), []string{"schema_registry (cap): " + "null: the key does not exist in the metadata store"}) {
 		t.Errorf("not read: %v, gaps %q", want, sourceGaps(s))
 	}
-	if len(s.Stores) != 1 || s.Stores[0].Kind != stores.MetadataServer || len(s.Oddities) > 0 {
-		t.Errorf("%+v, oddities %v", s.Stores, s.Oddities)
+	if len(s.Stores) != 1 || s.Stores[0].Kind != stores.MetadataServer || len(s.Anomalies) > 0 {
+		t.Errorf("%+v, oddities %v", s.Stores, s.Anomalies)
 	}
 }
 
@@ -38,17 +38,17 @@ func TestRead_AttributesLogStoreDataToDisk(t *testing.T) {
 	files := addDirFiles(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
 	s := readMapFS(t, files)
 	for _, w := range s.Live.Loglets {
-		if !strings.HasPrefix(w.Witness(), "the disk of ") || w.Witness() != "the disk of N1" {
-			t.Errorf("%v: says %s", w.Loglet, w.Witness())
+		if !strings.HasPrefix(w.SourceLabel(), "the disk of ") || w.SourceLabel() != "the disk of N1" {
+			t.Errorf("%v: says %s", w.Loglet, w.SourceLabel())
 		}
 	}
-	if d := s.Document(documents.LogStore); d == nil || d.Kind.Live() || len(s.Documents) != 1 {
+	if d := s.Document(documents.LogStore); d == nil || d.Kind.IsLive() || len(s.Documents) != 1 {
 		t.Errorf("%+v", s.Documents)
 	}
 	files["sql.json"] = &fstest.MapFile{Data: []byte(`[{"plain_node_id":"N1","gen_node_id":"N1:2","loglet_id":"7_0","local_tail":4,"is_sealed":false,"trim_point":2,"known_global_tail":4}]`)}
 	s = readMapFS(t, files)
-	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].Witness(), "the disk of ") ||
-		s.Live.Loglets[0].Witness() != "N1" || len(s.Stores) != 1 || s.Document(documents.LogStore) != nil {
+	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].SourceLabel(), "the disk of ") ||
+		s.Live.Loglets[0].SourceLabel() != "N1" || len(s.Stores) != 1 || s.Document(documents.LogStore) != nil {
 		t.Errorf("%+v", s.Live.Loglets)
 	}
 }

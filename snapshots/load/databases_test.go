@@ -120,12 +120,12 @@ func TestRead_LogServerDatabase(t *testing.T) {
 		t.Fatalf("%+v", d)
 	}
 	content := documentText(t, d)
-	if int64(len(content)) != d.Source.Size || !strings.HasPrefix(content[w.At().Offset:], `{"plain_node_id":"N1","loglet_id":"0_3",`) {
-		t.Errorf("%d bytes of %d, and at %d: %.60s", len(content), d.Source.Size, w.At().Offset, content[w.At().Offset:])
+	if int64(len(content)) != d.Source.Size || !strings.HasPrefix(content[w.Pos().Offset:], `{"plain_node_id":"N1","loglet_id":"0_3",`) {
+		t.Errorf("%d bytes of %d, and at %d: %.60s", len(content), d.Source.Size, w.Pos().Offset, content[w.Pos().Offset:])
 	}
-	lines, err := d.Source.Lines([]text.Position{w.At()})
-	if err != nil || lines[0].At.Line != 4 {
-		t.Errorf("line %d: %v", lines[0].At.Line, err)
+	lines, err := d.Source.Lines([]text.Position{w.Pos()})
+	if err != nil || lines[0].Pos.Line != 4 {
+		t.Errorf("line %d: %v", lines[0].Pos.Line, err)
 	}
 	for _, gap := range s.Gaps {
 		if gap.Source != "" {

@@ -42,12 +42,12 @@ func dumpSnapshot(t testing.TB, s *snapshots.Snapshot, err error) string {
 		if !document.Complete {
 			state = ", incomplete"
 		}
-		d.writeLine("%s %v%s, %s", document.Key(), document.Version, state, d.formatPos(document.At(document.Offset, "")))
+		d.writeLine("%s %v%s, %s", document.Key(), document.Version, state, d.formatPos(document.Pos(document.Offset, "")))
 	}
-	for _, rival := range s.Rivals {
+	for _, rival := range s.Duplicates {
 		d.writeLine("kept %s %v of %s, not %v of %s%s", rival.Kept.Key(), rival.Kept.Version,
-			d.formatPos(rival.Kept.At(rival.Kept.Offset, "")),
-			rival.Other.Version, d.formatPos(rival.Other.At(rival.Other.Offset, "")),
+			d.formatPos(rival.Kept.Pos(rival.Kept.Offset, "")),
+			rival.Discarded.Version, d.formatPos(rival.Discarded.Pos(rival.Discarded.Offset, "")),
 			strings.TrimSuffix(fmt.Sprintf(" %q", rival.ClusterNames), ` ["" ""]`))
 	}
 	d.writeNodes(s.Nodes)
@@ -55,12 +55,12 @@ func dumpSnapshot(t testing.TB, s *snapshots.Snapshot, err error) string {
 	for _, epoch := range s.Epochs {
 		d.writeEpoch(epoch)
 	}
-	oddities := slices.Clone(s.Oddities)
+	oddities := slices.Clone(s.Anomalies)
 	if s.Logs != nil {
 		d.writeProvider(s.Logs.DefaultProvider)
 		for log := range s.Logs.All() {
 			d.writeLog(log)
-			oddities = append(oddities, log.Oddities...)
+			oddities = append(oddities, log.Anomalies...)
 		}
 	}
 	for _, oddity := range oddities {
@@ -85,7 +85,7 @@ func (d *dumper) formatPos(at text.Position) string {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	return fmt.Sprintf("%s:%d:%d", at.Source.Name, lines[0].At.Line, lines[0].At.Column)
+	return fmt.Sprintf("%s:%d:%d", at.Source.Name, lines[0].Pos.Line, lines[0].Pos.Column)
 }
 
 // textAt returns up to 24 bytes of the source line, starting at a position.
@@ -94,23 +94,23 @@ func (d *dumper) textAt(at text.Position) string {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	text := lines[0].Text[min(lines[0].At.Column-lines[0].Start, int64(len(lines[0].Text))):]
+	text := lines[0].Text[min(lines[0].Pos.Column-lines[0].StartColumn, int64(len(lines[0].Text))):]
 	return string(text[:min(len(text), 24)])
 }
 
-var anomalyNames = map[text.OddityKind]string{
+var anomalyNames = map[text.AnomalyKind]string{
 	text.DuplicateKey: "duplicate key", text.ControlCharacter: "control character", text.InvalidUTF8: "invalid UTF-8",
 	text.ForeignText:   "foreign text",
 	text.RoundedNumber: "rounded number", text.UnknownValue: "unknown value", text.InvalidValue: "invalid value",
 }
 
 func (d *dumper) formatAnomaly(o snapshots.Anomaly) string {
-	text := fmt.Sprintf("%s: %s at %s %s %q", anomalyNames[o.Kind], o.What, d.formatPos(o.At), o.At.Pointer, d.textAt(o.At))
+	text := fmt.Sprintf("%s: %s at %s %s %q", anomalyNames[o.Kind], o.Subject, d.formatPos(o.Pos), o.Pos.Pointer, d.textAt(o.Pos))
 	if o.Value != "" {
 		text += ", is " + o.Value
 	}
-	if o.Want != "" {
-		text += ", want " + o.Want
+	if o.Expected != "" {
+		text += ", want " + o.Expected
 	}
 	return text
 }
@@ -123,16 +123,16 @@ func (d *dumper) writeNodes(nodes *snapshots.NodesConfiguration) {
 		uint64(nodes.Fingerprint), uint64(nodes.ModifiedAt), nodes.Features)
 	for node := range nodes.All() {
 		if node.Unreadable {
-			d.writeLine("  %v unreadable at %s", node.ID, d.formatPos(node.At))
+			d.writeLine("  %v unreadable at %s", node.ID, d.formatPos(node.Pos))
 			continue
 		}
 		if node.Removed {
-			d.writeLine("  %v removed at %s", node.ID, d.formatPos(node.At))
+			d.writeLine("  %v removed at %s", node.ID, d.formatPos(node.Pos))
 			continue
 		}
 		d.writeLine("  %v %q %v at %s, address %q, roles %v, location %q, storage %s, worker %s, metadata %q, release %v", node.ID, string(node.Name),
-			node.Generation, d.formatPos(node.At), string(node.Address), node.Roles, node.Location, node.Storage,
-			node.Worker, node.Metadata, node.Release)
+			node.Generation, d.formatPos(node.Pos), string(node.Address), node.Roles, node.Location, node.StorageState,
+			node.WorkerState, node.MetadataServerState, node.Release)
 	}
 	for _, lookup := range nodes.NameLookup {
 		d.writeLine("  name %q is %v", string(lookup.Name), lookup.Node)
@@ -146,14 +146,14 @@ func (d *dumper) writePartitions(table *snapshots.Partitions) {
 	d.writeLine("%d partitions, replication %v", table.Count, table.Replication)
 	for partition := range table.All() {
 		d.writeLine("  partition %d: keys %d to %d, log %d, at %s", partition.ID, partition.Start, partition.End,
-			partition.Log, d.formatPos(partition.At))
+			partition.Log, d.formatPos(partition.Pos))
 	}
 }
 
 func (d *dumper) writeEpoch(epoch *snapshots.Epoch) {
 	leader := "none"
 	if epoch.Leader != nil {
-		leader = fmt.Sprintf("%v at %s", epoch.Leader.Node, d.formatPos(epoch.Leader.At))
+		leader = fmt.Sprintf("%v at %s", epoch.Leader.Node, d.formatPos(epoch.Leader.Pos))
 	}
 	d.writeLine("epoch of partition %d: %v, leader %s", epoch.Partition, epoch.Epoch, leader)
 	d.writeConfiguration("current", epoch.Current)
@@ -162,7 +162,7 @@ func (d *dumper) writeEpoch(epoch *snapshots.Epoch) {
 
 func (d *dumper) writeConfiguration(name string, c *snapshots.PartitionConfiguration) {
 	if c != nil {
-		d.writeLine("  %s %v: replication %v, replicas %v at %s", name, c.Version, c.Replication, c.ReplicaSet, d.formatPos(c.At))
+		d.writeLine("  %s %v: replication %v, replicas %v at %s", name, c.Version, c.Replication, c.ReplicaSet, d.formatPos(c.Pos))
 	}
 }
 
@@ -173,7 +173,7 @@ func (d *dumper) writeProvider(provider *snapshots.Provider) {
 }
 
 func (d *dumper) writeLog(log *snapshots.Log) {
-	d.writeLine("log %d at %s", log.ID, d.formatPos(log.At()))
+	d.writeLine("log %d at %s", log.ID, d.formatPos(log.Pos()))
 	for i, segment := range log.Segments {
 		text := fmt.Sprintf("  %d: LSN %d, %v, index %d", i, segment.BaseLSN, segment.Kind, segment.Index)
 		switch segment.Kind {
@@ -183,8 +183,8 @@ func (d *dumper) writeLog(log *snapshots.Log) {
 			text += fmt.Sprintf(", loglet %v", segment.Loglet)
 			if p := segment.Placement; p != nil {
 				text += fmt.Sprintf(", sequencer %v, replication %v, nodeset %v", segment.Sequencer, p.Replication, p.Nodeset)
-				if p.Invalid != nil {
-					text += ", invalid: " + p.Invalid.Error()
+				if p.ReplicationErr != nil {
+					text += ", invalid: " + p.ReplicationErr.Error()
 				}
 			}
 		case snapshots.SealMarker:
@@ -192,13 +192,13 @@ func (d *dumper) writeLog(log *snapshots.Log) {
 				text += fmt.Sprintf(", permanent %t", log.Seal.Permanent)
 			}
 		}
-		if log.Open(i) {
+		if log.IsOpen(i) {
 			text += ", open"
 		}
-		d.writeLine("%s, at %s", text, d.formatPos(log.SegmentAt(i)))
+		d.writeLine("%s, at %s", text, d.formatPos(log.SegmentPos(i)))
 	}
 	for _, defect := range log.Defects {
-		at := log.ParamsAt(defect.Segment)
+		at := log.ParamsPos(defect.Segment)
 		d.writeLine("  defect in %d at %s %s: %s", defect.Segment, d.formatPos(at), at.Pointer, defect.Reason)
 	}
 }

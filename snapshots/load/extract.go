@@ -9,14 +9,14 @@ import (
 )
 
 // A File is the content of one file of a capture, or of one document from a store in the capture.
-type Text struct {
+type File struct {
 	// Name is the slash-separated path relative to the capture.
 	Name    string
 	Content []byte
 }
 
 // StoreSummaryFile is the name of the File in which Capture.Extract describes the capture's stores.
-const Databases = "databases.json"
+const StoreSummaryFile = "databases.json"
 
 // maxExtractedSize bounds the total size of the files that Capture.Extract returns, in bytes. The
 // largest log metadata that Restate can send is 64 MiB.
@@ -29,7 +29,7 @@ var errCaptureTooLarge = errors.New("more than 128 MiB: leave out what nobody ne
 // StoreSummaryFile, so their other content is omitted. storeCount is the number of stores.
 //
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
-func (c Capture) Texts() (files []Text, storeCount int, err error) {
+func (c Capture) Extract() (files []File, storeCount int, err error) {
 	s, err := c.Read()
 	if err != nil {
 		return nil, 0, err
@@ -39,19 +39,19 @@ func (c Capture) Texts() (files []Text, storeCount int, err error) {
 	add := func(name string, source *text.Source) {
 		if !added[name] && err == nil {
 			var content []byte
-			content, err = source.Hold(remaining)
+			content, err = source.Load(remaining)
 			added[name], remaining = true, remaining-int64(len(content))
-			files = append(files, Text{name, content})
+			files = append(files, File{name, content})
 		}
 	}
 	for _, name := range c.Files {
 		source := decompressedSource(text.NewSource(c.FS, name), c.FS)
-		if head := source.Head(storescan.HeadSize); !storescan.IsStore(name, head, source.Size) {
+		if head := source.Head(storescan.SniffSize); !storescan.IsStoreCandidate(name, head, source.Size) {
 			add(name, source)
 		}
 	}
 	if len(s.Stores) > 0 {
-		files = append(files, Text{Databases, encodeStoreSummary(s.Stores)})
+		files = append(files, File{StoreSummaryFile, encodeStoreSummary(s.Stores)})
 	}
 	for _, d := range s.Documents {
 		name := string(d.Source.Name)
@@ -69,7 +69,7 @@ func (c Capture) Texts() (files []Text, storeCount int, err error) {
 	for _, config := range s.Configs { // files that a compose file mounts may not be in c.Files
 		add(string(config.Source.Name), config.Source)
 	}
-	if errors.Is(err, text.ErrNoRoom) {
+	if errors.Is(err, text.ErrSourceTooLarge) {
 		err = errCaptureTooLarge
 	}
 	return files, len(s.Stores), err

@@ -31,37 +31,37 @@ func TestPosition_Fields(t *testing.T) {
 		pointer string
 		text    string // expected text at the position
 	}{
-		{s.Nodes.FingerprintAt, "/cluster_fingerprint", "7"},
-		{s.Nodes.FeaturesAt, "/features", `["f"]`},
-		{s.Nodes.NameLookup[0].At, "/name_lookup/a", "1"},
-		{a.At, "/nodes/0/1", `{"Node":`},
-		{a.NameAt, "/nodes/0/1/Node/name", `"a"`},
-		{a.GenerationAt, "/nodes/0/1/Node/current_generation", "[1,2]"},
-		{a.AddressAt, "/nodes/0/1/Node/address", `"http://a:5122/"`},
-		{a.RolesAt, "/nodes/0/1/Node/roles", `["admin"]`},
-		{a.LocationAt, "/nodes/0/1/Node/location", `"eu.a"`},
-		{a.StorageAt, "/nodes/0/1/Node/log_server_config/storage_state", `"read-only"`},
-		{a.WorkerAt, "/nodes/0/1/Node/worker_config/worker_state", `"draining"`},
-		{a.MetadataAt, "/nodes/0/1/Node/metadata_server_config/metadata_server_state", `"standby"`},
-		{a.ReleaseAt, "/nodes/0/1/Node/binary_version", `"1.7.12"`},
+		{s.Nodes.FingerprintPos, "/cluster_fingerprint", "7"},
+		{s.Nodes.FeaturesPos, "/features", `["f"]`},
+		{s.Nodes.NameLookup[0].Pos, "/name_lookup/a", "1"},
+		{a.Pos, "/nodes/0/1", `{"Node":`},
+		{a.NamePos, "/nodes/0/1/Node/name", `"a"`},
+		{a.GenerationPos, "/nodes/0/1/Node/current_generation", "[1,2]"},
+		{a.AddressPos, "/nodes/0/1/Node/address", `"http://a:5122/"`},
+		{a.RolesPos, "/nodes/0/1/Node/roles", `["admin"]`},
+		{a.LocationPos, "/nodes/0/1/Node/location", `"eu.a"`},
+		{a.StorageStatePos, "/nodes/0/1/Node/log_server_config/storage_state", `"read-only"`},
+		{a.WorkerStatePos, "/nodes/0/1/Node/worker_config/worker_state", `"draining"`},
+		{a.MetadataServerStatePos, "/nodes/0/1/Node/metadata_server_config/metadata_server_state", `"standby"`},
+		{a.ReleasePos, "/nodes/0/1/Node/binary_version", `"1.7.12"`},
 
 		// An omitted field has the position of the node's entry.
-		{b.AddressAt, "/nodes/1/1", `{"Node":`},
-		{b.RolesAt, "/nodes/1/1", `{"Node":`},
-		{b.LocationAt, "/nodes/1/1", `{"Node":`},
-		{b.StorageAt, "/nodes/1/1", `{"Node":`},
-		{b.WorkerAt, "/nodes/1/1", `{"Node":`},
-		{b.MetadataAt, "/nodes/1/1", `{"Node":`},
-		{b.ReleaseAt, "/nodes/1/1", `{"Node":`},
-		{removed.StorageAt, "/nodes/2/1", `"Tombstone"`},
+		{b.AddressPos, "/nodes/1/1", `{"Node":`},
+		{b.RolesPos, "/nodes/1/1", `{"Node":`},
+		{b.LocationPos, "/nodes/1/1", `{"Node":`},
+		{b.StorageStatePos, "/nodes/1/1", `{"Node":`},
+		{b.WorkerStatePos, "/nodes/1/1", `{"Node":`},
+		{b.MetadataServerStatePos, "/nodes/1/1", `{"Node":`},
+		{b.ReleasePos, "/nodes/1/1", `{"Node":`},
+		{removed.StorageStatePos, "/nodes/2/1", `"Tombstone"`},
 
-		{s.Partitions.ReplicationAt, "/replication/limit", `"{zone: 2}"`},
-		{e.Leader.At, "/leader_metadata/node_id", "[1,2]"},
-		{e.Current.At, "/current/replica_set", "[1,2]"},
-		{e.Current.ReplicationAt, "/current/replication", `"{node: 2}"`},
-		{e.Next.At, "/next", `{"version":2}`},
-		{e.Next.ReplicationAt, "/next", `{"version":2}`},
-		{e.PlacementFreeze.At, "/placement_policy/freeze", `{"reason":`},
+		{s.Partitions.ReplicationPos, "/replication/limit", `"{zone: 2}"`},
+		{e.Leader.Pos, "/leader_metadata/node_id", "[1,2]"},
+		{e.Current.Pos, "/current/replica_set", "[1,2]"},
+		{e.Current.ReplicationPos, "/current/replication", `"{node: 2}"`},
+		{e.Next.Pos, "/next", `{"version":2}`},
+		{e.Next.ReplicationPos, "/next", `{"version":2}`},
+		{e.PlacementFreeze.Pos, "/placement_policy/freeze", `{"reason":`},
 	} {
 		if place.at.Pointer != place.pointer {
 			t.Errorf("pointer %s, want %s", place.at.Pointer, place.pointer)
@@ -80,7 +80,7 @@ func TestPosition_MissingFieldPointsAtDocument(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, at := range []text.Position{s.Nodes.FingerprintAt, s.Nodes.FeaturesAt, s.Partitions.ReplicationAt} {
+	for _, at := range []text.Position{s.Nodes.FingerprintPos, s.Nodes.FeaturesPos, s.Partitions.ReplicationPos} {
 		if at.Source == nil || at.Offset != 0 || at.Pointer != "" {
 			t.Errorf("%+v, want the document", at)
 		}

@@ -57,12 +57,12 @@ import (
 //
 // The error is a *multierror.Error with one *PathError per unusable path, printed one per line. The
 // captures of the other paths are returned along with it.
-func Find(paths ...string) ([]Capture, error) { return FindWith(nil, paths...) }
+func Find(paths ...string) ([]Capture, error) { return FindWithStdin(nil, paths...) }
 
 // FindWithStdin is like Find, but the path "-" reads a file called "stdin" from the reader stdin.
 // Up to 1 GiB is buffered in memory. "-" can be used only once, and has no special meaning if stdin
 // is nil.
-func FindWith(stdin io.Reader, paths ...string) ([]Capture, error) {
+func FindWithStdin(stdin io.Reader, paths ...string) ([]Capture, error) {
 	f := newFinder(stdin)
 	for _, arg := range paths {
 		if err := f.addPath(arg); err != nil {
@@ -142,7 +142,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	case !info.IsDir():
 		return loc, false, errors.New("not a regular file")
 	}
-	loc.fsys = archives.NewTree(newDiskFS(arg), f.cache)
+	loc.fsys = archives.NewFS(newDiskFS(arg), f.cache)
 	return loc, true, nil
 }
 
@@ -166,7 +166,7 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 		} else if !recursive && len(candidates) > 0 {
 			return &PathError{
 				Err:  errors.New("is no capture itself, but there are some below it"),
-				Hint: "try " + Typed(recursivePattern(loc.displayPath)),
+				Hint: "try " + QuoteArg(recursivePattern(loc.displayPath)),
 			}
 		}
 	}
@@ -176,7 +176,10 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 	case len(candidates) == 0 && (f.addConfigFiles(loc) || f.addRepository(loc)):
 		return nil
 	case len(candidates) == 0 && f.hasServerLogs(loc):
-		return &PathError{Err: errors.New("holds server logs and no capture"), Hint: "try restate-lint timeline " + Typed(loc.displayPath)}
+		return &PathError{
+			Err:  errors.New("holds server logs and no capture"),
+			Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath),
+		}
 	case len(candidates) == 0 && err != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, err)
 	case len(candidates) == 0:
@@ -184,8 +187,8 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 	case len(candidates) > 1 && !recursive:
 		return &PathError{
 			Err: fmt.Errorf("holds %d captures", len(candidates)),
-			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", Typed(candidates[0].loc.displayPath),
-				Typed(recursivePattern(loc.displayPath))),
+			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", QuoteArg(candidates[0].loc.displayPath),
+				QuoteArg(recursivePattern(loc.displayPath))),
 		}
 	}
 	for _, match := range candidates {
@@ -200,7 +203,7 @@ func (f *finder) addConfigFiles(loc location) (found bool) {
 	files, _ := f.listDir(loc)
 	for _, name := range files {
 		capture := Capture{FS: subFS(loc.fsys, loc.dir), Files: []string{name}, singleFile: true}
-		if snapshots.NamesConfiguration(name) && f.reader.HoldsConfiguration(text.NewSource(capture.FS, name)) {
+		if snapshots.HasConfigExtension(name) && f.reader.ContainsServerConfig(text.NewSource(capture.FS, name)) {
 			f.addCapture(loc.child(name), capture, 1)
 			found = true
 		}
@@ -225,7 +228,7 @@ func (f *finder) repositoryFiles(loc location, dir string) []string {
 	if !loc.hasSubdir(dir) {
 		return nil
 	}
-	return slices.DeleteFunc(f.listRecursive(loc, dir), func(name string) bool { return !repository.DescribesSnapshot(name) })
+	return slices.DeleteFunc(f.listRecursive(loc, dir), func(name string) bool { return !repository.IsSnapshotMetadataPath(name) })
 }
 
 // hasServerLogs reports whether the directory loc has a .log file of a Restate server.
@@ -246,11 +249,11 @@ func recursivePattern(dir string) string {
 }
 
 // QuoteArg quotes a path argument for use in a suggested shell command. Standard input stays "-".
-func Typed(arg string) string {
+func QuoteArg(arg string) string {
 	if arg == stdinPath || strings.HasPrefix(filepath.ToSlash(arg), stdinPath+"/") {
-		return wording.ShellWord(arg)
+		return wording.ShellQuote(arg)
 	}
-	return wording.ShellPath(arg)
+	return wording.ShellQuotePath(arg)
 }
 
 // cutEllipsis removes the suffix "/..." from a path argument and reports whether it was present.
@@ -349,7 +352,7 @@ func (f *finder) walk(loc location, depth int) (candidates []candidate) {
 func (f *finder) reportBrokenArchives(loc location, depth int) {
 	files, _ := f.listDir(loc)
 	for _, name := range files {
-		if archives.NamesArchive(name) {
+		if archives.HasArchiveExtension(name) {
 			f.reportError(loc.child(name).displayPath,
 				&PathError{Err: errors.New("called like an archive, but empty or damaged"), Depth: depth + 1})
 		}
@@ -366,7 +369,7 @@ func (f *finder) splitDumps(loc location, files []string, depth int) (candidates
 	fsys := subFS(loc.fsys, loc.dir)
 	var rest []string
 	for _, name := range files {
-		if strings.Contains(name, "/") || documents.NamesDocument(name) || !f.reader.HoldsDump(text.NewSource(fsys, name)) {
+		if strings.Contains(name, "/") || documents.IsDocumentFileName(name) || !f.reader.IsDump(text.NewSource(fsys, name)) {
 			rest = append(rest, name)
 			continue
 		}
@@ -389,7 +392,7 @@ func (f *finder) listCapture(loc location) (files, subdirs []string) {
 	files, subdirs = f.listDir(loc)
 	addDir := func(dir string) {
 		for _, name := range subdirs {
-			if name == dir || archives.Stem(name) == dir && isArchive(loc.child(name)) {
+			if name == dir || archives.TrimExtensions(name) == dir && isArchive(loc.child(name)) {
 				files = append(files, f.listRecursive(loc, name)...)
 			}
 		}
@@ -420,11 +423,11 @@ func (f *finder) listCapture(loc location) (files, subdirs []string) {
 // store. It checks the names first, because that needs no I/O.
 func (f *finder) hasDocument(fsys fs.FS, files []string) bool {
 	hasDocumentName := func(file string) bool {
-		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") ||
-			snapshots.TableIn(file) == documents.LiveNodes
+		return documents.IsDocumentFileName(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") ||
+			snapshots.TableForFile(file) == documents.LiveNodes
 	}
 	hasDocumentContent := func(file string) bool {
-		return storescan.Holds(fsys, file) || f.reader.HoldsDocument(text.NewSource(fsys, file))
+		return storescan.IsStoreFile(fsys, file) || f.reader.ContainsDocument(text.NewSource(fsys, file))
 	}
 	return slices.ContainsFunc(files, hasDocumentName) || slices.ContainsFunc(files, hasDocumentContent)
 }
@@ -472,7 +475,7 @@ func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err erro
 // its content if it is compressed, or the path rest inside it if it is an archive.
 func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
 	name := path.Base(loc.absPath)
-	contents, single, err := archives.NewTree(file, f.cache).Enter(name)
+	contents, single, err := archives.NewFS(file, f.cache).OpenArchive(name)
 	switch {
 	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
 		return loc, false, errNotDirectory

@@ -300,7 +300,7 @@ func TestSource_InArchive(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(t.TempDir(), form), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			captures, err := FindWith(strings.NewReader(content), "-")
+			captures, err := FindWithStdin(strings.NewReader(content), "-")
 			if err != nil || len(captures) != 1 {
 				t.Fatal(form, err)
 			}
@@ -309,7 +309,7 @@ func TestSource_InArchive(t *testing.T) {
 				t.Fatal(form, err)
 			}
 			source := s.Logs.Document.Source
-			if got := dumpLogs(t, s); len(got) != len(want) || !s.Captured(documents.BifrostConfig) {
+			if got := dumpLogs(t, s); len(got) != len(want) || !s.IsFullyCaptured(documents.BifrostConfig) {
 				t.Errorf("%s: %s: %d logs, want %d; gaps %v", name, form, len(got), len(want), s.Gaps)
 			}
 			if found, err := source.SHA256(); err != nil || found != hash || source.Size != int64(len(document)) ||
@@ -368,7 +368,7 @@ func TestFindWithStdin(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			defer func(m int64) { maxStdinSize = m }(maxStdinSize)
 			maxStdinSize = 3 << 20
-			captures, err := FindWith(test.in, strings.Fields(test.paths)...)
+			captures, err := FindWithStdin(test.in, strings.Fields(test.paths)...)
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found %s", got)
 			}

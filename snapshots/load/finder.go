@@ -70,7 +70,7 @@ type namedCapture struct {
 
 // reportError records err as a *PathError for path, unless an identical error was recorded before.
 func (f *finder) reportError(path string, err error) {
-	pathErr := &PathError{Err: text.Underlying(err)}
+	pathErr := &PathError{Err: text.UnwrapPathError(err)}
 	_ = errors.As(err, &pathErr)
 	pathErr.Path = path
 	if text := pathErr.Error(); !f.reported[text] {
@@ -116,10 +116,10 @@ func (f *finder) listDir(loc location) (files, subdirs []string) {
 			if err == nil && info.IsDir() && loc.dir == "." &&
 				(entry.Name() == repositoryDir || slices.ContainsFunc(nodeDatabaseDirs, loc.child(entry.Name()).hasSubdir)) {
 				subdirs = append(subdirs, entry.Name())
-			} else if err == nil && info.Mode().IsRegular() || documents.NamesDocument(entry.Name()) && (err != nil || !info.IsDir()) {
+			} else if err == nil && info.Mode().IsRegular() || documents.IsDocumentFileName(entry.Name()) && (err != nil || !info.IsDir()) {
 				files = append(files, entry.Name())
 			}
-		case mode.IsRegular() || documents.NamesDocument(entry.Name()):
+		case mode.IsRegular() || documents.IsDocumentFileName(entry.Name()):
 			files = append(files, entry.Name())
 		}
 	}

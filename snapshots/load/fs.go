@@ -60,7 +60,7 @@ func (in stdinFS) Open(name string) (fs.File, error) {
 	if name != stdinName {
 		return nil, fs.ErrNotExist
 	}
-	return archives.Held(name, in), nil
+	return archives.NewMemFile(name, in), nil
 }
 
 // A rootedFS is a directory on disk that symbolic links cannot escape.

@@ -56,7 +56,7 @@ func dumpLogs(t testing.TB, s *snapshots.Snapshot) (logs []string) {
 
 // logsInDocumentOrder returns the logs sorted by their offset in the document.
 func logsInDocumentOrder(logs *snapshots.Logs) []*snapshots.Log {
-	return slices.SortedFunc(logs.All(), func(a, b *snapshots.Log) int { return cmp.Compare(a.At().Offset, b.At().Offset) })
+	return slices.SortedFunc(logs.All(), func(a, b *snapshots.Log) int { return cmp.Compare(a.Pos().Offset, b.Pos().Offset) })
 }
 
 // logEndOffsets returns the byte offset at which each log in a bifrost_config document ends.
@@ -232,8 +232,8 @@ func (f *repeatingFile) Sys() any                   { return nil }
 
 // Reading terminates with bounded allocations, whatever the size and content of the file.
 func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
-	defer func(bound int) { text.MaxValue = bound }(text.MaxValue)
-	text.MaxValue = 4 << 20
+	defer func(bound int) { text.MaxValueSize = bound }(text.MaxValueSize)
+	text.MaxValueSize = 4 << 20
 	const segment = `[1,{"index":0,"kind":"replicated","params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}],`
 	// Allocation limits in MB: for a file of which nothing is retained, for lists at their maximum
 	// length, and for one value of the maximum size.
@@ -241,7 +241,7 @@ func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
 	// File sizes in bytes: three that are just long enough for their cases, one just within the
 	// maximum value size, and one just beyond it. Reporting an error per element is slowest, and a
 	// few hundred thousand elements reveal as much as millions.
-	short, long, longer, within, beyond := int64(600<<10), int64(3<<20), int64(8<<20), int64(text.MaxValue/10*9), int64(text.MaxValue/10*11)
+	short, long, longer, within, beyond := int64(600<<10), int64(3<<20), int64(8<<20), int64(text.MaxValueSize/10*9), int64(text.MaxValueSize/10*11)
 	tests := []struct {
 		name             string
 		head, unit, tail string

@@ -34,27 +34,27 @@ func dumpLive(t testing.TB, s *snapshots.Snapshot, withPositions bool) string {
 	}
 	kinds := make(map[documents.Kind]bool)
 	for _, document := range s.Documents {
-		if document.Kind.Live() && withPositions {
-			d.writeLine("%s, complete %t, %s", document.Key(), document.Complete, d.formatPos(document.At(document.Offset, "")))
+		if document.Kind.IsLive() && withPositions {
+			d.writeLine("%s, complete %t, %s", document.Key(), document.Complete, d.formatPos(document.Pos(document.Offset, "")))
 		}
 		kinds[document.Kind] = true
 	}
 	if l := s.Live; l != nil {
 		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable} {
-			if view := l.View(kind); view != nil {
-				d.writeLine("view of %s: %v%s", kind, view.Version, at(view.At()))
+			if view := l.ReportedVersion(kind); view != nil {
+				d.writeLine("view of %s: %v%s", kind, view.Version, at(view.Pos()))
 			}
 		}
 		for _, n := range l.Nodes {
-			d.writeLine("%v, generation %d, %q%s", n.ID, n.Generation, n.State, at(n.At()))
+			d.writeLine("%v, generation %d, %q%s", n.ID, n.Generation, n.State, at(n.Pos()))
 		}
 		for _, p := range l.Processors {
 			d.writeLine("processor of %d on %v: effective %q, replay %q, broken %q, %v, applied %d, archived %d%s", p.Partition,
-				p.Node, p.Effective, p.ReplayStatus, p.Broken, p.LeaderEpoch, p.LastAppliedLSN, p.ArchivedLSN, at(p.At()))
+				p.Node, p.EffectiveMode, p.ReplayStatus, p.BrokenReason, p.LeaderEpoch, p.LastAppliedLSN, p.ArchivedLSN, at(p.Pos()))
 		}
 		for _, w := range l.Loglets {
 			d.writeLine("loglet %v on %v: local tail %d, global tail %d, trim point %d, sealed %t%s", w.Loglet, w.Node,
-				w.LocalTail, w.GlobalTail, w.TrimPoint, w.Sealed, at(w.At()))
+				w.LocalTail, w.GlobalTail, w.TrimPoint, w.Sealed, at(w.Pos()))
 		}
 		if s.Logs != nil {
 			for log := range s.Logs.All() {
@@ -64,8 +64,8 @@ func dumpLive(t testing.TB, s *snapshots.Snapshot, withPositions bool) string {
 			}
 		}
 	}
-	for _, oddity := range s.Oddities {
-		if oddity.Document.Kind.Live() && withPositions {
+	for _, oddity := range s.Anomalies {
+		if oddity.Document.Kind.IsLive() && withPositions {
 			d.writeLine("odd: %s", d.formatAnomaly(oddity))
 		}
 	}
@@ -248,11 +248,11 @@ func TestRead_AbsentQueryResultsAreNotGaps(t *testing.T) {
 		t.Fatal(err, s.Live)
 	}
 	for _, gap := range s.Gaps {
-		if gap.Kind.Live() {
+		if gap.Kind.IsLive() {
 			t.Errorf("gap: %v", gap)
 		}
 	}
-	if s.Captured(documents.LiveNodes) || s.Live.Node(1) != nil || s.Live.View(documents.NodesConfig) != nil {
+	if s.IsFullyCaptured(documents.LiveNodes) || s.Live.Node(1) != nil || s.Live.ReportedVersion(documents.NodesConfig) != nil {
 		t.Error("a table that was not captured has data")
 	}
 	if point := s.Live.TrimPoint(&snapshots.Log{}); point.Worker != nil {
@@ -325,13 +325,13 @@ func FuzzReadLive(f *testing.F) {
 		}
 		var rows []text.Position
 		for i := range s.Live.Nodes {
-			rows = append(rows, s.Live.Nodes[i].At())
+			rows = append(rows, s.Live.Nodes[i].Pos())
 		}
 		for i := range s.Live.Processors {
-			rows = append(rows, s.Live.Processors[i].At())
+			rows = append(rows, s.Live.Processors[i].Pos())
 		}
 		for i := range s.Live.Loglets {
-			rows = append(rows, s.Live.Loglets[i].At())
+			rows = append(rows, s.Live.Loglets[i].Pos())
 		}
 		for _, at := range rows {
 			if at.Offset < 0 || at.Offset >= int64(len(data)) || data[at.Offset] != '{' && data[at.Offset] != '"' {
@@ -347,7 +347,7 @@ func FuzzReadLive(f *testing.F) {
 		})
 		for _, d := range s.Documents {
 			damaged := slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == d.Kind && g.Source != "" })
-			if d.Kind.Live() && d.Complete == damaged {
+			if d.Kind.IsLive() && d.Complete == damaged {
 				t.Errorf("%s: complete %t, with the gaps %v", d.Key(), d.Complete, s.Gaps)
 			}
 		}

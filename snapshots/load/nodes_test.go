@@ -32,16 +32,16 @@ func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
 		if member := s.Nodes.Member(3); member != (cluster.Member{Node: 3}) {
 			t.Errorf("%s: as a member it is %+v", entry, member)
 		}
-		if s.Captured(documents.NodesConfig) ||
+		if s.IsFullyCaptured(documents.NodesConfig) ||
 			!slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.NodesConfig && g.Source != "" }) {
 			t.Errorf("%s: the document counts as complete, with the gaps %v", entry, s.Gaps)
 		}
-		if !slices.ContainsFunc(s.Oddities, func(o snapshots.Anomaly) bool {
-			return o.What == "entry of N3" && o.Kind == text.InvalidValue
+		if !slices.ContainsFunc(s.Anomalies, func(o snapshots.Anomaly) bool {
+			return o.Subject == "entry of N3" && o.Kind == text.InvalidValue
 		}) {
-			t.Errorf("%s: no anomaly reported: %v", entry, s.Oddities)
+			t.Errorf("%s: no anomaly reported: %v", entry, s.Anomalies)
 		}
-		if s.Nodes.Class(1) != cluster.Active || s.Nodes.Class(2) != cluster.Unknown || s.Nodes.Newest() != 3 {
+		if s.Nodes.Class(1) != cluster.Active || s.Nodes.Class(2) != cluster.Unknown || s.Nodes.MaxID() != 3 {
 			t.Errorf("%s: the other nodes are different", entry)
 		}
 	}
@@ -55,8 +55,8 @@ func TestNodes_InvalidGenerationIsZero(t *testing.T) {
 		if node := s.Nodes.Get(1); node.Generation != (cluster.GenerationalNodeID{}) || s.Nodes.Class(1) != cluster.Active {
 			t.Errorf("%s: the generation is %v", generation, node.Generation)
 		}
-		if len(s.Oddities) != 1 || !s.Captured(documents.NodesConfig) {
-			t.Errorf("%s: oddities %v", generation, s.Oddities)
+		if len(s.Anomalies) != 1 || !s.IsFullyCaptured(documents.NodesConfig) {
+			t.Errorf("%s: oddities %v", generation, s.Anomalies)
 		}
 	}
 }
@@ -80,9 +80,9 @@ func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
 			}
 			var places []string
 			text := `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` + strings.Join(entries, ",") + `]}`
-			for _, oddity := range s.Oddities {
+			for _, oddity := range s.Anomalies {
 				if oddity.Value == "registered twice" {
-					places = append(places, strings.SplitAfter(text[oddity.At.Offset:], "]")[0])
+					places = append(places, strings.SplitAfter(text[oddity.Pos.Offset:], "]")[0])
 				}
 			}
 			if len(places) != len(entries)-1 {

@@ -32,17 +32,18 @@ func TestPosition_UnknownNodesetMember(t *testing.T) {
 				continue
 			}
 			found = true
-			at := log.MemberAt(tail, k)
+			at := log.MemberPos(tail, k)
 			lines, err := at.Source.Lines([]text.Position{at})
 			if err != nil {
 				t.Fatal(err)
 			}
 			line := lines[0]
-			if at.Source.Name != "metadata/bifrost_config.json" || line.At.Line != 40 ||
-				!bytes.HasPrefix(line.Text[line.At.Column-line.Start:], []byte("9]")) {
-				t.Errorf("found at %s:%d:%d %s", at.Source.Name, line.At.Line, line.At.Column, line.Text[line.At.Column-line.Start:])
+			if at.Source.Name != "metadata/bifrost_config.json" || line.Pos.Line != 40 ||
+				!bytes.HasPrefix(line.Text[line.Pos.Column-line.StartColumn:], []byte("9]")) {
+				t.Errorf("found at %s:%d:%d %s", at.Source.Name, line.Pos.Line, line.Pos.Column,
+					line.Text[line.Pos.Column-line.StartColumn:])
 			}
-			if want := fmt.Sprintf("%s/1/chain/%d/1/params", log.At().Pointer, tail); at.Pointer != want {
+			if want := fmt.Sprintf("%s/1/chain/%d/1/params", log.Pos().Pointer, tail); at.Pointer != want {
 				t.Errorf("pointer %s, want %s", at.Pointer, want)
 			}
 		}
@@ -80,8 +81,8 @@ func TestPosition_SegmentFields(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got[0].At.Line != int64(next+1) || got[0].At.Column != int64(column+1) {
-				t.Errorf("%s: %s at %d:%d, want %d:%d", name, what, got[0].At.Line, got[0].At.Column, next+1, column+1)
+			if got[0].Pos.Line != int64(next+1) || got[0].Pos.Column != int64(column+1) {
+				t.Errorf("%s: %s at %d:%d, want %d:%d", name, what, got[0].Pos.Line, got[0].Pos.Column, next+1, column+1)
 			}
 		}
 		for _, log := range logsInDocumentOrder(s.Logs) {
@@ -90,7 +91,7 @@ func TestPosition_SegmentFields(t *testing.T) {
 					next++
 				}
 				line := lines[next]
-				at := log.ParamsAt(i)
+				at := log.ParamsPos(i)
 				check("parameters", at, params.FindStringSubmatchIndex(line)[2])
 				var want any
 				if err := json.Unmarshal([]byte(params.FindStringSubmatch(line)[1]), &want); err != nil {
@@ -101,15 +102,15 @@ func TestPosition_SegmentFields(t *testing.T) {
 				}
 				if segment.Placement != nil {
 					for what, at := range map[string]text.Position{
-						"loglet id":   log.LogletAt(i),
-						"sequencer":   log.SequencerAt(i),
-						"replication": log.ReplicationAt(i),
+						"loglet id":   log.LogletPos(i),
+						"sequencer":   log.SequencerPos(i),
+						"replication": log.ReplicationPos(i),
 					} {
 						check(what, at, fields[what].FindStringSubmatchIndex(line)[2])
 					}
 					column := nodeset.FindStringSubmatchIndex(line)[2]
 					for k, member := range segment.Placement.Nodeset {
-						check(fmt.Sprint(member), log.MemberAt(i, k), column)
+						check(fmt.Sprint(member), log.MemberPos(i, k), column)
 						column += len(strconv.Itoa(int(member))) + 1
 					}
 				}
@@ -154,19 +155,19 @@ func TestPosition_AfterEscapeSequences(t *testing.T) {
 				t.Fatalf("%s: got %v, %v", params, log.Segments, log.Defects)
 			}
 			for name, at := range map[string]text.Position{
-				"9]":      log.MemberAt(1, 0),
-				`\"N1:1`:  log.SequencerAt(1),
-				`{\"node`: log.ReplicationAt(1),
+				"9]":      log.MemberPos(1, 0),
+				`\"N1:1`:  log.SequencerPos(1),
+				`{\"node`: log.ReplicationPos(1),
 			} {
 				if exact := resolvePosition(t, at); !strings.HasPrefix(document[exact.Offset:], name) {
 					t.Errorf("%s: found %.20s, want %s", params, document[exact.Offset:], name)
 				}
 			}
-			if at := log.SegmentAt(1).Inside("1.params", "missing"); resolvePosition(t, at) != resolvePosition(t, log.ParamsAt(1)) {
+			if at := log.SegmentPos(1).WithinField("1.params", "missing"); resolvePosition(t, at) != resolvePosition(t, log.ParamsPos(1)) {
 				t.Errorf("what is missing is at %v", at)
 			}
 			// The first element of the chain is not a segment, but keeps its index.
-			if at := log.SegmentAt(1); at.Pointer != "/logs/0/1/chain/1" || document[at.Offset] != '[' {
+			if at := log.SegmentPos(1); at.Pointer != "/logs/0/1/chain/1" || document[at.Offset] != '[' {
 				t.Errorf("the segment is at %v", at)
 			}
 		}
@@ -180,7 +181,7 @@ func resolvePosition(t testing.TB, at text.Position) text.Position {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return lines[0].At
+	return lines[0].Pos
 }
 
 // FuzzRead reads arbitrary bytes under an arbitrary file name. Reading must terminate without a
@@ -201,7 +202,7 @@ func FuzzRead(f *testing.F) {
 			name = "b.json"
 		}
 		s, err := Read("test", fstest.MapFS{name: {Data: content}}, name)
-		if (err == nil) != (len(s.Documents) > 0 || s.OnlySettings()) {
+		if (err == nil) != (len(s.Documents) > 0 || s.HasOnlySettings()) {
 			t.Errorf("%d documents, error %v", len(s.Documents), err)
 		}
 		for _, gap := range s.Gaps {
@@ -212,16 +213,16 @@ func FuzzRead(f *testing.F) {
 		inside := func(at text.Position) bool {
 			return at.Source != nil && at.Offset >= 0 && at.Offset < int64(len(content))
 		}
-		for _, oddity := range s.Oddities {
-			if oddity.Document == nil || !inside(oddity.At) {
+		for _, oddity := range s.Anomalies {
+			if oddity.Document == nil || !inside(oddity.Pos) {
 				t.Errorf("anomaly outside the file: %+v", oddity)
 			}
 		}
 		for _, log := range logsInDocumentOrder(s.Logs) {
 			for i, segment := range log.Segments {
-				places := []text.Position{log.SegmentAt(i), log.ParamsAt(i), log.SequencerAt(i)}
+				places := []text.Position{log.SegmentPos(i), log.ParamsPos(i), log.SequencerPos(i)}
 				if segment.Placement != nil {
-					places = append(places, log.MemberAt(i, len(segment.Placement.Nodeset)-1))
+					places = append(places, log.MemberPos(i, len(segment.Placement.Nodeset)-1))
 				}
 				for _, at := range places {
 					if at = resolvePosition(t, at); !inside(at) {

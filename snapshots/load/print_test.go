@@ -19,7 +19,7 @@ import (
 func printToString(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := Print(&out, d); err != nil {
+	if err := PrintDocument(&out, d); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -97,7 +97,7 @@ func TestPrintDocument_RejectsDamagedDocument(t *testing.T) {
 			if d == nil {
 				t.Fatalf("%s: %v", text, s.Gaps)
 			}
-			if err := Print(io.Discard, d); err == nil || d.Complete {
+			if err := PrintDocument(io.Discard, d); err == nil || d.Complete {
 				t.Errorf("%s was printed", text)
 			}
 		}

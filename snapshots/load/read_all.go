@@ -52,7 +52,7 @@ func (c *collector) readLog(source *text.Source) error {
 		log.Folder = c.currentDir
 	}
 	c.logs = append(c.logs, logs...)
-	serverlog.Forget(c.logs)
+	serverlog.DropOldMessages(c.logs)
 	return err
 }
 

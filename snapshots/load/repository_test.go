@@ -60,7 +60,7 @@ func TestRepository_ParsesEveryPointerFormat(t *testing.T) {
 				t.Fatal("not read")
 			}
 			if latest.MinAppliedLSN != 921 || latest.Path != newerSnapshotDir || latest.ClusterName != "c" ||
-				latest.Fingerprint != 12591687028427125161 || latest.Under ||
+				latest.Fingerprint != 12591687028427125161 || latest.HasPathPartition ||
 				!latest.CreatedAt.Equal(time.Date(2026, 11, 23, 2, 10, 36, 113e6, time.UTC)) {
 				t.Errorf("%+v", latest)
 			}
@@ -104,18 +104,18 @@ func TestRepository_ParsesListingsOfEveryTool(t *testing.T) {
 				"snapshots/listing.txt":             listing.String(),
 				"snapshots/snaps/cl1/7/latest.json": latestPointerJSON,
 			})
-			if !r.Listed || !r.Holds(7) || r.Holds(8) {
-				t.Fatalf("listed %t", r.Listed)
+			if !r.HasListing || !r.HasPartition(7) || r.HasPartition(8) {
+				t.Fatalf("listed %t", r.HasListing)
 			}
 			one, known := r.Folder(r.Get(7), newerSnapshotDir)
-			if !known || !one.Metadata || one.Files != 1 {
+			if !known || !one.HasMetadata || one.FileCount != 1 {
 				t.Errorf("%+v %t", one, known)
 			}
 			if size := one.Sizes["000020.sst"]; strings.Contains(format, "35546") != (size != nil && *size == 35546) {
 				t.Errorf("the size is %v", size)
 			}
 			other, known := r.Folder(r.Get(7), olderSnapshotDir)
-			if !known || other.Metadata || other.Files != 1 {
+			if !known || other.HasMetadata || other.FileCount != 1 {
 				t.Errorf("%+v %t", other, known)
 			}
 		})
@@ -131,7 +131,7 @@ func TestRepository_IgnoresOtherText(t *testing.T) {
 		"7/lsn_x-snap_x/\n", "\x00\x01 7/latest.json\n",
 		strings.Repeat("2026-11-23 INFO something else\n", 3) + "INFO uploaded s3://b/7/" + newerSnapshotDir + "/metadata.json\n",
 	} {
-		if r := readRepository(t, map[string]string{"restatectl/out.txt": text}); r.Listed {
+		if r := readRepository(t, map[string]string{"restatectl/out.txt": text}); r.HasListing {
 			t.Errorf("%q is taken for a listing", text)
 		}
 	}
@@ -162,7 +162,7 @@ func TestRepository_DamagedPointerIsGap(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Captured(documents.SnapshotRepository) {
+		if s.IsFullyCaptured(documents.SnapshotRepository) {
 			t.Fatalf("cut at byte %d, the repository counts as whole", n)
 		}
 	}
@@ -182,11 +182,11 @@ func TestRegistry_RetainsNoSecrets(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := s.Registry
-		if r.Legacy != (name == "v1") || len(r.Deployments) != 1 || !s.Schema.Source.Secret {
+		if r.Legacy != (name == "v1") || len(r.Deployments) != 1 || !s.Schema.Source.HasSecrets {
 			t.Fatalf("%s: %+v", name, r)
 		}
 		d := r.Deployments[0]
-		if d.ID != "dp_1" || d.Endpoint != "https://svc:9080" || d.ProtocolStart != 5 || d.ProtocolEnd != 7 || d.SDK != "s/1" ||
+		if d.ID != "dp_1" || d.Endpoint != "https://svc:9080" || d.MinProtocol != 5 || d.MaxProtocol != 7 || d.SDK != "s/1" ||
 			fmt.Sprint(d.Services) != "[{A 2 false [run go] false}]" || len(d.Secrets) != 3 {
 			t.Errorf("%s: %+v", name, d)
 		}
@@ -205,7 +205,7 @@ func TestRepository_GarbledListingIsDamaged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Damaged() != damaged {
+		if s.HasDamagedFiles() != damaged {
 			t.Errorf("%q has the gaps %v", text, s.Gaps)
 		}
 	}

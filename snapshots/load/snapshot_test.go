@@ -47,7 +47,7 @@ func TestCaptured_RequiresCompleteDocuments(t *testing.T) {
 		if err != nil {
 			t.Fatal(test.name, err)
 		}
-		if got := s.Captured(test.kind); got != test.want {
+		if got := s.IsFullyCaptured(test.kind); got != test.want {
 			t.Errorf("%s: captured is %t; gaps %v", test.name, got, s.Gaps)
 		}
 	}
@@ -76,8 +76,8 @@ func TestNodes_LookupByID(t *testing.T) {
 			t.Errorf("%v is found as %+v", id, node)
 		}
 	}
-	if s.Nodes.Newest() != 9 || s.Nodes.Len() != 3 || s.ClusterName() != "prod" || s.Release().String() != "1.6.2" {
-		t.Errorf("newest %v of %d, cluster %q, release %v", s.Nodes.Newest(), s.Nodes.Len(), s.ClusterName(), s.Release())
+	if s.Nodes.MaxID() != 9 || s.Nodes.Len() != 3 || s.ClusterName() != "prod" || s.Release().String() != "1.6.2" {
+		t.Errorf("newest %v of %d, cluster %q, release %v", s.Nodes.MaxID(), s.Nodes.Len(), s.ClusterName(), s.Release())
 	}
 	for node := range s.Nodes.All() {
 		if node.ID != 2 {
@@ -130,11 +130,11 @@ func TestLog_HeadAndTail(t *testing.T) {
 				t.Error("an empty chain has ends")
 			}
 		case 1:
-			if log.Head().BaseLSN != 1 || log.Tail().BaseLSN != 5 || log.Open(0) || !log.Open(1) {
-				t.Errorf("head %+v, tail %+v, open %t %t", log.Head(), log.Tail(), log.Open(0), log.Open(1))
+			if log.Head().BaseLSN != 1 || log.Tail().BaseLSN != 5 || log.IsOpen(0) || !log.IsOpen(1) {
+				t.Errorf("head %+v, tail %+v, open %t %t", log.Head(), log.Tail(), log.IsOpen(0), log.IsOpen(1))
 			}
 		case 2:
-			if log.Tail().Kind != snapshots.SealMarker || log.Open(1) || log.Open(0) {
+			if log.Tail().Kind != snapshots.SealMarker || log.IsOpen(1) || log.IsOpen(0) {
 				t.Errorf("tail %+v", log.Tail())
 			}
 		}
@@ -194,7 +194,7 @@ func TestDocument_ComparisonIgnoresLayout(t *testing.T) {
 		`{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{}}`: false,
 		`{"version":1,"num_partitions":4}`:                             false,
 	} {
-		if got := len(base.Differing(document(other))) == 0; got != want {
+		if got := len(base.FindDifferent(document(other))) == 0; got != want {
 			t.Errorf("same is %t for %s", got, other)
 		}
 	}
@@ -212,8 +212,8 @@ func TestRead_FindsDuplicateKeysInLargeObjects(t *testing.T) {
 	if err != nil || len(s.Nodes.NameLookup) != 100 {
 		t.Fatal(err, len(s.Nodes.NameLookup))
 	}
-	if len(s.Oddities) != 2 || s.Oddities[0].At.Pointer != "/name_lookup/node~13~0" || s.Oddities[1].Value != `"node/99~"` {
-		t.Errorf("got %+v", s.Oddities)
+	if len(s.Anomalies) != 2 || s.Anomalies[0].Pos.Pointer != "/name_lookup/node~13~0" || s.Anomalies[1].Value != `"node/99~"` {
+		t.Errorf("got %+v", s.Anomalies)
 	}
 }
 
@@ -230,11 +230,11 @@ func TestRead_ScalesLinearlyWithPartitions(t *testing.T) {
 		}
 		start := time.Now()
 		s, err := readFileMap(map[string]string{"p": table, "e": epochs.String()})
-		if err != nil || len(s.Epochs) != c.Logs || !s.Captured(documents.EpochMetadata) || len(s.Rivals) > 0 {
+		if err != nil || len(s.Epochs) != c.Logs || !s.IsFullyCaptured(documents.EpochMetadata) || len(s.Duplicates) > 0 {
 			t.Errorf("%d epochs, %v", len(s.Epochs), err)
 		}
 		s, err = readFileMap(map[string]string{"p": table, "e": string(c.Epoch(7))})
-		if err != nil || len(s.Gaps) != 4 || s.Captured(documents.EpochMetadata) {
+		if err != nil || len(s.Gaps) != 4 || s.IsFullyCaptured(documents.EpochMetadata) {
 			t.Errorf("%d gaps, %v", len(s.Gaps), err)
 		}
 		return time.Since(start)

@@ -15,7 +15,9 @@ import (
 
 const capturedOutage = "../testdata/captures/faults-1.8.1/9-n3-n5-dead"
 
-func statusDump() []byte { return testdump.Dump{Written: 3}.Of(os.DirFS(capturedOutage)) }
+func statusDump() []byte {
+	return testdump.Dump{RecordsWritten: 3}.FromCapture(os.DirFS(capturedOutage))
+}
 
 func TestStatusDump_OpensCompressedFile(t *testing.T) {
 	packer, err := zstd.NewWriter(nil)
@@ -100,7 +102,7 @@ func TestStatusDump_FallsBackToSamples(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.Live.Node(3).State != snapshots.Dead || s.Live.Node(1).State != snapshots.Alive ||
-		len(s.Live.Processors) == 0 || s.Live.View(documents.NodesConfig) != nil {
+		len(s.Live.Processors) == 0 || s.Live.ReportedVersion(documents.NodesConfig) != nil {
 		t.Error(dumpLive(t, s, true))
 	}
 }

@@ -52,7 +52,7 @@ func parseStoreSummary(source *text.Source) []*stores.Store {
 		return nil
 	}
 	for _, store := range d.Databases {
-		if store == nil || store.Raft != nil && !store.Raft.Sound() {
+		if store == nil || store.Raft != nil && !store.Raft.HasValidMemberIndexes() {
 			return nil
 		}
 	}

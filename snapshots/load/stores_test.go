@@ -108,13 +108,13 @@ func TestStores_MatchRestatectlOutput(t *testing.T) {
 					t.Fatalf("%+v", s.Stores)
 				}
 				want := readFixtureDir(t, c.captured+"/metadata")
-				if len(s.Documents) != len(want) || len(s.Gaps) > 0 || len(s.Oddities) > 0 || len(s.Rivals) > 0 {
+				if len(s.Documents) != len(want) || len(s.Gaps) > 0 || len(s.Anomalies) > 0 || len(s.Duplicates) > 0 {
 					t.Fatalf("%d documents of %d, gaps %v, oddities %v, rivals %v", len(s.Documents), len(want),
-						s.Gaps, s.Oddities, s.Rivals)
+						s.Gaps, s.Anomalies, s.Duplicates)
 				}
 				for _, d := range s.Documents {
 					if string(d.Source.Name) != c.prefix+"#"+d.Key() || !d.Complete ||
-						d.Source.Secret != (d.Kind == documents.SchemaRegistry) {
+						d.Source.HasSecrets != (d.Kind == documents.SchemaRegistry) {
 						t.Errorf("%+v of %+v", d, d.Source)
 					}
 					for _, from := range []int64{0, d.Source.Size / 3} {
@@ -146,16 +146,16 @@ func TestStores_AgreeWithExportedDocuments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(s.Stores) != 2 || len(s.Documents) != 10 || len(s.Rivals) != 20 {
-		t.Fatalf("%d stores, %d documents, %d rivals", len(s.Stores), len(s.Documents), len(s.Rivals))
+	if len(s.Stores) != 2 || len(s.Documents) != 10 || len(s.Duplicates) != 20 {
+		t.Fatalf("%d stores, %d documents, %d rivals", len(s.Stores), len(s.Documents), len(s.Duplicates))
 	}
-	for _, rival := range s.Rivals {
-		if len(rival.Kept.Differing(rival.Other)) > 0 || strings.Contains(string(rival.Kept.Source.Name), "#") {
-			t.Errorf("%s is kept, not %s", rival.Kept.Source.Name, rival.Other.Source.Name)
+	for _, rival := range s.Duplicates {
+		if len(rival.Kept.FindDifferent(rival.Discarded)) > 0 || strings.Contains(string(rival.Kept.Source.Name), "#") {
+			t.Errorf("%s is kept, not %s", rival.Kept.Source.Name, rival.Discarded.Source.Name)
 		}
 	}
 	for _, d := range s.Documents {
-		if _, other := d.At(d.Offset, ""), d.Version; other == 0 {
+		if _, other := d.Pos(d.Offset, ""), d.Version; other == 0 {
 			t.Errorf("%s has no version", d.Key())
 		}
 	}
@@ -279,8 +279,8 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 			for _, d := range s.Documents {
 				keys = append(keys, d.Key())
 			}
-			for _, o := range s.Oddities {
-				oddities = append(oddities, fmt.Sprintf("%s is %s, not %s", o.What, o.Value, o.Want))
+			for _, o := range s.Anomalies {
+				oddities = append(oddities, fmt.Sprintf("%s is %s, not %s", o.Subject, o.Value, o.Expected))
 			}
 			slices.Sort(keys)
 			if gaps := sourceGaps(s); !slices.Equal(keys, c.keys) || !slices.Equal(gaps, c.gaps) || !slices.Equal(oddities, c.oddities) {
@@ -427,7 +427,7 @@ func FuzzStore(f *testing.F) {
 		}
 		for log := range s.Logs.All() {
 			if log.Tail() != nil {
-				log.SegmentAt(0)
+				log.SegmentPos(0)
 			}
 		}
 	})

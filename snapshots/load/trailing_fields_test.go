@@ -36,7 +36,7 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 			t.Fatal(err)
 		}
 		gaps := sourceGaps(s)
-		for _, oddity := range s.Oddities {
+		for _, oddity := range s.Anomalies {
 			if oddity.Kind == text.DuplicateKey {
 				gaps = append(gaps, "twice")
 			}
@@ -57,10 +57,10 @@ func TestRead_PrefersCompleteOverTruncatedDocument(t *testing.T) {
 				names[1]: logsDocument(3, `}`),
 				"c.json": logsDocument(2, `}`),
 			})
-			if err != nil || len(s.Rivals) != 2 {
-				t.Fatal(err, s.Rivals)
+			if err != nil || len(s.Duplicates) != 2 {
+				t.Fatal(err, s.Duplicates)
 			}
-			if s.Logs.Document.Version != 3 || !s.Captured(documents.BifrostConfig) ||
+			if s.Logs.Document.Version != 3 || !s.IsFullyCaptured(documents.BifrostConfig) ||
 				s.Document(documents.BifrostConfig) != s.Logs.Document {
 				t.Errorf("%q in %s: kept %v, complete %t", cut, names[0], s.Logs.Document.Version, s.Logs.Document.Complete)
 			}
@@ -74,7 +74,7 @@ func TestRead_PrefersCompleteOverTruncatedDocument(t *testing.T) {
 		t.Errorf("gaps %q", gaps)
 	}
 	s, _ = readFileMap(map[string]string{"a.json": logsDocument(3, `,"x":`), "b.json": logsDocument(2, `,"x":`)})
-	if gaps := sourceGaps(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.Captured(documents.BifrostConfig) {
+	if gaps := sourceGaps(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.IsFullyCaptured(documents.BifrostConfig) {
 		t.Errorf("both cut: kept %v, gaps %q", s.Logs.Document.Version, gaps)
 	}
 }
@@ -88,7 +88,7 @@ func TestRead_ValidatesUnknownFields(t *testing.T) {
 		`"` + strings.Repeat("a", 1<<20) + `"`: true,
 	} {
 		s, err := readFileMap(map[string]string{"n.json": head + value + `}`})
-		if gaps := sourceGaps(s); err != nil || s.Captured(documents.NodesConfig) != sound || (len(gaps) == 0) != sound {
+		if gaps := sourceGaps(s); err != nil || s.IsFullyCaptured(documents.NodesConfig) != sound || (len(gaps) == 0) != sound {
 			t.Errorf("%.40s: %v, gaps %q", value, err, gaps)
 		}
 	}

@@ -43,15 +43,15 @@ func parsePath(name string) (file repositoryFile, ok bool) {
 
 // IsRepositoryPath reports whether name fits the layout of a file or snapshot folder in a snapshot
 // repository.
-func HasPath(name string) bool {
+func IsRepositoryPath(name string) bool {
 	_, ok := parsePath(name)
 	return ok
 }
 
 // IsSnapshotMetadataPath reports whether name is the path of a latest.json or metadata.json in a
 // snapshot repository.
-func DescribesSnapshot(name string) bool {
-	return HasPath(name) && (path.Base(name) == "latest.json" || path.Base(name) == "metadata.json")
+func IsSnapshotMetadataPath(name string) bool {
+	return IsRepositoryPath(name) && (path.Base(name) == "latest.json" || path.Base(name) == "metadata.json")
 }
 
 // isSnapshotFolderName reports whether name has the form of a snapshot's folder, such as
@@ -79,7 +79,7 @@ const maxListingLines = 1 << 23
 // The source counts as a listing if at least half of its first lines name repository files, which
 // excludes server logs. Otherwise ok is false, nothing is consumed, and repository is not called.
 func ReadListing(scanner *text.Scanner, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
-	head := scanner.Ahead(listingSniffSize)
+	head := scanner.Lookahead(listingSniffSize)
 	head = head[:min(len(head), listingSniffSize)]
 	if !mayContainPaths(head) || bytes.IndexByte(head, 0) >= 0 {
 		return nil, false
@@ -98,7 +98,7 @@ func ReadListing(scanner *text.Scanner, source *text.Source, repository func() *
 	d = &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: true}
 	into := repository()
 	for lines := 0; ; lines++ {
-		line := scanner.Line()
+		line := scanner.ReadLine()
 		if len(line) == 0 {
 			return d, true
 		}
@@ -151,16 +151,16 @@ func (r *Repository) addListingLine(line []byte) {
 	if file.folder == "" {
 		return
 	}
-	r.Listed = true
+	r.HasListing = true
 	folder := r.ensureFolder(file)
 	switch file.name {
 	case "metadata.json":
-		folder.Metadata, folder.metadataListed = true, true
+		folder.HasMetadata, folder.metadataListed = true, true
 	case "":
 	default:
 		r.listsDataFiles = true
-		folder.Files++
-		if folder.Files <= maxSnapshotFiles {
+		folder.FileCount++
+		if folder.FileCount <= maxSnapshotFiles {
 			if folder.Sizes == nil {
 				folder.Sizes = make(map[string]*uint64)
 			}
@@ -174,17 +174,17 @@ func (r *Repository) addListingLine(line []byte) {
 func (r *Repository) Add(d *documents.RawDocument) {
 	origin, ok := decodeOrigin(d)
 	if !ok {
-		d.Gap("it does not say which partition it belongs to")
+		d.AddGap("it does not say which partition it belongs to")
 		return
 	}
 	r.partitions[origin.Partition] = true
-	snapshot := decodeSnapshot(d.Fields, d.Fields.Get("min_applied_lsn", "LSN of the snapshot").At())
-	if d.Has("path", "retained_snapshots") {
+	snapshot := decodeSnapshot(d.Fields, d.Fields.Get("min_applied_lsn", "LSN of the snapshot").Pos())
+	if d.HasAnyField("path", "retained_snapshots") {
 		format := d.Fields.Get("version", "format of latest.json")
-		latest := &LatestSnapshot{Origin: origin, PartitionSnapshot: snapshot, Format: format.Text().String(), FormatAt: format.At()}
+		latest := &LatestSnapshot{Origin: origin, PartitionSnapshot: snapshot, Format: format.Text().String(), FormatPos: format.Pos()}
 		for entry := range d.Fields.Optional("retained_snapshots", "retained snapshots", nil).Elements(text.MaxElements) {
 			if fields := entry.Object(); fields.Found {
-				latest.Retained = append(latest.Retained, decodeSnapshot(fields, entry.At()))
+				latest.Retained = append(latest.Retained, decodeSnapshot(fields, entry.Pos()))
 			}
 		}
 		r.Latest = append(r.Latest, latest)
@@ -192,11 +192,11 @@ func (r *Repository) Add(d *documents.RawDocument) {
 	}
 	keys := d.Fields.Optional("key_range", "key range of the snapshot", nil).Object()
 	files := d.Fields.Optional("files", "files of the snapshot", nil)
-	stored := &StoredSnapshot{Origin: origin, PartitionSnapshot: snapshot, RangeAt: keys.At(), FilesAt: files.At()}
+	stored := &StoredSnapshot{Origin: origin, PartitionSnapshot: snapshot, RangePos: keys.Pos(), FilesPos: files.Pos()}
 	start, end := keys.Get("start", "first key of the snapshot"), keys.Get("end", "last key of the snapshot")
 	stored.Start, stored.End = text.Uint[uint64](start), text.Uint[uint64](end)
-	_, exactStart := text.Exact(start.Result, math.MaxUint64)
-	_, exactEnd := text.Exact(end.Result, math.MaxUint64)
+	_, exactStart := text.ExactUint(start.Result, math.MaxUint64)
+	_, exactEnd := text.ExactUint(end.Result, math.MaxUint64)
 	stored.HasRange = exactStart && exactEnd
 	// with file_keys (Restate 1.8.2), the files may be stored elsewhere
 	if d.Fields.Get("file_keys", "places of the files").IsNull() {
@@ -209,7 +209,7 @@ func (r *Repository) Add(d *documents.RawDocument) {
 	}
 	if file, ok := parsePath(string(d.Source.Name)); ok && file.folder != "" {
 		stored.Path = file.folder
-		r.ensureFolder(file).Metadata = true
+		r.ensureFolder(file).HasMetadata = true
 	}
 	r.Stored = append(r.Stored, stored)
 }
@@ -217,24 +217,24 @@ func (r *Repository) Add(d *documents.RawDocument) {
 func decodeOrigin(d *documents.RawDocument) (o Origin, ok bool) {
 	o.Document = d.Document
 	if file, under := parsePath(string(d.Source.Name)); under {
-		o.Labelled = file.partition
-		o.Under = true
+		o.PathPartition = file.partition
+		o.HasPathPartition = true
 		o.root = file.root
 	}
-	id, ok := d.Fields.Optional("partition_id", "partition of the snapshot", nil).UpTo(math.MaxUint16)
+	id, ok := d.Fields.Optional("partition_id", "partition of the snapshot", nil).UintUpTo(math.MaxUint16)
 	if !ok {
 		return o, false
 	}
 	o.Partition = cluster.PartitionID(id)
 	name := d.Fields.Get("cluster_name", "cluster name of the snapshot")
-	o.ClusterName, o.ClusterAt = name.Text(), name.At()
+	o.ClusterName, o.ClusterNamePos = name.Text(), name.Pos()
 	fingerprint := d.Fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot")
 	log := d.Fields.Optional("log_id", "log of the snapshot", nil)
-	o.FingerprintAt, o.LogAt = fingerprint.At(), log.At()
-	if n, ok := text.Exact(fingerprint.Result, math.MaxUint64); ok {
+	o.FingerprintPos, o.LogPos = fingerprint.Pos(), log.Pos()
+	if n, ok := text.ExactUint(fingerprint.Result, math.MaxUint64); ok {
 		o.Fingerprint = cluster.Fingerprint(n)
 	}
-	id, o.HasLog = log.UpTo(math.MaxUint32)
+	id, o.HasLog = log.UintUpTo(math.MaxUint32)
 	o.Log = cluster.LogID(id)
 	return o, true
 }
@@ -243,7 +243,7 @@ func decodeOrigin(d *documents.RawDocument) (o Origin, ok bool) {
 // in common.
 func decodeSnapshot(fields *text.Object, pos text.Position) PartitionSnapshot {
 	get := func(name string) string { return string(fields.Optional(name, name, nil).Text()) }
-	s := PartitionSnapshot{ID: get("snapshot_id"), Path: strings.Trim(get("path"), "/"), At: pos}
+	s := PartitionSnapshot{ID: get("snapshot_id"), Path: strings.Trim(get("path"), "/"), Pos: pos}
 	s.MinAppliedLSN = text.Uint[cluster.LSN](fields.Get("min_applied_lsn", "LSN of the snapshot"))
 	s.CreatedAt, _ = time.Parse(time.RFC3339Nano, get("created_at"))
 	return s

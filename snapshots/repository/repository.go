@@ -32,7 +32,7 @@ type Repository struct {
 	Stored []*StoredSnapshot
 	// HasListing is set if a listing of snapshot folders was captured, so that an unlisted snapshot
 	// does not exist.
-	Listed bool
+	HasListing bool
 
 	listsDataFiles bool // a listing includes data files, not only JSON
 	folders        map[folderKey]*SnapshotFolder
@@ -63,7 +63,7 @@ type PartitionSnapshot struct {
 	CreatedAt time.Time
 	// Path is the snapshot's folder, relative to the partition's folder.
 	Path string
-	At   text.Position
+	Pos  text.Position
 }
 
 // An Origin identifies the cluster, partition and log that a repository file was written for.
@@ -80,11 +80,11 @@ type Origin struct {
 	HasLog bool
 	// PathPartition is the partition id in the file's path. It is valid only if HasPathPartition is
 	// set.
-	Labelled cluster.PartitionID
-	Under    bool
+	PathPartition    cluster.PartitionID
+	HasPathPartition bool
 	// ClusterNamePos, FingerprintPos and LogPos are the positions of those fields, or of the
 	// document for an omitted field.
-	ClusterAt, FingerprintAt, LogAt text.Position
+	ClusterNamePos, FingerprintPos, LogPos text.Position
 
 	root string // path prefix of the repository
 }
@@ -95,8 +95,8 @@ type LatestSnapshot struct {
 	Origin
 	PartitionSnapshot
 	// Format is "V1" (Restate 1.2 to 1.5) or "V2" (1.6 and later).
-	Format   string
-	FormatAt text.Position
+	Format    string
+	FormatPos text.Position
 	// Retained lists the retained snapshots, newest first, starting with the latest itself. It is
 	// empty in format V1.
 	Retained []PartitionSnapshot
@@ -110,19 +110,19 @@ type StoredSnapshot struct {
 	// are missing or inexact.
 	Start, End uint64
 	HasRange   bool
-	RangeAt    text.Position
+	RangePos   text.Position
 	Files      []SnapshotFile
-	FilesAt    text.Position
+	FilesPos   text.Position
 }
 
 // A SnapshotFolder summarizes the known contents of one snapshot's folder.
 type SnapshotFolder struct {
 	// HasMetadata is set if the folder's metadata.json was captured or listed.
-	Metadata bool
+	HasMetadata bool
 	// FileCount is the number of listed files other than metadata.json. Sizes maps their names to
 	// sizes in bytes, or to nil if the listing shows no size.
-	Files int
-	Sizes map[string]*uint64
+	FileCount int
+	Sizes     map[string]*uint64
 
 	metadataListed bool // metadata.json is listed, so the upload had finished
 }
@@ -153,18 +153,20 @@ func (r *Repository) Get(id cluster.PartitionID) *LatestSnapshot {
 
 // HasPartition reports whether any captured or listed file belongs to partition id. The receiver
 // may be nil.
-func (r *Repository) Holds(id cluster.PartitionID) bool { return r != nil && r.partitions[id] }
+func (r *Repository) HasPartition(id cluster.PartitionID) bool { return r != nil && r.partitions[id] }
 
 // FindDamagedFile looks for a data file that makes the snapshot in folder path unusable, because
 // the listing lacks the file or shows a different size than metadata.json. It returns the snapshot,
 // the file and the listed size (0 if missing), or nil if no such file is known. The receiver may be
 // nil.
-func (r *Repository) Cut(partition cluster.PartitionID, path string) (snapshot *StoredSnapshot, file *SnapshotFile, size uint64) {
+func (r *Repository) FindDamagedFile(
+	partition cluster.PartitionID, path string,
+) (snapshot *StoredSnapshot, file *SnapshotFile, size uint64) {
 	if r == nil || !r.listsDataFiles {
 		return nil, nil, 0
 	}
 	folder := r.folders[folderKey{partition, path}]
-	if folder == nil || !folder.metadataListed || folder.Files > maxSnapshotFiles {
+	if folder == nil || !folder.metadataListed || folder.FileCount > maxSnapshotFiles {
 		return nil, nil, 0
 	}
 	first, _ := slices.BinarySearchFunc(r.Stored, partition, func(s *StoredSnapshot, id cluster.PartitionID) int {
@@ -196,7 +198,7 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 	if found := r.folders[folderKey{latest.Partition, path}]; found != nil {
 		return *found, true
 	}
-	return SnapshotFolder{}, latest.Under && (r.Listed || len(r.Stored) > 0)
+	return SnapshotFolder{}, latest.HasPathPartition && (r.HasListing || len(r.Stored) > 0)
 }
 
 func (r *Repository) ensureFolder(file repositoryFile) *SnapshotFolder {
@@ -213,7 +215,7 @@ func (r *Repository) ensureFolder(file repositoryFile) *SnapshotFolder {
 
 // Finalize sorts the snapshots and, if one repository belongs to clusterName, drops those of the
 // other repositories. Call it after all files have been added.
-func (r *Repository) Settle(clusterName text.Untrusted) {
+func (r *Repository) Finalize(clusterName text.Untrusted) {
 	own := make(map[string]bool)
 	note := func(o *Origin) { own[o.root] = own[o.root] || o.ClusterName == clusterName }
 	for _, l := range r.Latest {

@@ -41,15 +41,15 @@ type Deployment struct {
 	Endpoint text.Untrusted
 	// MinProtocol and MaxProtocol bound the service protocol versions that the SDK supports. They
 	// are 0 if unknown.
-	ProtocolStart, ProtocolEnd uint64
-	SDK                        text.Untrusted
-	Services                   []ServiceRevision
+	MinProtocol, MaxProtocol uint64
+	SDK                      text.Untrusted
+	Services                 []ServiceRevision
 	// Secrets lists the suspected secrets in the deployment's address and headers, sorted by
 	// description.
 	Secrets []Secret
 	// EndpointPos and ProtocolPos are the positions of the deployment's type and of its protocol
 	// range, or of the deployment for an omitted field.
-	EndpointAt, ProtocolAt text.Position
+	EndpointPos, ProtocolPos text.Position
 }
 
 // A ServiceRevision is the revision of a service that one deployment hosts.
@@ -61,11 +61,11 @@ type ServiceRevision struct {
 	Handlers []text.Untrusted
 	// LazyState is set if the service or any of its handlers fetches state on demand instead of
 	// receiving it with the invocation.
-	Lazy bool
+	LazyState bool
 }
 
 // HasHandler reports whether the service revision has the named handler.
-func (s *ServiceRevision) Has(handler text.Untrusted) bool {
+func (s *ServiceRevision) HasHandler(handler text.Untrusted) bool {
 	return slices.Contains(s.Handlers, handler)
 }
 
@@ -75,17 +75,17 @@ type Subscription struct {
 	// Service and Handler identify the handler that receives the records. They are "" if the sink
 	// cannot be decoded.
 	Service, Handler text.Untrusted
-	At               text.Position
+	Pos              text.Position
 }
 
 // A Secret describes where the registry seems to contain a secret. The secret value is not kept.
 type Secret struct {
 	// Description names the field, such as "header authorization".
-	What string
+	Description string
 	// Owner names the object that has the field, such as "subscription sub_…". It is "" within a
 	// deployment.
-	Of string
-	At text.Position
+	Owner string
+	Pos   text.Position
 }
 
 // A Service is a service with all deployments that host it.
@@ -93,25 +93,26 @@ type Service struct {
 	Name text.Untrusted
 	// Deployments is sorted newest first. New invocations go to the first deployment, while the
 	// others finish the invocations that they started.
-	By []ServedBy
+	Deployments []ServiceDeployment
 
 	latestIsExplicit bool // the registry names the first deployment as the latest
 }
 
 // A ServiceDeployment pairs a deployment with the revision of a service that it hosts.
-type ServedBy struct {
+type ServiceDeployment struct {
 	*Deployment
 	*ServiceRevision
 }
 
 // NewestDeployments returns the deployments that host the newest revision of the service. If there
 // are several, each node picks one independently.
-func (s *Service) Newest() []ServedBy {
+func (s *Service) NewestDeployments() []ServiceDeployment {
 	newest := 1
-	for newest < len(s.By) && !s.latestIsExplicit && s.By[0].Revision > 0 && s.By[newest].Revision == s.By[0].Revision {
+	for newest < len(s.Deployments) && !s.latestIsExplicit && s.Deployments[0].Revision > 0 &&
+		s.Deployments[newest].Revision == s.Deployments[0].Revision {
 		newest++
 	}
-	return s.By[:newest]
+	return s.Deployments[:newest]
 }
 
 // Services returns all services, sorted by name. The receiver may be nil.
@@ -119,23 +120,23 @@ func (r *Registry) Services() (list []Service) {
 	if r == nil {
 		return nil
 	}
-	deployments := make(map[text.Untrusted][]ServedBy)
+	deployments := make(map[text.Untrusted][]ServiceDeployment)
 	for i := range r.Deployments {
 		deployment := &r.Deployments[i]
 		for k := range deployment.Services {
 			service := &deployment.Services[k]
-			deployments[service.Name] = append(deployments[service.Name], ServedBy{deployment, service})
+			deployments[service.Name] = append(deployments[service.Name], ServiceDeployment{deployment, service})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(deployments)) {
 		latest := r.latestDeployments[name] // empty since Restate 1.5
-		rank := func(at ServedBy) int {
+		rank := func(at ServiceDeployment) int {
 			if at.ID == latest {
 				return 0
 			}
 			return 1
 		}
-		slices.SortStableFunc(deployments[name], func(a, b ServedBy) int {
+		slices.SortStableFunc(deployments[name], func(a, b ServiceDeployment) int {
 			return cmp.Or(rank(a)-rank(b), cmp.Compare(b.Revision, a.Revision))
 		})
 		list = append(list, Service{name, deployments[name], deployments[name][0].ID == latest})
@@ -145,10 +146,10 @@ func (r *Registry) Services() (list []Service) {
 
 // ServicesByDeployment maps each deployment id to the services whose new invocations it receives,
 // sorted by name.
-func (r *Registry) Serving() map[text.Untrusted][]*ServiceRevision {
+func (r *Registry) ServicesByDeployment() map[text.Untrusted][]*ServiceRevision {
 	serving := make(map[text.Untrusted][]*ServiceRevision)
 	for _, service := range r.Services() {
-		first := service.By[0]
+		first := service.Deployments[0]
 		serving[first.ID] = append(serving[first.ID], first.ServiceRevision)
 	}
 	return serving
@@ -157,25 +158,25 @@ func (r *Registry) Serving() map[text.Untrusted][]*ServiceRevision {
 // Decode decodes a schema_registry document. Because values may be secrets, it marks the source as
 // having secrets and removes invalid and unknown values from the anomalies of d.
 func Decode(d *documents.RawDocument) *Registry {
-	d.Source.Secret = true
+	d.Source.HasSecrets = true
 	r := &Registry{Document: d.Document, latestDeployments: make(map[text.Untrusted]text.Untrusted)}
-	r.Legacy = !d.Has("deployments_v2") && d.Has("services", "deployments")
-	d.Each("deployments_v2", func(v text.Value) bool { return r.addDeployment("", v) })
-	d.Each("deployments", func(v text.Value) bool {
+	r.Legacy = !d.HasAnyField("deployments_v2") && d.HasAnyField("services", "deployments")
+	d.DecodeList("deployments_v2", func(v text.Value) bool { return r.addDeployment("", v) })
+	d.DecodeList("deployments", func(v text.Value) bool {
 		id, body, ok := v.Pair()
-		return ok && r.addDeployment(text.Kept(id.Str), body)
+		return ok && r.addDeployment(text.CloneUntrusted(id.Str), body)
 	})
-	d.Each("subscriptions", r.addSubscription)
-	d.Each("kafka_clusters", r.addKafkaCluster)
+	d.DecodeList("subscriptions", r.addSubscription)
+	d.DecodeList("kafka_clusters", r.addKafkaCluster)
 	d.Fields.Get("services", "services").ForEach(func(name, service gjson.Result) bool {
-		r.latestDeployments[text.Kept(name.Str)] = text.Kept(service.Get("location.latest_deployment").String())
+		r.latestDeployments[text.CloneUntrusted(name.Str)] = text.CloneUntrusted(service.Get("location.latest_deployment").String())
 		return len(r.latestDeployments) < text.MaxElements
 	})
 	slices.SortStableFunc(r.Deployments, func(a, b Deployment) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortStableFunc(r.Subscriptions, func(a, b Subscription) int { return cmp.Compare(a.ID, b.ID) })
 	sortSecrets(r.Secrets)
-	for i := range d.Oddities {
-		if o := &d.Oddities[i]; o.Kind == text.InvalidValue || o.Kind == text.UnknownValue {
+	for i := range d.Anomalies {
+		if o := &d.Anomalies[i]; o.Kind == text.InvalidValue || o.Kind == text.UnknownValue {
 			o.Value = "a value that is not shown"
 		}
 	}
@@ -183,15 +184,21 @@ func Decode(d *documents.RawDocument) *Registry {
 }
 
 func sortSecrets(secrets []Secret) {
-	slices.SortStableFunc(secrets, func(a, b Secret) int { return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.What, b.What)) })
+	slices.SortStableFunc(secrets, func(a, b Secret) int {
+		return cmp.Or(cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Description, b.Description))
+	})
 }
 
 // findSecretFields returns a Secret for each field of the object v whose name suggests one. kind is
 // the noun for such a field, such as "header".
 func findSecretFields(v text.Value, kind, owner string) (secrets []Secret) {
 	v.ForEach(func(name, _ gjson.Result) bool {
-		if v.IsObject() && documents.SeemsSecret(name.Str) && len(secrets) < documents.MaxGaps {
-			secrets = append(secrets, Secret{What: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(), Of: owner, At: v.At()})
+		if v.IsObject() && documents.IsSecretName(name.Str) && len(secrets) < documents.MaxGaps {
+			secrets = append(secrets, Secret{
+				Description: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(),
+				Owner:       owner,
+				Pos:         v.Pos(),
+			})
 		}
 		return true
 	})
@@ -205,18 +212,22 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 	if metadata := v.Find("metadata"); metadata.Get("supported_protocol_versions").Exists() {
 		details = metadata
 	}
-	d := Deployment{ID: cmp.Or(id, text.Kept(v.Get("id").Str)), ProtocolAt: v.At(), SDK: text.Kept(details.Get("sdk_version").Str)}
+	d := Deployment{
+		ID:          cmp.Or(id, text.CloneUntrusted(v.Get("id").Str)),
+		ProtocolPos: v.Pos(),
+		SDK:         text.CloneUntrusted(details.Get("sdk_version").Str),
+	}
 	if !v.IsObject() || d.ID == "" {
 		return false
 	}
 	d.decodeEndpoint(details.Find("ty"))
 	if protocols := details.Find("supported_protocol_versions"); !protocols.IsNull() {
-		d.ProtocolAt = protocols.At()
+		d.ProtocolPos = protocols.Pos()
 		protocol := func(end, what string) uint64 {
-			n, _ := protocols.Find(end).Called(what + " protocol of deployment " + d.ID.String()).UpTo(math.MaxInt32)
+			n, _ := protocols.Find(end).WithName(what + " protocol of deployment " + d.ID.String()).UintUpTo(math.MaxInt32)
 			return n
 		}
-		d.ProtocolStart, d.ProtocolEnd = protocol("start", "lowest"), protocol("end", "highest")
+		d.MinProtocol, d.MaxProtocol = protocol("start", "lowest"), protocol("end", "highest")
 	}
 	d.Secrets = append(d.Secrets, findSecretFields(details.Find("delivery_options.additional_headers"), "header", "")...)
 	sortSecrets(d.Secrets)
@@ -236,13 +247,13 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 }
 
 func decodeServiceRevision(name string, v gjson.Result) ServiceRevision {
-	s := ServiceRevision{Name: text.Kept(cmp.Or(v.Get("name").Str, name)), Public: v.Get("public").Type != gjson.False}
+	s := ServiceRevision{Name: text.CloneUntrusted(cmp.Or(v.Get("name").Str, name)), Public: v.Get("public").Type != gjson.False}
 	s.Revision, _, _ = text.ParseUint(v.Get("revision"))
-	s.Lazy = v.Get("enable_lazy_state").Bool()
+	s.LazyState = v.Get("enable_lazy_state").Bool()
 	v.Get("handlers").ForEach(func(key, handler gjson.Result) bool {
-		s.Lazy = s.Lazy || handler.Get("enable_lazy_state").Bool() || handler.Get("1.enable_lazy_state").Bool()
+		s.LazyState = s.LazyState || handler.Get("enable_lazy_state").Bool() || handler.Get("1.enable_lazy_state").Bool()
 		if name := cmp.Or(handler.Get("name").Str, handler.Get("1.name").Str, key.Str); name != "" {
-			s.Handlers = append(s.Handlers, text.Kept(name))
+			s.Handlers = append(s.Handlers, text.CloneUntrusted(name))
 		}
 		return len(s.Handlers) < text.MaxElements
 	})
@@ -252,20 +263,20 @@ func decodeServiceRevision(name string, v gjson.Result) ServiceRevision {
 // decodeEndpoint sets Endpoint from the deployment's type v, and records any secrets in its HTTP
 // address.
 func (d *Deployment) decodeEndpoint(v text.Value) {
-	d.EndpointAt = v.At()
+	d.EndpointPos = v.Pos()
 	parsed, err := url.Parse(v.Get("Http.address").Str)
 	if err != nil || parsed.Host == "" {
 		return
 	}
-	d.Endpoint = text.Kept(parsed.Scheme + "://" + parsed.Host)
+	d.Endpoint = text.CloneUntrusted(parsed.Scheme + "://" + parsed.Host)
 	if _, has := parsed.User.Password(); has {
-		d.Secrets = append(d.Secrets, Secret{What: "password in the address", At: v.At()})
+		d.Secrets = append(d.Secrets, Secret{Description: "password in the address", Pos: v.Pos()})
 	}
 	for key := range parsed.Query() {
-		if documents.SecretParameter(key) {
+		if documents.IsSecretParameter(key) {
 			d.Secrets = append(d.Secrets, Secret{
-				What: "parameter " + text.Untrusted(strings.ToLower(key)).String() + " of the address",
-				At:   v.At(),
+				Description: "parameter " + text.Untrusted(strings.ToLower(key)).String() + " of the address",
+				Pos:         v.Pos(),
 			})
 		}
 	}
@@ -276,9 +287,9 @@ func (d *Deployment) decodeEndpoint(v text.Value) {
 func splitNamedEntry(v text.Value, field string) (name text.Untrusted, body text.Value) {
 	if v.IsArray() {
 		id, body, _ := v.Pair()
-		return text.Kept(id.Str), body
+		return text.CloneUntrusted(id.Str), body
 	}
-	return text.Kept(v.Get(field).Str), v
+	return text.CloneUntrusted(v.Get(field).Str), v
 }
 
 func (r *Registry) addSubscription(v text.Value) bool {
@@ -286,7 +297,7 @@ func (r *Registry) addSubscription(v text.Value) bool {
 	if !body.IsObject() {
 		return false
 	}
-	s := Subscription{ID: cmp.Or(id, text.Kept(body.Get("id").Str)), At: body.At()}
+	s := Subscription{ID: cmp.Or(id, text.CloneUntrusted(body.Get("id").Str)), Pos: body.Pos()}
 	s.Service, s.Handler = decodeSink(body.Get("sink"), 0)
 	r.Secrets = append(r.Secrets, findSecretFields(body.Find("metadata"), "property", "subscription "+s.ID.String())...)
 	r.Subscriptions = append(r.Subscriptions, s)
@@ -300,14 +311,14 @@ func decodeSink(v gjson.Result, depth int) (service, handler text.Untrusted) {
 	case v.Type == gjson.String:
 		if rest, ok := strings.CutPrefix(v.Str, "service://"); ok {
 			name, method, _ := strings.Cut(rest, "/")
-			return text.Kept(name), text.Kept(method)
+			return text.CloneUntrusted(name), text.CloneUntrusted(method)
 		}
 		return "", ""
 	case !v.IsObject() || depth > 6:
 		return "", ""
 	}
-	service = text.Kept(cmp.Or(v.Get("name").Str, v.Get("service").Str, v.Get("service_name").Str))
-	handler = text.Kept(cmp.Or(v.Get("handler").Str, v.Get("handler_name").Str))
+	service = text.CloneUntrusted(cmp.Or(v.Get("name").Str, v.Get("service").Str, v.Get("service_name").Str))
+	handler = text.CloneUntrusted(cmp.Or(v.Get("handler").Str, v.Get("handler_name").Str))
 	if service != "" && handler != "" {
 		return service, handler
 	}
@@ -321,7 +332,7 @@ func decodeSink(v gjson.Result, depth int) (service, handler text.Untrusted) {
 
 func (r *Registry) addKafkaCluster(v text.Value) bool {
 	name, body := splitNamedEntry(v, "name")
-	name = cmp.Or(name, text.Kept(body.Get("name").Str))
+	name = cmp.Or(name, text.CloneUntrusted(body.Get("name").Str))
 	if name == "" {
 		return false
 	}

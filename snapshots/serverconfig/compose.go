@@ -32,12 +32,12 @@ func parseCompose(root *yamlValue) (found []workload) {
 	for _, service := range services {
 		w := workload{offset: service.keyOffset, image: service.str("image"), hosts: hosts}
 		w.Name = text.Untrusted(service.name)
-		w.Renamed = service.str("hostname") == ""
+		w.UnstableHostname = service.str("hostname") == ""
 		if service.str("network_mode") != "" || service.str("uts") != "" {
-			w.Renamed, w.hosts = false, nil
+			w.UnstableHostname, w.hosts = false, nil
 		}
 		w.addComposeEnvironment(service.get("environment"))
-		w.Open = service.get("extends") != nil
+		w.HasExternalSettings = service.get("extends") != nil
 		for _, file := range append(service.list("env_file"), service.get("env_file")) {
 			w.addMountedFile(file.str() + file.str("path"))
 		}
@@ -65,13 +65,13 @@ func parseCompose(root *yamlValue) (found []workload) {
 				})
 			} else {
 				w.addMountedFile(declared.str("file"))
-				w.Open = w.Open || declared.str("file") == ""
+				w.HasExternalSettings = w.HasExternalSettings || declared.str("file") == ""
 			}
 		}
-		w.Nodes = parseReplicas(cmp.Or(service.str("deploy", "replicas"), service.str("scale")))
+		w.Replicas = parseReplicas(cmp.Or(service.str("deploy", "replicas"), service.str("scale")))
 		for _, limit := range []string{service.str("mem_limit"), service.str("deploy", "resources", "limits", "memory")} {
 			if bytes, ok := parseSizeWithBase(limit, 1024); ok {
-				w.Memory = bytes
+				w.MemoryLimit = bytes
 			}
 		}
 		if w.isServer() {

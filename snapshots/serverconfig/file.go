@@ -23,7 +23,7 @@ const defaultFileName = "restate.toml"
 
 // ParseFile parses content as the TOML configuration file of a server. It returns nil if content is
 // invalid TOML or has too few known settings. A file called restate.toml needs no known setting.
-func ReadFile(source *text.Source, content []byte) *Server {
+func ParseFile(source *text.Source, content []byte) *Server {
 	if !looksLikeTOML(content) { // much faster than running the decoder
 		return nil
 	}
@@ -50,7 +50,7 @@ func looksLikeTOML(content []byte) bool {
 // is the decoded content, or nil if it has not been decoded yet.
 func newServerFromFile(source *text.Source, content []byte, table map[string]any) *Server {
 	s := newServer(source, 0)
-	s.addTOML(bytes.Clone(content), table, func(offset int64) text.Position { return source.At(offset, "") })
+	s.addTOML(bytes.Clone(content), table, func(offset int64) text.Position { return source.Pos(offset, "") })
 	s.updateNames()
 	return s
 }
@@ -62,7 +62,7 @@ func isServerConfig(file map[string]any) bool {
 	for name, value := range file {
 		inner, isTable := value.(map[string]any)
 		all += max(len(inner), 1)
-		setting := Find(strings.ReplaceAll(name, "_", "-"))
+		setting := LookupSetting(strings.ReplaceAll(name, "_", "-"))
 		if setting == nil || setting.isTable() != isTable {
 			continue
 		}
@@ -70,7 +70,7 @@ func isServerConfig(file map[string]any) bool {
 			known++
 		}
 		for name := range inner {
-			if Known(name) {
+			if IsKnownKey(name) {
 				known++
 			}
 		}
@@ -93,7 +93,7 @@ func decodeTOML(content []byte) (table map[string]any, err error) {
 }
 
 // RejectionReason returns a message that explains why ParseFile rejected content.
-func Problem(content []byte) string {
+func RejectionReason(content []byte) string {
 	_, err := decodeTOML(content)
 	if problem, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ := problem.Position()
@@ -113,10 +113,10 @@ func (s *Server) addTOML(content []byte, table map[string]any, posOf func(offset
 	}
 	s.hasFile, s.fileInvalid = true, s.fileInvalid || err != nil
 	// a template with placeholders need not be valid TOML yet
-	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !Placeholder.Match(content) {
+	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !PlaceholderPattern.Match(content) {
 		line, _ := problem.Position()
 		rest := bytes.SplitAfterN(content, []byte("\n"), max(line, 1))
-		s.NoTOML = posOf(int64(len(content) - len(rest[len(rest)-1])))
+		s.SyntaxErrorPos = posOf(int64(len(content) - len(rest[len(rest)-1])))
 	}
 	offsets := sync.OnceValue(func() map[string]int64 { return tomlKeyOffsets(content) })
 	s.addTable("", table, settingEntry{pos: func(setting string) text.Position { return posOf(offsets()[setting]) }})
@@ -129,9 +129,9 @@ const Redacted = "<REDACTED>"
 // An unknown table becomes a single entry, because the names inside it could be arbitrarily long.
 func (s *Server) addTable(prefix string, table map[string]any, origin settingEntry) {
 	for name, value := range table {
-		name = prefix + text.Shorten(name, 100)
+		name = prefix + text.Truncate(name, 100)
 		inner, _ := value.(map[string]any)
-		if known := Find(name); len(inner) > 0 && known != nil && known.isTable() {
+		if known := LookupSetting(name); len(inner) > 0 && known != nil && known.isTable() {
 			s.addTable(name+".", inner, origin)
 		} else {
 			origin.value = value

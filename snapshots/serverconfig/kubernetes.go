@@ -31,8 +31,8 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 		switch kind {
 		case "RestateCluster":
 			w := parseContainer(spec.get("compute"), operatorVariables, configs)
-			w.Name, w.Nodes = text.Untrusted(name), parseReplicas(spec.str("compute", "replicas"))
-			w.clusterName, w.Provisioned = cmp.Or(spec.str("clusterName"), name), spec.str("cluster", "autoProvision") == "true"
+			w.Name, w.Replicas = text.Untrusted(name), parseReplicas(spec.str("compute", "replicas"))
+			w.clusterName, w.OperatorProvisions = cmp.Or(spec.str("clusterName"), name), spec.str("cluster", "autoProvision") == "true"
 			if config := spec.get("config"); config != nil {
 				w.inlineFiles = append(w.inlineFiles, yamlField{yamlValue: config})
 			}
@@ -48,21 +48,21 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 				continue
 			}
 			w.Name = text.Untrusted(name)
-			w.Nodes = parseReplicas(spec.str("replicas"))
+			w.Replicas = parseReplicas(spec.str("replicas"))
 			w.offset = object.get("kind").offset()
 			w.Scope = object.str("metadata", "namespace")
-			w.isStatefulSet, w.Renamed = kind == "StatefulSet", kind == "Deployment" && pod.str("hostname") == ""
+			w.isStatefulSet, w.UnstableHostname = kind == "StatefulSet", kind == "Deployment" && pod.str("hostname") == ""
 			w.serviceName = spec.str("serviceName")
 			if len(services) > 0 {
 				w.hosts = slices.Concat(services, []string{w.serviceName})
 			}
 			for _, volume := range pod.list("volumes") {
-				w.Open = w.Open || volume.get("secret") != nil || volume.get("projected") != nil
+				w.HasExternalSettings = w.HasExternalSettings || volume.get("secret") != nil || volume.get("projected") != nil
 				if volume.get("configMap") != nil {
 					config := configs.lookup(volume.str("configMap", "name"))
 					w.inlineFiles = append(w.inlineFiles, config.mapping("data")...)
 					used[config] = true
-					w.Open = w.Open || config == nil
+					w.HasExternalSettings = w.HasExternalSettings || config == nil
 				}
 			}
 			for _, mount := range container.list("volumeMounts") {
@@ -82,7 +82,7 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 			continue
 		}
 		if files := filterServerConfigs(object.mapping("data")); len(files) > 0 {
-			standalone := Container{Name: text.Untrusted(object.str("metadata", "name")), Nodes: 1, Open: true}
+			standalone := Container{Name: text.Untrusted(object.str("metadata", "name")), Replicas: 1, HasExternalSettings: true}
 			found = append(found, workload{Container: standalone, offset: object.get("kind").offset(), inlineFiles: files})
 		}
 	}
@@ -120,7 +120,7 @@ var envReferencePattern = text.LazyRegexp(`\$\(([^()]*)\)`)
 // from a ConfigMap, in whose values references are not expanded.
 func parseContainer(v *yamlValue, declared []string, configs *configMapIndex) workload {
 	limit, _ := ParseSize(v.str("resources", "limits", "memory"))
-	w := workload{Container: Container{Memory: limit}, image: v.str("image")}
+	w := workload{Container: Container{MemoryLimit: limit}, image: v.str("image")}
 	known := make(map[string]bool)
 	for _, name := range declared {
 		known[name] = true
@@ -132,10 +132,10 @@ func parseContainer(v *yamlValue, declared []string, configs *configMapIndex) wo
 			known[name] = true
 			w.variables = append(w.variables, variable{name, entry.str(), false, entry.keyOffset})
 		}
-		w.Open = w.Open || config == nil
+		w.HasExternalSettings = w.HasExternalSettings || config == nil
 	}
 	// a secret or a patch may declare more variables
-	mayDeclareMore := w.Open || w.image == "" && declared == nil
+	mayDeclareMore := w.HasExternalSettings || w.image == "" && declared == nil
 	for _, entry := range v.list("env") {
 		name := entry.str("name")
 		value := entry.str("value")
@@ -183,6 +183,6 @@ func parseHelmValues(root *yamlValue) []workload {
 		return nil
 	}
 	w.image += ":" + root.str("image", "tag")
-	w.Name, w.Nodes = text.Untrusted(cmp.Or(root.str("nameOverride"), "restate")), parseReplicas(root.str("replicaCount"))
+	w.Name, w.Replicas = text.Untrusted(cmp.Or(root.str("nameOverride"), "restate")), parseReplicas(root.str("replicaCount"))
 	return []workload{w}
 }

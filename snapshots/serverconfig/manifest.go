@@ -20,14 +20,14 @@ var (
 
 // ErrNotManifest means that a file is not a compose file, a Kubernetes manifest or a Helm values
 // file, or is larger than 1 MiB.
-var ErrOther = errors.New("no manifest")
+var ErrNotManifest = errors.New("no manifest")
 
 // ParseManifest returns the Restate servers that a compose file, Kubernetes manifests or Helm
 // values start, which may be none. It returns ErrNotManifest for other files, and another error for
 // an unrendered template and for YAML that is invalid or too large.
-func ReadManifest(source *text.Source, file []byte) (servers []*Server, err error) {
+func ParseManifest(source *text.Source, file []byte) (servers []*Server, err error) {
 	if len(file) > maxFileSize || !manifestKeyPattern().Match(file) {
-		return nil, ErrOther
+		return nil, ErrNotManifest
 	}
 	var objects []*yamlValue
 	var keys, weight int
@@ -70,7 +70,7 @@ func ReadManifest(source *text.Source, file []byte) (servers []*Server, err erro
 // large.
 func ManifestJSON(file []byte) (documents [][]byte, err error) {
 	if len(file) > maxFileSize {
-		return nil, ErrOther
+		return nil, ErrNotManifest
 	}
 	weight := 0
 	for _, document := range bytes.Split(file, documentSeparator) {
@@ -104,11 +104,11 @@ var imageReferencePattern = text.LazyRegexp(`restatedev/restate:v?\d[\w.-]*`)
 //
 // mounted means that a Restate container uses the file. Such a file always yields a server, and is
 // parsed as TOML if its name ends in .toml.
-func ReadVariables(source *text.Source, content []byte, mounted bool) []*Server {
+func ParseEnvironment(source *text.Source, content []byte, mounted bool) []*Server {
 	if mounted && path.Ext(string(source.Name)) == ".toml" {
 		return []*Server{newServerFromFile(source, content, nil)}
 	}
-	w := workload{Container: Container{Nodes: 1, Open: true}}
+	w := workload{Container: Container{Replicas: 1, HasExternalSettings: true}}
 	content = content[:min(len(content), maxFileSize)]
 	for _, match := range assignmentPattern().FindAllSubmatchIndex(content, maxKeys) {
 		groups := slices.DeleteFunc(match[2:], func(at int) bool { return at < 0 })

@@ -17,10 +17,10 @@ func summarizeServers(file string, servers []*Server) string {
 	var summary strings.Builder
 	for _, s := range servers {
 		c := s.Container
-		fmt.Fprintf(&summary, "%s: %d of %v, %d bytes, open %v, lost %q, renamed %v, nowhere %q\n", c.Name, c.Nodes,
-			c.Release, c.Memory, c.Open, c.Lost, c.Renamed, c.Nowhere)
+		fmt.Fprintf(&summary, "%s: %d of %v, %d bytes, open %v, lost %q, renamed %v, nowhere %q\n", c.Name, c.Replicas,
+			c.Release, c.MemoryLimit, c.HasExternalSettings, c.EphemeralStorage, c.UnstableHostname, c.UnresolvableHost)
 		for name, value := range s.All() {
-			fmt.Fprintf(&summary, "  %d: %s = %v\n", strings.Count(file[:s.At(name).Offset], "\n")+1, s.Spelt(name, name), value)
+			fmt.Fprintf(&summary, "  %d: %s = %v\n", strings.Count(file[:s.Pos(name).Offset], "\n")+1, s.SpellingLike(name, name), value)
 		}
 	}
 	return summary.String()
@@ -59,7 +59,7 @@ b: 2 of 1.8.1, 0 bytes, open true, lost "", renamed true, nowhere ""
 		if err != nil {
 			t.Fatal(err)
 		}
-		servers, err := ReadManifest(text.FromBytes(name, file), file)
+		servers, err := ParseManifest(text.FromBytes(name, file), file)
 		if got := summarizeServers(string(file), servers); err != nil || got != want {
 			t.Errorf("%s: %v\n%s\nwant\n%s", name, err, got, want)
 		}
@@ -77,7 +77,7 @@ func TestParseEnvironment_StripsQuotes(t *testing.T) {
 		`Environment="RESTATE_NODE_NAME=n1" "RESTATE_CLUSTER_NAME=a b" RESTATE_ROLES=[worker,admin]
 			Environment=RESTATE_METADATA_CLIENT__ADDRESSES=[http://n1:5122,http://n2:5122]`,
 	} {
-		servers := ReadVariables(text.FromBytes("file", nil), []byte(file), false)
+		servers := ParseEnvironment(text.FromBytes("file", nil), []byte(file), false)
 		if len(servers) != 1 {
 			t.Errorf("%s\n%d servers", file, len(servers))
 		} else if got := fmt.Sprint(maps.Collect(servers[0].All())); got != want {
@@ -89,7 +89,7 @@ func TestParseEnvironment_StripsQuotes(t *testing.T) {
 // A capture may list the names of a server's variables. A file with values is not such a list.
 func TestParseVariableNames_RejectsAssignments(t *testing.T) {
 	for file, want := range map[string]int{"RESTATE_NODE_NAME RESTATE_ROLES\n": 2, "RESTATE_NODE_NAME=n1\nRESTATE_ROLES=[worker]\n": 0} {
-		if got := len(ReadNames([]byte(file))); got != want {
+		if got := len(ParseVariableNames([]byte(file))); got != want {
 			t.Errorf("%s%d names, want %d", file, got, want)
 		}
 	}
@@ -104,7 +104,7 @@ func TestParseManifest_RejectsExpensiveYAML(t *testing.T) {
 		"aliases": begins + "&a [x]\nb: &b [" + strings.Repeat("*a,", 30) + "]\nc: &c [" + strings.Repeat("*b,", 30) +
 			"]\nd: [" + strings.Repeat("*c,", 30) + "]\n",
 	} {
-		if servers, _ := ReadManifest(text.FromBytes(name, nil), []byte(file)); len(servers) > 0 {
+		if servers, _ := ParseManifest(text.FromBytes(name, nil), []byte(file)); len(servers) > 0 {
 			t.Errorf("%s: %d servers", name, len(servers))
 		}
 	}
@@ -118,11 +118,11 @@ func TestParseManifest_BoundsRepeatedReferences(t *testing.T) {
 			"\n---\nkind: Pod\nspec:\n  containers:\n  - &c {image: restate}\n" + strings.Repeat("  - *c\n", containers) +
 			"  volumes:\n  - &v {configMap: {name: c}}\n" + strings.Repeat("  - *v\n", volumes))
 	}
-	if _, err := ReadManifest(text.FromBytes("pod", nil), pod(6000, 6000)); err == nil {
+	if _, err := ParseManifest(text.FromBytes("pod", nil), pod(6000, 6000)); err == nil {
 		t.Error("alias expansion is not bounded")
 	}
-	servers, err := ReadManifest(text.FromBytes("pod", nil), pod(100, 100))
-	if err != nil || !servers[0].Has("roles") || servers[100].Has("roles") || !servers[100].Container.Open {
+	servers, err := ParseManifest(text.FromBytes("pod", nil), pod(100, 100))
+	if err != nil || !servers[0].Has("roles") || servers[100].Has("roles") || !servers[100].Container.HasExternalSettings {
 		t.Error("the ConfigMap is read for each use", err)
 	}
 }
@@ -158,11 +158,11 @@ func FuzzManifest(f *testing.F) {
 	f.Add([]byte("RESTATE_NODE_NAME=\"\" RESTATE_ROLES=[a,{b=c},\"d\"] RESTATE_BIND_PORT=' '"))
 	f.Fuzz(func(_ *testing.T, file []byte) {
 		source := text.FromBytes("file", file)
-		servers, _ := ReadManifest(source, file)
-		for _, s := range append(servers, ReadVariables(source, file, false)...) {
-			s.Missing()
+		servers, _ := ParseManifest(source, file)
+		for _, s := range append(servers, ParseEnvironment(source, file, false)...) {
+			s.MissingRequired()
 			for name := range s.All() {
-				s.At(name)
+				s.Pos(name)
 			}
 		}
 	})

@@ -10,12 +10,12 @@ import (
 var (
 	// PlaceholderPattern matches a placeholder that was not filled in, such as <host>, ${HOST},
 	// $(POD_NAME) or REPLACE_ME.
-	Placeholder = placeholderMatcher{regexp.MustCompile(`<[^<>]*>|\$?\{[^{}]*\}+|\$\([^()]*\)|\$[A-Za-z_]+|` +
+	PlaceholderPattern = placeholderMatcher{regexp.MustCompile(`<[^<>]*>|\$?\{[^{}]*\}+|\$\([^()]*\)|\$[A-Za-z_]+|` +
 		`(?i:replace[-_]?(?:me|this)|change[-_]?me|placeholder)|` +
 		`\b(?:(?:YOUR|UNIQUE|ADVERTISED)_[A-Z_]+|(?:NODE|CLUSTER)_NAME)\b`)}
 	// ShellSafePlaceholderPattern matches the placeholders that are harmless if pasted into a
 	// shell: variables, and $(NAME) with a name that no command has.
-	Searchable = regexp.MustCompile(`^\$(?:\w{1,50}|\{\w{1,50}\}|\([A-Z]{1,20}(?:_[A-Z]{1,20}){1,3}\))$`)
+	ShellSafePlaceholderPattern = regexp.MustCompile(`^\$(?:\w{1,50}|\{\w{1,50}\}|\([A-Z]{1,20}(?:_[A-Z]{1,20}){1,3}\))$`)
 )
 
 type placeholderMatcher struct{ *regexp.Regexp }
@@ -32,8 +32,8 @@ func (p placeholderMatcher) FindString(text string) string {
 
 // FormatPlaceholder returns a placeholder for display: verbatim if that is safe, so that the user
 // can search for it, and escaped otherwise.
-func ShownPlaceholder(found string) string {
-	if Searchable.MatchString(found) {
+func FormatPlaceholder(found string) string {
+	if ShellSafePlaceholderPattern.MatchString(found) {
 		return found
 	}
 	return text.Untrusted(found).String()

@@ -27,7 +27,7 @@ type Server struct {
 	Mounted bool
 	// SyntaxErrorPos is the position of the TOML syntax error in the file that the container uses.
 	// It is zero if there is no error.
-	NoTOML text.Position
+	SyntaxErrorPos text.Position
 
 	entries     map[string]settingEntry
 	offset      int64 // byte offset of the server's definition in Source
@@ -41,21 +41,21 @@ type Container struct {
 	// Name is the name of the compose service or Kubernetes workload.
 	Name text.Untrusted
 	// Replicas is the number of nodes that run with these settings.
-	Nodes int
+	Replicas int
 	// MemoryLimit is the container's memory limit in bytes, or 0 if it has none.
-	Memory uint64
+	MemoryLimit uint64
 	// Release is the Restate release that the image tag names, or zero if it names none.
 	Release cluster.Release
 	// DataVolume identifies the volume that holds the data directory; it is empty if unknown.
 	// EphemeralStorage describes where the data lives if it is deleted with the container, such as
 	// "an emptyDir"; it is empty otherwise.
-	Volume, Lost string
+	DataVolume, EphemeralStorage string
 	// UnstableHostname is true if every recreated container gets a new host name, which is the
 	// default node name.
-	Renamed bool
+	UnstableHostname bool
 	// UnresolvableHost is the host of the advertised address if the file defines no such host, and
 	// empty otherwise.
-	Nowhere text.Untrusted
+	UnresolvableHost text.Untrusted
 	// Probes are the container's HTTP health checks.
 	Probes []Probe
 	// Scope is the Kubernetes namespace, or the compose profiles that start the container. Servers
@@ -63,10 +63,10 @@ type Container struct {
 	Scope string
 	// HasExternalSettings is true if settings may also come from a source that was not read, such
 	// as a secret or a script. An absent setting then need not have its default value.
-	Open bool
+	HasExternalSettings bool
 	// OperatorProvisions is true if the Kubernetes operator provisions the cluster, rather than a
 	// node.
-	Provisioned bool
+	OperatorProvisions bool
 
 	mountedFiles  []string // paths, relative to the manifest, of files that may hold settings
 	variableNames []string // names of all environment variables
@@ -76,7 +76,7 @@ type Container struct {
 type Probe struct {
 	Port, Path string
 	// Offset is the byte offset of the probe's path in the source.
-	Start int64
+	Offset int64
 }
 
 // A settingEntry is the value of one setting, and how and where it was set.
@@ -135,14 +135,14 @@ func (s *Server) All() iter.Seq2[string, any] {
 }
 
 // HasInvalidValue reports whether setting has a value that restate-server rejects.
-func (s *Server) Refused(setting string) bool {
-	known := Find(setting)
-	return known != nil && s.Get(setting) != nil && known.Refuses(s.Get(setting))
+func (s *Server) HasInvalidValue(setting string) bool {
+	known := LookupSetting(setting)
+	return known != nil && s.Get(setting) != nil && known.Rejects(s.Get(setting))
 }
 
 // Strings returns the value of a setting that is a string or a list of strings. Elements of other
 // types are skipped.
-func (s *Server) Texts(setting string) (texts []string) {
+func (s *Server) Strings(setting string) (texts []string) {
 	list, ok := s.Get(setting).([]any)
 	if !ok {
 		list = []any{s.Get(setting)}
@@ -156,36 +156,36 @@ func (s *Server) Texts(setting string) (texts []string) {
 }
 
 // IsDisabled reports whether setting is explicitly set to false.
-func (s *Server) Off(setting string) bool { return s.Get(setting) == false }
+func (s *Server) IsDisabled(setting string) bool { return s.Get(setting) == false }
 
 // AutoProvisions reports whether the server may provision a new cluster by itself: auto-provision
 // is true, or it is known to be unset and so defaults to true.
-func (s *Server) Provisions() bool {
-	return s.Get("auto-provision") == true || !s.Has("auto-provision") && s.Container != nil && !s.Container.Open
+func (s *Server) AutoProvisions() bool {
+	return s.Get("auto-provision") == true || !s.Has("auto-provision") && s.Container != nil && !s.Container.HasExternalSettings
 }
 
 // HasVariable reports whether the container's environment has the variable, whether or not it is a
 // Restate setting.
-func (s *Server) Reads(variable string) bool {
+func (s *Server) HasVariable(variable string) bool {
 	return s.Container != nil && slices.Contains(s.Container.variableNames, variable)
 }
 
 // FormatValue returns the value of a setting as a string, for comparing values. The result may be a
 // secret.
-func (s *Server) Value(setting string) string { return fmt.Sprint(s.Get(setting)) }
+func (s *Server) FormatValue(setting string) string { return fmt.Sprint(s.Get(setting)) }
 
 // Pos returns the position at which setting is set. If it is not set, Pos returns the start of the
 // file or of the container's definition.
-func (s *Server) At(setting string) text.Position {
+func (s *Server) Pos(setting string) text.Position {
 	if e := s.findEntry(setting); e != nil {
 		return e.pos(setting)
 	}
-	return s.Source.At(s.offset, "")
+	return s.Source.Pos(s.offset, "")
 }
 
 // IsSetInFile reports whether setting is set in a TOML file rather than by a variable or a flag.
 // For an unset setting, it reports whether the server has a TOML file.
-func (s *Server) InFile(setting string) bool {
+func (s *Server) IsSetInFile(setting string) bool {
 	e := s.findEntry(setting)
 	return e != nil && e.spelling == "" || e == nil && s.hasFile
 }
@@ -193,26 +193,26 @@ func (s *Server) InFile(setting string) bool {
 // Spelling returns the name under which the user set, or would set, the setting: its TOML key, its
 // environment variable or its flag. It names the form that takes precedence, so changing that form
 // has an effect.
-func (s *Server) Written(setting string) string {
+func (s *Server) Spelling(setting string) string {
 	if written := s.entries[setting].spelling; written != "" && !strings.HasPrefix(written, envPrefix) {
 		return written
 	}
-	return s.Spelt(setting, setting)
+	return s.SpellingLike(setting, setting)
 }
 
 // SpellingLike returns the name of setting in the form in which the setting neighbor is given: as
 // an environment variable, or else as a TOML key.
-func (s *Server) Spelt(setting, neighbor string) string {
+func (s *Server) SpellingLike(setting, neighbor string) string {
 	e := s.findEntry(neighbor)
-	if s.InFile(neighbor) || e != nil && !strings.HasPrefix(e.spelling, envPrefix) {
+	if s.IsSetInFile(neighbor) || e != nil && !strings.HasPrefix(e.spelling, envPrefix) {
 		return setting
 	}
-	return VariableOf(setting)
+	return VariableForSetting(setting)
 }
 
 // MissingRequired returns the required settings that are not set, keyed by the setting or table
 // that requires them.
-func (s *Server) Missing() map[string][]string {
+func (s *Server) MissingRequired() map[string][]string {
 	missing := make(map[string][]string)
 	check := func(setting, table string, needs []string) {
 		for _, name := range needs {
@@ -223,16 +223,16 @@ func (s *Server) Missing() map[string][]string {
 		}
 	}
 	for name, value := range s.All() {
-		known, table := Find(name), ""
+		known, table := LookupSetting(name), ""
 		for part := range strings.SplitAfterSeq(name, ".") {
 			table += part
-			if outer := Find(strings.TrimSuffix(table, ".")); outer != nil {
-				check(outer.Name, outer.Name+".", outer.Needs["table"])
+			if outer := LookupSetting(strings.TrimSuffix(table, ".")); outer != nil {
+				check(outer.Name, outer.Name+".", outer.Requires["table"])
 			}
 		}
 		if word, ok := value.(string); ok && known != nil {
 			table, _ = splitName(name)
-			check(name, table, known.Needs[word])
+			check(name, table, known.Requires[word])
 		}
 	}
 	return missing
@@ -241,17 +241,17 @@ func (s *Server) Missing() map[string][]string {
 // MergeMountedFiles adds to each container the settings of the files that it uses, if these are
 // among servers. The container's own settings take precedence. It modifies servers, and returns
 // them without the env files that were merged.
-func Mount(servers []*Server) []*Server {
+func MergeMountedFiles(servers []*Server) []*Server {
 	for _, s := range servers {
-		for _, name := range s.Mounts() {
+		for _, name := range s.MountedFiles() {
 			i := slices.IndexFunc(servers, func(file *Server) bool { return file != s && string(file.Source.Name) == name })
 			if i < 0 {
-				s.Container.Open = true
+				s.Container.HasExternalSettings = true
 				continue
 			}
 			file := servers[i]
 			file.Mounted, s.hasFile = true, s.hasFile || file.hasFile
-			s.NoTOML, s.Container.Open = cmp.Or(s.NoTOML, file.NoTOML), s.Container.Open || file.fileInvalid
+			s.SyntaxErrorPos, s.Container.HasExternalSettings = cmp.Or(s.SyntaxErrorPos, file.SyntaxErrorPos), s.Container.HasExternalSettings || file.fileInvalid
 			if file.Container != nil { // an env file
 				s.Container.variableNames = append(s.Container.variableNames, file.Container.variableNames...)
 			}
@@ -268,7 +268,7 @@ func Mount(servers []*Server) []*Server {
 
 // MountedFiles returns the paths of the files that the server's container uses, in the same file
 // system as Source.
-func (s *Server) Mounts() (names []string) {
+func (s *Server) MountedFiles() (names []string) {
 	if s.Container != nil {
 		for _, name := range s.Container.mountedFiles {
 			names = append(names, path.Join(path.Dir(string(s.Source.Name)), name))

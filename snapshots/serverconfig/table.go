@@ -33,13 +33,13 @@ type Setting struct {
 	// if the newest release still reads it.
 	Since, Until cluster.Release
 	// ReplacedBy is the setting's new name if servers report one, and empty otherwise.
-	Now string
+	ReplacedBy string
 	// Flag is "flag" if the setting is also a command-line flag, "flag and variable" if its
 	// environment variable is parsed like that flag, and empty otherwise.
 	Flag string
 	// Requires maps a choice of this setting to the sibling settings that it requires. The key
 	// "table" lists the required settings inside a table.
-	Needs map[string][]string
+	Requires map[string][]string
 
 	bareName string // Name without dots, dashes and underscores
 }
@@ -63,15 +63,15 @@ var loadCatalog = sync.OnceValue(func() catalog {
 	for row := range strings.Lines(rows) {
 		fields := append(strings.Split(strings.TrimSuffix(row, "\n"), "\t"), "", "", "")
 		s := &Setting{
-			Name:  fields[0],
-			Since: releaseOrZero(fields[2]),
-			Until: releaseOrZero(fields[3]),
-			Now:   fields[4],
-			Flag:  fields[5],
-			Needs: make(map[string][]string),
+			Name:       fields[0],
+			Since:      releaseOrZero(fields[2]),
+			Until:      releaseOrZero(fields[3]),
+			ReplacedBy: fields[4],
+			Flag:       fields[5],
+			Requires:   make(map[string][]string),
 		}
 		for _, match := range requirementPattern().FindAllStringSubmatch(fields[1], -1) {
-			s.Needs[match[1]] = strings.Fields(match[2])
+			s.Requires[match[1]] = strings.Fields(match[2])
 		}
 		s.bareName = separatorRemover.Replace(s.Name)
 		s.Type = requirementPattern().ReplaceAllString(fields[1], "$1")
@@ -91,7 +91,7 @@ func (s *Setting) isTable() bool { return s.Type == "table" }
 
 // LookupSetting returns the catalog entry with the given full name, or nil if no release reads such
 // a setting.
-func Find(name string) *Setting { return loadCatalog().settings[name] }
+func LookupSetting(name string) *Setting { return loadCatalog().settings[name] }
 
 // knownSegments returns the set of the dot-separated segments of all setting names, without dashes
 // and underscores.
@@ -106,24 +106,24 @@ var knownSegments = sync.OnceValue(func() map[string]bool {
 })
 
 // SettingNames returns the full names of all settings in the catalog, sorted.
-func Names() []string { return slices.Sorted(maps.Keys(loadCatalog().settings)) }
+func SettingNames() []string { return slices.Sorted(maps.Keys(loadCatalog().settings)) }
 
 // IsKnownKey reports whether name is one dot-separated segment of the name of any setting, ignoring
 // dashes and underscores.
-func Known(name string) bool { return knownSegments()[separatorRemover.Replace(name)] }
+func IsKnownKey(name string) bool { return knownSegments()[separatorRemover.Replace(name)] }
 
 // TestedReleases returns the releases whose settings were measured for the catalog, oldest first.
-func Asked() []cluster.Release { return slices.Clone(loadCatalog().releases) }
+func TestedReleases() []cluster.Release { return slices.Clone(loadCatalog().releases) }
 
 // TestedRange returns the oldest and newest of TestedReleases.
-func Releases() (oldest, newest cluster.Release) {
+func TestedRange() (oldest, newest cluster.Release) {
 	tested := loadCatalog().releases
 	return tested[0], tested[len(tested)-1]
 }
 
 // IsReadBy reports whether release reads the setting. An untested release is assumed to if the
 // nearest older or newer tested release does.
-func (s *Setting) ReadBy(release cluster.Release) bool {
+func (s *Setting) IsReadBy(release cluster.Release) bool {
 	tested := loadCatalog().releases
 	i, found := slices.BinarySearchFunc(tested, release, cluster.Release.Compare)
 	before, after := tested[max(i-1, 0)], tested[min(i, len(tested)-1)]
@@ -135,23 +135,23 @@ func (s *Setting) ReadBy(release cluster.Release) bool {
 
 // HasNoEffectIn reports whether release accepts the setting but ignores it. This fact comes from
 // release notes, since servers do not report it.
-func (s *Setting) Unused(release cluster.Release) bool {
+func (s *Setting) HasNoEffectIn(release cluster.Release) bool {
 	return s.Name == "networking.http2-adaptive-window" && release.AtLeast(1, 8, 0)
 }
 
 // IgnoredPrefix returns the shortest prefix of a setting's name that release does not read: the
 // setting itself or an enclosing table. It returns "" if the release reads the setting.
-func Ignored(name string, release cluster.Release) string {
+func IgnoredPrefix(name string, release cluster.Release) string {
 	for end := range len(name) + 1 {
 		if end < len(name) && name[end] != '.' {
 			continue
 		}
 		part := name[:end]
-		known := Find(part)
+		known := LookupSetting(part)
 		switch {
-		case known == nil || !known.ReadBy(release) || known.Unused(release):
+		case known == nil || !known.IsReadBy(release) || known.HasNoEffectIn(release):
 			return part
-		case !known.isTable() || Find(part+".*") != nil:
+		case !known.isTable() || LookupSetting(part+".*") != nil:
 			return "" // the setting accepts arbitrary keys
 		}
 	}
@@ -161,10 +161,10 @@ func Ignored(name string, release cluster.Release) string {
 // SuggestName returns the setting of release that name most likely means: its new name, the same
 // name with other separators or with one typo, or the same key in a nested table. It returns ""
 // unless the match is unambiguous.
-func Renamed(name string, release cluster.Release) string {
-	if s := Find(name); s != nil {
-		if now := Find(s.Now); now != nil && now.ReadBy(release) {
-			return s.Now
+func SuggestName(name string, release cluster.Release) string {
+	if s := LookupSetting(name); s != nil {
+		if now := LookupSetting(s.ReplacedBy); now != nil && now.IsReadBy(release) {
+			return s.ReplacedBy
 		}
 		return ""
 	}
@@ -176,15 +176,15 @@ func Renamed(name string, release cluster.Release) string {
 		switch {
 		case last == key:
 			sameKey = append(sameKey, other)
-		case !s.ReadBy(release):
+		case !s.IsReadBy(release):
 		case s.bareName == letters:
 			sameLetters = append(sameLetters, other)
 		case table == parent && isTypoOf(key, last):
 			typos = append(typos, other)
 		}
 	}
-	if len(sameKey) == 1 && !(strings.HasPrefix(sameKey[0], parent) && Find(sameKey[0]).ReadBy(release) &&
-		Find(sameKey[0]).hasDistinctiveKey()) {
+	if len(sameKey) == 1 && !(strings.HasPrefix(sameKey[0], parent) && LookupSetting(sameKey[0]).IsReadBy(release) &&
+		LookupSetting(sameKey[0]).hasDistinctiveKey()) {
 		sameKey = nil
 	}
 	for _, found := range [][]string{sameLetters, typos, sameKey} {

@@ -12,7 +12,7 @@ import (
 )
 
 func TestSuggestName(t *testing.T) {
-	_, newest := Releases()
+	_, newest := TestedRange()
 	for name, want := range map[string]string{
 		"cluster_name": "cluster-name",
 		// from RESTATE_WORKER_SNAPSHOTS_DESTINATION
@@ -34,7 +34,7 @@ func TestSuggestName(t *testing.T) {
 		"colour":                          "",
 		"":                                "",
 	} {
-		if got := Renamed(name, newest); got != want {
+		if got := SuggestName(name, newest); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
@@ -51,7 +51,7 @@ func TestRejects_MatchesRealServer(t *testing.T) {
 		fields := strings.Split(strings.TrimSpace(line), "\t")
 		for _, value := range fields[2:] {
 			file, err := decodeTOML([]byte("value = " + value))
-			if err != nil || Find(fields[0]).Refuses(file["value"]) != (fields[1] == "refuses") {
+			if err != nil || LookupSetting(fields[0]).Rejects(file["value"]) != (fields[1] == "refuses") {
 				t.Errorf("%s: the server %s %s (%v)", fields[0], fields[1], value, err)
 			}
 		}
@@ -83,16 +83,16 @@ func TestParseFile_DetectsServerConfigBySettings(t *testing.T) {
 		"worker = 4":           false,
 		"[worker]\nqueues = 4": false,
 	} {
-		if got := ReadFile(text.FromBytes("any.conf", nil), []byte(file)) != nil; got != want {
+		if got := ParseFile(text.FromBytes("any.conf", nil), []byte(file)) != nil; got != want {
 			t.Errorf("%s\ngot %v", file, got)
 		}
 	}
 }
 
 func TestIsReadBy_UntestedReleases(t *testing.T) {
-	tls := Find("tls") // unknown to 1.7.2, known to 1.7.4
+	tls := LookupSetting("tls") // unknown to 1.7.2, known to 1.7.4
 	for patch, want := range map[int]bool{2: false, 3: true, 6: true, 11: true, 12: true} {
-		if got := tls.ReadBy(cluster.Release{Major: 1, Minor: 7, Patch: patch}); got != want {
+		if got := tls.IsReadBy(cluster.Release{Major: 1, Minor: 7, Patch: patch}); got != want {
 			t.Errorf("1.7.%d: got %v", patch, got)
 		}
 	}
@@ -102,14 +102,15 @@ func TestIsReadBy_UntestedReleases(t *testing.T) {
 func TestCatalog_EverySettingHasKnownType(t *testing.T) {
 	for name, s := range loadCatalog().settings {
 		wrong := []any{int64(-1), "§ §", []any{int64(1)}, map[string]any{}}
-		refused := slices.ContainsFunc(wrong, s.Refuses)
-		if s.Type != "any" && (s.Takes() == "" || !refused) {
-			t.Errorf("%s: takes %q, refuses a wrong value: %v", name, s.Takes(), refused)
+		refused := slices.ContainsFunc(wrong, s.Rejects)
+		if s.Type != "any" && (s.ExpectedValues() == "" || !refused) {
+			t.Errorf("%s: takes %q, refuses a wrong value: %v", name, s.ExpectedValues(), refused)
 		}
 		table, _ := splitName(name)
-		for word, needs := range s.Needs {
+		for word, needs := range s.Requires {
 			for _, need := range needs {
-				if beside := table + need; word != "table" && Find(beside) == nil || word == "table" && Find(name+"."+need) == nil {
+				if beside := table + need; word != "table" && LookupSetting(beside) == nil ||
+					word == "table" && LookupSetting(name+"."+need) == nil {
 					t.Errorf("%s = %s needs %s, which is no setting", name, word, need)
 				}
 			}

@@ -122,7 +122,7 @@ func isReplication(value any) bool {
 
 // ExpectedValues describes the values that the setting accepts, such as "a number from 1 to 255",
 // to follow "want" in a message.
-func (s *Setting) Takes() string {
+func (s *Setting) ExpectedValues() string {
 	lowest, highest, isNumber := s.intRange()
 	switch {
 	case isNumber && highest == math.MaxInt64:
@@ -142,7 +142,7 @@ func (s *Setting) Takes() string {
 // Rejects reports whether restate-server rejects value for the setting. value is a string, int64,
 // float64, bool, []any or map[string]any. The result is false if only a running server could
 // decide.
-func (s *Setting) Refuses(value any) bool {
+func (s *Setting) Rejects(value any) bool {
 	lowest, highest, isNumber := s.intRange()
 	if number, ok := value.(int64); isNumber {
 		return !(ok && lowest <= number && number <= highest) && !(value == "unlimited" && strings.Contains(s.Type, "unlimited"))
@@ -190,7 +190,7 @@ func (s *Setting) isChoiceList() bool {
 // SuggestValue returns the correct notation for a rejected value if only its form is wrong, and ""
 // otherwise. inVariable means that the value comes from an environment variable. The result never
 // repeats a free-form string, which might be a secret.
-func (s *Setting) Instead(value any, inVariable bool) string {
+func (s *Setting) SuggestValue(value any, inVariable bool) string {
 	written, isText := value.(string)
 	port := barePortPattern().FindStringSubmatch(fmt.Sprint(value))
 	switch {
@@ -199,7 +199,7 @@ func (s *Setting) Instead(value any, inVariable bool) string {
 	case s.Type == "ip:port" && port != nil:
 		return `"127.0.0.1:` + port[2] + `"`
 	case isText:
-	case hasType[[]any](value) || hasType[map[string]any](value) || s.Refuses(fmt.Sprint(value)):
+	case hasType[[]any](value) || hasType[map[string]any](value) || s.Rejects(fmt.Sprint(value)):
 		return ""
 	case inVariable:
 		return `a text with quotes of its own, as in '"1"'`
@@ -211,10 +211,10 @@ func (s *Setting) Instead(value any, inVariable bool) string {
 			return strconv.Quote(word)
 		}
 	}
-	if number := parseEnvValue(written); !hasType[string](number) && !hasType[[]any](number) && !s.Refuses(number) {
+	if number := parseEnvValue(written); !hasType[string](number) && !hasType[[]any](number) && !s.Rejects(number) {
 		return fmt.Sprint(number, ", without quotes")
 	}
-	if list := parseEnvValue("[" + written + "]"); s.isChoiceList() && !s.Refuses(list) {
+	if list := parseEnvValue("[" + written + "]"); s.isChoiceList() && !s.Rejects(list) {
 		return strings.ReplaceAll(fmt.Sprintf("%q", list), `" "`, `", "`)
 	}
 	return ""

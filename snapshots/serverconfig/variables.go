@@ -44,13 +44,13 @@ func settingForVariable(variable string) string {
 
 // VariableForSetting returns the environment variable that sets a setting:
 // "worker.cleanup-interval" becomes RESTATE_WORKER__CLEANUP_INTERVAL.
-func VariableOf(setting string) string {
+func VariableForSetting(setting string) string {
 	return envPrefix + strings.ToUpper(strings.NewReplacer(".", "__", "-", "_").Replace(setting))
 }
 
 // ParseVariableNames parses a whitespace-separated list of RESTATE_ variable names without values,
 // and returns the settings that they set. It returns nil for any other text.
-func ReadNames(names []byte) (settings []string) {
+func ParseVariableNames(names []byte) (settings []string) {
 	for field := range bytes.FieldsSeq(names) {
 		name := string(field)
 		if !strings.HasPrefix(name, envPrefix) || strings.Contains(name, "=") {
@@ -68,9 +68,9 @@ func (v variable) parseFor(setting string) any {
 	if v.unknown {
 		return nil
 	}
-	value, known := parseEnvValue(v.value), Find(setting)
+	value, known := parseEnvValue(v.value), LookupSetting(setting)
 	likeFlag := known != nil && (strings.HasPrefix(v.name, "--") || strings.Contains(known.Flag, "variable"))
-	if !likeFlag || !known.Refuses(value) {
+	if !likeFlag || !known.Rejects(value) {
 		return value
 	}
 	if known.isChoiceList() {

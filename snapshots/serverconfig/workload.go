@@ -48,7 +48,7 @@ func (w *workload) isServer() bool {
 	name, _, _ := strings.Cut(w.image, ":")
 	if strings.ContainsAny(name, "${}") || w.image == "" {
 		return slices.ContainsFunc(w.variables, func(v variable) bool {
-			known := Find(settingForVariable(v.name))
+			known := LookupSetting(settingForVariable(v.name))
 			// tables are excluded because clients use RESTATE_ADMIN and RESTATE_INGRESS
 			return known != nil && !known.isTable() && strings.HasPrefix(v.name, envPrefix)
 		})
@@ -82,7 +82,7 @@ func (w *workload) addCommandLine(command *yamlValue, hasProgram bool) {
 		switch {
 		case word == nil || len(w.arguments) == maxArguments:
 		case i == 0 && hasProgram && !strings.HasPrefix(word.text, "-"):
-			w.Open = w.Open || path.Base(word.text) != "restate-server"
+			w.HasExternalSettings = w.HasExternalSettings || path.Base(word.text) != "restate-server"
 		default:
 			w.arguments = append(w.arguments, word)
 		}
@@ -103,13 +103,13 @@ func (w *workload) addProbes(command []*yamlValue) {
 // buildServer merges the workload's settings into a Server. Variables override files, and flags
 // override both.
 func (w *workload) buildServer(source *text.Source) *Server {
-	source.Secret = true
+	source.HasSecrets = true
 	s := newServer(source, w.offset)
 	s.Container = &w.Container
 	set := func(setting, written string, value any, offset int64) {
 		s.addTable("", map[string]any{setting: value}, settingEntry{
 			spelling: written,
-			pos:      func(string) text.Position { return source.At(offset, "") },
+			pos:      func(string) text.Position { return source.Pos(offset, "") },
 		})
 	}
 	if w.clusterName != "" {
@@ -127,7 +127,7 @@ func (w *workload) buildServer(source *text.Source) *Server {
 	}
 	for _, flag := range flags {
 		setting := strings.TrimPrefix(flag.name, "--")
-		if known := Find(setting); known != nil && known.Flag != "" {
+		if known := LookupSetting(setting); known != nil && known.Flag != "" {
 			set(setting, flag.name, flag.parseFor(setting), flag.offset)
 		} else if setting == "production" && !s.Has("auto-provision") {
 			set("auto-provision", flag.name, false, flag.offset)
@@ -178,13 +178,13 @@ func (w *workload) addConfigFiles(s *Server, configured string) {
 	}
 	for _, file := range files {
 		s.addTOML([]byte(file.str()), nil, func(offset int64) text.Position {
-			return s.Source.At(file.lineOffset(strings.Count(file.str()[:offset], "\n")), "")
+			return s.Source.Pos(file.lineOffset(strings.Count(file.str()[:offset], "\n")), "")
 		})
 	}
 	if volume, inside, _ := w.volumeAt(configured); configured != "" && (strings.HasPrefix(volume, ".") || inside == "") {
 		w.addMountedFile(volume + inside)
 	}
-	w.Open = w.Open || s.fileInvalid || configured != "" && len(files)+len(w.mountedFiles) == 0
+	w.HasExternalSettings = w.HasExternalSettings || s.fileInvalid || configured != "" && len(files)+len(w.mountedFiles) == 0
 }
 
 // filterServerConfigs returns the files that are configurations of a Restate server.
@@ -198,7 +198,7 @@ func filterServerConfigs(files []yamlField) []yamlField {
 // volumeAt returns the volume that contains the container path name, and the rest of the path
 // within that volume. found is false if no volume contains it.
 func (w *workload) volumeAt(name string) (volume, inside string, found bool) {
-	name = path.Join("/", text.Shorten(name, 4096))
+	name = path.Join("/", text.Truncate(name, 4096))
 	for directory := name; directory != "/"; directory = path.Dir(directory) {
 		if volume, found := w.volumes[directory]; found {
 			return volume, name[len(directory):], true
@@ -228,7 +228,7 @@ func (w *workload) resolveDataVolume(s *Server) {
 		return
 	}
 	volume, _, onVolume := w.volumeAt(base)
-	w.Volume = volume
+	w.DataVolume = volume
 	otherMount := ""
 	for _, other := range slices.Sorted(maps.Keys(w.volumes)) {
 		if volume := w.volumes[other]; volume != "" && !strings.ContainsAny(volume, "/.") && dataVolumePattern().MatchString(other+volume) {
@@ -236,21 +236,21 @@ func (w *workload) resolveDataVolume(s *Server) {
 		}
 	}
 	switch {
-	case onVolume && w.Volume == "" && w.isStatefulSet:
-		w.Lost = "an emptyDir"
-	case w.Open && !given || onVolume:
+	case onVolume && w.DataVolume == "" && w.isStatefulSet:
+		w.EphemeralStorage = "an emptyDir"
+	case w.HasExternalSettings && !given || onVolume:
 	case otherMount != "":
-		w.Lost = "the container, beside the volume at " + text.Untrusted(otherMount).String()
+		w.EphemeralStorage = "the container, beside the volume at " + text.Untrusted(otherMount).String()
 	case w.isStatefulSet:
-		w.Lost = "the container"
+		w.EphemeralStorage = "the container"
 	}
 }
 
 // checkAdvertisedHost sets UnresolvableHost if the manifest defines no host with the name in the
 // advertised address.
 func (w *workload) checkAdvertisedHost() {
-	address, err := url.Parse(cmp.Or(lastValue(w.variables, VariableOf("advertised-address")),
-		"//"+lastValue(w.variables, VariableOf("advertised-host"))))
+	address, err := url.Parse(cmp.Or(lastValue(w.variables, VariableForSetting("advertised-address")),
+		"//"+lastValue(w.variables, VariableForSetting("advertised-host"))))
 	if err != nil || strings.ContainsAny(address.Hostname(), "<>{}") {
 		return
 	}
@@ -259,14 +259,14 @@ func (w *workload) checkAdvertisedHost() {
 	if w.serviceName != "" && domain != "" && (strings.Contains(host, "NAME)") || strings.HasPrefix(host, string(w.Name)+"-")) {
 		domain, _, _ = strings.Cut(domain, ".")
 		if domain != w.serviceName && !strings.Contains(domain, "$") {
-			w.Nowhere = w.Name + "-0." + text.Untrusted(domain)
+			w.UnresolvableHost = w.Name + "-0." + text.Untrusted(domain)
 		}
 		return
 	}
 	_, notIP := netip.ParseAddr(host)
 	if domain == "" && notIP != nil && host != "" && host != "localhost" && !strings.Contains(host, "$") &&
 		len(w.hosts) > 0 && !slices.Contains(w.hosts, host) {
-		w.Nowhere = text.Untrusted(host)
+		w.UnresolvableHost = text.Untrusted(host)
 	}
 }
 

@@ -22,9 +22,9 @@ type fileOutput struct {
 // A Line is an undecoded log message, as passed to the callback of [ReadFrom].
 type Line struct {
 	// Labels are the names that a log collector attached to the server. It may be empty.
-	Writer string
-	At     Time
-	Grave  bool // the level is WARN or ERROR
+	Labels    string
+	Time      Time
+	IsWarning bool // the level is WARN or ERROR
 	// Text is the message with its fields, such as "Trim log command received log_id=3". It is
 	// empty if the message is not a known one.
 	Text string
@@ -70,7 +70,7 @@ func (a *assembler) beginMessage(h header) {
 		a.flushContinuations(header{})
 	}
 	if a.log == nil || h.time < a.lastTime-maxBackwardJump && a.timeTrend > 0 && a.logCount < maxLogsPerAssembler {
-		a.log = &Log{Source: a.source, Writer: a.labels, First: h.time, lastRepeatable: make(map[repetitionKey]int)}
+		a.log = &Log{Source: a.source, Labels: a.labels, FirstTime: h.time, lastRepeatable: make(map[repetitionKey]int)}
 		a.logs = append(a.logs, a.log)
 		a.logCount++
 		a.timeTrend, a.lastTime = 0, 0
@@ -80,8 +80,8 @@ func (a *assembler) beginMessage(h header) {
 	if h.isWarning() {
 		log.Warnings++
 	}
-	log.First, log.Last = min(log.First, h.time), max(log.Last, h.time)
-	log.Exact = log.Exact || h.time%Second != 0
+	log.FirstTime, log.LastTime = min(log.FirstTime, h.time), max(log.LastTime, h.time)
+	log.HasSubsecondTimes = log.HasSubsecondTimes || h.time%Second != 0
 	a.timeTrend, a.lastTime = a.timeTrend+cmp.Compare(h.time, a.lastTime), h.time
 	if !h.multiline {
 		a.handleMessage(h)
@@ -147,47 +147,47 @@ var fieldNamePattern = text.LazyRegexp(`["{},]*[{,]"([\w.]+)":"?|\n([\w.]+): `)
 func (a *assembler) handleMessage(h header) {
 	f := matchPattern(h.text)
 	if a.onLine != nil && h.time != 0 {
-		line := Line{Writer: a.labels, At: h.time, Grave: h.isWarning()}
+		line := Line{Labels: a.labels, Time: h.time, IsWarning: h.isWarning()}
 		if f != nil {
 			line.Text = fieldNamePattern().ReplaceAllString(strings.ToValidUTF8(h.text, ""), " $1$2=")
 		}
 		a.onLine(line)
 	}
 	if f != nil && h.time != 0 {
-		record(h.text).decode(f, Message{At: h.time, Last: h.time, Count: 1, Source: a.source, Offset: h.offset}, a.addMessage)
+		record(h.text).decode(f, Message{Time: h.time, LastTime: h.time, Count: 1, Source: a.source, Offset: h.offset}, a.addMessage)
 	}
 }
 
 // repetitionWindows is, for each kind, the longest pause between messages that are collapsed into
 // one. Kinds that are not listed are never collapsed.
 var repetitionWindows = [Panicked + 1]Time{
-	Disconnected: Second, ClockAhead: Hour, NotLed: Minute, ProcessorFailed: 2 * Minute, SnapshotAsked: Minute,
-	WriteFailed: 3 * Second, AppendFailed: Minute, NotExtended: Minute,
-	ServiceFailed: Minute, FewServers: Hour, NotJoined: Minute,
+	PeerDisconnected: Second, PeerClockAhead: Hour, LeaderElectionFailed: Minute, ProcessorFailed: 2 * Minute, SnapshotRequested: Minute,
+	AppendWaveFailed: 3 * Second, AppendFailed: Minute, ReconfigurationFailed: Minute,
+	ServiceUnreachable: Minute, NoSpareLogServer: Hour, JoinFailed: Minute,
 }
 
 // addMessage appends m to the log, or collapses it into an earlier message that it repeats.
 func (a *assembler) addMessage(m Message) {
 	log := a.log
 	switch m.Kind {
-	case Joined:
+	case JoinedCluster:
 		log.Fingerprint = cmp.Or(cluster.Fingerprint(m.Number), log.Fingerprint)
-		log.ownNodeID, m.Number = m.By.Node.ID, 0
+		log.ownNodeID, m.Number = m.Process.Node.ID, 0
 	case Panicked:
 		a.lastPanic = m
 		return
 	// the error or the preceding panic names the invocation that crashed the partition
 	case ProcessorFailed:
-		if (m.At - a.lastPanic.At).Abs() < 2*Second {
-			m.About = cmp.Or(m.About, a.lastPanic.About)
+		if (m.Time - a.lastPanic.Time).Abs() < 2*Second {
+			m.Subject = cmp.Or(m.Subject, a.lastPanic.Subject)
 		}
-		if m.About != "" {
-			m.Reason = cmp.Or(m.Reason, Reason("invocation "+m.About+" ends it"))
+		if m.Subject != "" {
+			m.Reason = cmp.Or(m.Reason, Reason("invocation "+m.Subject+" ends it"))
 		}
 		a.lastPanic = Message{}
 	}
 	if window := repetitionWindows[m.Kind]; window > 0 {
-		key := repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.About}
+		key := repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.Subject}
 		if last, known := log.lastRepeatable[key]; known && log.Messages[last].absorbRepetition(m, window) {
 			return
 		} else if len(log.lastRepeatable) > maxRepetitionKeys {
@@ -204,7 +204,7 @@ func (a *assembler) addMessage(m Message) {
 	log.Messages = append(log.Messages, m)
 	a.messageCount++
 	if a.messageCount%(maxMessages/2) == 0 {
-		Forget(a.logs)
+		DropOldMessages(a.logs)
 	}
 }
 
@@ -214,20 +214,20 @@ const maxRepetitionKeys = 1 << 10
 // absorbRepetition collapses other into m if they are at most window apart, and reports whether it
 // did. The result has the fields of the newer message.
 func (m *Message) absorbRepetition(other Message, window Time) bool {
-	if max(other.At-m.Last-m.Wait, m.At-other.Last-other.Wait) > window {
+	if max(other.Time-m.LastTime-m.Duration, m.Time-other.LastTime-other.Duration) > window {
 		return false
 	}
-	at, count := min(m.At, other.At), m.Count+other.Count
-	if other.At >= m.Last {
+	at, count := min(m.Time, other.Time), m.Count+other.Count
+	if other.Time >= m.LastTime {
 		*m = other
 	}
-	m.At, m.Count = at, count
+	m.Time, m.Count = at, count
 	return true
 }
 
 // resolvedKinds lists, for each kind, the failures of the same partition or log that a message of
 // that kind resolves.
 var resolvedKinds = [Panicked + 1][]Kind{
-	ProcessorStarted: {ProcessorFailed}, CaughtUp: {ProcessorFailed}, Extended: {NotExtended, WriteFailed},
-	Starting: {ProcessorFailed, NotExtended, WriteFailed, NotJoined}, Up: {Failed},
+	ProcessorStarted: {ProcessorFailed}, ProcessorCaughtUp: {ProcessorFailed}, LogReconfigured: {ReconfigurationFailed, AppendWaveFailed},
+	ServerStarting: {ProcessorFailed, ReconfigurationFailed, AppendWaveFailed, JoinFailed}, RolesStarted: {FatalError},
 }

@@ -176,8 +176,8 @@ func init() {
 		return
 	}
 	logs, _, err := load.ReadAll(nil, file)
-	stories := timeline.Each(logs)
-	if err != nil || len(stories) != 1 || len(stories[0].Told(35)) == 0 {
+	stories := timeline.NewPerCluster(logs)
+	if err != nil || len(stories) != 1 || len(stories[0].CondensedEvents(35)) == 0 {
 		fmt.Fprintln(os.Stderr, len(stories), err)
 		os.Exit(1)
 	}

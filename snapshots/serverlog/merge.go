@@ -17,10 +17,10 @@ import (
 func Merge(logs []*Log) (merged []*Log) {
 	// a log of only standard error overlaps with nothing, so it goes last
 	sortKey := func(l *Log) Time {
-		if l.OnlyWarns() {
+		if l.IsStderrOnly() {
 			return 1 << 62
 		}
-		return l.First
+		return l.FirstTime
 	}
 	servers := make(map[string]*Log)
 	for _, log := range slices.SortedStableFunc(slices.Values(logs), func(a, b *Log) int { return cmp.Compare(sortKey(a), sortKey(b)) }) {
@@ -33,7 +33,7 @@ func Merge(logs []*Log) (merged []*Log) {
 			key += "+"
 		}
 		if servers[key] == nil {
-			servers[key] = &Log{Source: log.Source, Folder: log.Folder, Writer: log.Writer, First: log.First}
+			servers[key] = &Log{Source: log.Source, Folder: log.Folder, Labels: log.Labels, FirstTime: log.FirstTime}
 			merged = append(merged, servers[key])
 		}
 		servers[key].absorb(log)
@@ -54,7 +54,7 @@ var rotationPattern = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|er
 func (l *Log) serverKey() string {
 	dir, file := path.Split(string(l.Source.Name))
 	stem := cutAtAny(rotationPattern.ReplaceAllString(strings.TrimLeft(file, "."), "$1"), ".")
-	return path.Join(l.Folder, dir, strings.TrimRight(stem, "-_")) + "\x00" + l.Writer
+	return path.Join(l.Folder, dir, strings.TrimRight(stem, "-_")) + "\x00" + l.Labels
 }
 
 // isDifferentServer reports whether log, which has the same server key as l, was written by another
@@ -68,64 +68,64 @@ func (l *Log) isDifferentServer(log *Log) bool {
 // absorb adds the messages and counters of other, a log of the same server, to l.
 func (l *Log) absorb(other *Log) {
 	l.Lines, l.Warnings = l.Lines+other.Lines, l.Warnings+other.Warnings
-	l.First, l.Last = min(l.First, other.First), max(l.Last, other.Last)
-	l.Exact, l.ownNodeID = l.Exact || other.Exact, cmp.Or(other.ownNodeID, l.ownNodeID)
-	l.Since, l.Fingerprint = max(l.Since, other.Since), cmp.Or(l.Fingerprint, other.Fingerprint)
+	l.FirstTime, l.LastTime = min(l.FirstTime, other.FirstTime), max(l.LastTime, other.LastTime)
+	l.HasSubsecondTimes, l.ownNodeID = l.HasSubsecondTimes || other.HasSubsecondTimes, cmp.Or(other.ownNodeID, l.ownNodeID)
+	l.DroppedBefore, l.Fingerprint = max(l.DroppedBefore, other.DroppedBefore), cmp.Or(l.Fingerprint, other.Fingerprint)
 	l.Messages = append(l.Messages, other.Messages...)
 }
 
 // findProcesses sorts the messages by time, splits the log into processes at each start, and
 // assigns each message to its process.
 func (l *Log) findProcesses() {
-	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.At, b.At) })
-	process := &Process{First: l.First}
+	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.Time, b.Time) })
+	process := &Process{FirstTime: l.FirstTime}
 	l.Processes = []*Process{process}
 	attempts := make(map[uint32]Time) // when the reconfiguration of each log began
 	ending := false
 	begin := func(at Time) {
-		process.Last = min(max(process.First, process.Last), at)
-		process = &Process{First: at}
+		process.LastTime = min(max(process.FirstTime, process.LastTime), at)
+		process = &Process{FirstTime: at}
 		l.Processes = append(l.Processes, process)
 	}
 	for i := range l.Messages {
 		m := &l.Messages[i]
 		switch m.Kind {
-		case Starting:
-			l.Mixed = l.Mixed || !ending && process.Name != "" && m.By.Name != "" && process.Name != m.By.Name
-			if process.Begins || ending || m.At > l.First+2*Second {
-				begin(m.At)
+		case ServerStarting:
+			l.Interleaved = l.Interleaved || !ending && process.Name != "" && m.Process.Name != "" && process.Name != m.Process.Name
+			if process.HasStart || ending || m.Time > l.FirstTime+2*Second {
+				begin(m.Time)
 			}
-			*process = *m.By
-			process.First, process.Begins = m.At, true
+			*process = *m.Process
+			process.FirstTime, process.HasStart = m.Time, true
 			ending = false
 			clear(attempts)
-		case Joined:
+		case JoinedCluster:
 			// the log lacks the start of this process
-			if process.Node.ID != 0 && process.Node != m.By.Node {
-				begin(m.At)
+			if process.Node.ID != 0 && process.Node != m.Process.Node {
+				begin(m.Time)
 			}
-			process.Node, process.Cluster = m.By.Node, m.By.Cluster
-			l.ownNodeID = m.By.Node.ID
-			process.Name, process.joining = cmp.Or(m.By.Name, process.Name), false
-		case Up:
+			process.Node, process.Cluster = m.Process.Node, m.Process.Cluster
+			l.ownNodeID = m.Process.Node.ID
+			process.Name, process.joining = cmp.Or(m.Process.Name, process.Name), false
+		case RolesStarted:
 			process.rolesStarted, process.joining = true, false
-		case NotJoined:
+		case JoinFailed:
 			process.joining = true
-		case Ending, Failed:
+		case ShuttingDown, FatalError:
 			ending = true
-		case Extending:
-			attempts[m.ID] = m.At - m.Wait
-		case Extended, NotExtended:
-			m.Wait = m.At - cmp.Or(attempts[m.ID], m.At)
-			if m.Kind == Extended {
+		case ReconfigurationStarted:
+			attempts[m.ID] = m.Time - m.Duration
+		case LogReconfigured, ReconfigurationFailed:
+			m.Duration = m.Time - cmp.Or(attempts[m.ID], m.Time)
+			if m.Kind == LogReconfigured {
 				delete(attempts, m.ID)
 			}
 		}
-		process.Last, m.By = max(process.Last, m.Last), process
+		process.LastTime, m.Process = max(process.LastTime, m.LastTime), process
 	}
-	process.Last = l.Last
+	process.LastTime = l.LastTime
 	// a starting node logs itself as dead
-	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool { return m.Kind == Died && m.Peer == m.By.Node })
+	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool { return m.Kind == PeerDead && m.Peer == m.Process.Node })
 	l.assignNodeID(l.ownNodeID)
 }
 
@@ -135,15 +135,15 @@ func (l *Log) assignNodeID(id cluster.NodeID) {
 	for _, p := range slices.Backward(l.Processes) {
 		id = cmp.Or(p.Node.ID, id)
 		p.Node.ID = id
-		if l.Mixed {
-			*p = Process{First: p.First, Last: p.Last, Cluster: p.Cluster}
+		if l.Interleaved {
+			*p = Process{FirstTime: p.FirstTime, LastTime: p.LastTime, Cluster: p.Cluster}
 		}
 	}
 }
 
 // NodeID returns the node of the log's first process, or 0 if it is not known. The log must have
 // been merged.
-func (l *Log) Node() cluster.NodeID { return l.Processes[0].Node.ID }
+func (l *Log) NodeID() cluster.NodeID { return l.Processes[0].Node.ID }
 
 // inferNodeIDs identifies, by elimination, the nodes of logs that begin in the middle of a process.
 // A process logs its own node id only when it starts.
@@ -151,23 +151,23 @@ func inferNodeIDs(logs []*Log) {
 	known := make(map[cluster.NodeID]bool) // every node that some log mentions
 	for _, log := range logs {
 		for _, m := range log.Messages {
-			for _, id := range append([]cluster.NodeID{m.By.Node.ID, m.Peer.ID}, m.Nodes...) {
+			for _, id := range append([]cluster.NodeID{m.Process.Node.ID, m.Peer.ID}, m.Nodes...) {
 				known[id] = true
 			}
 		}
 	}
 	delete(known, 0)
-	for _, log := range slices.DeleteFunc(slices.Clone(logs), func(l *Log) bool { return l.Node() != 0 }) {
+	for _, log := range slices.DeleteFunc(slices.Clone(logs), func(l *Log) bool { return l.NodeID() != 0 }) {
 		// A running node never logs itself as a peer, and does not write two logs at the same time.
 		candidates := maps.Clone(known)
 		for _, m := range log.Messages {
-			if m.Kind != Returned {
+			if m.Kind != PeerAlive {
 				delete(candidates, m.Peer.ID)
 			}
 		}
 		for _, other := range logs {
 			if other.ownNodeID != 0 && log.overlaps(other) {
-				delete(candidates, other.Node())
+				delete(candidates, other.NodeID())
 			}
 		}
 		if len(known) > 1 && len(candidates) == 1 {
@@ -179,7 +179,7 @@ func inferNodeIDs(logs []*Log) {
 // overlaps reports whether two logs overlap in time by more than a second. A log of only standard
 // error overlaps with no other.
 func (l *Log) overlaps(other *Log) bool {
-	return !l.OnlyWarns() && !other.OnlyWarns() && l.First+Second < other.Last && other.First+Second < l.Last
+	return !l.IsStderrOnly() && !other.IsStderrOnly() && l.FirstTime+Second < other.LastTime && other.FirstTime+Second < l.LastTime
 }
 
 // clockTolerance is the largest difference between two logs' timestamps of one event that is not
@@ -230,16 +230,16 @@ func correctClockSkew(logs []*Log) {
 func (l *Log) syncPoints() map[syncPoint]Time {
 	first, died := make(map[syncPoint]Time), make(map[cluster.GenerationalNodeID]bool)
 	for _, m := range l.Messages {
-		point := syncPoint{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
-		if m.Kind == Up || m.Kind == Stopping {
-			point.node = m.By.Node
+		point := syncPoint{m.Peer, m.Kind == ShutdownSignal || m.Kind == PeerStopping}
+		if m.Kind == RolesStarted || m.Kind == ShutdownSignal {
+			point.node = m.Process.Node
 		}
 		// Only a peer's first transition to alive marks its start. If the log lacks the writer's
 		// own start, an earlier transition may be missing.
-		died[m.Peer] = died[m.Peer] || m.Kind == Died
-		if (point.isShutdown || m.Kind == Up || m.Kind == Returned && l.Processes[0].Begins && !died[m.Peer]) &&
+		died[m.Peer] = died[m.Peer] || m.Kind == PeerDead
+		if (point.isShutdown || m.Kind == RolesStarted || m.Kind == PeerAlive && l.Processes[0].HasStart && !died[m.Peer]) &&
 			point.node.Generation != 0 {
-			first[point] = cmp.Or(first[point], m.At-m.Wait)
+			first[point] = cmp.Or(first[point], m.Time-m.Duration)
 		}
 	}
 	return first
@@ -256,14 +256,14 @@ func median(values []Time) Time {
 }
 
 func (l *Log) subtractClockLead(ahead Time) {
-	l.Ahead += ahead
-	l.First, l.Last = l.First-ahead, l.Last-ahead
+	l.ClockLead += ahead
+	l.FirstTime, l.LastTime = l.FirstTime-ahead, l.LastTime-ahead
 	for _, p := range l.Processes {
-		p.First, p.Last = p.First-ahead, p.Last-ahead
+		p.FirstTime, p.LastTime = p.FirstTime-ahead, p.LastTime-ahead
 	}
 	for i := range l.Messages {
-		l.Messages[i].At -= ahead
-		l.Messages[i].Last -= ahead
+		l.Messages[i].Time -= ahead
+		l.Messages[i].LastTime -= ahead
 	}
 }
 
@@ -275,19 +275,19 @@ const maxCrashRecurrence = 5 * Minute
 // and then time: a server exits at each start (FatalError), a partition does not start
 // (ProcessorFailed), or a log server rejects writes (LogStoreDisabled). Each result is the latest
 // message about its error, counts the earlier ones, and has a Reason.
-func Troubles(logs []*Log) (errs []Message) {
+func UnresolvedErrors(logs []*Log) (errs []Message) {
 	for _, log := range logs {
 		final := log.Processes[len(log.Processes)-1]
 		continuesNode := func(other *Log) bool {
 			p := other.Processes[len(other.Processes)-1]
-			return p.First > final.First && p.Node.ID == final.Node.ID && (p.Node.ID != 0 || p.Name == final.Name)
+			return p.FirstTime > final.FirstTime && p.Node.ID == final.Node.ID && (p.Node.ID != 0 || p.Name == final.Name)
 		}
 		if !slices.ContainsFunc(logs, continuesNode) {
 			errs = append(errs, log.unresolvedErrors(final)...)
 		}
 	}
 	slices.SortStableFunc(errs, func(a, b Message) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.At, b.At), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Time, b.Time), cmp.Compare(a.ID, b.ID))
 	})
 	return errs
 }
@@ -300,14 +300,14 @@ func (l *Log) unresolvedErrors(final *Process) []Message {
 		for _, kind := range resolvedKinds[m.Kind] {
 			resolved[repetitionKey{kind: kind, id: m.ID}] = true
 		}
-		persists := (m.Kind == ProcessorFailed || m.Kind == StoreClosed) && m.By == final
-		if neverWorked := m.Kind == Failed && !m.By.rolesStarted && !final.rolesStarted; !neverWorked && !persists {
+		persists := (m.Kind == ProcessorFailed || m.Kind == LogStoreDisabled) && m.Process == final
+		if neverWorked := m.Kind == FatalError && !m.Process.rolesStarted && !final.rolesStarted; !neverWorked && !persists {
 			continue
 		}
 		key := repetitionKey{kind: m.Kind, id: m.ID}
-		if before, known := all[key]; known && (!resolved[key] || m.About != "" && m.About == before.About) {
+		if before, known := all[key]; known && (!resolved[key] || m.Subject != "" && m.Subject == before.Subject) {
 			m.absorbRepetition(before, 1<<62)
-			m.About = cmp.Or(m.About, before.About)
+			m.Subject = cmp.Or(m.Subject, before.Subject)
 			if before.Reason != "" && before.Reason != reasonLogMissing {
 				m.Reason = before.Reason
 			}
@@ -316,7 +316,7 @@ func (l *Log) unresolvedErrors(final *Process) []Message {
 	}
 	maps.DeleteFunc(all, func(key repetitionKey, m Message) bool {
 		return m.Reason == "" || m.Reason == reasonLogMissing ||
-			resolved[key] && (m.About == "" || m.Count < 2 || final.Last-m.Last > maxCrashRecurrence)
+			resolved[key] && (m.Subject == "" || m.Count < 2 || final.LastTime-m.LastTime > maxCrashRecurrence)
 	})
 	return slices.Collect(maps.Values(all))
 }

@@ -37,8 +37,8 @@ func TestUnresolvedErrors_NamesCrashingInvocation(t *testing.T) {
 			log = fmt.Appendf(log, "2026-12-22T07:%02d:%02d.000000Z ERROR restate_worker: %s\n", (i+1)/60, (i+1)%60, message)
 		}
 		got := "none"
-		for _, trouble := range Troubles(readMerged(t, log)) {
-			got = trouble.About
+		for _, trouble := range UnresolvedErrors(readMerged(t, log)) {
+			got = trouble.Subject
 		}
 		if got != example.want {
 			t.Errorf("%.200s: got %q, want %q", example.messages, got, example.want)

@@ -18,55 +18,57 @@ type Kind uint8
 // The kinds of messages. Their comments refer to the fields of [Message]; "the writer" is the
 // process that logged the message.
 const (
-	Starting  Kind = iota + 1 // the first message of a process
-	Joined                    // the process logs its node id
-	NotJoined                 // the cluster is unreachable or not provisioned
-	Up                        // the process has started all its roles
-	Stopping                  // the process received a shutdown signal
+	ServerStarting Kind = iota + 1 // the first message of a process
+	JoinedCluster                  // the process logs its node id
+	JoinFailed                     // the cluster is unreachable or not provisioned
+	RolesStarted                   // the process has started all its roles
+	ShutdownSignal                 // the process received a shutdown signal
 	// the process is shutting down; its view of peers is unreliable from now on
-	Ending
-	Failed // the error that makes the process exit
+	ShuttingDown
+	FatalError // the error that makes the process exit
 
 	// The writer declares Peer dead after Duration without gossip. Number is 1 if Peer
 	// was a suspect, having just been heard from again.
-	Died
-	Left         // Peer is gone after announcing its shutdown
-	Returned     // Peer has been alive again for Duration
-	PeerStopping // Peer announced its shutdown
-	Disconnected // a connection to Peer broke
-	Lagged       // the writer has just been paused for Duration
-	ClockAhead   // the clock of Peer is more than a second ahead
+	PeerDead
+	PeerLeft         // Peer is gone after announcing its shutdown
+	PeerAlive        // Peer has been alive again for Duration
+	PeerStopping     // Peer announced its shutdown
+	PeerDisconnected // a connection to Peer broke
+	ProcessPaused    // the writer has just been paused for Duration
+	PeerClockAhead   // the clock of Peer is more than a second ahead
 
-	MajorityWon    // the writer became leader of the metadata store
-	MembersChanged // the metadata store's members are now Nodes
-	DiskReplaced   // Peer came back without its metadata storage
+	MetadataLeaderElected  // the writer became leader of the metadata store
+	MetadataMembersChanged // the metadata store's members are now Nodes
+	PeerDiskReplaced       // Peer came back without its metadata storage
 
-	Led              // the writer leads and serves partition ID from epoch Number
-	Conceded         // Peer leads partition ID from epoch Number
-	NotLed           // partition ID gets no leader, because the metadata store is unavailable
-	ProcessorStopped // the writer no longer runs partition ID
-	ProcessorFailed  // partition ID failed; the writer retries until ProcessorStarted
-	ProcessorStarted // the writer started a processor for partition ID
-	CaughtUp         // the writer took Duration to replay the log of partition ID
-	Moved            // the replica set of partition ID was Nodes until now
-	SnapshotAsked    // an operator requested a snapshot of partition ID
-	SnapshotMade     // a snapshot of partition ID exists up to LSN Number
+	BecameLeader         // the writer leads and serves partition ID from epoch Number
+	LeadershipConceded   // Peer leads partition ID from epoch Number
+	LeaderElectionFailed // partition ID gets no leader, because the metadata store is unavailable
+	ProcessorStopped     // the writer no longer runs partition ID
+	ProcessorFailed      // partition ID failed; the writer retries until ProcessorStarted
+	ProcessorStarted     // the writer started a processor for partition ID
+	ProcessorCaughtUp    // the writer took Duration to replay the log of partition ID
+	ReplicaSetChanged    // the replica set of partition ID was Nodes until now
+	SnapshotRequested    // an operator requested a snapshot of partition ID
+	SnapshotAvailable    // a snapshot of partition ID exists up to LSN Number
 
-	WriteFailed  // Nodes did not store records of log ID; the sequencer retries after Duration
-	AppendFailed // an append to log ID failed
-	Extending    // the writer tries to add a segment to log ID
-	Extended     // log ID got a segment after Duration; Number is the version of bifrost_config
-	NotExtended  // the attempt to add a segment to log ID failed after Duration
-	Improving    // log ID is reconfigured because a better placement exists
-	Sealed       // segment Number of log ID was sealed
-	SealAsked    // an operator sealed log ID
-	TrimAsked    // an operator trimmed log ID up to LSN Number, possibly with a snapshot
-	FewServers   // log ID has no spare log server
+	// Nodes did not store records of log ID; the sequencer retries after Duration
+	AppendWaveFailed
+	AppendFailed           // an append to log ID failed
+	ReconfigurationStarted // the writer tries to add a segment to log ID
+	// log ID got a segment after Duration; Number is the version of bifrost_config
+	LogReconfigured
+	ReconfigurationFailed // the attempt to add a segment to log ID failed after Duration
+	PlacementImproving    // log ID is reconfigured because a better placement exists
+	SegmentSealed         // segment Number of log ID was sealed
+	SealRequested         // an operator sealed log ID
+	TrimRequested         // an operator trimmed log ID up to LSN Number, possibly with a snapshot
+	NoSpareLogServer      // log ID has no spare log server
 
-	StoreClosed    // the writer's log server rejects writes until it is restarted
-	ServiceFailed  // the service at the address Subject did not respond to an invocation
-	MemoryExceeded // at startup: the writer is configured to use more memory than it has
-	Panicked       // a task of the writer panicked; kept only as the cause of the next failure
+	LogStoreDisabled    // the writer's log server rejects writes until it is restarted
+	ServiceUnreachable  // the service at the address Subject did not respond to an invocation
+	MemoryOvercommitted // at startup: the writer is configured to use more memory than it has
+	Panicked            // a task of the writer panicked; kept only as the cause of the next failure
 )
 
 // A messagePattern describes a known message. peer, duration, number and nodes locate its values:
@@ -83,35 +85,35 @@ type messagePattern struct {
 // variable part. If two keys match, the longer one wins. A comment names the releases that write a
 // message, unless all from 1.6 to 1.8 do.
 var messagePatterns = map[string]messagePattern{
-	"Starting Restate Server ":              {kind: Starting},
-	"My Node ID is N":                       {kind: Joined},
-	"Cluster has not been provisioned, yet": {kind: NotJoined},
-	"Failed to join the ":                   {kind: NotJoined},
-	"Restate node roles [":                  {kind: Up},
-	"Received signal, starting shutdown":    {kind: Stopping},
-	"** Shutdown requested":                 {kind: Ending},
-	"Shutting down: task ":                  {kind: Failed},
-	"Restate application failed":            {kind: Failed},
+	"Starting Restate Server ":              {kind: ServerStarting},
+	"My Node ID is N":                       {kind: JoinedCluster},
+	"Cluster has not been provisioned, yet": {kind: JoinFailed},
+	"Failed to join the ":                   {kind: JoinFailed},
+	"Restate node roles [":                  {kind: RolesStarted},
+	"Received signal, starting shutdown":    {kind: ShutdownSignal},
+	"** Shutdown requested":                 {kind: ShuttingDown},
+	"Shutting down: task ":                  {kind: FatalError},
+	"Restate application failed":            {kind: FatalError},
 
-	"N… transitioned from ":                           {kind: Died},
+	"N… transitioned from ":                           {kind: PeerDead},
 	"Peer shutdown notification received":             {kind: PeerStopping, peer: "peer"},
-	"Error while receiving network message from peer": {kind: Disconnected, peer: "peer"},
-	"Severe lag (": {kind: Lagged, duration: "lag ("},
-	"Gossip received is too far in the future": {kind: ClockAhead, peer: "peer"},
+	"Error while receiving network message from peer": {kind: PeerDisconnected, peer: "peer"},
+	"Severe lag (": {kind: ProcessPaused, duration: "lag ("},
+	"Gossip received is too far in the future": {kind: PeerClockAhead, peer: "peer"},
 
-	"Won metadata cluster leadership":                 {kind: MajorityWon},
-	"Applied new configuration":                       {kind: MembersChanged, nodes: "new_configuration"},
-	"Run as member of the metadata cluster":           {kind: MembersChanged, nodes: "configuration"},
-	"N…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
-	"w…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
+	"Won metadata cluster leadership":                 {kind: MetadataLeaderElected},
+	"Applied new configuration":                       {kind: MetadataMembersChanged, nodes: "new_configuration"},
+	"Run as member of the metadata cluster":           {kind: MetadataMembersChanged, nodes: "configuration"},
+	"N…registered before with a different storage id": {kind: PeerDiskReplaced, peer: "Node '"},
+	"w…registered before with a different storage id": {kind: PeerDiskReplaced, peer: "Node '"},
 
 	// from 1.7.4 on; "leader" is lowercase in 1.8
-	"Processor became …eader of epoch e": {kind: Led, number: "of epoch "},
+	"Processor became …eader of epoch e": {kind: BecameLeader, number: "of epoch "},
 	// 1.6 to 1.7.2, if the log filter enables it
-	"Won the leadership campaign. Becoming the strong leader now": {kind: Led, number: "leader_epoch"},
+	"Won the leadership campaign. Becoming the strong leader now": {kind: BecameLeader, number: "leader_epoch"},
 
-	"Every reign must end":              {kind: Conceded, peer: "onceding to ", number: "at epoch "},
-	"Failed obtaining new leader epoch": {kind: NotLed},
+	"Every reign must end":              {kind: LeadershipConceded, peer: "onceding to ", number: "at epoch "},
+	"Failed obtaining new leader epoch": {kind: LeaderElectionFailed},
 	// also logged by followers
 	"Partition ": {kind: ProcessorStarted, duration: " caught up in "},
 	"Partition processor stopped due to a log gap": {kind: ProcessorFailed},
@@ -121,31 +123,31 @@ var messagePatterns = map[string]messagePattern{
 	"Local partition store for partition":          {kind: ProcessorFailed}, // from 1.7.4 on
 	"Encountered a data-loss gap in the log":       {kind: ProcessorFailed},
 	// from 1.7.4 on
-	"Partition configuration transitions: [": {kind: Moved},
+	"Partition configuration transitions: [": {kind: ReplicaSetChanged},
 	// up to 1.7.2
-	"Transitioned from partition configuration v": {kind: Moved, nodes: "old_replica_set"},
-	"Create snapshot command received":            {kind: SnapshotAsked},
-	"Got partition snapshot":                      {kind: SnapshotMade, number: "latest_snapshot_lsn"},
+	"Transitioned from partition configuration v": {kind: ReplicaSetChanged, nodes: "old_replica_set"},
+	"Create snapshot command received":            {kind: SnapshotRequested},
+	"Got partition snapshot":                      {kind: SnapshotAvailable, number: "latest_snapshot_lsn"},
 
-	"Append wave failed":                               {kind: WriteFailed, duration: "new wave after "},
+	"Append wave failed":                               {kind: AppendWaveFailed, duration: "new wave after "},
 	"Failed to append this batch":                      {kind: AppendFailed},
-	"[Auto Recovery] Attempting to extend the chain":   {kind: Extending, duration: "It has been "},
-	"[Auto Recovery] Reconfiguration complete":         {kind: Extended, number: "log_metadata_version"},
-	"Reconfiguration complete":                         {kind: Extended, number: "log_metadata_version"},
-	"Could not reconfigure the log":                    {kind: NotExtended, number: "log_metadata_version"},
-	"[Auto Improvement] Bifrost will reconfigure logs": {kind: Improving},
-	"Seal task completed":                              {kind: Sealed},
-	"Force-sealing log ":                               {kind: SealAsked}, // from 1.7.4 on
-	"Trim log command received":                        {kind: TrimAsked, number: "Lsn("},
-	"The number of writeable log-servers is too small": {kind: FewServers},
-	"Writes to log-server have been disabled":          {kind: StoreClosed}, // 1.8
-	"Log-store is in failsafe mode":                    {kind: StoreClosed}, // up to 1.7.12
+	"[Auto Recovery] Attempting to extend the chain":   {kind: ReconfigurationStarted, duration: "It has been "},
+	"[Auto Recovery] Reconfiguration complete":         {kind: LogReconfigured, number: "log_metadata_version"},
+	"Reconfiguration complete":                         {kind: LogReconfigured, number: "log_metadata_version"},
+	"Could not reconfigure the log":                    {kind: ReconfigurationFailed, number: "log_metadata_version"},
+	"[Auto Improvement] Bifrost will reconfigure logs": {kind: PlacementImproving},
+	"Seal task completed":                              {kind: SegmentSealed},
+	"Force-sealing log ":                               {kind: SealRequested}, // from 1.7.4 on
+	"Trim log command received":                        {kind: TrimRequested, number: "Lsn("},
+	"The number of writeable log-servers is too small": {kind: NoSpareLogServer},
+	"Writes to log-server have been disabled":          {kind: LogStoreDisabled}, // 1.8
+	"Log-store is in failsafe mode":                    {kind: LogStoreDisabled}, // up to 1.7.12
 
 	"A panic occurred":           {kind: Panicked},
-	"Invocation error, retrying": {kind: ServiceFailed, requiredText: "error when calling"},
+	"Invocation error, retrying": {kind: ServiceUnreachable, requiredText: "error when calling"},
 	// prefixed with the attempt number
-	"[…] Invocation error": {kind: ServiceFailed, requiredText: "error when calling"},
-	"'…guarantees an OOM":  {kind: MemoryExceeded},
+	"[…] Invocation error": {kind: ServiceUnreachable, requiredText: "error when calling"},
+	"'…guarantees an OOM":  {kind: MemoryOvercommitted},
 }
 
 // patternsByFirstByte indexes the patterns by their first byte, longer keys first.
@@ -178,18 +180,18 @@ type Reason string
 // The reasons that callers treat specially.
 const (
 	// ReasonLostRace means that another node reconfigured the log first.
-	OtherWasQuicker Reason = "another node was quicker"
+	ReasonLostRace Reason = "another node was quicker"
 	// ReasonFastForward is not a failure: the partition continues from a snapshot.
-	Continues Reason = "the log was trimmed, and it continues from a snapshot"
+	ReasonFastForward Reason = "the log was trimmed, and it continues from a snapshot"
 	// reasonLogMissing is a symptom: the cause is whatever prevents the creation of the log.
 	reasonLogMissing Reason = "its log does not exist yet"
 	// ReasonPreempted means that a second process was started as the same node, which makes Restate
 	// shut down the first.
-	Replaced Reason = "a second process was started as the same node"
+	ReasonPreempted Reason = "a second process was started as the same node"
 	// The operator can fix the following causes.
-	DiskFull         Reason = "the disk is full"
-	ForeignSnapshots Reason = "the snapshots belong to another cluster"
-	NewerMetadata    Reason = "this release cannot read metadata that a newer one wrote"
+	ReasonDiskFull         Reason = "the disk is full"
+	ReasonForeignSnapshots Reason = "the snapshots belong to another cluster"
+	ReasonNewerMetadata    Reason = "this release cannot read metadata that a newer one wrote"
 )
 
 // reasonTable maps substrings of error messages to reasons. The first match wins, so causes are
@@ -198,15 +200,15 @@ var reasonTable = []struct {
 	contains string
 	reason   Reason
 }{
-	{"does not match expected", OtherWasQuicker},
-	{"No space left on device", DiskFull},
+	{"does not match expected", ReasonLostRace},
+	{"No space left on device", ReasonDiskFull},
 	{"Read-only file system", "the disk can only be read"},
 	{"Input/output error", "the disk is broken"},
-	{"fingerprint mismatch", ForeignSnapshots},
-	{"reusing a snapshot repository", ForeignSnapshots},
-	{"unknown discriminant", NewerMetadata},
-	{"failed to decode Bilrost", NewerMetadata},
-	{"node has been preempted", Replaced},
+	{"fingerprint mismatch", ReasonForeignSnapshots},
+	{"reusing a snapshot repository", ReasonForeignSnapshots},
+	{"unknown discriminant", ReasonNewerMetadata},
+	{"failed to decode Bilrost", ReasonNewerMetadata},
+	{"node has been preempted", ReasonPreempted},
 	{"has lost its data", "its log server lost its data"},
 	{"failed binding to address", "its address is already in use"},
 	{"Address already in use", "its address is already in use"},
@@ -217,7 +219,7 @@ var reasonTable = []struct {
 	{"Corruption:", "its files are damaged"},
 	{"no snapshot repository is configured", "the log was trimmed, and there is no snapshot repository"},
 	{"but no snapshot", "the log was trimmed, and no snapshot has the missing records"},
-	{"will attempt to fast-forward", Continues},
+	{"will attempt to fast-forward", ReasonFastForward},
 	{"snapshot-related error", "the snapshot repository does not answer, or has no usable snapshot"},
 	{"data-loss gap", "records of its log are lost"},
 	{"store for partition", "its local store is ahead of the log, and has to be replaced"},

@@ -105,7 +105,7 @@ type nestingLevel struct {
 }
 
 func readAll(log io.Reader, output *fileOutput) ([]*Log, error) {
-	output.source.Secret = true
+	output.source.HasSecrets = true
 	r := &reader{
 		fileOutput:   output,
 		entryParser:  entryParser{confidenceByName: make(map[string]labelConfidence)},
@@ -123,7 +123,7 @@ func readAll(log io.Reader, output *fileOutput) ([]*Log, error) {
 	}
 	r.flushEntry()
 	for _, log := range r.logs {
-		r.assemblers[log.Writer].flushContinuations(header{})
+		r.assemblers[log.Labels].flushContinuations(header{})
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return r.logs, errors.New("a line is longer than 16 MB: the rest was not read")

@@ -20,7 +20,7 @@ import (
 // readIncidentLogs returns the contents of an incident's log files, by file name.
 func readIncidentLogs(t testing.TB, incident string) map[string][]byte {
 	t.Helper()
-	tree := archives.NewTree(os.DirFS("../testdata/incidents/"+incident), new(archives.Cache))
+	tree := archives.NewFS(os.DirFS("../testdata/incidents/"+incident), new(archives.Cache))
 	logs := make(map[string][]byte)
 	for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
 		content, err := fs.ReadFile(tree, "logs.tar.gz/"+name)
@@ -44,7 +44,7 @@ func readMerged(t testing.TB, content []byte) []*Log {
 // withoutPositions returns a copy of log without its source, labels and byte offsets.
 func withoutPositions(log *Log) Log {
 	result := *log
-	result.Source, result.Writer, result.Messages = nil, "", slices.Clone(log.Messages)
+	result.Source, result.Labels, result.Messages = nil, "", slices.Clone(log.Messages)
 	for i := range result.Messages {
 		result.Messages[i].Source, result.Messages[i].Offset = nil, 0
 	}
@@ -196,8 +196,8 @@ func TestRead_SeparatesServersInOneFile(t *testing.T) {
 			t.Fatalf("found %d servers", len(got))
 		}
 		for _, log := range got {
-			if !reflect.DeepEqual(withoutPositions(log), want[strings.TrimSpace(log.Writer)]) {
-				t.Errorf("%s differs", log.Writer)
+			if !reflect.DeepEqual(withoutPositions(log), want[strings.TrimSpace(log.Labels)]) {
+				t.Errorf("%s differs", log.Labels)
 			}
 		}
 	}
@@ -215,8 +215,8 @@ func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 		t.Fatalf("kept %d messages", len(logs[0].Messages))
 	}
 	m := logs[0].Messages[0]
-	if m.Kind != WriteFailed || m.ID != 7 || m.Count != 100_000 || m.Last-m.At != 9_999_900*Millisecond ||
-		m.Wait != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
+	if m.Kind != AppendWaveFailed || m.ID != 7 || m.Count != 100_000 || m.LastTime-m.Time != 9_999_900*Millisecond ||
+		m.Duration != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
 		t.Errorf("got %+v", m)
 	}
 }
@@ -296,7 +296,8 @@ func FuzzRead(f *testing.F) {
 				t.Errorf("%d lines have %+v", lines, log)
 			}
 			for _, m := range log.Messages {
-				if m.At <= 0 || m.Last < m.At || m.Wait < 0 || m.Count < 1 || m.By == nil || len(m.Nodes) > maxNodesPerMessage {
+				if m.Time <= 0 || m.LastTime < m.Time || m.Duration < 0 || m.Count < 1 || m.Process == nil ||
+					len(m.Nodes) > maxNodesPerMessage {
 					t.Errorf("got %+v", m)
 				}
 			}
@@ -308,19 +309,19 @@ func FuzzRead(f *testing.F) {
 func TestDropOldMessages_BoundsTotal(t *testing.T) {
 	var logs []*Log
 	for file := range 50 {
-		log := &Log{Messages: []Message{{Kind: Joined, At: Time(file + 1)}}}
+		log := &Log{Messages: []Message{{Kind: JoinedCluster, Time: Time(file + 1)}}}
 		for i := range 10_000 {
-			log.Messages = append(log.Messages, Message{Kind: Led, At: Time(file+1)*Hour + Time(i)})
+			log.Messages = append(log.Messages, Message{Kind: BecameLeader, Time: Time(file+1)*Hour + Time(i)})
 		}
 		logs = append(logs, log)
-		Forget(logs)
+		DropOldMessages(logs)
 	}
 	kept := 0
 	for _, log := range logs {
 		kept += len(log.Messages)
 	}
-	if kept > 2*maxMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].Since < 40*Hour {
-		t.Errorf("kept %d messages, since %v", kept, logs[0].Since)
+	if kept > 2*maxMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].DroppedBefore < 40*Hour {
+		t.Errorf("kept %d messages, since %v", kept, logs[0].DroppedBefore)
 	}
 }
 

@@ -47,13 +47,13 @@ var invocationIDPattern = text.LazyRegexp(`\binv_[0-9A-Za-z]{1,64}\b`)
 // once for each partition or log that the record lists, or not at all if it is irrelevant.
 func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
 	m.Kind, m.Peer = pattern.kind, parseNodeID(r.valueAfter(pattern.peer))
-	m.Wait, m.Number = parseDuration(r.valueAfter(pattern.duration)), parseLeadingNumber(r.valueAfter(pattern.number))
+	m.Duration, m.Number = parseDuration(r.valueAfter(pattern.duration)), parseLeadingNumber(r.valueAfter(pattern.number))
 	m.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
 	// an empty list means that the writer does not know the nodes yet
 	relevant := pattern.nodes == "" || m.Nodes != nil
-	if m.Kind >= Led && m.Kind <= FewServers {
+	if m.Kind >= BecameLeader && m.Kind <= NoSpareLogServer {
 		id := r.valueAfter("partition_id")
-		if m.Kind >= WriteFailed {
+		if m.Kind >= AppendWaveFailed {
 			// loglet 1_0 belongs to log 1
 			id = cmp.Or(r.valueAfter("log_id"), r.valueAfter("loglet_id"))
 		}
@@ -61,52 +61,52 @@ func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
 		m.ID, relevant = uint32(parseLeadingNumber(id)), relevant && id != ""
 	}
 	switch m.Kind {
-	case Starting:
-		m.By = &Process{Name: r.nameField("node_name"), Config: r.nameField("config_source")}
-		m.By.Release, _ = cluster.ParseRelease(cutAtAny(r.valueAfter(pattern.prefix), " "))
-	case Joined:
-		m.By = &Process{
+	case ServerStarting:
+		m.Process = &Process{Name: r.nameField("node_name"), ConfigPath: r.nameField("config_source")}
+		m.Process.Release, _ = cluster.ParseRelease(cutAtAny(r.valueAfter(pattern.prefix), " "))
+	case JoinedCluster:
+		m.Process = &Process{
 			Node:    parseNodeID(r.valueAfter("My Node ID is ")),
 			Name:    r.nameField("node_name"),
 			Cluster: r.nameField("cluster_name"),
 		}
 		m.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
-	case Failed:
+	case FatalError:
 		m.Reason = cmp.Or(lookupReason(string(r)), extractReason(cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))))
 	case ProcessorFailed, Panicked:
-		m.Reason, m.About = lookupReason(string(r)), strings.Clone(invocationIDPattern().FindString(string(r)))
-	case Ending, StoreClosed, NotExtended:
+		m.Reason, m.Subject = lookupReason(string(r)), strings.Clone(invocationIDPattern().FindString(string(r)))
+	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
 		m.Reason = lookupReason(string(r))
-		if m.Reason == OtherWasQuicker {
-			m.Kind = Extended
+		if m.Reason == ReasonLostRace {
+			m.Kind = LogReconfigured
 		}
-	case Died:
+	case PeerDead:
 		relevant = r.decodeTransition(&m)
-	case ServiceFailed: // keep only host and port, because the rest of the URL may be secret
+	case ServiceUnreachable: // keep only host and port, because the rest of the URL may be secret
 		_, address, _ := strings.Cut(r.valueAfter("error when calling '"), "://")
 		address = cutAtAny(address, "/?#' \"")
-		m.About = sanitizeName(address[strings.LastIndexByte(address, '@')+1:])
-		relevant = m.About != "" // without an address, the service did respond
+		m.Subject = sanitizeName(address[strings.LastIndexByte(address, '@')+1:])
+		relevant = m.Subject != "" // without an address, the service did respond
 	case ProcessorStarted:
 		if r.valueAfter(pattern.duration) != "" {
-			m.Kind = CaughtUp
+			m.Kind = ProcessorCaughtUp
 		}
-	case WriteFailed:
+	case AppendWaveFailed:
 		m.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
-	case Moved: // the form without fields lists several partitions
+	case ReplicaSetChanged: // the form without fields lists several partitions
 		for part := range strings.SplitSeq(r.valueAfter("transitions: ["), "), ") {
 			if before, _, moved := strings.Cut(part, "-> v"); moved {
 				m.ID, m.Nodes = uint32(parseLeadingNumber(part)), parseNodeList(before, "")
 				emit(m)
 			}
 		}
-	case Improving:
+	case PlacementImproving:
 		relevant = false
 		for id := range strings.SplitSeq(cutAtAny(r.valueAfter("logs=["), "]"), ",") {
 			m.ID = uint32(parseLeadingNumber(id))
 			emit(m)
 		}
-	case Sealed:
+	case SegmentSealed:
 		_, segment, _ := strings.Cut(r.valueAfter("loglet_id"), "_")
 		m.Number = parseLeadingNumber(segment)
 		// other seals are made by a new leader or a starting server
@@ -124,16 +124,16 @@ func (r record) decodeTransition(m *Message) bool {
 	from, to, _ := strings.Cut(r.valueAfter(" transitioned from "), " to ")
 	switch {
 	case strings.HasPrefix(to, "Alive"):
-		m.Kind, m.Wait = Returned, parseDuration(strings.TrimPrefix(from, "Suspect(since "))
+		m.Kind, m.Duration = PeerAlive, parseDuration(strings.TrimPrefix(from, "Suspect(since "))
 	case !strings.HasPrefix(to, "Dead"):
 		return false
 	case strings.HasPrefix(from, "FailingOver"):
-		m.Kind = Left
+		m.Kind = PeerLeft
 	case strings.HasPrefix(from, "Suspect"):
 		m.Number = 1
 		fallthrough
 	default:
-		m.Wait = Time(min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28)) * 100 * Millisecond
+		m.Duration = Time(min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28)) * 100 * Millisecond
 	}
 	return m.Peer.ID != 0
 }

@@ -24,29 +24,29 @@ type Log struct {
 	Folder string
 	// Labels are the space-separated names that a log collector attached to the server, such as its
 	// host and container. It is empty if there are none.
-	Writer string
+	Labels string
 	// Fingerprint distinguishes clusters with the same name. It is 0 if the log does not contain
 	// it.
 	Fingerprint cluster.Fingerprint
 	// Lines counts the parsed messages, known or not. Warnings counts those at level WARN or ERROR.
 	Lines, Warnings int
 	// FirstTime and LastTime are the timestamps of the earliest and the latest message.
-	First, Last Time
+	FirstTime, LastTime Time
 	// HasSubsecondTimes is true if the timestamps have fractions of a second.
-	Exact bool
+	HasSubsecondTimes bool
 	// Processes are the runs of the server in chronological order, set by [Merge]. The first may
 	// have started before the log begins.
 	Processes []*Process
 	// Messages are the known, relevant messages, in chronological order after [Merge]. If there
 	// were too many, those before DroppedBefore were discarded; otherwise DroppedBefore is 0.
-	Messages []Message
-	Since    Time
+	Messages      []Message
+	DroppedBefore Time
 	// ClockLead is how far the server's clock was ahead of its peers. [Merge] has subtracted it
 	// from all timestamps.
-	Ahead Time
+	ClockLead Time
 	// Interleaved is true if several servers wrote to the log and their lines cannot be
 	// distinguished. [Merge] leaves their node ids unknown.
-	Mixed bool
+	Interleaved bool
 
 	// the node id that the server last logged as its own; 0 if none
 	ownNodeID      cluster.NodeID
@@ -64,7 +64,7 @@ type repetitionKey struct {
 
 // IsStderrOnly reports whether the log contains only warnings and errors, as standard error does.
 // Such a log shows neither its node id nor which partitions the node led.
-func (l *Log) OnlyWarns() bool { return l.Warnings == l.Lines }
+func (l *Log) IsStderrOnly() bool { return l.Warnings == l.Lines }
 
 // maxMessages is the number of messages, across all logs, that DropOldMessages keeps. An incident
 // produces a few hundred.
@@ -72,11 +72,11 @@ const maxMessages = 25_000
 
 // DropOldMessages bounds memory use: if logs hold 50,000 messages or more in total, it keeps the
 // newest 25,000, and the last earlier start and node id of each log. Call it before [Merge].
-func Forget(logs []*Log) {
+func DropOldMessages(logs []*Log) {
 	var times []Time
 	for _, log := range logs {
 		for i := range log.Messages {
-			times = append(times, log.Messages[i].At)
+			times = append(times, log.Messages[i].Time)
 		}
 	}
 	if len(times) < 2*maxMessages {
@@ -87,15 +87,15 @@ func Forget(logs []*Log) {
 	for _, log := range logs {
 		last := make(map[Kind]Time)
 		for i := range log.Messages {
-			if m := &log.Messages[i]; m.At < since && (m.Kind == Starting || m.Kind == Joined) {
-				last[m.Kind] = max(last[m.Kind], m.At)
+			if m := &log.Messages[i]; m.Time < since && (m.Kind == ServerStarting || m.Kind == JoinedCluster) {
+				last[m.Kind] = max(last[m.Kind], m.Time)
 			}
 		}
-		log.Messages = slices.DeleteFunc(log.Messages, func(m Message) bool { return m.At < since && m.At != last[m.Kind] })
+		log.Messages = slices.DeleteFunc(log.Messages, func(m Message) bool { return m.Time < since && m.Time != last[m.Kind] })
 		if len(log.Messages) < cap(log.Messages)/4 {
 			log.Messages = slices.Clone(log.Messages)
 		}
-		log.Since = max(log.Since, since)
+		log.DroppedBefore = max(log.DroppedBefore, since)
 		clear(log.lastRepeatable)
 	}
 }
@@ -108,13 +108,13 @@ type Process struct {
 	Name, Cluster string
 	// ConfigPath is the configuration file that the process read at startup. It is empty if the log
 	// does not name one.
-	Config  string
-	Release cluster.Release
+	ConfigPath string
+	Release    cluster.Release
 	// FirstTime and LastTime are the timestamps of the first and last message of the process. For a
 	// process that is followed by another, LastTime considers only known messages.
-	First, Last Time
+	FirstTime, LastTime Time
 	// HasStart is true if the log contains the start of the process.
-	Begins bool
+	HasStart bool
 
 	// all roles were started at some time; the process is still trying to join a cluster
 	rolesStarted, joining bool
@@ -124,13 +124,13 @@ type Process struct {
 type Message struct {
 	// Time is when the message was written. Repetitions are collapsed into one Message, with their
 	// number in Count and the time of the last in LastTime.
-	At, Last Time
+	Time, LastTime Time
 	// Process is the process that wrote the message, and Peer the other node that the message is
 	// about.
-	By    *Process
-	Peer  cluster.GenerationalNodeID
-	Nodes []cluster.NodeID
-	Wait  Time
+	Process  *Process
+	Peer     cluster.GenerationalNodeID
+	Nodes    []cluster.NodeID
+	Duration Time
 	// Number is a metadata version, leader epoch, segment index or LSN, depending on Kind.
 	Number uint64
 	// Source is the file, and Offset the position of the message in it, in bytes.
@@ -142,8 +142,8 @@ type Message struct {
 	Kind  Kind
 	// Reason explains a failure. Subject is the service address or invocation id concerned. Either
 	// may be empty.
-	Reason Reason
-	About  string
+	Reason  Reason
+	Subject string
 }
 
 // A Time is an instant in nanoseconds since the Unix epoch, or a duration in nanoseconds. The

@@ -16,11 +16,11 @@ const maxBufferedFileBytes = 1 << 30
 // pipes. The error does not include the file name.
 func Open(fsys fs.FS, name string) (f fs.File, size int64, err error) {
 	f, size, err = text.OpenRegular(fsys, name)
-	return f, size, text.Underlying(err)
+	return f, size, text.UnwrapPathError(err)
 }
 
 // A RandomAccessFile is an open file that can be read at any offset.
-type File interface {
+type RandomAccessFile interface {
 	io.ReaderAt
 	fs.File
 }
@@ -28,12 +28,12 @@ type File interface {
 // OpenRandomAccess is like Open, but returns a file that supports ReadAt. A file that supports only
 // sequential reads, such as a large file in an archive, is loaded into memory; this fails above 1
 // GiB.
-func OpenAt(fsys fs.FS, name string) (File, int64, error) {
+func OpenRandomAccess(fsys fs.FS, name string) (RandomAccessFile, int64, error) {
 	f, size, err := Open(fsys, name)
 	if err != nil {
 		return nil, 0, err
 	}
-	if seekable, ok := f.(File); ok {
+	if seekable, ok := f.(RandomAccessFile); ok {
 		return seekable, size, nil
 	}
 	content, err := io.ReadAll(io.LimitReader(f, maxBufferedFileBytes+1))

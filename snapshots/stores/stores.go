@@ -51,19 +51,19 @@ type Store struct {
 	// Values are the current values, sorted by key. Deleted keys are omitted.
 	Values []Value
 	// SupersededCount is the number of overwritten or deleted values that the store still contains.
-	Older int `json:"Older"`
+	SupersededCount int `json:"Older"`
 	// History holds the most recently superseded values, oldest first, up to 16 MiB of payloads.
 	History []Value
 	// Deleted are the deletions that the store still has a record of.
 	Deleted []Value
 	// UnrelatedKeyCount is the number of keys that are not Restate metadata keys.
-	Others int `json:"Others"`
+	UnrelatedKeyCount int `json:"Others"`
 	// MaybeStale is set if newer writes may exist elsewhere, so that a key missing here may exist.
 	// It is set for an etcd member's database file, but not for the output of `etcdctl snapshot
 	// save`.
-	Unsure bool `json:"Unsure"`
+	MaybeStale bool `json:"Unsure"`
 	// Raft is the consensus state of the replicated metadata servers; nil for other kinds of store.
-	Raft *Raft
+	Raft *RaftState
 	// LogServer is the loglet state of a log server; nil for other kinds of store.
 	LogServer *LogServerState
 	// Problems are the parts of the store that are unreadable or that Restate would not have
@@ -77,11 +77,11 @@ type Store struct {
 // partial, and is never complete. Other stores, including etcdctl output, are assumed complete if
 // they have no problems, are not stale, and hold the nodes configuration, the logs configuration
 // and the partition table.
-func (s *Store) Whole() bool {
+func (s *Store) IsComplete() bool {
 	has := func(key documents.Kind) bool {
 		return slices.ContainsFunc(s.Values, func(v Value) bool { return v.Key == string(key) })
 	}
-	return s.Kind != ObjectStore && len(s.Problems) == 0 && !s.Unsure && has(documents.NodesConfig) &&
+	return s.Kind != ObjectStore && len(s.Problems) == 0 && !s.MaybeStale && has(documents.NodesConfig) &&
 		has(documents.BifrostConfig) && has(documents.PartitionTable)
 }
 
@@ -91,14 +91,14 @@ const maxHistoryBytes = 16 << 20
 // RecordWrite updates Deleted, SupersededCount and History for a write that replaced previous with
 // next. A nil payload means that the key did not exist before, or does not exist after, the write.
 // It does not change Values.
-func (s *Store) Replace(previous, next Value) {
+func (s *Store) RecordWrite(previous, next Value) {
 	if next.Payload == nil {
 		s.Deleted = append(s.Deleted, next)
 	}
 	if previous.Payload == nil {
 		return
 	}
-	s.Older++
+	s.SupersededCount++
 	s.History, s.historySize = append(s.History, previous), s.historySize+len(previous.Payload)
 	for s.historySize > maxHistoryBytes {
 		s.historySize -= len(s.History[0].Payload)
@@ -126,8 +126,8 @@ const (
 )
 
 // IsMetadataKey reports whether key is one under which Restate stores cluster metadata.
-func Known(key string) bool {
-	id, isEpoch := documents.EpochKey(key)
+func IsMetadataKey(key string) bool {
+	id, isEpoch := documents.ParseEpochKey(key)
 	return documents.KindOf(key) != "" && (!isEpoch || key == fmt.Sprint("pp_epoch_", id))
 }
 
@@ -143,7 +143,7 @@ type Problem struct {
 	// TornWrite is set if the newest write-ahead log of a database ends in the middle of a record.
 	// This happens if the process is killed, or the log is copied, during a write. The torn write
 	// was never acknowledged.
-	Torn bool `json:"Torn"`
+	TornWrite bool `json:"Torn"`
 	// Reason describes the problem. It starts in lower case and does not repeat Key or Source.
 	Reason string
 }
@@ -166,7 +166,7 @@ type LogServerState struct {
 
 // RecordCount estimates how many records the log server has ever stored, including trimmed ones,
 // from the local tails of its loglets.
-func (s *LogServerState) Records() (records uint64) {
+func (s *LogServerState) RecordCount() (records uint64) {
 	for _, loglet := range s.Loglets {
 		records += loglet.LocalTail - 1
 	}
@@ -195,33 +195,33 @@ type Loglet struct {
 // A RaftState is the consensus state of the replicated metadata servers, reconstructed from their
 // directories. Each entry of the Raft log has an index and the term of the leader that proposed it.
 // An entry is considered committed once a majority of the voters has it.
-type Raft struct {
+type RaftState struct {
 	// Members are the metadata servers whose directories were read, sorted by directory.
 	Members []Member
 	// SourceMember is the index in Members of the member that the store's values come from: the one
 	// with the most up-to-date log. If the members belong to several clusters, the cluster with the
 	// most data is chosen first.
-	Used int `json:"Used"`
+	SourceMember int `json:"Used"`
 	// CommitIndex is the highest log index known to be committed, because a member recorded it as
 	// committed, a snapshot includes it, or a majority of the voters has the entry.
-	Committed uint64 `json:"Committed"`
+	CommitIndex uint64 `json:"Committed"`
 	// CommitIndexExact is set if enough voters' directories were read to show that no later entry
 	// is on a majority. Otherwise later entries may be committed too, because members persist their
 	// commit index with a delay.
-	Settled bool `json:"Settled"`
+	CommitIndexExact bool `json:"Settled"`
 	// Conflicts lists the members that diverge from the source member.
 	Conflicts []Conflict
 }
 
 // HasValidMemberIndexes reports whether SourceMember and the Member of every conflict are valid
 // indexes into Members.
-func (r *Raft) Sound() bool {
+func (r *RaftState) HasValidMemberIndexes() bool {
 	known := func(member int) bool { return member >= 0 && member < len(r.Members) }
-	return known(r.Used) && !slices.ContainsFunc(r.Conflicts, func(c Conflict) bool { return !known(c.Member) })
+	return known(r.SourceMember) && !slices.ContainsFunc(r.Conflicts, func(c Conflict) bool { return !known(c.Member) })
 }
 
 // An EntryID identifies an entry of a Raft log by its index and term.
-type Position struct{ Index, Term uint64 }
+type EntryID struct{ Index, Term uint64 }
 
 // A Member is the state of one replicated metadata server according to its directory.
 type Member struct {
@@ -233,7 +233,7 @@ type Member struct {
 	NodeID uint32
 	// ClusterName and Fingerprint identify the cluster according to the member's own nodes_config.
 	// They are zero if the member has none.
-	Cluster     string `json:"Cluster"`
+	ClusterName string `json:"Cluster"`
 	Fingerprint uint64
 	// Size is the total size of the directory's files, in bytes.
 	Size int64
@@ -241,16 +241,16 @@ type Member struct {
 	Standby bool
 	// CommitIndex is the commit index in the member's persisted hard state. It lags behind the
 	// actual commit index.
-	Commit uint64 `json:"Commit"`
+	CommitIndex uint64 `json:"Commit"`
 	// Voters are the node ids of the voters in the member's Raft configuration.
 	Voters []uint64
 	// Snapshot is the last entry included in the member's Raft snapshot.
-	Snapshot Position
+	Snapshot EntryID
 	// LastEntry is the last entry of the member's log.
-	Last Position `json:"Last"`
+	LastEntry EntryID `json:"Last"`
 	// TornWrite describes the incomplete record at the end of the member's write-ahead log; nil if
 	// there is none. The torn write was never acknowledged.
-	Torn *Problem `json:"Torn"`
+	TornWrite *Problem `json:"Torn"`
 }
 
 // A Conflict describes how a member diverges from RaftState.SourceMember.
@@ -263,15 +263,15 @@ type Conflict struct {
 	Terms [2]uint64
 	// OtherCluster is set if the member's nodes_config belongs to a different cluster. The logs are
 	// then not compared, and Index and Terms are zero.
-	Foreign bool `json:"Foreign"`
+	OtherCluster bool `json:"Foreign"`
 	// SafetyViolation is set if the differing entries have the same term or are both committed.
 	// Raft rules this out, so the directories come from two clusters, or one was corrupted or
 	// restored from a backup.
-	Agreed bool `json:"Agreed"`
+	SafetyViolation bool `json:"Agreed"`
 }
 
 // Compare orders two entries by term, then by index, and returns -1, 0 or +1. Applied to the last
 // entries of two logs, it determines which log is more up to date.
-func (p Position) Compare(q Position) int {
+func (p EntryID) Compare(q EntryID) int {
 	return cmp.Or(cmp.Compare(p.Term, q.Term), cmp.Compare(p.Index, q.Index))
 }

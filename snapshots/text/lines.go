@@ -13,13 +13,13 @@ import (
 // A Line is an excerpt of the source line that contains a position.
 type Line struct {
 	// Pos is the requested position, with its line, column and exact offset resolved.
-	At Position
+	Pos Position
 	// Text is the part of the line around Pos, a few hundred bytes at most, without the line
 	// ending.
 	Text []byte
 	// StartColumn is the column of the first byte of Text. It exceeds 1 if the start of the line
 	// was cut.
-	Start int64
+	StartColumn int64
 }
 
 const (
@@ -54,7 +54,7 @@ func (s *Source) Lines(positions []Position) ([]Line, error) {
 	for _, i := range order {
 		at := positions[i]
 		for scanner.Offset() < at.Offset-lineContext {
-			ahead := scanner.Ahead(1)
+			ahead := scanner.Lookahead(1)
 			if len(ahead) == 0 {
 				break
 			}
@@ -62,10 +62,10 @@ func (s *Source) Lines(positions []Position) ([]Line, error) {
 			number, start = advanceLine(passed, scanner.Offset(), number, start)
 			scanner.Advance(len(passed))
 		}
-		ahead := scanner.Ahead(2*lineContext + fieldContext)
+		ahead := scanner.Lookahead(2*lineContext + fieldContext)
 		if at.Offset-scanner.Offset() >= int64(len(ahead)) {
 			if scanner.Err() != nil {
-				return lines, fmt.Errorf("%s: %w", s.Name, Underlying(scanner.Err()))
+				return lines, fmt.Errorf("%s: %w", s.Name, UnwrapPathError(scanner.Err()))
 			}
 			break
 		}
@@ -74,8 +74,8 @@ func (s *Source) Lines(positions []Position) ([]Line, error) {
 		index := int(at.Offset - scanner.Offset())
 		line, start := advanceLine(ahead[:index], scanner.Offset(), number, start)
 		at.Line, at.Column = int64(line), at.Offset-start+1
-		lines[i].At = at
-		if !s.Secret {
+		lines[i].Pos = at
+		if !s.HasSecrets {
 			lines[i].setExcerpt(ahead, index)
 		}
 	}
@@ -93,8 +93,8 @@ func advanceLine(text []byte, offset int64, number int, start int64) (int, int64
 
 // setExcerpt sets Text and StartColumn from text, in which the position is at index.
 func (l *Line) setExcerpt(text []byte, index int) {
-	first, last := max(index-lineContext, 0, index-int(l.At.Column)+1), min(index+lineContext, len(text))
-	l.Start = l.At.Column - int64(index-first)
+	first, last := max(index-lineContext, 0, index-int(l.Pos.Column)+1), min(index+lineContext, len(text))
+	l.StartColumn = l.Pos.Column - int64(index-first)
 	if end := bytes.IndexByte(text[index:last], '\n'); end >= 0 {
 		last = index + end
 	}

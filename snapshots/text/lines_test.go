@@ -23,7 +23,7 @@ func checkLines(t *testing.T, text []byte, offsets []int64) {
 	source.Size = int64(len(text))
 	positions := make([]Position, len(offsets))
 	for i, offset := range offsets {
-		positions[i] = source.At(offset, "")
+		positions[i] = source.Pos(offset, "")
 	}
 	lines, err := source.Lines(positions)
 	if err != nil {
@@ -31,20 +31,21 @@ func checkLines(t *testing.T, text []byte, offsets []int64) {
 	}
 	for i, got := range lines {
 		if offsets[i] >= int64(len(text)) {
-			if got.At.Line != 0 {
-				t.Fatalf("offset %d beyond the end is on line %d", offsets[i], got.At.Line)
+			if got.Pos.Line != 0 {
+				t.Fatalf("offset %d beyond the end is on line %d", offsets[i], got.Pos.Line)
 			}
 			continue
 		}
 		number, column, line := naiveLine(text, offsets[i])
-		if got.At.Line != number || got.At.Column != column {
-			t.Fatalf("offset %d is at %d:%d, want %d:%d", offsets[i], got.At.Line, got.At.Column, number, column)
+		if got.Pos.Line != number || got.Pos.Column != column {
+			t.Fatalf("offset %d is at %d:%d, want %d:%d", offsets[i], got.Pos.Line, got.Pos.Column, number, column)
 		}
 		from := max(column-1-lineContext, 0)
 		to := min(column-1+lineContext, int64(len(line)))
 		want := bytes.TrimSuffix(line[from:to], []byte("\r"))
-		if got.Start != from+1 || !bytes.Equal(got.Text, want) {
-			t.Fatalf("offset %d has the text %q from %d; want %q from %d of %d", offsets[i], got.Text, got.Start, want, from+1, len(line))
+		if got.StartColumn != from+1 || !bytes.Equal(got.Text, want) {
+			t.Fatalf("offset %d has the text %q from %d; want %q from %d of %d", offsets[i], got.Text, got.StartColumn,
+				want, from+1, len(line))
 		}
 	}
 }
@@ -89,8 +90,8 @@ func FuzzScanner(f *testing.F) {
 		small.Reset(bytes.NewReader(text))
 		large.Reset(bytes.NewReader(text))
 		for {
-			a, at, errA := small.Value()
-			b, atB, errB := large.Value()
+			a, at, errA := small.ReadValue()
+			b, atB, errB := large.ReadValue()
 			if !bytes.Equal(a, b) || at != atB || (errA == nil) != (errB == nil) || errA != nil && errA.Error() != errB.Error() {
 				t.Fatalf("%q at %d, %v; and %q at %d, %v", a, at, errA, b, atB, errB)
 			}

@@ -12,7 +12,7 @@ import (
 
 // MaxValueSize limits the size in bytes of a single JSON value that must be buffered whole. It is a
 // variable so that tests can lower it.
-var MaxValue = 64 << 20
+var MaxValueSize = 64 << 20
 
 const (
 	// maxDepth limits the nesting of JSON values. Restate's own documents have fewer than 20
@@ -34,10 +34,10 @@ var (
 // A SyntaxError reports invalid JSON at a byte offset of the source.
 type SyntaxError struct {
 	Offset int64
-	What   string
+	Msg    string
 }
 
-func (e *SyntaxError) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.What) }
+func (e *SyntaxError) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.Msg) }
 
 // A Scanner splits a stream into JSON values, buffering at most one value at a time. It checks only
 // strings, brackets and depth; the caller must validate the values that it keeps. Call Reset before
@@ -85,8 +85,8 @@ func (s *Scanner) fill() (shift int, more bool) {
 	shift = s.pos
 	s.end = copy(s.buf, s.buf[s.pos:s.end])
 	s.base, s.pos = s.base+int64(shift), 0
-	if s.end > len(s.buf)/2 && len(s.buf) < MaxValue {
-		grown := make([]byte, min(2*len(s.buf), MaxValue))
+	if s.end > len(s.buf)/2 && len(s.buf) < MaxValueSize {
+		grown := make([]byte, min(2*len(s.buf), MaxValueSize))
 		copy(grown, s.buf[:s.end])
 		s.buf, s.ownBuf = grown, grown
 	}
@@ -110,7 +110,7 @@ func (s *Scanner) fill() (shift int, more bool) {
 
 // Lookahead returns the upcoming bytes without consuming them: at least n, unless the source ends
 // first.
-func (s *Scanner) Ahead(n int) []byte {
+func (s *Scanner) Lookahead(n int) []byte {
 	for s.end-s.pos < n {
 		if _, more := s.fill(); !more {
 			break
@@ -125,7 +125,7 @@ func (s *Scanner) Advance(n int) { s.pos += n }
 
 // ReadLine consumes and returns the next line, including its line ending. The result is valid until
 // the next read. Of a line longer than MaxValueSize, only the start is returned.
-func (s *Scanner) Line() []byte {
+func (s *Scanner) ReadLine() []byte {
 	for from := 0; ; {
 		if i := bytes.IndexByte(s.buf[s.pos+from:s.end], '\n'); i >= 0 {
 			line := s.buf[s.pos : s.pos+from+i+1]
@@ -167,9 +167,9 @@ func (s *Scanner) Peek() (c byte, ok bool) {
 
 // EachField calls read for each field of the next object, with the field's name and the offset of
 // that name. read must consume the field's value.
-func (s *Scanner) Fields(read func(name string, offset int64) error) error {
-	return s.Each('{', MaxElements, func(int) error {
-		raw, offset, err := s.Value()
+func (s *Scanner) EachField(read func(name string, offset int64) error) error {
+	return s.EachElement('{', MaxElements, func(int) error {
+		raw, offset, err := s.ReadValue()
 		if err != nil {
 			return err
 		}
@@ -193,7 +193,7 @@ func (s *Scanner) Fields(read func(name string, offset int64) error) error {
 // EachElement calls read for each element of the next array (if opener is '[') or each field of the
 // next object ('{'). read must consume the element. A value of another type is skipped. It returns
 // ErrTooMany after limit elements.
-func (s *Scanner) Each(opener byte, limit int, read func(n int) error) error {
+func (s *Scanner) EachElement(opener byte, limit int, read func(n int) error) error {
 	if c, _ := s.Peek(); c != opener {
 		return s.Skip()
 	}
@@ -223,7 +223,7 @@ func (s *Scanner) Each(opener byte, limit int, read func(n int) error) error {
 
 // ReadValue consumes the next JSON value and returns its bytes and source offset. The bytes are
 // valid until the next read.
-func (s *Scanner) Value() (raw []byte, offset int64, err error) {
+func (s *Scanner) ReadValue() (raw []byte, offset int64, err error) {
 	length, err := s.scanValue(true)
 	raw, offset = s.buf[s.pos:s.pos+length], s.Offset()
 	s.pos += length

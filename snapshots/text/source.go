@@ -26,7 +26,7 @@ type Source struct {
 	Size int64
 	// HasSecrets is set if the source may contain passwords or tokens. Lines then returns no
 	// excerpts.
-	Secret bool
+	HasSecrets bool
 
 	fsys    fs.FS
 	file    string // path in fsys
@@ -55,7 +55,7 @@ func (s *Source) Open(offset int64) (io.ReadCloser, error) {
 	}
 	f, err := s.fsys.Open(s.file)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.Name, Underlying(err))
+		return nil, fmt.Errorf("%s: %w", s.Name, UnwrapPathError(err))
 	}
 	if offset == 0 {
 		return f, nil
@@ -66,7 +66,7 @@ func (s *Source) Open(offset int64) (io.ReadCloser, error) {
 		_, err = io.CopyN(io.Discard, f, offset)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", s.Name, Underlying(err)), f.Close())
+		return nil, errors.Join(fmt.Errorf("%s: %w", s.Name, UnwrapPathError(err)), f.Close())
 	}
 	return f, nil
 }
@@ -118,19 +118,19 @@ func RegularSize(info fs.FileInfo, err error) (int64, error) {
 }
 
 // ErrSourceTooLarge is returned by Source.Load for a source that exceeds the size limit.
-var ErrNoRoom = errors.New("too large to be held")
+var ErrSourceTooLarge = errors.New("too large to be held")
 
 // Load reads the source into memory and returns its content, so that later reads need not open the
 // file again. It returns ErrSourceTooLarge if the source exceeds limit bytes. The caller must not
 // modify the content.
-func (s *Source) Hold(limit int64) ([]byte, error) {
+func (s *Source) Load(limit int64) ([]byte, error) {
 	f, err := s.OpenRegular()
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	if s.Size > limit {
-		return nil, ErrNoRoom
+		return nil, ErrSourceTooLarge
 	}
 	if file, ok := f.(interface{ Content() []byte }); ok { // already in memory
 		s.content = file.Content()
@@ -160,7 +160,7 @@ func (s *Source) Head(limit int64) []byte {
 
 // UnwrapPathError returns the cause of an fs.PathError, and any other error unchanged. Dropping the
 // path keeps reports independent of where the capture is stored.
-func Underlying(err error) error {
+func UnwrapPathError(err error) error {
 	if pathError := (*fs.PathError)(nil); errors.As(err, &pathError) {
 		return pathError.Err
 	}
@@ -176,21 +176,21 @@ func (s *Source) SHA256() (string, error) {
 	defer f.Close()
 	hash := sha256.New()
 	if _, err := io.Copy(hash, f); err != nil {
-		return "", fmt.Errorf("%s: %w", s.Name, Underlying(err))
+		return "", fmt.Errorf("%s: %w", s.Name, UnwrapPathError(err))
 	}
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
 // Pos returns the position at the given byte offset in the source. pointer is the JSON pointer of
 // the value there, relative to its document.
-func (s *Source) At(offset int64, pointer string) Position {
+func (s *Source) Pos(offset int64, pointer string) Position {
 	return Position{Source: s, File: s.Name, Offset: offset, Pointer: pointer}
 }
 
 // WithinField returns the position of a field nested in the value at p. field is a dotted path such
 // as "1.params". If that field is a string that contains JSON, inner is a path within that JSON;
 // otherwise it is "". The offset is resolved lazily, by Source.Lines.
-func (p Position) Inside(field, inner string) Position {
+func (p Position) WithinField(field, inner string) Position {
 	p.Pointer += "/" + strings.ReplaceAll(field, ".", "/")
 	p.field, p.inner = field, inner
 	return p

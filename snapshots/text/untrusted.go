@@ -39,21 +39,21 @@ func needsQuoting(r rune) bool {
 	if r < utf8.RuneSelf { // fast path for ASCII, lower-case letters first
 		return (r < 'a' || r > 'z') && !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-._:/@+=%~#[]", r)
 	}
-	return !unicode.In(r, unicode.L, unicode.M, unicode.N) || Invisible(r)
+	return !unicode.In(r, unicode.L, unicode.M, unicode.N) || IsInvisible(r)
 }
 
 // IsInvisible reports whether r has no glyph of its own. Some such characters count as letters in
 // Unicode.
-func Invisible(r rune) bool {
+func IsInvisible(r rune) bool {
 	return unicode.In(r, unicode.Cf, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }
 
 // NoBreakSpace is U+00A0, a space at which lines are not wrapped.
-const HardSpace = "\u00a0"
+const NoBreakSpace = "\u00a0"
 
 // outputEscaper makes spaces non-breaking, and escapes the sequences that a shell or a GitHub
 // Actions log would interpret as commands.
-var outputEscaper = strings.NewReplacer(" ", HardSpace, "$", `\x24`, "`", `\x60`, "##[", `#\x23[`)
+var outputEscaper = strings.NewReplacer(" ", NoBreakSpace, "$", `\x24`, "`", `\x60`, "##[", `#\x23[`)
 
 // Quoted returns the string in double quotes, with Go escapes. A long string is shortened in the
 // middle, because names and paths tend to differ at their ends.
@@ -71,9 +71,9 @@ func (u Untrusted) Quoted() string {
 
 // TOMLString returns the string, truncated to 1 KiB, as a TOML string for the operator to copy.
 // Characters that do not belong in a plain word are written as Unicode escapes.
-func (u Untrusted) Literal() string {
+func (u Untrusted) TOMLString() string {
 	var literal strings.Builder
-	for _, r := range Shorten(string(u), maxStringLength) {
+	for _, r := range Truncate(string(u), maxStringLength) {
 		switch {
 		case !needsQuoting(r) && r != '#':
 			literal.WriteRune(r)
@@ -97,7 +97,7 @@ func (u Untrusted) Format(f fmt.State, verb rune) {
 
 // Truncate shortens s to at most limit bytes, at a character boundary, and appends "…" if it
 // removed anything.
-func Shorten(s string, limit int) string {
+func Truncate(s string, limit int) string {
 	if len(s) <= limit {
 		return s
 	}

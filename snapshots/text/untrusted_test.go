@@ -33,7 +33,7 @@ func TestUntrusted_QuotesUnusualStrings(t *testing.T) {
 		strings.Repeat("\x01", 99): `"` + strings.Repeat(`\x01`, 15) + "…" + strings.Repeat(`\x01`, 15) + `"`,
 		strings.Repeat("a", 80) + " " + strings.Repeat("b", 80): `"` + strings.Repeat("a", 60) + "…" + strings.Repeat("b", 60) + `"`,
 	} {
-		if got := Untrusted(text).String(); got != strings.ReplaceAll(want, "_", HardSpace) {
+		if got := Untrusted(text).String(); got != strings.ReplaceAll(want, "_", NoBreakSpace) {
 			t.Errorf("%q becomes %s, want %s", text, got, want)
 		}
 	}
@@ -59,10 +59,10 @@ func TestUntrusted_CannotEscapeQuotes(t *testing.T) {
 func TestUntrusted_TOMLStringRoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.OneOf(rapid.StringN(0, 200, -1), rapid.StringMatching("[nN3 $`#\\[\"\\\\]{1,8}")).Draw(t, "name")
-		literal := Untrusted(name).Literal()
+		literal := Untrusted(name).TOMLString()
 		var read struct{ Name string }
 		if err := toml.Unmarshal([]byte("name = "+literal), &read); err != nil || read.Name != name ||
-			strings.ContainsAny(literal, " $`#\n\x1b"+HardSpace) {
+			strings.ContainsAny(literal, " $`#\n\x1b"+NoBreakSpace) {
 			t.Fatalf("%s is read as %q: %v", literal, read.Name, err)
 		}
 	})

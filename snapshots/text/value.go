@@ -15,12 +15,12 @@ import (
 )
 
 // An AnomalyKind classifies how a value differs from what Restate writes.
-type OddityKind uint8
+type AnomalyKind uint8
 
 // The kinds of anomalies.
 const (
 	// DuplicateKey means that an object repeats a key. The first value is used.
-	DuplicateKey OddityKind = iota + 1
+	DuplicateKey AnomalyKind = iota + 1
 	// ControlCharacter means that a string contains a raw control character, which JSON forbids and
 	// restatectl never prints.
 	ControlCharacter
@@ -40,18 +40,18 @@ const (
 
 // An Anomaly is a value that Restate would not have written. It does not stop parsing.
 type Anomaly struct {
-	Kind OddityKind
-	At   Position
+	Kind AnomalyKind
+	Pos  Position
 	// Subject names the value in Restate's terms, such as "storage state of N3".
-	What string
+	Subject string
 	// Value is the offending text, truncated.
 	Value string
 	// Expected describes a valid value, such as "an array".
-	Want string
+	Expected string
 }
 
 // MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped.
-const MaxOddities = 10_000
+const MaxAnomalies = 10_000
 
 // ErrNotJSON is returned by Parse for text that is not valid JSON.
 var ErrNotJSON = errors.New("not valid JSON")
@@ -80,11 +80,11 @@ func Parse(raw []byte, source *Source, offset int64, pointer, label string, anom
 		for r, size := utf8.DecodeRune(raw); r != utf8.RuneError || size > 1; r, size = utf8.DecodeRune(raw[at:]) {
 			at += size
 		}
-		v.Add(Anomaly{
-			Kind:  InvalidUTF8,
-			At:    source.At(offset+int64(at), pointer),
-			Value: strconv.QuoteToASCII(string(raw[at : at+1])),
-			Want:  "UTF-8",
+		v.AddAnomaly(Anomaly{
+			Kind:     InvalidUTF8,
+			Pos:      source.Pos(offset+int64(at), pointer),
+			Value:    strconv.QuoteToASCII(string(raw[at : at+1])),
+			Expected: "UTF-8",
 		})
 	}
 	if !gjson.ValidBytes(raw) {
@@ -93,7 +93,7 @@ func Parse(raw []byte, source *Source, offset int64, pointer, label string, anom
 			return v, ErrNotJSON
 		}
 		raw = clean
-		v.Add(Anomaly{Kind: ControlCharacter, At: source.At(offset+int64(at), pointer), Want: "an escape such as \\u001b"})
+		v.AddAnomaly(Anomaly{Kind: ControlCharacter, Pos: source.Pos(offset+int64(at), pointer), Expected: "an escape such as \\u001b"})
 	}
 	v.Result = gjson.ParseBytes(raw)
 	v.Index += int(offset)
@@ -128,18 +128,18 @@ func replaceControlChars(raw []byte) (clean []byte, first int) {
 func (v Value) Pointer() string { return v.pointerPrefix + EscapePointer(v.pointerToken) }
 
 // Pos returns the source position of the value or, for a table cell, of its row.
-func (v Value) At() Position {
+func (v Value) Pos() Position {
 	if v.InRow() {
-		return v.source.At(int64(v.row.Index), "/"+strconv.Itoa(v.row.number))
+		return v.source.Pos(int64(v.row.Index), "/"+strconv.Itoa(v.row.number))
 	}
-	return v.source.At(int64(v.Index), v.Pointer())
+	return v.source.Pos(int64(v.Index), v.Pointer())
 }
 
 // Name returns the name of the value for messages, such as "storage state of N3".
 func (v Value) Name() string { return v.label + v.labelSuffix }
 
 // WithName returns a copy of v with a different name for messages.
-func (v Value) Called(label string) Value {
+func (v Value) WithName(label string) Value {
 	v.label, v.labelSuffix = label, ""
 	return v
 }
@@ -153,38 +153,38 @@ func (v Value) IsNull() bool { return v.Type == gjson.Null }
 
 // IsOmitted reports whether the value is optional and is missing or null. Decoding it yields the
 // zero value and no anomaly.
-func (v Value) LeftOut() bool { return v.optional && v.IsNull() }
+func (v Value) IsOmitted() bool { return v.optional && v.IsNull() }
 
 // AddAnomaly records an anomaly, using the position and name of v if the anomaly has none. For a
 // table cell it adds to Row.Problems instead.
-func (v Value) Add(anomaly Anomaly) {
+func (v Value) AddAnomaly(anomaly Anomaly) {
 	if v.InRow() {
 		v.row.Problems = append(v.row.Problems, v.label+" is "+anomaly.Value)
 		return
 	}
-	if len(*v.anomalies) == MaxOddities {
+	if len(*v.anomalies) == MaxAnomalies {
 		return
 	}
-	if anomaly.At.Source == nil {
-		anomaly.At = v.At()
+	if anomaly.Pos.Source == nil {
+		anomaly.Pos = v.Pos()
 	}
-	if anomaly.What == "" {
-		anomaly.What = v.Name()
+	if anomaly.Subject == "" {
+		anomaly.Subject = v.Name()
 	}
 	*v.anomalies = append(*v.anomalies, anomaly)
 }
 
 // ReportInvalid records an InvalidValue anomaly, unless v is omitted. want describes a valid value,
 // such as "an array".
-func (v Value) Invalid(want string) {
-	if !v.LeftOut() {
-		v.Add(Anomaly{Kind: InvalidValue, Value: Shown(v.Result), Want: want})
+func (v Value) ReportInvalid(want string) {
+	if !v.IsOmitted() {
+		v.AddAnomaly(Anomaly{Kind: InvalidValue, Value: Excerpt(v.Result), Expected: want})
 	}
 }
 
 // Excerpt formats a JSON value for messages: compacted, truncated to 80 bytes and with non-breaking
 // spaces. A missing value yields "nothing".
-func Shown(result gjson.Result) string {
+func Excerpt(result gjson.Result) string {
 	const limit = 80
 	raw := result.Raw
 	switch {
@@ -193,7 +193,7 @@ func Shown(result gjson.Result) string {
 	case result.Type == gjson.JSON:
 		raw = result.Get("@ugly").Raw // independent of indentation
 	}
-	return outputEscaper.Replace(Shorten(raw, limit))
+	return outputEscaper.Replace(Truncate(raw, limit))
 }
 
 // child returns the Value for an element or field of v. Its JSON pointer is parent followed by
@@ -217,7 +217,9 @@ func (v Value) Find(path string) Value {
 
 // CloneUntrusted truncates s to 1 KiB and copies it, so that the result does not keep the
 // document's buffer alive.
-func Kept(s string) Untrusted { return Untrusted(strings.Clone(Shorten(s, maxStringLength))) }
+func CloneUntrusted(s string) Untrusted {
+	return Untrusted(strings.Clone(Truncate(s, maxStringLength)))
+}
 
 // An Object gives access to the fields of a JSON object. Of duplicate keys, the first is used.
 type Object struct {
@@ -225,7 +227,7 @@ type Object struct {
 	// Found is false if the value is not an object. All fields then count as omitted.
 	Found bool
 	// NameSuffix is appended to the names of the fields in messages, such as " of N1".
-	Of string
+	NameSuffix string
 
 	fieldPointerPrefix string // prefix of the fields' JSON pointers
 	fields             []field
@@ -246,23 +248,23 @@ func (v Value) Object() *Object {
 }
 
 func (o *Object) parseFields() {
-	o.Found, o.Of = o.IsObject() || o.InRow() && !o.IsNull(), o.labelSuffix
-	if o.InRow() || o.LeftOut() {
+	o.Found, o.NameSuffix = o.IsObject() || o.InRow() && !o.IsNull(), o.labelSuffix
+	if o.InRow() || o.IsOmitted() {
 		return
 	}
 	o.fieldPointerPrefix = o.Pointer() + "/"
 	if !o.Found {
-		o.Invalid("an object")
+		o.ReportInvalid("an object")
 		return
 	}
 	fields, seen := make([]field, 0, 16), make(map[string]bool)
 	for key, result := range o.ForEach {
 		if len(fields) == MaxElements {
-			o.Invalid(fmt.Sprintf("an object of at most %d fields", MaxElements))
+			o.ReportInvalid(fmt.Sprintf("an object of at most %d fields", MaxElements))
 			break
 		}
 		if seen[key.Str] {
-			o.child(key, o.fieldPointerPrefix, key.Str).Add(Anomaly{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
+			o.child(key, o.fieldPointerPrefix, key.Str).AddAnomaly(Anomaly{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
 		} else {
 			seen[key.Str], fields = true, append(fields, field{key.Str, result})
 		}
@@ -314,7 +316,7 @@ func (o *Object) Get(name, label string) Value {
 		return v
 	}
 	v := o.child(o.find(name), o.fieldPointerPrefix, name)
-	v.label, v.labelSuffix = label, o.Of
+	v.label, v.labelSuffix = label, o.NameSuffix
 	v.optional = !o.Found
 	return v
 }
@@ -325,14 +327,14 @@ func (o *Object) Optional(name, label string, pos *Position) Value {
 	v := o.Get(name, label)
 	v.optional = true
 	if pos != nil && !v.IsNull() {
-		*pos = v.At()
+		*pos = v.Pos()
 	}
 	return v
 }
 
 // A ColumnMap maps a document field, given as {parent field, field}, to the table column that holds
 // the same value.
-type Columns map[[2]string]string
+type ColumnMap map[[2]string]string
 
 // A Row is a row of an SQL table that can be decoded like the document entry from which it derives.
 // Every column is optional, and invalid values are recorded in Problems instead of as anomalies.
@@ -340,7 +342,7 @@ type Row struct {
 	Object
 	// Columns lists the columns whose names differ from those of their fields. The parent of a
 	// top-level field is "".
-	Columns  Columns
+	Columns  ColumnMap
 	Problems []string
 
 	number int
@@ -366,11 +368,11 @@ func (r *Row) Read(scanner *Scanner, source *Source, number int) (same bool, err
 		r.Set(name, value)
 		return len(r.fields) < maxColumns
 	}
-	if length := scanFlatRow(scanner.Ahead(1), add); length > 0 {
+	if length := scanFlatRow(scanner.Lookahead(1), add); length > 0 {
 		scanner.Advance(length)
 	} else {
 		var raw []byte
-		raw, _, err = scanner.Value()
+		raw, _, err = scanner.ReadValue()
 		row := gjson.ParseBytes(raw)
 		r.fields, r.Found = r.fields[:0], row.IsObject() && gjson.Valid(row.Raw)
 		row.ForEach(func(name, value gjson.Result) bool { return add(name.Str, value) })
@@ -388,13 +390,13 @@ func (r *Row) Cell(column string) Value {
 func (v Value) Elements(limit int) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		if !v.IsArray() {
-			v.Invalid("an array")
+			v.ReportInvalid("an array")
 			return
 		}
 		inside, i := v.Pointer()+"/", 0
 		v.ForEach(func(_, result gjson.Result) bool {
 			if i == limit {
-				v.Invalid(fmt.Sprintf("an array of at most %d elements", limit))
+				v.ReportInvalid(fmt.Sprintf("an array of at most %d elements", limit))
 				return false
 			}
 			i++
@@ -405,7 +407,7 @@ func (v Value) Elements(limit int) iter.Seq[Value] {
 
 // TwoElements returns the elements of v if it is an array of exactly two. Unlike Pair, it records
 // no anomaly.
-func (v Value) Two() (two [2]gjson.Result, ok bool) {
+func (v Value) TwoElements() (two [2]gjson.Result, ok bool) {
 	n := 0
 	v.ForEach(func(_, result gjson.Result) bool {
 		two[n%2] = result
@@ -418,9 +420,9 @@ func (v Value) Two() (two [2]gjson.Result, ok bool) {
 // Pair decodes [key, value], the form in which Restate prints a map entry. For any other value it
 // records an anomaly and returns false.
 func (v Value) Pair() (first, second Value, ok bool) {
-	two, ok := v.Two()
+	two, ok := v.TwoElements()
 	if !ok {
-		v.Invalid("a pair [key, value]")
+		v.ReportInvalid("a pair [key, value]")
 		return v, v, false
 	}
 	inside := v.Pointer() + "/"
@@ -429,7 +431,7 @@ func (v Value) Pair() (first, second Value, ok bool) {
 
 // EmbeddedObject parses the string v as a JSON object, and fails if it is not one. Anomalies found
 // while parsing are recorded at their position inside the string.
-func (v Value) Quoted() (*Object, error) {
+func (v Value) EmbeddedObject() (*Object, error) {
 	// gjson validates recursively
 	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth {
 		return nil, ErrTooDeep
@@ -437,30 +439,30 @@ func (v Value) Quoted() (*Object, error) {
 	var anomalies []Anomaly
 	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &anomalies)
 	if err != nil {
-		return nil, fmt.Errorf("%q is not JSON", Shorten(v.Str, 80))
+		return nil, fmt.Errorf("%q is not JSON", Truncate(v.Str, 80))
 	}
 	if !inner.IsObject() {
-		return nil, fmt.Errorf("%s is not an object", Shown(inner.Result))
+		return nil, fmt.Errorf("%s is not an object", Excerpt(inner.Result))
 	}
 	o := inner.Object()
 	for _, anomaly := range anomalies {
-		anomaly.At = v.source.At(int64(v.Index+escapedOffset(v.Raw, int(anomaly.At.Offset))), v.Pointer())
-		v.Add(anomaly)
+		anomaly.Pos = v.source.Pos(int64(v.Index+escapedOffset(v.Raw, int(anomaly.Pos.Offset))), v.Pointer())
+		v.AddAnomaly(anomaly)
 	}
 	return o, nil
 }
 
 // UintUpTo decodes an integer from 0 to limit. For any other value ok is false, and an anomaly is
 // recorded unless v is omitted.
-func (v Value) UpTo(limit uint64) (n uint64, ok bool) {
+func (v Value) UintUpTo(limit uint64) (n uint64, ok bool) {
 	n, rounded, ok := ParseUint(v.Result)
 	switch {
-	case v.LeftOut():
+	case v.IsOmitted():
 	case !ok || n > limit || rounded && v.InRow():
-		v.Invalid("an integer of 0 to " + strconv.FormatUint(limit, 10))
+		v.ReportInvalid("an integer of 0 to " + strconv.FormatUint(limit, 10))
 		return 0, false
 	case rounded:
-		v.Add(Anomaly{Kind: RoundedNumber, Value: Shown(v.Result)})
+		v.AddAnomaly(Anomaly{Kind: RoundedNumber, Value: Excerpt(v.Result)})
 	}
 	return n, ok
 }
@@ -468,13 +470,13 @@ func (v Value) UpTo(limit uint64) (n uint64, ok bool) {
 // Uint decodes an integer in the range of T. For any other value it returns 0, and records an
 // anomaly unless v is omitted.
 func Uint[T ~uint16 | ~uint32 | ~uint64](v Value) T {
-	n, _ := v.UpTo(uint64(^T(0)))
+	n, _ := v.UintUpTo(uint64(^T(0)))
 	return T(n)
 }
 
 // ExactUint parses an integer from 0 to limit, and rejects one in floating-point notation. It
 // records no anomaly.
-func Exact(result gjson.Result, limit uint64) (n uint64, ok bool) {
+func ExactUint(result gjson.Result, limit uint64) (n uint64, ok bool) {
 	n, rounded, ok := ParseUint(result)
 	return n, ok && !rounded && n <= limit
 }
@@ -523,14 +525,14 @@ func ReportRounded(numbers ...Value) {
 		}
 	}
 	for _, v := range large {
-		v.Add(Anomaly{Kind: RoundedNumber, Value: Shown(v.Result)})
+		v.AddAnomaly(Anomaly{Kind: RoundedNumber, Value: Excerpt(v.Result)})
 	}
 }
 
 // CheckedBool decodes a boolean, and records an anomaly if v has another type.
-func (v Value) Flag() bool {
+func (v Value) CheckedBool() bool {
 	if !v.IsBool() {
-		v.Invalid("true or false")
+		v.ReportInvalid("true or false")
 	}
 	return v.Bool()
 }
@@ -538,7 +540,7 @@ func (v Value) Flag() bool {
 // checkString reports whether v is a string, and records an anomaly if it is not.
 func (v Value) checkString() bool {
 	if v.Type != gjson.String {
-		v.Invalid("a string")
+		v.ReportInvalid("a string")
 	}
 	return v.Type == gjson.String
 }
@@ -549,23 +551,23 @@ func (v Value) Text() Untrusted {
 	if !v.checkString() {
 		return ""
 	}
-	return Kept(v.Str)
+	return CloneUntrusted(v.Str)
 }
 
 // LowerWord decodes a short string, such as a state, in lower case and sanitized for printing.
-func (v Value) Word() string {
-	return Untrusted(strings.ToLower(Shorten(string(v.Text()), 64))).String()
+func (v Value) LowerWord() string {
+	return Untrusted(strings.ToLower(Truncate(string(v.Text()), 64))).String()
 }
 
 // ParseString decodes the string v with parse. If v is not a string or parse fails, it records an
 // anomaly; want describes a valid value.
-func Parsed[T any](v Value, parse func(string) (T, error), want string) (parsed T) {
+func ParseString[T any](v Value, parse func(string) (T, error), want string) (parsed T) {
 	if !v.checkString() {
 		return parsed
 	}
-	parsed, err := parse(Shorten(v.Str, maxStringLength))
+	parsed, err := parse(Truncate(v.Str, maxStringLength))
 	if err != nil {
-		v.Invalid(want)
+		v.ReportInvalid(want)
 	}
 	return parsed
 }
@@ -575,8 +577,8 @@ func Parsed[T any](v Value, parse func(string) (T, error), want string) (parsed 
 // lower case and not validated, since a running node printed them.
 func Enum[T ~string](v Value, known []T, fallback T) T {
 	switch {
-	case v.InRow() || v.LeftOut():
-		return cmp.Or(T(v.Word()), fallback)
+	case v.InRow() || v.IsOmitted():
+		return cmp.Or(T(v.LowerWord()), fallback)
 	case !v.checkString():
 		return ""
 	}
@@ -587,6 +589,6 @@ func Enum[T ~string](v Value, known []T, fallback T) T {
 		}
 		list[i] = string(word)
 	}
-	v.Add(Anomaly{Kind: UnknownValue, Value: v.Text().Quoted(), Want: "one of " + strings.Join(list, ", ")})
+	v.AddAnomaly(Anomaly{Kind: UnknownValue, Value: v.Text().Quoted(), Expected: "one of " + strings.Join(list, ", ")})
 	return T(v.Text().String())
 }

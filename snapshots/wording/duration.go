@@ -9,11 +9,11 @@ import (
 
 // Duration formats a duration in nanoseconds for prose: "1.5 s", "62 s", "9 min", "3 h". Below 3 s
 // it rounds to half seconds.
-func Length[D ~int64](d D) string { return Between(d, d) }
+func Duration[D ~int64](d D) string { return DurationRange(d, d) }
 
 // DurationRange formats the range from low to high like Duration: "9 to 13 min", or "62 s" if both
 // round to the same value.
-func Between[D ~int64](low, high D) string {
+func DurationRange[D ~int64](low, high D) string {
 	from, unit := roundDuration(time.Duration(low))
 	to, toUnit := roundDuration(time.Duration(high))
 	if unit != toUnit {

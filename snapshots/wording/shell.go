@@ -6,7 +6,7 @@ import "strings"
 const shellSafeChars = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_/.:@%=,+-"
 
 // ShellQuote returns word as a single POSIX shell argument, in single quotes if necessary.
-func ShellWord(word string) string {
+func ShellQuote(word string) string {
 	if word != "" && strings.Trim(word, shellSafeChars) == "" {
 		return word
 	}
@@ -15,10 +15,10 @@ func ShellWord(word string) string {
 
 // ShellQuotePath is like ShellQuote, but prefixes "./" to a path that a command would parse as an
 // option.
-func ShellPath(path string) string {
+func ShellQuotePath(path string) string {
 	// shell options start with either sign
 	if strings.HasPrefix(path, "-") || strings.HasPrefix(path, "+") {
 		path = "./" + path
 	}
-	return ShellWord(path)
+	return ShellQuote(path)
 }

@@ -12,10 +12,10 @@ import (
 )
 
 // Count formats n with a regular noun: "1 log" or "1,234 logs".
-func Count(n int, noun string) string { return Thousands(n) + " " + Agree(n, noun, noun+"s") }
+func Count(n int, noun string) string { return GroupDigits(n) + " " + Plural(n, noun, noun+"s") }
 
 // Plural returns singular if n is 1, and otherwise plural.
-func Agree(n int, singular, plural string) string {
+func Plural(n int, singular, plural string) string {
 	if n == 1 {
 		return singular
 	}
@@ -23,7 +23,7 @@ func Agree(n int, singular, plural string) string {
 }
 
 // GroupDigits formats n with thousands separators: "1,048,576".
-func Thousands(n int) string {
+func GroupDigits(n int) string {
 	digits := strconv.Itoa(n)
 	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
 		digits = digits[:i] + "," + digits[i:]
@@ -32,17 +32,17 @@ func Thousands(n int) string {
 }
 
 // DateTime formats t in UTC, to the minute: "22 December 2026, 07:22 UTC".
-func Minute(t time.Time) string { return t.UTC().Format("2 January 2006, 15:04 UTC") }
+func DateTime(t time.Time) string { return t.UTC().Format("2 January 2006, 15:04 UTC") }
 
 // maxListItems is the number of items that JoinAnd and JoinOr print, including the final "N more".
 const maxListItems = 8
 
 // JoinAnd formats items as an English list: "none", "N1" or "N1 and N2". A list of more than eight
 // items is shortened to seven, followed by "and 2 more" or similar.
-func And[T any](items []T) string { return joinList(items, " and ") }
+func JoinAnd[T any](items []T) string { return joinList(items, " and ") }
 
 // JoinOr is like JoinAnd with the conjunction "or".
-func Or[T any](items []T) string { return joinList(items, " or ") }
+func JoinOr[T any](items []T) string { return joinList(items, " or ") }
 
 func joinList[T any](items []T, conjunction string) string {
 	var words []string
@@ -50,7 +50,7 @@ func joinList[T any](items []T, conjunction string) string {
 		words = append(words, fmt.Sprint(item))
 	}
 	if more := len(items) - maxListItems; more > 0 {
-		words[maxListItems-1] = Thousands(more+1) + " more"
+		words[maxListItems-1] = GroupDigits(more+1) + " more"
 	}
 	last := len(words) - 1
 	switch last {
@@ -63,7 +63,7 @@ func joinList[T any](items []T, conjunction string) string {
 }
 
 // Join formats all items and joins them with separator, as for commands and tables: "N1,N2".
-func Joined[T any](items []T, separator string) string {
+func Join[T any](items []T, separator string) string {
 	words := make([]string, len(items))
 	for i, item := range items {
 		words[i] = fmt.Sprint(item)
@@ -72,19 +72,19 @@ func Joined[T any](items []T, separator string) string {
 }
 
 // CountWithVerb formats a count and the verb form that agrees with it: "1 log is" or "2 logs are".
-func Counted(n int, noun, singular, plural string) string {
-	return Count(n, noun) + " " + Agree(n, singular, plural)
+func CountWithVerb(n int, noun, singular, plural string) string {
+	return Count(n, noun) + " " + Plural(n, singular, plural)
 }
 
 // ListWithVerb formats items and the predicate that agrees with their number: "N1 is dead" or "N1
 // and N2 are dead".
-func Say[T any](items []T, singular, plural string) string {
-	return And(items) + " " + Agree(len(items), singular, plural)
+func ListWithVerb[T any](items []T, singular, plural string) string {
+	return JoinAnd(items) + " " + Plural(len(items), singular, plural)
 }
 
 // NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
 // or has 64 bytes or more.
-func Node[Name ~string](id cluster.NodeID, name Name) string {
+func NodeLabel[Name ~string](id cluster.NodeID, name Name) string {
 	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
 		return id.String()
 	}
@@ -95,8 +95,8 @@ func Node[Name ~string](id cluster.NodeID, name Name) string {
 const maxRanges = 12
 
 // IDRanges formats sorted ids as ranges: "0, 3-5, 8". It prints at most 12 ranges.
-func Numbers[ID ~uint16 | ~uint32 | ~uint64](ids []ID) string {
-	all := cluster.Ranges(ids)
+func IDRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) string {
+	all := cluster.FormatRanges(ids)
 	if len(all) > maxRanges {
 		all = append(all[:maxRanges], "…")
 	}
@@ -105,24 +105,24 @@ func Numbers[ID ~uint16 | ~uint32 | ~uint64](ids []ID) string {
 
 // NounWithIDs formats a regular noun and sorted ids: "log 4" or "logs 0-2, 7". It returns "" if ids
 // is empty.
-func Numbered[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
+func NounWithIDs[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 	if len(ids) == 0 {
 		return ""
 	}
 	if ids[0] != ids[len(ids)-1] {
 		noun += "s"
 	}
-	return noun + " " + Numbers(ids)
+	return noun + " " + IDRanges(ids)
 }
 
 // Uncapitalize converts the first letter of text, which must be ASCII, to lower case.
-func Clause(text string) string {
+func Uncapitalize(text string) string {
 	first := min(len(text), 1)
 	return strings.ToLower(text[:first]) + text[first:]
 }
 
 // Capitalize converts the first letter of text, which must be ASCII, to upper case.
-func Sentence(text string) string {
+func Capitalize(text string) string {
 	first := min(len(text), 1)
 	return strings.ToUpper(text[:first]) + text[first:]
 }

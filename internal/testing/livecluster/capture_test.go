@@ -20,7 +20,7 @@ func timedCapture(t *testing.T, c *Cluster) (*snapshots.Snapshot, time.Duration)
 	start := time.Now()
 	archive := c.Capture("sh")
 	took := time.Since(start)
-	found, err := load.FindWith(bytes.NewReader(archive), "-")
+	found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%d captures: %v", len(found), err)
 	}
@@ -40,7 +40,8 @@ func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 	c := Start(t, "1.8.1", 3, "")
 	healthy, usual := timedCapture(t, c)
 	for id := cluster.NodeID(1); id <= 3; id++ {
-		if views := viewsBy(healthy, id); len(views) < 3 || healthy.Observations.Uptime(id) == 0 || healthy.Observations.Restarted(id) {
+		if views := viewsBy(healthy, id); len(views) < 3 || healthy.Observations.Uptime(id) == 0 ||
+			healthy.Observations.RestartedDuringCapture(id) {
 			t.Errorf("%v saw %v, and runs for %v", id, views, healthy.Observations.Uptime(id))
 		}
 	}

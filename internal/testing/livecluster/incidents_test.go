@@ -204,15 +204,15 @@ func (i *incident) compare() {
 			i.Fatal(err)
 		}
 	}
-	truth := make(testincident.Truth)
+	truth := make(testincident.GroundTruth)
 	for partition, answers := range i.responses {
 		if failed := time.Since(answers[len(answers)-1]); failed > 5*time.Second {
 			i.Errorf("partition %d has not answered for %v, although all was repaired", partition, failed)
 		}
 		for k := 1; k < len(answers); k++ {
-			if answers[k].Sub(answers[k-1]) > testincident.Shortest {
+			if answers[k].Sub(answers[k-1]) > testincident.MinRecordedOutage {
 				truth[cluster.PartitionID(partition)] = append(truth[cluster.PartitionID(partition)],
-					testincident.Silence{From: answers[k-1].UTC(), To: answers[k].UTC()})
+					testincident.Outage{From: answers[k-1].UTC(), To: answers[k].UTC()})
 			}
 		}
 	}
@@ -232,9 +232,9 @@ func (i *incident) compare() {
 		i.Fatal(err)
 	}
 	i.T.Logf("without answers: %s", saved)
-	mustFind := testincident.MustFind(i.server)
+	mustFind := testincident.MinDetectableOutage(i.server)
 	if i.server == "1.6.2" || i.server == "1.7.2" {
-		mustFind = testincident.Roughly
+		mustFind = testincident.CoarseTolerance
 	}
-	truth.Compare(i.T, testincident.Logs(i.T, dir), mustFind)
+	truth.CheckLeaveOneOut(i.T, testincident.ParseLogs(i.T, dir), mustFind)
 }

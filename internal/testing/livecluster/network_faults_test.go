@@ -183,7 +183,7 @@ func (b *networkTrial) run() {
 	defer b.saveCapture(capture)
 	var report analyze.Report
 	b.lintJSON(capture, &report, "check")
-	now := report.Captures[0].Condition
+	now := report.Captures[0].Health
 	b.record("%s: %s Undecided: %v", now.Service, now.Headline, now.Partitions.Undecided)
 	seen := now.Partitions.Total > 0 // false if no admin node and no metadata server responded
 	if seen {

@@ -60,14 +60,14 @@ var disasters = []disaster{
 		beforeLoss: func(r *recoveryOperator) { r.rollBackPartitions(r.createSnapshots) }},
 	{name: "a backup has what the disk missed", survivors: []int{1}, settings: []string{`"1s"`, `"1h"`},
 		beforeLoss: func(r *recoveryOperator) { r.rollBackPartitions(func() { r.copyDataDir(2) }) },
-		verify:     func(r *recoveryOperator) { r.assertCopyUse(2, recovery.InUse) }},
+		verify:     func(r *recoveryOperator) { r.assertCopyUse(2, recovery.DirUsed) }},
 	{name: "a backup is older than the disk and its snapshots", survivors: []int{1}, beforeLoss: func(r *recoveryOperator) {
 		r.copyDataDir(2)
 		r.must("logs", "reconfigure", "--log-id", "0-3")
 		r.send(3)
 		r.createSnapshots()
 		r.send(3)
-	}, verify: func(r *recoveryOperator) { r.assertCopyUse(2, recovery.OldCopy) }},
+	}, verify: func(r *recoveryOperator) { r.assertCopyUse(2, recovery.DirSuperseded) }},
 	{name: "one had ended before a service was registered", survivors: []int{1}, beforeLoss: func(r *recoveryOperator) {
 		r.Kill(1)
 		assertAvailable(r.t, r.Cluster, "without N1")
@@ -116,7 +116,7 @@ var disasters = []disaster{
 			r.send(3)
 			r.copyDataDir(4)
 		}, verify: func(r *recoveryOperator) {
-			r.assertCopyUse(4, recovery.InUse)
+			r.assertCopyUse(4, recovery.DirUsed)
 			for id := range cluster.PartitionID(partitions) {
 				if lost := r.requests.lost(id); lost > 0 {
 					r.t.Errorf("partition %d lost %d requests that the backup has", id, lost)
@@ -234,10 +234,12 @@ func TestRecovery(t *testing.T) {
 			assertAvailable(t, r.Cluster, "after the last step")
 			for _, p := range plan.Partitions {
 				lost := r.requests.lost(p.Partition)
-				t.Logf("partition %d lost %d of %d requests, and was said to lose %d records", p.Partition, lost, r.requests.sent, p.Gone)
-				if empty := scenario.noSnapshots || scenario.partialSnapshots && p.Partition > 1; empty != p.Empty() {
+				t.Logf("partition %d lost %d of %d requests, and was said to lose %d records", p.Partition, lost,
+					r.requests.sent, p.LostRecords)
+				if empty := scenario.noSnapshots || scenario.partialSnapshots && p.Partition > 1; empty != p.IsEmpty() {
 					t.Errorf("it is %v that it has no snapshot: %+v", empty, p)
-				} else if !empty && (lost > late && (!p.Cut || p.Gone > 0 && lost > int(p.Gone)) || late > 0 && lost != late) {
+				} else if !empty && (lost > late && (!p.Truncated || p.LostRecords > 0 && lost > int(p.LostRecords)) ||
+					late > 0 && lost != late) {
 					t.Errorf("that is more than the plan says: %+v", p)
 				}
 			}
@@ -387,7 +389,7 @@ func (r *recoveryOperator) reconfigureLogs(size int) {
 }
 
 // assertCopyUse checks how the plan classified the copied data directory of a node.
-func (r *recoveryOperator) assertCopyUse(id cluster.NodeID, use recovery.CopyUse) {
+func (r *recoveryOperator) assertCopyUse(id cluster.NodeID, use recovery.DataDirUse) {
 	if !slices.ContainsFunc(r.found, func(c recovery.DataDir) bool { return c.Node.ID == id && c.Use == use }) {
 		r.t.Errorf("the copy of %v is not %s: %+v", id, use, r.found)
 	}
@@ -476,15 +478,15 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 	if err != nil || len(plan.Actions) == 0 {
 		r.t.Fatalf("there is no plan: %v: %s%s", err, stderr, printed)
 	}
-	if len(r.disaster.survivors) > 0 && !r.disaster.storeSurvives && slices.Index(plan.Left, 1) != 0 {
-		r.t.Fatalf("N1 lived longest, and not %v", plan.Left)
+	if len(r.disaster.survivors) > 0 && !r.disaster.storeSurvives && slices.Index(plan.Survivors, 1) != 0 {
+		r.t.Fatalf("N1 lived longest, and not %v", plan.Survivors)
 	}
-	r.found = plan.Copies
+	r.found = plan.DataDirs
 	r.t.Log(plan.Headline)
 	for i, a := range plan.Actions {
 		step := plan.Steps[i].Text()
 		r.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
-		if (a.Kind == recovery.Replicate || a.Kind == recovery.AddMembers) && r.checkComplete(plan) == nil {
+		if (a.Kind == recovery.RestoreReplication || a.Kind == recovery.AddMetadataMembers) && r.checkComplete(plan) == nil {
 			r.t.Error("it is called complete before this step")
 		}
 		if !r.prepare(a, step, plan) {
@@ -508,7 +510,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 			r.repeat(fmt.Sprintf("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command))
 			// as put.sh does after a failure
 			r.repeat(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan))
-		} else if a.Kind == recovery.AddMembers || a.Kind == recovery.Replicate {
+		} else if a.Kind == recovery.AddMetadataMembers || a.Kind == recovery.RestoreReplication {
 			r.repeat(step.Command)
 		}
 		if shows == nil {
@@ -564,14 +566,14 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 	switch a.Kind {
 	case recovery.StopSurvivors: // no node is running
 		return false
-	case recovery.Compare:
+	case recovery.VerifyRecovery:
 		r.waitForPlacement()
 		r.Eventually("hear that the recovery is complete", func() error { return r.checkComplete(plan) })
 		return false
-	case recovery.StopStrangers:
-		for _, c := range plan.Copies {
-			if c.Use == recovery.OtherCluster || c.Use == recovery.EmptyCopy {
-				r.shell("rm -rf %s/%s", r.dir, c.Folder)
+	case recovery.StopReplacementServers:
+		for _, c := range plan.DataDirs {
+			if c.Use == recovery.DirOtherCluster || c.Use == recovery.DirEmpty {
+				r.shell("rm -rf %s/%s", r.dir, c.Path)
 			}
 		}
 	case recovery.RestoreBackups:
@@ -581,7 +583,7 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 				r.shell("rm -r %s/replicated-metadata-server", data(id))
 			}
 		}
-	case recovery.MovePartitions:
+	case recovery.DiscardCorruptPartitionStores:
 		r.shell("mv %s/db* %s", data(a.Nodes[0]), r.aside)
 	case recovery.ChangeSettings:
 		if strings.Contains(step.Do, "a new place") {
@@ -594,7 +596,7 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 		}
 	case recovery.StartFirst:
 		if strings.Contains(step.Do, "replicated-metadata-server") {
-			for _, id := range plan.Left {
+			for _, id := range plan.Survivors {
 				r.shell("mkdir %s/%v; mv %s/replicated-metadata-server %[1]s/%[2]v", r.aside, id, data(id))
 			}
 		}
@@ -616,16 +618,16 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 			r.Restart(1)
 		}
 		fallthrough
-	case recovery.StartEmpty:
+	case recovery.StartReplacements:
 		for id := 1; id <= len(r.nodes); id++ {
-			all := a.Kind == recovery.StartEmpty && len(a.Nodes) == 0
+			all := a.Kind == recovery.StartReplacements && len(a.Nodes) == 0
 			if !r.hasProcess(id) && (all || slices.Contains(a.Nodes, cluster.NodeID(id))) {
 				r.Restart(id)
 			}
 		}
-	case recovery.LookForDisks, recovery.KeepCopies, recovery.FillStore, recovery.SkipGaps, recovery.SavePartitions,
-		recovery.TrimLogs, recovery.MakeRules,
-		recovery.AddMembers, recovery.Replicate:
+	case recovery.ConfirmDisksLost, recovery.SecureBackups, recovery.FillStore, recovery.SkipGaps, recovery.CreateSnapshots,
+		recovery.TrimLogs, recovery.RestoreRules,
+		recovery.AddMetadataMembers, recovery.RestoreReplication:
 	default:
 		r.t.Fatalf("the test cannot execute this step: %s", a.Kind)
 	}

@@ -33,7 +33,7 @@ type tableUpdate struct {
 func (o *oracle) addRelease(table string, release cluster.Release) string {
 	head, rest, _ := strings.Cut(table, "\n")
 	r := &tableUpdate{oracle: o, version: release.String(), words: o.extractNames(), rows: make(map[string][]string)}
-	_, newest := serverconfig.Releases()
+	_, newest := serverconfig.TestedRange()
 	if release.Compare(newest) < 0 {
 		r.until = r.version
 	}
@@ -43,7 +43,7 @@ func (o *oracle) addRelease(table string, release cluster.Release) string {
 		if _, word := cutLast(row[0]); word != "*" {
 			r.words = append(r.words, word)
 		}
-		if kind := serverconfig.Find(row[0]).Type; kind != "table" && kind != "any" && !strings.Contains(kind, "|") {
+		if kind := serverconfig.LookupSetting(row[0]).Type; kind != "table" && kind != "any" && !strings.Contains(kind, "|") {
 			r.types = append(r.types, kind)
 		}
 	}
@@ -55,7 +55,7 @@ func (o *oracle) addRelease(table string, release cluster.Release) string {
 	known := settingNames(o)
 	read := make(map[string]bool)
 	forEachParallel(known, func(name string) {
-		s, row := serverconfig.Find(name), r.rows[name]
+		s, row := serverconfig.LookupSetting(name), r.rows[name]
 		reads, now := o.reads(s, wrongValue(s, 0))
 		row[4] = cmp.Or(row[4], now)
 		switch {
@@ -72,7 +72,7 @@ func (o *oracle) addRelease(table string, release cluster.Release) string {
 	})
 	tables := []string{""}
 	for _, name := range known {
-		if serverconfig.Find(name).Type == "table" && serverconfig.Find(name+".*") == nil && read[name] {
+		if serverconfig.LookupSetting(name).Type == "table" && serverconfig.LookupSetting(name+".*") == nil && read[name] {
 			tables = append(tables, name)
 		}
 	}
@@ -85,7 +85,7 @@ func (o *oracle) addRelease(table string, release cluster.Release) string {
 		o.markFlags(r.rows)
 	}
 
-	asked := append(serverconfig.Asked(), release)
+	asked := append(serverconfig.TestedReleases(), release)
 	slices.SortFunc(asked, cluster.Release.Compare)
 	lines := []string{head[:strings.LastIndexByte(head, '\t')+1] + strings.Trim(fmt.Sprint(asked), "[]")}
 	for _, name := range slices.Sorted(maps.Keys(r.rows)) {
@@ -188,7 +188,7 @@ func (r *tableUpdate) describe(lines []string, name string) {
 			return
 		}
 		types = slices.DeleteFunc(slices.Clone(types), func(kind string) bool {
-			return accepted == (&serverconfig.Setting{Type: kind}).Refuses(decoded(value))
+			return accepted == (&serverconfig.Setting{Type: kind}).Rejects(decoded(value))
 		})
 	}
 	if len(types) != 1 {

@@ -74,8 +74,8 @@ func validValue(s *serverconfig.Setting) string {
 	}
 	if s.Type == "table" {
 		var inside []string
-		for _, name := range s.Needs["table"] {
-			inside = append(inside, name+" = "+validValue(serverconfig.Find(s.Name+"."+name)))
+		for _, name := range s.Requires["table"] {
+			inside = append(inside, name+" = "+validValue(serverconfig.LookupSetting(s.Name+"."+name)))
 		}
 		return "{" + strings.Join(inside, ", ") + "}"
 	}
@@ -112,7 +112,7 @@ func requiredContext(table string) (answers [][]string) {
 	}
 	lines := func(needs []string) (lines []string) {
 		for _, name := range needs {
-			if s := serverconfig.Find(table + "." + name); name != "type" && s != nil {
+			if s := serverconfig.LookupSetting(table + "." + name); name != "type" && s != nil {
 				lines = append(lines, s.Name+" = "+validValue(s))
 			}
 		}
@@ -120,9 +120,9 @@ func requiredContext(table string) (answers [][]string) {
 	}
 	above, _ := cutLast(table)
 	outer := requiredContext(above)
-	kind, needs := serverconfig.Find(table+".type"), []string(nil)
-	if known := serverconfig.Find(table); known != nil {
-		needs = known.Needs["table"]
+	kind, needs := serverconfig.LookupSetting(table+".type"), []string(nil)
+	if known := serverconfig.LookupSetting(table); known != nil {
+		needs = known.Requires["table"]
 	}
 	for _, above := range outer {
 		if kind == nil {
@@ -130,7 +130,7 @@ func requiredContext(table string) (answers [][]string) {
 			continue
 		}
 		for word := range strings.SplitSeq(kind.Type, "|") {
-			answers = append(answers, slices.Concat(above, lines(kind.Needs[word]), []string{kind.Name + ` = "` + word + `"`}))
+			answers = append(answers, slices.Concat(above, lines(kind.Requires[word]), []string{kind.Name + ` = "` + word + `"`}))
 		}
 	}
 	return answers
@@ -170,7 +170,7 @@ func newName(stderr string) string {
 func wrongValue(s *serverconfig.Setting, start int) string {
 	start %= len(probes)
 	for _, value := range slices.Concat(probes[start:], probes[:start]) {
-		if s.Refuses(decoded(value)) {
+		if s.Rejects(decoded(value)) {
 			return value
 		}
 	}
@@ -206,7 +206,7 @@ func settingNames(t testing.TB) (names []string) {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(table)) {
-		if name, _, _ := strings.Cut(line, "\t"); serverconfig.Find(name) != nil && !strings.ContainsAny(name, "*[") {
+		if name, _, _ := strings.Cut(line, "\t"); serverconfig.LookupSetting(name) != nil && !strings.ContainsAny(name, "*[") {
 			names = append(names, name)
 		}
 	}
@@ -241,14 +241,14 @@ func TestSettingsMatchServers(t *testing.T) {
 			}
 			all := settingNames(t)
 			forEachParallel(all, func(name string) {
-				s := serverconfig.Find(name)
+				s := serverconfig.LookupSetting(name)
 				wrong := wrongValue(s, len(name)) // vary the probe
 				reads, _ := o.reads(s, wrong)
-				if reads != s.ReadBy(release) {
+				if reads != s.IsReadBy(release) {
 					t.Errorf("%s: the server reads it: %v (%s)", name, reads, wrong)
 				}
 				ignored, refused := found(name, validValue(s))
-				if refused || ignored == reads && !s.Unused(release) {
+				if refused || ignored == reads && !s.HasNoEffectIn(release) {
 					t.Errorf("%s = %s: ignored %v, refused %v", name, validValue(s), ignored, refused)
 				}
 				if _, refused := found(name, wrong); refused != reads {
@@ -280,10 +280,11 @@ func TestSettingsOfAllReleases(t *testing.T) {
 	if err := json.Unmarshal(listed, &versions); err != nil {
 		t.Fatal(err)
 	}
-	oldest, _ := serverconfig.Releases()
+	oldest, _ := serverconfig.TestedRange()
 	for _, version := range versions {
 		release, err := cluster.ParseRelease(version)
-		if err != nil || strings.Contains(version, "-") || release.Compare(oldest) < 0 || slices.Contains(serverconfig.Asked(), release) {
+		if err != nil || strings.Contains(version, "-") || release.Compare(oldest) < 0 ||
+			slices.Contains(serverconfig.TestedReleases(), release) {
 			continue
 		}
 		if flag.Lookup("update").Value.String() != "true" {

@@ -74,7 +74,7 @@ var stories = []struct {
 		op.Restart(3)
 		// certain only if N3 sequenced some records
 		op.Eventually("see that N3 has lost records, or may have", func() error {
-			if c := op.check().Condition; c.Data != health.UndecidedData && c.Data != health.AtRisk ||
+			if c := op.check().Health; c.Data != health.UndecidedData && c.Data != health.AtRisk ||
 				len(c.Impaired)+len(c.Unresponsive) > 0 {
 				return errors.New(c.Headline.String())
 			}
@@ -84,7 +84,7 @@ var stories = []struct {
 	{"a replication that the cluster cannot meet", "replication-unsatisfiable", 3, func(op *operator) {
 		op.must("config", "set", "--log-replication", "5")
 		op.Eventually("see the logs stop", func() error {
-			if c := op.check().Condition; c.Service != health.Outage {
+			if c := op.check().Health; c.Service != health.Outage {
 				return errors.New(c.Headline.String())
 			}
 			return nil
@@ -111,7 +111,8 @@ var stories = []struct {
 		}
 		op.Restart(3)
 		op.Eventually("see that N3 does not vote", func() error {
-			if c := op.check().Condition; !slices.Equal(c.Impaired, []health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || len(c.Partitions.Stopped) > 0 {
+			if c := op.check().Health; !slices.Equal(c.Impaired,
+				[]health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || len(c.Partitions.Stopped) > 0 {
 				return errors.New(c.Headline.String())
 			}
 			return nil
@@ -215,7 +216,7 @@ var stories = []struct {
 		op.Eventually("see that N3 takes no records, or ends", func() error {
 			op.FillDisk(3) // repeatedly, because RocksDB frees space
 			op.Load(100)
-			if c := op.check().Condition; len(c.Impaired)+len(c.Unresponsive) == 0 {
+			if c := op.check().Health; len(c.Impaired)+len(c.Unresponsive) == 0 {
 				return errors.New(c.Headline.String())
 			}
 			return nil
@@ -244,7 +245,7 @@ var stories = []struct {
 		op.repository += "worker.snapshots.num-retained = 3\n"
 		op.restartAll(op.repository)
 		op.Eventually("see that all nodes reach each other again", func() error {
-			if c := op.check().Condition; c.Service != health.Working {
+			if c := op.check().Health; c.Service != health.Working {
 				return errors.New(c.Headline.String())
 			}
 			return nil
@@ -325,7 +326,7 @@ func TestStories(t *testing.T) {
 			if story.rule != "" {
 				op.Eventually("see the fault as one problem", func() error {
 					if result = op.check(); len(openProblems(result)) != 1 || openProblems(result)[0] != story.rule {
-						return fmt.Errorf("%s, with the problems %v", result.Condition.Headline, openProblems(result))
+						return fmt.Errorf("%s, with the problems %v", result.Health.Headline, openProblems(result))
 					}
 					return nil
 				})
@@ -347,7 +348,7 @@ func openProblems(result *analyze.Result) (found []string) {
 			found = append(found, problem.Rule())
 		}
 	}
-	if c := result.Condition; len(found) == 0 && (c.Service != health.Working || !c.IsDataIntact()) {
+	if c := result.Health; len(found) == 0 && (c.Service != health.Working || !c.IsDataIntact()) {
 		found = append(found, c.Headline.String())
 	}
 	return found
@@ -378,7 +379,7 @@ func (op *operator) installRestateLint() {
 func (op *operator) repair(result *analyze.Result) {
 	op.t.Helper()
 	for rounds := 0; len(openProblems(result)) > 0; rounds++ {
-		c := result.Condition
+		c := result.Health
 		steps := c.Steps
 		for _, problem := range result.Problems() { // the report prints the first step of each
 			if len(c.Steps) == 0 && problem.Severity > lint.Note && len(problem.Causes[0].Steps) > 0 {
@@ -495,11 +496,11 @@ var manualSteps = []struct {
 	{regexp.MustCompile(`^If a partition still has no leader that applies records, restart `),
 		func(op *operator, nodes []int, _ string) bool {
 			// as the previous step says
-			for end := time.Now().Add(time.Minute); time.Now().Before(end) && len(op.check().Condition.Partitions.Stopped) > 0; {
+			for end := time.Now().Add(time.Minute); time.Now().Before(end) && len(op.check().Health.Partitions.Stopped) > 0; {
 				time.Sleep(time.Second)
 			}
 			for _, id := range nodes {
-				if len(op.check().Condition.Partitions.Stopped) > 0 {
+				if len(op.check().Health.Partitions.Stopped) > 0 {
 					op.Kill(id)
 					op.Restart(id)
 					op.Eventually("see the node back", func() error { return op.checkAlive(id) })
@@ -702,7 +703,7 @@ func (op *operator) verify(verification string, nodes []int) error {
 // the node can be removed.
 func (op *operator) removeNode(question string) {
 	op.t.Helper()
-	var answer whatif.Removable
+	var answer whatif.RemovalReport
 	op.lintJSON(question, &answer)
 	op.t.Logf("%s: %s", answer.Nodes[0].Node, answer.Nodes[0].Verdict)
 	op.follow(answer.Nodes[0].Steps)

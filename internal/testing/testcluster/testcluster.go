@@ -23,7 +23,7 @@ type Cluster struct {
 	Seed uint64
 	// Nodes is the number of registered nodes (default 3), with ids from 1. RemovedNodes is the
 	// number of tombstones, whose ids follow.
-	Nodes, Removed int
+	Nodes, RemovedNodes int
 	// Zones is the number of zones that the nodes are spread over. If it is 0, nodes have no
 	// location.
 	Zones int
@@ -32,22 +32,22 @@ type Cluster struct {
 	Logs, Segments int
 	// NodesetSize is the number of members per nodeset (default 3). Removed nodes can be members
 	// too.
-	Members int
+	NodesetSize int
 	// SegmentsPerNodeset is the number of consecutive segments that share a nodeset (default 1).
-	Kept int
+	SegmentsPerNodeset int
 	// SealedEvery, if positive, appends a seal marker to every log whose id is a multiple of it.
 	SealedEvery int
 	// UnknownNodeSegments is the number of segments in which one nodeset member is replaced by an
 	// unregistered id, higher than all others.
-	Unknown int
+	UnknownNodeSegments int
 }
 
 func (c Cluster) withDefaults() Cluster {
 	c.Nodes = cmp.Or(c.Nodes, 3)
 	c.Logs = cmp.Or(c.Logs, 4)
 	c.Segments = cmp.Or(c.Segments, 3)
-	c.Kept = cmp.Or(c.Kept, 1)
-	c.Members = min(cmp.Or(c.Members, 3), c.Nodes+c.Removed)
+	c.SegmentsPerNodeset = cmp.Or(c.SegmentsPerNodeset, 1)
+	c.NodesetSize = min(cmp.Or(c.NodesetSize, 3), c.Nodes+c.RemovedNodes)
 	return c
 }
 
@@ -79,7 +79,7 @@ func (c Cluster) NodesConfig() []byte {
 	c = c.withDefaults()
 	ids := map[string]int{}
 	var nodes []byte
-	for _, i := range c.newRand(1).Perm(c.Nodes + c.Removed) {
+	for _, i := range c.newRand(1).Perm(c.Nodes + c.RemovedNodes) {
 		id, location := i+1, ""
 		if i >= c.Nodes {
 			nodes = fmt.Appendf(nodes, `,[%d,"Tombstone"]`, id)
@@ -134,7 +134,7 @@ func (c Cluster) Epoch(partition int) []byte {
 // LogsConfig returns the document bifrost_config.
 func (c Cluster) LogsConfig() []byte {
 	c = c.withDefaults()
-	copies := min(3, (c.Members+1)/2)
+	copies := min(3, (c.NodesetSize+1)/2)
 	property, replication := fmt.Sprintf("{node: %d}", copies), fmt.Sprintf(`{"node":%d}`, copies)
 	if zones := min(2, c.Zones, copies); zones > 1 {
 		property, replication = fmt.Sprintf("{node: %d, zone: %d}", copies, zones), fmt.Sprintf(`{"node":%d,"zone":%d}`, copies, zones)
@@ -166,7 +166,7 @@ type segment struct {
 func (c Cluster) chains() iter.Seq2[int, []segment] {
 	random := c.newRand(2)
 	unknown := map[int]bool{} // by segment index across all logs
-	for len(unknown) < min(c.Unknown, c.Logs*c.Segments) {
+	for len(unknown) < min(c.UnknownNodeSegments, c.Logs*c.Segments) {
 		unknown[random.IntN(c.Logs*c.Segments)] = true
 	}
 	return func(yield func(int, []segment) bool) {
@@ -175,12 +175,12 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 			var nodeset []int
 			next := segment{base: 1}
 			for i := range c.Segments {
-				if i%c.Kept == 0 {
+				if i%c.SegmentsPerNodeset == 0 {
 					nodeset = c.randomNodeset(random)
 				}
 				next.nodeset = slices.Clone(nodeset)
 				if unknown[log*c.Segments+i] {
-					next.nodeset[random.IntN(c.Members)] = c.Nodes + c.Removed + 1 + random.IntN(1000)
+					next.nodeset[random.IntN(c.NodesetSize)] = c.Nodes + c.RemovedNodes + 1 + random.IntN(1000)
 				}
 				chain = append(chain, next)
 				next = segment{base: next.base + 1 + random.Uint64N(1_000_000), index: next.index + 1 + random.Uint64N(2)}
@@ -196,7 +196,7 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 }
 
 func (c Cluster) randomNodeset(random *rand.Rand) []int {
-	nodes := random.Perm(c.Nodes + c.Removed)[:c.Members]
+	nodes := random.Perm(c.Nodes + c.RemovedNodes)[:c.NodesetSize]
 	for i := range nodes {
 		nodes[i]++
 	}

@@ -25,7 +25,7 @@ func TestCluster_MatchesRestatectlFormat(t *testing.T) {
 		line = names.ReplaceAllString(line, `"…"`)
 		return list.ReplaceAllString(digits.ReplaceAllString(line, "#"), "#")
 	}
-	files := testcluster.Cluster{Removed: 1, SealedEvery: 2}.FS()
+	files := testcluster.Cluster{RemovedNodes: 1, SealedEvery: 2}.FS()
 	paths, err := fs.Glob(files, "metadata/*")
 	if err != nil || len(paths) != 3+4 {
 		t.Fatal(paths, err)
@@ -64,8 +64,8 @@ func TestCluster_ParsesAsConfigured(t *testing.T) {
 	for _, c := range []testcluster.Cluster{
 		{},
 		{Seed: 2, Nodes: 1, Logs: 1, Segments: 1},
-		{Seed: 3, Nodes: 9, Removed: 2, Zones: 3, Logs: 100, Segments: 7, Members: 5, SealedEvery: 10, Unknown: 20},
-		{Seed: 4, Nodes: 200, Logs: 24, Segments: 40, Members: 128, Unknown: 1},
+		{Seed: 3, Nodes: 9, RemovedNodes: 2, Zones: 3, Logs: 100, Segments: 7, NodesetSize: 5, SealedEvery: 10, UnknownNodeSegments: 20},
+		{Seed: 4, Nodes: 200, Logs: 24, Segments: 40, NodesetSize: 128, UnknownNodeSegments: 1},
 	} {
 		files := c.FS()
 		paths, err := fs.Glob(files, "metadata/*")
@@ -76,8 +76,8 @@ func TestCluster_ParsesAsConfigured(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(s.Oddities) > 0 || len(s.Gaps) != 1 || s.Gaps[0].Kind != documents.SchemaRegistry {
-			t.Errorf("%+v: anomalies %v, gaps %v", c, s.Oddities, s.Gaps)
+		if len(s.Anomalies) > 0 || len(s.Gaps) != 1 || s.Gaps[0].Kind != documents.SchemaRegistry {
+			t.Errorf("%+v: anomalies %v, gaps %v", c, s.Anomalies, s.Gaps)
 		}
 		var next uint64
 		for partition := range s.Partitions.All() {
@@ -91,8 +91,8 @@ func TestCluster_ParsesAsConfigured(t *testing.T) {
 		}
 		references := make(map[cluster.Class]int)
 		for log := range s.Logs.All() {
-			if len(log.Oddities)+len(log.Defects) > 0 {
-				t.Errorf("log %d: anomalies %v, defects %v", log.ID, log.Oddities, log.Defects)
+			if len(log.Anomalies)+len(log.Defects) > 0 {
+				t.Errorf("log %d: anomalies %v, defects %v", log.ID, log.Anomalies, log.Defects)
 			}
 			for _, segment := range log.Segments {
 				if segment.Placement != nil {
@@ -102,10 +102,10 @@ func TestCluster_ParsesAsConfigured(t *testing.T) {
 				}
 			}
 		}
-		if !s.Captured(documents.BifrostConfig) {
+		if !s.IsFullyCaptured(documents.BifrostConfig) {
 			t.Errorf("gaps %v", s.Gaps)
 		}
-		if references[cluster.Unknown] != c.Unknown || (references[cluster.Removed] > 0) != (c.Removed > 0) {
+		if references[cluster.Unknown] != c.UnknownNodeSegments || (references[cluster.Removed] > 0) != (c.RemovedNodes > 0) {
 			t.Errorf("%+v: %v", c, references)
 		}
 	}

@@ -19,14 +19,14 @@ import (
 type Dump struct {
 	// RecordsWritten is the number of records appended to each log between two samples, and
 	// RecordsApplied the number that each replica applies.
-	Written, Applied uint64
+	RecordsWritten, RecordsApplied uint64
 }
 
 type object = map[string]any
 
 // FromCapture returns the dump for a capture that has the directories metadata and restatectl. Like
 // a real dump, it lacks epoch metadata, the nodes' views of each other, and settings.
-func (d Dump) Of(capture fs.FS) []byte {
+func (d Dump) FromCapture(capture fs.FS) []byte {
 	read := func(name string) json.RawMessage {
 		content, err := fs.ReadFile(capture, name)
 		if err != nil || !json.Valid(content) {
@@ -69,7 +69,7 @@ func (d Dump) Of(capture fs.FS) []byte {
 			row, _ := worker.Value().(object)
 			for _, column := range []string{"known_global_tail", "local_tail"} {
 				if !worker.Get("is_sealed").Bool() {
-					row[column] = worker.Get(column).Uint() + i*d.Written
+					row[column] = worker.Get(column).Uint() + i*d.RecordsWritten
 				}
 			}
 			workers = append(workers, row)
@@ -103,7 +103,7 @@ func (d Dump) encodeClusterState(sample uint64, nodes, processors []gjson.Result
 				if strings.EqualFold(p.Get("effective_mode").Str, "leader") {
 					mode = 1
 				}
-				applied := protoField(1, p.Get("applied_log_lsn").Uint()+sample*d.Applied)
+				applied := protoField(1, p.Get("applied_log_lsn").Uint()+sample*d.RecordsApplied)
 				alive = append(alive, protoField(3,
 					concatFields(protoField(1, p.Get("partition_id").Uint()),
 						protoField(2, concatFields(protoField(3, mode), protoField(6, applied), protoField(9, 2))))))

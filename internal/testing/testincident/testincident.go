@@ -20,11 +20,11 @@ import (
 
 // A GroundTruth lists, for each partition, the outages longer than MinRecordedOutage that clients
 // observed.
-type Truth map[cluster.PartitionID][]Silence
+type GroundTruth map[cluster.PartitionID][]Outage
 
 // An Outage lasts from the last response before a partition became unavailable to the first
 // response afterwards.
-type Silence struct {
+type Outage struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 }
@@ -32,7 +32,7 @@ type Silence struct {
 const (
 	// MinRecordedOutage is the shortest outage that a GroundTruth records. It is low because a
 	// short outage can appear longer in the logs.
-	Shortest = 300 * time.Millisecond
+	MinRecordedOutage = 300 * time.Millisecond
 	// startTolerance and endTolerance bound the error of a reported outage's start and end.
 	// retryTolerance is how much too early the end may be if it depends on an append retry.
 	startTolerance = 500 * time.Millisecond
@@ -41,13 +41,13 @@ const (
 	// CoarseTolerance is the value of minDetectable for incidents in which no leader is logged and
 	// replicas may take long to catch up. An outage may then appear to end this much too early:
 	// with Restate 1.6.2, a follower that reconfigured the log was ready 2 s before the leader.
-	Roughly = 3 * time.Second
+	CoarseTolerance = 3 * time.Second
 )
 
 // MinDetectableOutage returns the shortest outage that the logs of a release must reveal. In trials
 // with releases up to 1.7.2, requests waited up to 2.2 s during an immediate leader change, which
 // no log message shows.
-func MustFind(release string) time.Duration {
+func MinDetectableOutage(release string) time.Duration {
 	if release == "1.6.2" || release == "1.7.2" {
 		return 2500 * time.Millisecond
 	}
@@ -61,7 +61,7 @@ type File struct {
 }
 
 // Parse parses the file, and fails the test on an error.
-func (f File) Read(t testing.TB) []*serverlog.Log {
+func (f File) Parse(t testing.TB) []*serverlog.Log {
 	t.Helper()
 	logs, err := serverlog.Read(text.FromBytes(f.Name, f.Content))
 	if err != nil {
@@ -72,9 +72,9 @@ func (f File) Read(t testing.TB) []*serverlog.Log {
 
 // ReadFiles returns the .log files in the directory or archive name, and fails the test if there
 // are none.
-func Files(t testing.TB, name string) (files []File) {
+func ReadFiles(t testing.TB, name string) (files []File) {
 	t.Helper()
-	tree := archives.NewTree(os.DirFS(path.Dir(name)), new(archives.Cache))
+	tree := archives.NewFS(os.DirFS(path.Dir(name)), new(archives.Cache))
 	err := fs.WalkDir(tree, path.Base(name), func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || path.Ext(name) != ".log" {
 			return err
@@ -91,17 +91,17 @@ func Files(t testing.TB, name string) (files []File) {
 
 // ParseLogs parses the .log files in the directory or archive name, and returns the unmerged logs
 // of each file.
-func Logs(t testing.TB, name string) (files [][]*serverlog.Log) {
+func ParseLogs(t testing.TB, name string) (files [][]*serverlog.Log) {
 	t.Helper()
-	for _, f := range Files(t, name) {
-		files = append(files, f.Read(t))
+	for _, f := range ReadFiles(t, name) {
+		files = append(files, f.Parse(t))
 	}
 	return files
 }
 
 // CheckLeaveOneOut runs Check on the timeline of all files, and on each timeline that lacks one
 // file. With a file missing, outages may be missing or too short, but none may be invented.
-func (truth Truth) Compare(t *testing.T, files [][]*serverlog.Log, minDetectable time.Duration) {
+func (truth GroundTruth) CheckLeaveOneOut(t *testing.T, files [][]*serverlog.Log, minDetectable time.Duration) {
 	t.Helper()
 	for without := -1; without < len(files); without++ {
 		var logs []*serverlog.Log
@@ -116,7 +116,7 @@ func (truth Truth) Compare(t *testing.T, files [][]*serverlog.Log, minDetectable
 
 // Check reports each difference between got and the truth as a test error. See [GroundTruth.Diff]
 // for the parameters.
-func (truth Truth) Check(t interface {
+func (truth GroundTruth) Check(t interface {
 	Helper()
 	Errorf(format string, args ...any)
 }, got *timeline.Timeline, complete bool, minDetectable time.Duration) {
@@ -145,10 +145,10 @@ func (d Diff) All() []string { return slices.Concat(d.Invented, d.Overstated, d.
 // one, and every real outage of at least minDetectable must be reported. If complete is false, log
 // lines were removed: reported outages may then be too short, and a real one may be missing if the
 // timeline has a caveat or does not cover its time.
-func (truth Truth) Diff(got *timeline.Timeline, complete bool, minDetectable time.Duration) (diff Diff) {
-	found := make(map[Silence]bool)
+func (truth GroundTruth) Diff(got *timeline.Timeline, complete bool, minDetectable time.Duration) (diff Diff) {
+	found := make(map[Outage]bool)
 	for _, p := range got.Partitions {
-		for _, reported := range p.Silent {
+		for _, reported := range p.Outages {
 			matched, overlaps, ongoing := false, false, reported.To == 0
 			if ongoing { // the logs end at slightly different times
 				reported.To = max(reported.From, got.To-timeline.Time(10*time.Second))
@@ -164,15 +164,15 @@ func (truth Truth) Diff(got *timeline.Timeline, complete bool, minDetectable tim
 				tolerance := endTolerance
 				if reported.AtLeast {
 					tolerance = retryTolerance
-				} else if minDetectable == Roughly {
-					tolerance = Roughly
+				} else if minDetectable == CoarseTolerance {
+					tolerance = CoarseTolerance
 				}
 				if complete && !ongoing && (startError > startTolerance || endError < -tolerance) {
 					diff.Understated = append(diff.Understated,
 						fmt.Sprintf("partition %d: the start of %v is off by %v, and its end by %v", p.ID, reported, startError, endError))
 				}
 			}
-			description := fmt.Sprintf("partition %d is reported unavailable from %v to %v (%s)", p.ID, from, to, reported.Why)
+			description := fmt.Sprintf("partition %d is reported unavailable from %v to %v (%s)", p.ID, from, to, reported.Explanation)
 			switch {
 			case matched:
 			case overlaps:
@@ -184,7 +184,7 @@ func (truth Truth) Diff(got *timeline.Timeline, complete bool, minDetectable tim
 	}
 	for id, outages := range truth {
 		for _, actual := range outages {
-			covered := complete || len(got.Holes) == 0 && actual.From.After(got.From.UTC()) && actual.To.Before(got.To.UTC())
+			covered := complete || len(got.Caveats) == 0 && actual.From.After(got.From.UTC()) && actual.To.Before(got.To.UTC())
 			if length := actual.To.Sub(actual.From); covered && length >= minDetectable && !found[actual] {
 				diff.Missed = append(diff.Missed,
 					fmt.Sprintf("partition %d: the outage of %v from %v is not reported", id, length, actual.From))

@@ -37,7 +37,7 @@ type Write struct {
 var columnFamilyTags = map[byte]byte{Put: 0x5, Delete: 0x4, Merge: 0x6, SingleDelete: 0x8, DeleteRange: 0xe}
 
 // EncodeBatch encodes a WriteBatch whose first write has the given sequence number.
-func Batch(sequence uint64, writes ...Write) []byte {
+func EncodeBatch(sequence uint64, writes ...Write) []byte {
 	b := binary.LittleEndian.AppendUint64(nil, sequence)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(writes)))
 	for _, w := range writes {
@@ -67,7 +67,7 @@ type Log struct {
 	// Compressed stores each record as a ZSTD frame.
 	Compressed bool
 	// CompressFunc compresses one record if Compressed is set. Nil means Compress.
-	Frames func([]byte) []byte
+	CompressFunc func([]byte) []byte
 }
 
 const logBlockSize = 32 << 10
@@ -81,15 +81,15 @@ func (l Log) Encode(records ...[]byte) (b []byte) {
 	if l.Number > 0 {
 		header, recycled = 11, 4
 	}
-	if l.Frames == nil {
-		l.Frames = Compress
+	if l.CompressFunc == nil {
+		l.CompressFunc = Compress
 	}
 	if l.Compressed {
 		b = l.appendFragment(b, 9, []byte{7, 0, 0, 0})
 	}
 	for _, record := range records {
 		if l.Compressed {
-			record = l.Frames(record)
+			record = l.CompressFunc(record)
 		}
 		for first, last := true, false; !last; first = false {
 			room := logBlockSize - len(b)%logBlockSize
@@ -128,14 +128,14 @@ var encoder, _ = zstd.NewWriter(nil)
 func Compress(b []byte) []byte { return encoder.EncodeAll(b, nil) }
 
 // A KeyVersion is one write in an SST file: a user key, sequence number, value type and value.
-type Version struct {
+type KeyVersion struct {
 	Key      string
 	Sequence uint64
 	Op       byte
 	Value    string
 }
 
-func (v Version) internalKey() string {
+func (v KeyVersion) internalKey() string {
 	return string(binary.LittleEndian.AppendUint64([]byte(v.Key), v.Sequence<<8|uint64(v.Op)))
 }
 
@@ -197,8 +197,8 @@ func (t *Table) appendChecksum(data []byte) []byte {
 
 // Encode returns an SST file. versions must be sorted by key, then newest first. rangeTombstones
 // are writes of type DeleteRange.
-func (t Table) Encode(versions, rangeTombstones []Version) []byte {
-	entries := func(versions []Version) (list [][2]string) {
+func (t Table) Encode(versions, rangeTombstones []KeyVersion) []byte {
+	entries := func(versions []KeyVersion) (list [][2]string) {
 		for _, v := range versions {
 			list = append(list, [2]string{v.internalKey(), v.Value})
 		}
@@ -260,8 +260,8 @@ func encodeManifest(tableSize func(table uint64) int, families ...Family) []byte
 			e = binary.AppendUvarint(e, 0) // level
 			e = binary.AppendUvarint(e, table)
 			e = binary.AppendUvarint(e, uint64(tableSize(table)))
-			e = appendLengthPrefixed(e, Version{}.internalKey())
-			e = appendLengthPrefixed(e, Version{Key: "\xff"}.internalKey())
+			e = appendLengthPrefixed(e, KeyVersion{}.internalKey())
+			e = appendLengthPrefixed(e, KeyVersion{Key: "\xff"}.internalKey())
 			e = append(e, 0, 0) // smallest and largest sequence number
 			e = append(e, 5, 1, 0, 1)
 		}
@@ -292,10 +292,10 @@ type MetadataServer struct {
 	// Writes are the RocksDB writes so far, in order.
 	Writes []Write
 	// LastIndex is the index of the last entry of the Raft log.
-	Entries uint64
+	LastIndex uint64
 	// TruncateBytes is the number of bytes to remove from the end of the WAL, to simulate a torn
 	// write.
-	Torn int
+	TruncateBytes int
 }
 
 func bytesField(number protowire.Number, content []byte) []byte {
@@ -319,7 +319,7 @@ func (m *MetadataServer) Put(family uint32, key string, value []byte) {
 
 // Bootstrap writes the initial Raft state of the given node: its voters, term and commit index, and
 // a snapshot at index that holds version 1 of nodes_config. It returns m.
-func (m *MetadataServer) Start(node, index, term, commit uint64, voters ...uint64) *MetadataServer {
+func (m *MetadataServer) Bootstrap(node, index, term, commit uint64, voters ...uint64) *MetadataServer {
 	var state []byte
 	for _, voter := range voters {
 		state = append(state, varintField(1, voter)...)
@@ -327,32 +327,32 @@ func (m *MetadataServer) Start(node, index, term, commit uint64, voters ...uint6
 	m.Put(raftMetadataFamily, "conf-state", state)
 	m.Put(raftMetadataFamily, "hard-state", slices.Concat(varintField(1, term), varintField(3, commit)))
 	m.Put(raftMetadataFamily, "raft-server-state", encodeServerState(node))
-	m.Snapshot(index, term, "nodes_config", 1, []byte{2, 1})
+	m.SetSnapshot(index, term, "nodes_config", 1, []byte{2, 1})
 	return m
 }
 
 // SetSnapshot replaces the Raft snapshot with one at index and term that holds a single key.
-func (m *MetadataServer) Snapshot(index, term uint64, key string, version uint64, value []byte) {
-	entry := slices.Concat(bytesField(1, []byte(key)), bytesField(2, Versioned(version, value)))
+func (m *MetadataServer) SetSnapshot(index, term uint64, key string, version uint64, value []byte) {
+	entry := slices.Concat(bytesField(1, []byte(key)), bytesField(2, VersionedValue(version, value)))
 	m.Put(raftMetadataFamily, "snapshot",
 		slices.Concat(bytesField(1, bytesField(2, entry)), bytesField(2, slices.Concat(varintField(2, index), varintField(3, term)))))
-	m.Entries = index
+	m.LastIndex = index
 }
 
 // VersionedValue encodes a metadata value and its version as a protobuf message.
-func Versioned(version uint64, value []byte) []byte {
+func VersionedValue(version uint64, value []byte) []byte {
 	return slices.Concat(bytesField(1, varintField(1, version)), bytesField(2, value))
 }
 
 // AppendEntry appends an entry to the Raft log and returns m. Nil data produces the empty entry
 // that a new leader appends.
-func (m *MetadataServer) Entry(term uint64, data []byte) *MetadataServer {
-	m.Entries++
-	value := slices.Concat(varintField(2, term), varintField(3, m.Entries))
+func (m *MetadataServer) AppendEntry(term uint64, data []byte) *MetadataServer {
+	m.LastIndex++
+	value := slices.Concat(varintField(2, term), varintField(3, m.LastIndex))
 	if data != nil {
 		value = append(value, bytesField(4, data)...)
 	}
-	m.Put(raftDataFamily, string(binary.BigEndian.AppendUint64([]byte("l"), m.Entries)), value)
+	m.Put(raftDataFamily, string(binary.BigEndian.AppendUint64([]byte("l"), m.LastIndex)), value)
 	return m
 }
 
@@ -369,7 +369,7 @@ func MetadataWrite(key string, version uint64, value []byte, expected int) []byt
 	}
 	kind, put := uint64(2), []byte(nil)
 	if version > 0 {
-		kind, put = 1, bytesField(7, Versioned(version, value))
+		kind, put = 1, bytesField(7, VersionedValue(version, value))
 	}
 	return slices.Concat(bytesField(1, varintField(1, 7)), varintField(2, kind), bytesField(3, []byte(key)),
 		bytesField(4, precondition), put)
@@ -379,10 +379,10 @@ func MetadataWrite(key string, version uint64, value []byte, expected int) []byt
 func (m *MetadataServer) Files(dir string) fstest.MapFS {
 	records := make([][]byte, len(m.Writes))
 	for i, w := range m.Writes {
-		records[i] = Batch(uint64(i)+1, w)
+		records[i] = EncodeBatch(uint64(i)+1, w)
 	}
 	log := Log{Compressed: true}.Encode(records...)
-	log = log[:len(log)-m.Torn]
+	log = log[:len(log)-m.TruncateBytes]
 	return Database(dir, map[uint64][]byte{4: log}, nil, Family{}, Family{ID: raftDataFamily, Name: "data"},
 		Family{ID: raftMetadataFamily, Name: "metadata"})
 }

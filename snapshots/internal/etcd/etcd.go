@@ -47,8 +47,8 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 	if err != nil {
 		return nil, err
 	}
-	s.Unsure = size%512 != sha256.Size
-	if !s.Unsure {
+	s.MaybeStale = size%512 != sha256.Size
+	if !s.MaybeStale {
 		if err := verifySnapshotHash(r, size-sha256.Size); err != nil {
 			replay.addProblem(size-sha256.Size, err.Error())
 		}
@@ -77,7 +77,7 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 	f.walkBucket(keys, replay.applyBucketEntry)
 	replay.finalize()
 	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s", f.pageSize, replay.revision, storage)
-	if s.Unsure { // a killed member may have its last writes only in its WAL
+	if s.MaybeStale { // a killed member may have its last writes only in its WAL
 		s.Format += ", may lack the last writes"
 	}
 	return s, nil
@@ -158,7 +158,7 @@ func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVersion int64) {
 	replay.revision = revision
 	key, isVersion := strings.CutSuffix(string(name), versionKeySuffix)
-	if !stores.Known(key) {
+	if !stores.IsMetadataKey(key) {
 		if len(replay.unrelatedKeys) < 1<<16 {
 			replay.unrelatedKeys[key] = true
 		}
@@ -177,7 +177,7 @@ func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVe
 		return
 	}
 	next := stores.Value{Key: key, Payload: payload, Revision: revision}
-	replay.store.Replace(st.value, next)
+	replay.store.RecordWrite(st.value, next)
 	st.value, st.etcdVersion = next, etcdVersion
 }
 
@@ -215,5 +215,5 @@ func (replay *replayer) finalize() {
 		}
 		s.Values = append(s.Values, st.value)
 	}
-	s.Others = len(replay.unrelatedKeys)
+	s.UnrelatedKeyCount = len(replay.unrelatedKeys)
 }

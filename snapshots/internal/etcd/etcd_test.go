@@ -61,7 +61,8 @@ func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !reflect.DeepEqual(snapshot.Values, output.Values) || len(output.Problems) > 0 || len(snapshot.Problems) > 0 || output.Older > 0 {
+	if !reflect.DeepEqual(snapshot.Values, output.Values) || len(output.Problems) > 0 || len(snapshot.Problems) > 0 ||
+		output.SupersededCount > 0 {
 		t.Fatalf("%v\n%v\n%v\n%v", snapshot.Values, output.Values, snapshot.Problems, output.Problems)
 	}
 	var keys []string
@@ -85,8 +86,8 @@ func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
 	for _, v := range snapshot.Values {
 		versions += int(v.Version)
 	}
-	if snapshot.Older != versions || versions < 20 || len(snapshot.Deleted) > 0 {
-		t.Errorf("%d older values, want %d", snapshot.Older, versions)
+	if snapshot.SupersededCount != versions || versions < 20 || len(snapshot.Deleted) > 0 {
+		t.Errorf("%d older values, want %d", snapshot.SupersededCount, versions)
 	}
 }
 
@@ -336,8 +337,9 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := mustReadDatabase(t, buildEtcdDatabase(t, c.txns...))
 			if fmt.Sprintf("%+v", s.Values) != fmt.Sprintf("%+v", c.values) ||
-				fmt.Sprintf("%+v", s.Deleted) != fmt.Sprintf("%+v", c.deleted) || s.Older != c.older || s.Others != c.others {
-				t.Errorf("values %+v\n%d older, deleted %+v\n%d others", s.Values, s.Older, s.Deleted, s.Others)
+				fmt.Sprintf("%+v", s.Deleted) != fmt.Sprintf("%+v", c.deleted) || s.SupersededCount != c.older ||
+				s.UnrelatedKeyCount != c.others {
+				t.Errorf("values %+v\n%d older, deleted %+v\n%d others", s.Values, s.SupersededCount, s.Deleted, s.UnrelatedKeyCount)
 			}
 			var problems []string
 			for _, p := range s.Problems {

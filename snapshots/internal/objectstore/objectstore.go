@@ -63,7 +63,7 @@ const (
 func KeyFromFileName(file string) string {
 	name := path.Base(file)
 	for _, key := range []string{name, strings.TrimSuffix(name, path.Ext(name))} {
-		if stores.Known(key) {
+		if stores.IsMetadataKey(key) {
 			return key
 		}
 	}

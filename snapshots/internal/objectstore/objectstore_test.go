@@ -78,7 +78,7 @@ func TestRead_RealObjects(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", key, err)
 		}
-		value, err := valuejson.New(key, v.Payload)
+		value, err := valuejson.Render(key, v.Payload)
 		if err != nil || value.Err != nil || value.Version != v.Version || v.Version == 0 {
 			t.Errorf("%s: %v, %+v, version %d", key, err, value, v.Version)
 		}

@@ -154,7 +154,7 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 			start = ends[completeRecords-1]
 		}
 		reported := slices.ContainsFunc(db.Problems(), func(p stores.Problem) bool {
-			return p.Torn && p.Source == "db/"+name && p.Offset == int64(start)
+			return p.TornWrite && p.Source == "db/"+name && p.Offset == int64(start)
 		})
 		if reported != (start != cut) {
 			t.Fatalf("cut at %d, in the record at %d: problems %v", cut, start, db.Problems())
@@ -263,7 +263,7 @@ func TestOpen_IgnoresEmptyUnlistedTable(t *testing.T) {
 // Format features of newer RocksDB releases or of other databases are reported as problems that
 // name the feature.
 func TestDB_ReportsUnsupportedFormats(t *testing.T) {
-	version := []testrocksdb.Version{{Key: "k", Sequence: 1, Op: testrocksdb.Put}}
+	version := []testrocksdb.KeyVersion{{Key: "k", Sequence: 1, Op: testrocksdb.Put}}
 	families := []testrocksdb.Family{{}, {ID: 1, Name: "f", Tables: []uint64{20}}}
 	withTable := func(table testrocksdb.Table) fstest.MapFS {
 		table.Family = 1
@@ -338,16 +338,16 @@ func decompressionBombs(t testing.TB) map[string]fs.FS {
 		_ = w.Close()
 		return b.Bytes()
 	}()
-	version := []testrocksdb.Version{{Key: "l12345678", Sequence: 1, Op: testrocksdb.Put, Value: string(zeros[:200_000])}}
-	many := []testrocksdb.Version{}
+	version := []testrocksdb.KeyVersion{{Key: "l12345678", Sequence: 1, Op: testrocksdb.Put, Value: string(zeros[:200_000])}}
+	many := []testrocksdb.KeyVersion{}
 	for i := range 20_000 {
-		many = append(many, testrocksdb.Version{Key: fmt.Sprintf("%09d", i), Op: testrocksdb.Put})
+		many = append(many, testrocksdb.KeyVersion{Key: fmt.Sprintf("%09d", i), Op: testrocksdb.Put})
 	}
 	var writes []testrocksdb.Write
 	for range 20_000 {
 		writes = append(writes, testrocksdb.Write{Family: 1, Op: testrocksdb.Put})
 	}
-	table := func(table testrocksdb.Table, versions []testrocksdb.Version) fs.FS {
+	table := func(table testrocksdb.Table, versions []testrocksdb.KeyVersion) fs.FS {
 		table.Family, table.FamilyName = 1, "data"
 		return fstest.MapFS{"db/000020.sst": {Data: table.Encode(versions, nil)}}
 	}
@@ -360,7 +360,7 @@ func decompressionBombs(t testing.TB) map[string]fs.FS {
 		"a block of many entries":  table(testrocksdb.Table{Format: 6, Compression: 7}, many),
 		"a log of zeros":           fstest.MapFS{"db/000009.log": {Data: logOf(bomb)}},
 		"a log of zeros, streamed": fstest.MapFS{"db/000009.log": {Data: logOf(streamed)}},
-		"a log of many writes":     fstest.MapFS{"db/000009.log": {Data: testrocksdb.Log{Compressed: true}.Encode(testrocksdb.Batch(1, writes...))}},
+		"a log of many writes":     fstest.MapFS{"db/000009.log": {Data: testrocksdb.Log{Compressed: true}.Encode(testrocksdb.EncodeBatch(1, writes...))}},
 		"a manifest of zeros":      fstest.MapFS{"db/CURRENT": {Data: []byte("MANIFEST-7\n")}, "db/MANIFEST-7": {Data: logOf(bomb)}},
 		"a large name":             fstest.MapFS{"db/CURRENT": {Data: []byte("MANIFEST-" + strings.Repeat("7", 900))}, "db/MANIFEST-7": {}},
 		"huge sizes":               fstest.MapFS{"db/000020.sst": {Data: tableWithHugeBlockHandles()}},

@@ -73,7 +73,7 @@ var ErrNoDatabase = errors.New("no RocksDB database: neither a manifest, nor a t
 func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) {
 	entries, err := fs.ReadDir(fsys, dir)
 	if err != nil && len(entries) == 0 {
-		return nil, text.Underlying(err)
+		return nil, text.UnwrapPathError(err)
 	}
 	db := &DB{fsys: fsys, dir: dir, formatVersions: make(map[uint32]bool), reported: make(map[stores.Problem]bool)}
 	db.families = make(map[uint32]*familyState)
@@ -238,7 +238,7 @@ const maxProblems = 1000
 
 // addProblem records err as a problem of the named file, or of the whole database if file is empty.
 func (db *DB) addProblem(file string, err error) {
-	p := stores.Problem{Reason: text.Underlying(err).Error()}
+	p := stores.Problem{Reason: text.UnwrapPathError(err).Error()}
 	if wrapped := (*stores.Problem)(nil); errors.As(err, &wrapped) {
 		p = *wrapped
 	}
@@ -257,7 +257,7 @@ func (db *DB) openFile(name string) (fs.File, int64, error) {
 // returns nil. listedSize is the size in bytes according to the manifest, or 0 if unknown.
 func (db *DB) openTable(number, listedSize uint64) *table {
 	name := fmt.Sprintf("%06d.sst", number)
-	f, size, err := stores.OpenAt(db.fsys, path.Join(db.dir, name))
+	f, size, err := stores.OpenRandomAccess(db.fsys, path.Join(db.dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = errors.New("is missing, though the manifest names it: what it holds is not known")
 	}
@@ -327,9 +327,9 @@ func (db *DB) replayWALs(family *familyState, visit func(keyVersion) bool) {
 				}
 				if err != nil && !errors.Is(err, io.EOF) {
 					err = &stores.Problem{
-						Offset: records.recordOffset,
-						Torn:   errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1,
-						Reason: err.Error() + ": nothing is read from here on",
+						Offset:    records.recordOffset,
+						TornWrite: errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1,
+						Reason:    err.Error() + ": nothing is read from here on",
 					}
 				}
 			}

@@ -70,9 +70,9 @@ func FuzzTable(f *testing.F) {
 	for _, table := range []testrocksdb.Table{
 		{Format: 5, BlockEntries: 2}, {Format: 6, Compression: 4, BlockEntries: 1}, {Format: 6, Compression: 7},
 	} {
-		versions := []testrocksdb.Version{{Key: "a", Sequence: 3, Op: testrocksdb.Merge},
+		versions := []testrocksdb.KeyVersion{{Key: "a", Sequence: 3, Op: testrocksdb.Merge},
 			{Key: "a", Sequence: 1, Op: testrocksdb.Put}, {Key: "ab", Op: testrocksdb.Delete}, {Key: "b"}}
-		f.Add(table.Encode(versions, []testrocksdb.Version{{Key: "a", Op: testrocksdb.DeleteRange, Value: "c"}}))
+		f.Add(table.Encode(versions, []testrocksdb.KeyVersion{{Key: "a", Op: testrocksdb.DeleteRange, Value: "c"}}))
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
 		checkBoundedRead(t, fstest.MapFS{"db/000001.sst": {Data: content}}, len(content))
@@ -87,7 +87,7 @@ func FuzzLog(f *testing.F) {
 			testrocksdb.DeleteRange} {
 			writes = append(writes, testrocksdb.Write{Family: uint32(op) % 3, Op: op, Key: "k", Value: "value"})
 		}
-		f.Add(log.Encode(testrocksdb.Batch(1, writes...), testrocksdb.Batch(9, writes...)))
+		f.Add(log.Encode(testrocksdb.EncodeBatch(1, writes...), testrocksdb.EncodeBatch(9, writes...)))
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
 		checkBoundedRead(t, fstest.MapFS{"db/000001.log": {Data: content}}, len(content))

@@ -25,11 +25,11 @@ func TestScan_MatchesMapModel(t *testing.T) {
 		keys := rapid.SampledFrom([]string{"", "a", "ab", "abc", "abd", "b", "ba", "c", "ca", "cb", "d", strings.Repeat("d", 300)})
 		values := rapid.OneOf(rapid.StringN(0, 40, 60), rapid.Just(strings.Repeat("abcd", 20)), rapid.Just(""))
 		const parts = 4
-		var versions, ranges [parts][]testrocksdb.Version
+		var versions, ranges [parts][]testrocksdb.KeyVersion
 		var batches [][]byte
 		for sequence := range uint64(rapid.IntRange(1, 60).Draw(t, "writes")) {
 			sequence++
-			v := testrocksdb.Version{Key: keys.Draw(t, "key"), Sequence: sequence}
+			v := testrocksdb.KeyVersion{Key: keys.Draw(t, "key"), Sequence: sequence}
 			v.Op = rapid.SampledFrom([]byte{testrocksdb.Put, testrocksdb.Put, testrocksdb.Merge, testrocksdb.Delete,
 				testrocksdb.SingleDelete, testrocksdb.DeleteRange}).Draw(t, "op")
 			switch v.Op {
@@ -45,7 +45,8 @@ func TestScan_MatchesMapModel(t *testing.T) {
 			part := rapid.IntRange(0, parts).Draw(t, "part")
 			switch {
 			case part == parts:
-				batches = append(batches, testrocksdb.Batch(sequence, testrocksdb.Write{Family: 1, Op: v.Op, Key: v.Key, Value: v.Value}))
+				batches = append(batches,
+					testrocksdb.EncodeBatch(sequence, testrocksdb.Write{Family: 1, Op: v.Op, Key: v.Key, Value: v.Value}))
 			case v.Op == testrocksdb.DeleteRange:
 				ranges[part] = append(ranges[part], v)
 			default:
@@ -57,7 +58,7 @@ func TestScan_MatchesMapModel(t *testing.T) {
 		for i := range parts {
 			number := uint64(i) + 20
 			family.Tables = append(family.Tables, number)
-			slices.SortFunc(versions[i], func(a, b testrocksdb.Version) int {
+			slices.SortFunc(versions[i], func(a, b testrocksdb.KeyVersion) int {
 				return compareKeyVersions(keyVersion{key: []byte(a.Key), sequence: a.Sequence},
 					keyVersion{key: []byte(b.Key), sequence: b.Sequence})
 			})
@@ -116,7 +117,7 @@ func formatEntries(entries []Entry) string {
 }
 
 // applyToModel applies one write to the map that models the database.
-func applyToModel(model map[string]*Entry, v testrocksdb.Version) {
+func applyToModel(model map[string]*Entry, v testrocksdb.KeyVersion) {
 	if v.Op == testrocksdb.DeleteRange {
 		for key := range model {
 			if v.Key <= key && key < v.Value {
@@ -152,9 +153,9 @@ func drawTable(t *rapid.T) testrocksdb.Table {
 
 // MaxKeyPerPrefix skips the data blocks that contain no prefix boundary.
 func TestMaxKeyPerPrefix_SkipsBlocks(t *testing.T) {
-	var versions []testrocksdb.Version
+	var versions []testrocksdb.KeyVersion
 	for i := range 3000 {
-		versions = append(versions, testrocksdb.Version{
+		versions = append(versions, testrocksdb.KeyVersion{
 			Key:      fmt.Sprintf("%d-%06d", i/1000, i),
 			Sequence: 1,
 			Op:       testrocksdb.Put,
@@ -190,20 +191,20 @@ type countingFS struct {
 }
 
 type countingFile struct {
-	stores.File
+	stores.RandomAccessFile
 	fsys *countingFS
 }
 
 func (c *countingFS) Open(name string) (fs.File, error) {
 	f, err := c.FS.Open(name)
-	if at, ok := f.(stores.File); ok {
+	if at, ok := f.(stores.RandomAccessFile); ok {
 		return countingFile{at, c}, err
 	}
 	return f, err
 }
 
 func (f countingFile) ReadAt(b []byte, offset int64) (int, error) {
-	n, err := f.File.ReadAt(b, offset)
+	n, err := f.RandomAccessFile.ReadAt(b, offset)
 	f.fsys.bytesRead += n
 	return n, err
 }
@@ -212,9 +213,9 @@ func (f countingFile) ReadAt(b []byte, offset int64) (int, error) {
 // ones.
 func TestScan_StopsAtTruncatedWAL(t *testing.T) {
 	put := func(key string) testrocksdb.Write { return testrocksdb.Write{Op: testrocksdb.Put, Key: key} }
-	first := testrocksdb.Log{}.Encode(testrocksdb.Batch(1, put("a")), testrocksdb.Batch(2, put("b")))
+	first := testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(1, put("a")), testrocksdb.EncodeBatch(2, put("b")))
 	for cut, want := range map[int]string{0: "a b c", 3: "a"} {
-		logs := map[uint64][]byte{5: first[:len(first)-cut], 7: testrocksdb.Log{}.Encode(testrocksdb.Batch(3, put("c")))}
+		logs := map[uint64][]byte{5: first[:len(first)-cut], 7: testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(3, put("c")))}
 		db, err := Open(testrocksdb.Database("db", logs, nil, testrocksdb.Family{LogNumber: 5}), "db")
 		if err != nil {
 			t.Fatal(err)
@@ -227,7 +228,7 @@ func TestScan_StopsAtTruncatedWAL(t *testing.T) {
 			t.Errorf("cut by %d: got %q, want %q, problems %v", cut, got, want, db.Problems())
 		}
 		for _, p := range db.Problems() {
-			if p.Torn {
+			if p.TornWrite {
 				t.Errorf("torn write reported for a WAL that is not the newest: %v", p)
 			}
 		}
@@ -241,8 +242,8 @@ func TestScan_SkipsFlushedWALs(t *testing.T) {
 		return testrocksdb.Write{Family: family, Op: testrocksdb.Put, Key: key}
 	}
 	logs := map[uint64][]byte{
-		5: testrocksdb.Log{}.Encode(testrocksdb.Batch(1, put(1, "old"), put(2, "both"))),
-		7: testrocksdb.Log{}.Encode(testrocksdb.Batch(3, put(1, "new"), put(2, "more"))),
+		5: testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(1, put(1, "old"), put(2, "both"))),
+		7: testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(3, put(1, "new"), put(2, "more"))),
 	}
 	db, err := Open(testrocksdb.Database("db", logs, nil, testrocksdb.Family{LogNumber: 7},
 		testrocksdb.Family{ID: 1, Name: "late", LogNumber: 7}, testrocksdb.Family{ID: 2, Name: "early", LogNumber: 5}), "db")
@@ -271,10 +272,10 @@ func TestScan_WALRecordsSpanBlocks(t *testing.T) {
 	}
 	for _, log := range []testrocksdb.Log{{}, {Number: 9}, {Compressed: true}} {
 		writes := [][]byte{
-			testrocksdb.Batch(1, testrocksdb.Write{Op: testrocksdb.Put, Key: "a", Value: string(big)}),
+			testrocksdb.EncodeBatch(1, testrocksdb.Write{Op: testrocksdb.Put, Key: "a", Value: string(big)}),
 			// ends near a block boundary
-			testrocksdb.Batch(2, testrocksdb.Write{Op: testrocksdb.Put, Key: "b", Value: string(big[:32<<10-7-7-20])}),
-			testrocksdb.Batch(3, testrocksdb.Write{Op: testrocksdb.Put, Key: "c", Value: string(big[:70_000])}),
+			testrocksdb.EncodeBatch(2, testrocksdb.Write{Op: testrocksdb.Put, Key: "b", Value: string(big[:32<<10-7-7-20])}),
+			testrocksdb.EncodeBatch(3, testrocksdb.Write{Op: testrocksdb.Put, Key: "c", Value: string(big[:70_000])}),
 		}
 		db, err := Open(testrocksdb.Database("db", map[uint64][]byte{9: log.Encode(writes...)}, nil, testrocksdb.Family{}), "db")
 		if err != nil {
@@ -301,7 +302,7 @@ func TestScan_WALRecordsSpanBlocks(t *testing.T) {
 // kinds of file and no manifest.
 func TestOpen_AssignsImportedTablesByFamilyName(t *testing.T) {
 	table := func(family uint32, sequence uint64) *fstest.MapFile {
-		written := []testrocksdb.Version{{Key: "applied", Sequence: sequence, Op: testrocksdb.Put, Value: "x"}}
+		written := []testrocksdb.KeyVersion{{Key: "applied", Sequence: sequence, Op: testrocksdb.Put, Value: "x"}}
 		return &fstest.MapFile{Data: testrocksdb.Table{Format: 6, Family: family, FamilyName: "data-2"}.Encode(written, nil)}
 	}
 	db, err := Open(fstest.MapFS{"s/000010.sst": table(1, 5), "s/000020.sst": table(3, 9)}, "s")

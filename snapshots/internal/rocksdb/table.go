@@ -32,7 +32,7 @@ func (r *cursor) blockHandle() blockHandle { return blockHandle{r.uint64(), r.ui
 // A table is an SST file in RocksDB's block-based table format, opened for reading.
 type table struct {
 	name string
-	file stores.File
+	file stores.RandomAccessFile
 	size uint64
 
 	formatVersion       uint32
@@ -50,7 +50,7 @@ type table struct {
 
 // readTable reads the footer, metaindex and properties of an SST file, but not its index or data
 // blocks.
-func readTable(name string, file stores.File, size int64) (*table, error) {
+func readTable(name string, file stores.RandomAccessFile, size int64) (*table, error) {
 	t := &table{name: name, file: file, size: uint64(size)}
 	metaIndex, err := t.readFooter()
 	if err != nil {

@@ -23,33 +23,33 @@ import (
 )
 
 // SniffSize is the number of leading bytes of a file that IsStoreCandidate needs.
-const HeadSize = max(etcd.SniffSize, objectstore.SniffSize)
+const SniffSize = max(etcd.SniffSize, objectstore.SniffSize)
 
 // A Result is the classification of the files passed to Read, with the stores read from them.
 type Result struct {
 	Stores []*stores.Store
 	// Unreadable has the reasons why other stores could not be read at all.
-	Unread []stores.Problem
+	Unreadable []stores.Problem
 	// OtherFiles are the names of the files that belong to no store.
-	Others []string
+	OtherFiles []string
 }
 
 // IsStoreCandidate reports whether a file may belong to a store, judging by its name, its first
 // SniffSize bytes and its size in bytes. Read can still reject the file.
-func IsStore(name string, head []byte, size int64) bool {
+func IsStoreCandidate(name string, head []byte, size int64) bool {
 	return rocksdb.IsDBFileName(path.Base(name)) || etcd.IsDatabase(head) || etcd.IsRangeResponse(head) ||
 		isDynamoDBExport(head) || objectstore.DetectEncoding(name, head, size) != objectstore.UnknownEncoding
 }
 
 // IsStoreFile reports whether the named file is a store, or identifies its directory as a RocksDB
 // database. Unlike IsStoreCandidate, it opens the file.
-func Holds(fsys fs.FS, name string) bool {
+func IsStoreFile(fsys fs.FS, name string) bool {
 	if rocksdb.IsDBFileName(path.Base(name)) {
 		return indicatesRocksDB(fsys, name)
 	}
 	source := text.NewSource(fsys, name)
-	head := source.Head(HeadSize)
-	return IsStore(name, head, source.Size)
+	head := source.Head(SniffSize)
+	return IsStoreCandidate(name, head, source.Size)
 }
 
 // Read reads the stores among the named files. The RocksDB databases of all metadata servers are
@@ -57,7 +57,7 @@ func Holds(fsys fs.FS, name string) bool {
 func Read(fsys fs.FS, files ...string) Result {
 	r := &reader{fsys: fsys, encodings: make(map[*stores.Store][]objectstore.Encoding)}
 	if len(files) == 1 && rocksdb.IsDBFileName(path.Base(files[0])) && path.Ext(files[0]) != ".log" && indicatesRocksDB(fsys, files[0]) {
-		r.Unread = []stores.Problem{{
+		r.Unreadable = []stores.Problem{{
 			Source: files[0],
 			Reason: "one file of a RocksDB database: name the directory that all of its files are in",
 		}}
@@ -82,7 +82,7 @@ func Read(fsys fs.FS, files ...string) Result {
 		slices.Sort(dirs)
 		r.catchPanic(dirs[0], func() {
 			found, unread := datadir.Read(fsys, dirs...)
-			r.Stores, r.Unread = append(found, r.Stores...), append(r.Unread, unread...)
+			r.Stores, r.Unreadable = append(found, r.Stores...), append(r.Unreadable, unread...)
 		})
 	}
 	for _, s := range r.Stores {
@@ -101,7 +101,7 @@ type reader struct {
 func (r *reader) catchPanic(name string, read func()) {
 	defer func() {
 		if crash := recover(); crash != nil {
-			r.Unread = append(r.Unread, stores.Problem{Source: name, Reason: fmt.Sprintf("reading crashed: %v", crash)})
+			r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Reason: fmt.Sprintf("reading crashed: %v", crash)})
 		}
 	}()
 	read()
@@ -139,17 +139,17 @@ func isDynamoDBExport(head []byte) bool {
 func (r *reader) readFile(name string) {
 	f, size, err := stores.Open(r.fsys, name)
 	if err != nil { // the next reader of the file reports the error
-		r.Others = append(r.Others, name)
+		r.OtherFiles = append(r.OtherFiles, name)
 		return
 	}
 	defer f.Close()
 	var store *stores.Store
-	head, _ := io.ReadAll(io.LimitReader(f, HeadSize)) // a read error recurs when the rest is read
+	head, _ := io.ReadAll(io.LimitReader(f, SniffSize)) // a read error recurs when the rest is read
 	whole := io.MultiReader(bytes.NewReader(head), f)
 	switch encoding := objectstore.DetectEncoding(name, head, size); {
 	case etcd.IsDatabase(head):
-		var database stores.File
-		if database, size, err = stores.OpenAt(r.fsys, name); err == nil {
+		var database stores.RandomAccessFile
+		if database, size, err = stores.OpenRandomAccess(r.fsys, name); err == nil {
 			defer database.Close()
 			store, err = etcd.ReadDatabase(name, database, size)
 		}
@@ -160,10 +160,10 @@ func (r *reader) readFile(name string) {
 	case encoding != objectstore.UnknownEncoding:
 		r.readObject(name, encoding, whole, size)
 	default:
-		r.Others = append(r.Others, name)
+		r.OtherFiles = append(r.OtherFiles, name)
 	}
 	if err != nil {
-		r.Unread = append(r.Unread, stores.Problem{Source: name, Reason: err.Error()})
+		r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Reason: err.Error()})
 	} else if store != nil {
 		r.Stores = append(r.Stores, store)
 	}
@@ -183,7 +183,7 @@ func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.
 	s := r.Stores[i]
 	if !slices.Contains(r.encodings[s], encoding) {
 		r.encodings[s] = append(r.encodings[s], encoding)
-		s.Format = wording.Joined(r.encodings[s], " and ")
+		s.Format = wording.Join(r.encodings[s], " and ")
 	}
 	s.Size += size
 	value, err := objectstore.Read(encoding, body)

@@ -75,7 +75,7 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 	} {
 		for _, fsys := range []fs.FS{c.files, sequentialFS{c.files}} {
 			found := Read(fsys, sortedNames(c.files)...)
-			if len(found.Stores) != 1 || len(found.Unread)+len(found.Others) > 0 {
+			if len(found.Stores) != 1 || len(found.Unreadable)+len(found.OtherFiles) > 0 {
 				t.Fatalf("%s: %+v", name, found)
 			}
 			s := found.Stores[0]
@@ -85,7 +85,7 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 			var keys []string
 			for _, v := range s.Values {
 				keys = append(keys, v.Key)
-				got, err := valuejson.New(v.Key, v.Payload)
+				got, err := valuejson.Render(v.Key, v.Payload)
 				want, _ := os.ReadFile(path.Join(c.captured, v.Key+".json"))
 				if err != nil || string(got.Text) != string(want) {
 					t.Errorf("%s: %s, %v", name, v.Key, err)
@@ -118,17 +118,17 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 	if text := strings.Join(got, ", "); text != "replicated metadata server: data/n1/replicated-metadata-server 4, log-server store: data/n1/log-store 0, object store: raw 1" {
 		t.Error(text)
 	}
-	if want := append([]string{"lsn_1/000012.sst", "lsn_1/metadata.json"}, append(others, "notes/LOG")...); !slices.Equal(found.Others, want) {
-		t.Errorf("others %v", found.Others)
+	if want := append([]string{"lsn_1/000012.sst", "lsn_1/metadata.json"}, append(others, "notes/LOG")...); !slices.Equal(found.OtherFiles, want) {
+		t.Errorf("others %v", found.OtherFiles)
 	}
-	if len(found.Unread) != 1 || found.Unread[0].Source != "dynamo.json" {
-		t.Error(found.Unread)
+	if len(found.Unreadable) != 1 || found.Unreadable[0].Source != "dynamo.json" {
+		t.Error(found.Unreadable)
 	}
 	if value := found.Stores[2].Values[0]; value.File != "raw/value.bin" {
 		t.Errorf("%q", value.File)
 	}
 	for name, file := range files {
-		if head := file.Data[:min(len(file.Data), HeadSize)]; !IsStore(name, head, int64(len(file.Data))) != (slices.Contains(found.Others, name) && !strings.HasPrefix(name, "lsn_1/0") && name != "notes/LOG") {
+		if head := file.Data[:min(len(file.Data), SniffSize)]; !IsStoreCandidate(name, head, int64(len(file.Data))) != (slices.Contains(found.OtherFiles, name) && !strings.HasPrefix(name, "lsn_1/0") && name != "notes/LOG") {
 			t.Errorf("IsStore is wrong about %s", name)
 		}
 	}
@@ -146,7 +146,7 @@ func TestRead_CorruptValues(t *testing.T) {
 		"pp_epoch_0":      {Data: []byte("e\xa2\x67version\x62V9\x65value\x80")},
 	}, "nodes_config", "pp_epoch_0", "schema_registry")
 	s := found.Stores[0]
-	partial, err := valuejson.New("nodes_config", s.Values[0].Payload)
+	partial, err := valuejson.Render("nodes_config", s.Values[0].Payload)
 	if err != nil || !strings.HasPrefix(string(partial.Text), "{\n  \"version\": 8") || len(found.Stores) != 2 {
 		t.Errorf("%v %+v", err, found)
 	}
@@ -168,7 +168,7 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		found := Read(fstest.MapFS{name: {Data: text}}, name)
-		if len(found.Stores)+len(found.Unread)+len(found.Others) == 0 {
+		if len(found.Stores)+len(found.Unreadable)+len(found.OtherFiles) == 0 {
 			t.Error("the file is missing from the result")
 		}
 	})

@@ -39,7 +39,7 @@ func readSingleStore(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
 // the version in the payload.
 func renderValue(t testing.TB, v stores.Value) string {
 	t.Helper()
-	value, err := valuejson.New(v.Key, v.Payload)
+	value, err := valuejson.Render(v.Key, v.Payload)
 	if err != nil {
 		t.Fatalf("%s: %v", v.Key, err)
 	}
@@ -79,18 +79,18 @@ func TestRead_KilledMetadataServer(t *testing.T) {
 			t.Errorf("%s differs:\n%s", v.Key, renderValue(t, v))
 		}
 	}
-	if s.Older != 39 || len(s.Problems) != 0 {
-		t.Errorf("%d older values, problems %v", s.Older, s.Problems)
+	if s.SupersededCount != 39 || len(s.Problems) != 0 {
+		t.Errorf("%d older values, problems %v", s.SupersededCount, s.Problems)
 	}
 	if s.Kind != stores.MetadataServer || s.Name != "raft-crash" || s.Format != "RocksDB, format version 6" || s.Size != 20685 {
 		t.Errorf("%v %s %s %d", s.Kind, s.Name, s.Format, s.Size)
 	}
 	m := s.Raft.Members[0]
-	if m.NodeName != "node-a" || m.NodeID != 1 || m.Commit != 1 ||
-		m.Snapshot != (stores.Position{Index: 1, Term: 1}) || m.Last != (stores.Position{Index: 52, Term: 5}) {
+	if m.NodeName != "node-a" || m.NodeID != 1 || m.CommitIndex != 1 ||
+		m.Snapshot != (stores.EntryID{Index: 1, Term: 1}) || m.LastEntry != (stores.EntryID{Index: 52, Term: 5}) {
 		t.Errorf("%+v", m)
 	}
-	if s.Raft.Committed != 52 || !s.Raft.Settled { // a single voter is its own majority
+	if s.Raft.CommitIndex != 52 || !s.Raft.CommitIndexExact { // a single voter is its own majority
 		t.Errorf("%+v", s.Raft)
 	}
 }
@@ -112,12 +112,13 @@ func TestRead_ThreeMembers(t *testing.T) {
 		t.Error(s.Problems)
 	}
 	r := s.Raft
-	if r.Used != 0 || r.Committed != 92 || !r.Settled || len(r.Conflicts) != 0 {
+	if r.SourceMember != 0 || r.CommitIndex != 92 || !r.CommitIndexExact || len(r.Conflicts) != 0 {
 		t.Errorf("%+v", r)
 	}
 	var lasts []string
 	for _, m := range r.Members {
-		lasts = append(lasts, fmt.Sprintf("%s N%d %d@%d of %v", path.Dir(m.Directory), m.NodeID, m.Last.Index, m.Last.Term, m.Voters))
+		lasts = append(lasts, fmt.Sprintf("%s N%d %d@%d of %v", path.Dir(m.Directory), m.NodeID, m.LastEntry.Index,
+			m.LastEntry.Term, m.Voters))
 	}
 	if got := strings.Join(lasts, ", "); got != "n1 N1 93@8 of [1 2 3], n2 N2 92@8 of [1 2 3], n3 N3 19@2 of [1 2 3]" {
 		t.Error(got)
@@ -130,7 +131,7 @@ func TestRead_ThreeMembers(t *testing.T) {
 		"n3":    "n3 19 true",
 	} {
 		s := read(strings.Fields(dirs)...)
-		if got := fmt.Sprintf("%s %d %t", path.Dir(s.Name), s.Raft.Committed, s.Raft.Settled); got != want {
+		if got := fmt.Sprintf("%s %d %t", path.Dir(s.Name), s.Raft.CommitIndex, s.Raft.CommitIndexExact); got != want {
 			t.Errorf("%s: got %s, want %s", dirs, got, want)
 		}
 	}
@@ -192,12 +193,12 @@ func TestRead_TornWAL(t *testing.T) {
 		files[name] = &fstest.MapFile{Data: whole[:cut]}
 		s := readSingleStore(t, files, "m")
 		m := s.Raft.Members[0]
-		if m.Last.Index < last || m.Last.Index < 40 || m.Last.Index > 52 {
-			t.Errorf("cut at %d: the last entry is %d after %d", cut, m.Last.Index, last)
+		if m.LastEntry.Index < last || m.LastEntry.Index < 40 || m.LastEntry.Index > 52 {
+			t.Errorf("cut at %d: the last entry is %d after %d", cut, m.LastEntry.Index, last)
 		}
-		last = m.Last.Index
-		if m.Torn == nil && cut > 0 || m.Torn != nil && (m.Torn.Source != name || m.Torn.Offset > int64(cut)) {
-			t.Errorf("cut at %d: torn at %+v", cut, m.Torn)
+		last = m.LastEntry.Index
+		if m.TornWrite == nil && cut > 0 || m.TornWrite != nil && (m.TornWrite.Source != name || m.TornWrite.Offset > int64(cut)) {
+			t.Errorf("cut at %d: torn at %+v", cut, m.TornWrite)
 		}
 	}
 }
@@ -219,7 +220,7 @@ func concatFields(parts ...[]byte) []byte { return slices.Concat(parts...) }
 func dummyPayload(version uint64) []byte { return []byte{2, byte(version)} }
 
 func versionedDummyValue(version uint64) []byte {
-	return testrocksdb.Versioned(version, dummyPayload(version))
+	return testrocksdb.VersionedValue(version, dummyPayload(version))
 }
 
 // encodeWrite encodes a put of key, or a delete if version is 0. expected is the precondition: the
@@ -229,25 +230,25 @@ func encodeWrite(key string, version uint64, expected int) []byte {
 }
 
 func TestRead_SkipsWritesWithFailedPrecondition(t *testing.T) {
-	l := new(serverBuilder).Start(1, 1, 1, 0, 1).
-		Entry(2, nil).
-		Entry(2, encodeWrite("bifrost_config", 1, -1)). // index 3
-		Entry(2, encodeWrite("bifrost_config", 9, -1)). // fails: the key exists
-		Entry(2, encodeWrite("bifrost_config", 2, 1)).  // index 5
-		Entry(2, encodeWrite("bifrost_config", 7, 1)).  // fails: the version is now 2
-		Entry(2, encodeWrite("pp_epoch_0", 4, 0)).      // index 7
-		Entry(2, encodeWrite("pp_epoch_1", 4, 3)).      // fails: the key does not exist
-		Entry(2, encodeWrite("pp_epoch_0", 0, 4)).      // index 9: delete
-		Entry(2, encodeWrite("pp_epoch_0", 1, -1)).     // index 10
-		Entry(2, encodeWrite("nodes_config", 2, 1))     // index 11
+	l := new(serverBuilder).Bootstrap(1, 1, 1, 0, 1).
+		AppendEntry(2, nil).
+		AppendEntry(2, encodeWrite("bifrost_config", 1, -1)). // index 3
+		AppendEntry(2, encodeWrite("bifrost_config", 9, -1)). // fails: the key exists
+		AppendEntry(2, encodeWrite("bifrost_config", 2, 1)).  // index 5
+		AppendEntry(2, encodeWrite("bifrost_config", 7, 1)).  // fails: the version is now 2
+		AppendEntry(2, encodeWrite("pp_epoch_0", 4, 0)).      // index 7
+		AppendEntry(2, encodeWrite("pp_epoch_1", 4, 3)).      // fails: the key does not exist
+		AppendEntry(2, encodeWrite("pp_epoch_0", 0, 4)).      // index 9: delete
+		AppendEntry(2, encodeWrite("pp_epoch_0", 1, -1)).     // index 10
+		AppendEntry(2, encodeWrite("nodes_config", 2, 1))     // index 11
 	s := readSingleStore(t, l.Files("m"), "m")
 	if got := summarizeValues(s.Values); got != "bifrost_config v2 @5, nodes_config v2 @11, pp_epoch_0 v1 @10" {
 		t.Errorf("values: %s", got)
 	}
-	if got := summarizeValues(s.Deleted); s.Older != 3 || got != "pp_epoch_0 v0 @9 deleted" {
-		t.Errorf("%d older values, deleted: %s", s.Older, got)
+	if got := summarizeValues(s.Deleted); s.SupersededCount != 3 || got != "pp_epoch_0 v0 @9 deleted" {
+		t.Errorf("%d older values, deleted: %s", s.SupersededCount, got)
 	}
-	if s.Raft.Committed != 11 || len(s.Problems) > 0 {
+	if s.Raft.CommitIndex != 11 || len(s.Problems) > 0 {
 		t.Errorf("%+v, %v", s.Raft, s.Problems)
 	}
 }
@@ -255,9 +256,9 @@ func TestRead_SkipsWritesWithFailedPrecondition(t *testing.T) {
 // Entries after a gap in the Raft log are not applied. A malformed write in a readable entry is
 // reported and skipped.
 func TestRead_StopsReplayAtLogGap(t *testing.T) {
-	l := new(serverBuilder).Start(1, 1, 1, 0, 1).Entry(2, encodeWrite("a", 1, 0))
-	l.Entries++ // leave a gap at index 3
-	l.Entry(2, encodeWrite("a", 2, 0)).Entry(2, encodeWrite("a", 3, 0))
+	l := new(serverBuilder).Bootstrap(1, 1, 1, 0, 1).AppendEntry(2, encodeWrite("a", 1, 0))
+	l.LastIndex++ // leave a gap at index 3
+	l.AppendEntry(2, encodeWrite("a", 2, 0)).AppendEntry(2, encodeWrite("a", 3, 0))
 	s := readSingleStore(t, l.Files("m"), "m")
 	if got := summarizeValues(s.Values); got != "a v1 @2, nodes_config v1 @1" {
 		t.Errorf("values: %s", got)
@@ -278,7 +279,8 @@ func TestRead_StopsReplayAtLogGap(t *testing.T) {
 		"missing precondition": concatFields(varintField(2, writePut), bytesField(3, []byte("a")),
 			bytesField(7, versionedDummyValue(1))),
 	} {
-		s := readSingleStore(t, new(serverBuilder).Start(1, 1, 1, 0, 1).Entry(1, data).Entry(1, encodeWrite("b", 1, 0)).Files("m"), "m")
+		s := readSingleStore(t, new(serverBuilder).Bootstrap(1, 1, 1, 0, 1).AppendEntry(1, data).AppendEntry(1,
+			encodeWrite("b", 1, 0)).Files("m"), "m")
 		if got := summarizeValues(s.Values); got != "b v1 @3, nodes_config v1 @1" || len(s.Problems) != 1 {
 			t.Errorf("%s: %s, %v", name, got, s.Problems)
 		}
@@ -287,7 +289,7 @@ func TestRead_StopsReplayAtLogGap(t *testing.T) {
 
 func TestRead_CommitIndexAndConflicts(t *testing.T) {
 	member := func(node uint64, commit uint64) *serverBuilder {
-		return new(serverBuilder).Start(node, 1, 1, commit, 1, 2, 3).Entry(2, encodeWrite("a", 1, 0)).Entry(2, encodeWrite("a", 2, 0))
+		return new(serverBuilder).Bootstrap(node, 1, 1, commit, 1, 2, 3).AppendEntry(2, encodeWrite("a", 1, 0)).AppendEntry(2, encodeWrite("a", 2, 0))
 	}
 	for _, test := range []struct {
 		name    string
@@ -298,30 +300,33 @@ func TestRead_CommitIndexAndConflicts(t *testing.T) {
 		{"two of three members have all entries", []*serverBuilder{member(1, 1), member(2, 1)}, "m1: committed 3 of 3, settled"},
 		{"single member", []*serverBuilder{member(1, 1)}, "m1: committed 1 of 3"},
 		{"single member with current commit index", []*serverBuilder{member(1, 3)}, "m1: committed 3 of 3, settled"},
-		{"one member is ahead", []*serverBuilder{member(1, 1), member(2, 1), member(3, 1).Entry(2, nil)}, "m3: committed 3 of 4, settled"},
-		{"one member is ahead and one is missing", []*serverBuilder{member(1, 1), member(3, 1).Entry(2, nil)}, "m2: committed 3 of 4"},
+		{"one member is ahead", []*serverBuilder{member(1, 1), member(2, 1), member(3, 1).AppendEntry(2, nil)},
+			"m3: committed 3 of 4, settled"},
+		{"one member is ahead and one is missing", []*serverBuilder{member(1, 1), member(3, 1).AppendEntry(2, nil)},
+			"m2: committed 3 of 4"},
 		{
 			"a tail that was overwritten",
-			[]*serverBuilder{member(1, 2).Entry(2, encodeWrite("a", 3, 0)).Entry(2, nil), member(2, 2).Entry(3, nil),
-				member(3, 2).Entry(3, nil)},
+			[]*serverBuilder{member(1, 2).AppendEntry(2, encodeWrite("a", 3, 0)).AppendEntry(2, nil), member(2, 2).AppendEntry(3, nil),
+				member(3, 2).AppendEntry(3, nil)},
 			"m2: committed 4 of 4, settled, m1 differs at 4 (terms 3 and 2)",
 		},
 		{
 			"two clusters",
-			[]*serverBuilder{member(1, 3), new(serverBuilder).Start(2, 1, 1, 3, 1, 2, 3).Entry(2, encodeWrite("b", 1, 0)).Entry(2, nil)},
+			[]*serverBuilder{member(1, 3),
+				new(serverBuilder).Bootstrap(2, 1, 1, 3, 1, 2, 3).AppendEntry(2, encodeWrite("b", 1, 0)).AppendEntry(2, nil)},
 			"m1: committed 3 of 3, settled, m2 differs at 2 (terms 2 and 2) though agreed",
 		},
 		{
 			"different state after the same entries",
 			[]*serverBuilder{member(1, 3), func() *serverBuilder {
 				l := member(2, 3)
-				l.Snapshot(1, 1, "x", 1, dummyPayload(1))
+				l.SetSnapshot(1, 1, "x", 1, dummyPayload(1))
 				return l
 			}()},
 			"m1: committed 3 of 3, settled, m2 differs at 1 (terms 1 and 1) though agreed",
 		},
 		{"a member that has only a later snapshot",
-			[]*serverBuilder{member(1, 1), new(serverBuilder).Start(2, 9, 2, 9, 1, 2, 3)}, "m2: committed 9 of 9, settled"},
+			[]*serverBuilder{member(1, 1), new(serverBuilder).Bootstrap(2, 9, 2, 9, 1, 2, 3)}, "m2: committed 9 of 9, settled"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			files := fstest.MapFS{}
@@ -332,13 +337,13 @@ func TestRead_CommitIndexAndConflicts(t *testing.T) {
 			}
 			s := readSingleStore(t, files, dirs...)
 			r := s.Raft
-			got := fmt.Sprintf("%s: committed %d of %d", s.Name, r.Committed, r.Members[r.Used].Last.Index)
-			if r.Settled {
+			got := fmt.Sprintf("%s: committed %d of %d", s.Name, r.CommitIndex, r.Members[r.SourceMember].LastEntry.Index)
+			if r.CommitIndexExact {
 				got += ", settled"
 			}
 			for _, c := range r.Conflicts {
 				got += fmt.Sprintf(", %s differs at %d (terms %d and %d)", r.Members[c.Member].Directory, c.Index, c.Terms[0], c.Terms[1])
-				if c.Agreed {
+				if c.SafetyViolation {
 					got += " though agreed"
 				}
 			}
@@ -372,9 +377,9 @@ func TestRead_WALWithoutManifest(t *testing.T) {
 // most members is chosen.
 func TestRead_MemberOfAnotherCluster(t *testing.T) {
 	memberOf := func(cluster string, node, index uint64) *serverBuilder {
-		l := new(serverBuilder).Start(node, index, index, index, 1, 2, 3)
-		l.Snapshot(index, index, "nodes_config", index, fmt.Appendf(nil, "\x05{\"version\":%d,%s}", index, cluster))
-		return l.Entry(index, encodeWrite("a", 1, 0))
+		l := new(serverBuilder).Bootstrap(node, index, index, index, 1, 2, 3)
+		l.SetSnapshot(index, index, "nodes_config", index, fmt.Appendf(nil, "\x05{\"version\":%d,%s}", index, cluster))
+		return l.AppendEntry(index, encodeWrite("a", 1, 0))
 	}
 	const c, d, renamed, old = `"cluster_fingerprint":9,"cluster_name":"c"`, `"cluster_fingerprint":8,"cluster_name":"c"`, `"cluster_fingerprint":9,"cluster_name":"x"`, `"cluster_name":"old"`
 	for name, test := range map[string]struct {
@@ -397,11 +402,11 @@ func TestRead_MemberOfAnotherCluster(t *testing.T) {
 			maps.Copy(files, m.Files(dirs[i]))
 		}
 		r := readSingleStore(t, files, dirs...).Raft
-		used := r.Members[r.Used]
-		got := fmt.Sprintf("%s of %s %d, agreed on %d", used.Directory, used.Cluster, used.Fingerprint, r.Committed)
+		used := r.Members[r.SourceMember]
+		got := fmt.Sprintf("%s of %s %d, agreed on %d", used.Directory, used.ClusterName, used.Fingerprint, r.CommitIndex)
 		for _, c := range r.Conflicts {
 			got += fmt.Sprintf(", %s is foreign", r.Members[c.Member].Directory)
-			if !c.Foreign {
+			if !c.OtherCluster {
 				got += " and is not"
 			}
 		}
@@ -479,7 +484,7 @@ func TestRead_UsesHighestTrimPoint(t *testing.T) {
 	put := func(family uint32, op byte, key, value string) testrocksdb.Write {
 		return testrocksdb.Write{Family: family, Op: op, Key: key, Value: value}
 	}
-	log := testrocksdb.Log{}.Encode(testrocksdb.Batch(1,
+	log := testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(1,
 		put(2, testrocksdb.Put, key('t', 1), offset(5)), put(2, testrocksdb.Merge, key('t', 1), offset(9)), put(2,
 			testrocksdb.Merge, key('t', 1), offset(7)),
 		put(2, testrocksdb.Merge, key('t', 2), offset(3)),
@@ -513,7 +518,7 @@ func TestRead_ClassifiesDirectories(t *testing.T) {
 		testrocksdb.Family{ID: 1, Name: "data-0"}) {
 		files[name] = file
 	}
-	newer := testrocksdb.Table{Format: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.Version{{Key: "k"}}, nil)
+	newer := testrocksdb.Table{Format: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.KeyVersion{{Key: "k"}}, nil)
 	for name, file := range testrocksdb.Database("c/other", map[uint64][]byte{4: nil}, map[uint64][]byte{20: newer},
 		testrocksdb.Family{}, testrocksdb.Family{ID: 1, Name: "data", Tables: []uint64{20}}) {
 		files[name] = file

@@ -31,7 +31,7 @@ func openDBDir(fsys fs.FS, name string) (dbDir, error) {
 // describeFormat returns the text for stores.Store.Format.
 func (d dbDir) describeFormat() string {
 	if versions := d.db.FormatVersions(); len(versions) > 0 {
-		return "RocksDB, format version " + wording.Joined(versions, " and ")
+		return "RocksDB, format version " + wording.Join(versions, " and ")
 	}
 	return "RocksDB"
 }

@@ -37,9 +37,9 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	runtime.ReadMemStats(&before)
 	found, _ := Read(files, "m")
 	runtime.ReadMemStats(&after)
-	_, _ = Partitions(files, "m")
-	_, _ = Snapshot(files, "m", 0)
-	_, _ = Records(files, "m", map[cluster.LogletID]uint64{0: 1, 1<<32 | 3: 2})
+	_, _ = ReadPartitions(files, "m")
+	_, _ = ReadPartitionSnapshot(files, "m", 0)
+	_, _ = ReadRecords(files, "m", map[cluster.LogletID]uint64{0: 1, 1<<32 | 3: 2})
 	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<10; got > limit {
 		t.Errorf("%d bytes allocated for %d", got, size)
 	}
@@ -49,7 +49,7 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 				t.Errorf("a value of %d bytes out of %d", len(v.Payload), size)
 			}
 		}
-		if r := s.Raft; r != nil && (r.Used >= len(r.Members) || r.Committed > r.Members[r.Used].Last.Index) {
+		if r := s.Raft; r != nil && (r.SourceMember >= len(r.Members) || r.CommitIndex > r.Members[r.SourceMember].LastEntry.Index) {
 			t.Errorf("%+v", r)
 		}
 	}
@@ -64,9 +64,9 @@ func FuzzRaft(f *testing.F) {
 		f.Add(key, append([]byte{}, value...), entries[i], entries[i+1])
 		i += 5
 	})
-	f.Add("snapshot", []byte(new(serverBuilder).Start(1, 1, 1, 1, 1).Writes[3].Value), encodeWrite("a", 1, 0), encodeWrite("a", 0, 1))
+	f.Add("snapshot", []byte(new(serverBuilder).Bootstrap(1, 1, 1, 1, 1).Writes[3].Value), encodeWrite("a", 1, 0), encodeWrite("a", 0, 1))
 	f.Fuzz(func(t *testing.T, key string, value, first, second []byte) {
-		l := new(serverBuilder).Start(1, 1, 1, 0, 1)
+		l := new(serverBuilder).Bootstrap(1, 1, 1, 0, 1)
 		l.Put(2, key, value)
 		l.Put(1, entryKey(2), first)
 		l.Put(1, entryKey(3), second)
@@ -87,7 +87,7 @@ func FuzzLogServer(f *testing.F) {
 			{Family: 2, Op: testrocksdb.Put, Key: string(key) + "x", Value: string(value)},
 			{Family: 1, Op: testrocksdb.Put, Key: string(value), Value: string(key)},
 		}
-		log := testrocksdb.Log{}.Encode(testrocksdb.Batch(1, writes...))
+		log := testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(1, writes...))
 		families := []testrocksdb.Family{{}, {ID: 1, Name: "data"}, {ID: 2, Name: "metadata"}}
 		files := testrocksdb.Database("m", map[uint64][]byte{4: log}, nil, families...)
 		checkBoundedRead(t, files, 1<<10+2*len(key)+3*len(value))

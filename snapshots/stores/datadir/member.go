@@ -70,7 +70,7 @@ func readReplica(dir dbDir) *replica {
 	for entry := range dir.db.Scan("metadata") {
 		m.loadRaftMetadata(string(entry.Key), entry.Value)
 	}
-	m.Last = m.Snapshot
+	m.LastEntry = m.Snapshot
 	m.digests = append(m.digests, entryDigest{term: m.Snapshot.Term, stateHash: m.stateHash, compacted: true})
 	unapplied := 0
 	for entry := range dir.db.Scan("data") {
@@ -81,7 +81,7 @@ func readReplica(dir dbDir) *replica {
 		if index <= m.Snapshot.Index { // included in the snapshot
 			continue
 		}
-		if unapplied > 0 || index != m.Last.Index+1 {
+		if unapplied > 0 || index != m.LastEntry.Index+1 {
 			unapplied++
 		} else if err := m.applyEntry(index, entry.Value); err != nil {
 			m.addProblem("", err.Error())
@@ -89,12 +89,12 @@ func readReplica(dir dbDir) *replica {
 		}
 	}
 	if unapplied > 0 {
-		m.addProblem("", fmt.Sprintf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.Last.Index+1, unapplied))
+		m.addProblem("", fmt.Sprintf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.LastEntry.Index+1, unapplied))
 	}
-	m.Cluster, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
+	m.ClusterName, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
 	m.store.Problems = slices.Concat(dir.db.Problems(), m.store.Problems)
-	if i := slices.IndexFunc(m.store.Problems, func(p stores.Problem) bool { return p.Torn }); i >= 0 {
-		m.Torn = &m.store.Problems[i]
+	if i := slices.IndexFunc(m.store.Problems, func(p stores.Problem) bool { return p.TornWrite }); i >= 0 {
+		m.TornWrite = &m.store.Problems[i]
 	}
 	return m
 }
@@ -108,7 +108,7 @@ func (m *replica) loadRaftMetadata(key string, value []byte) {
 		err = m.restoreSnapshot(value)
 	case raftHardStateKey:
 		state := wire.Protobuf(value)
-		m.Commit, err = state.Number(3), state.Err()
+		m.CommitIndex, err = state.Number(3), state.Err()
 	case raftConfStateKey:
 		state := wire.Protobuf(value)
 		m.Voters, err = state.Numbers(1), state.Err()
@@ -129,7 +129,7 @@ func (m *replica) restoreSnapshot(b []byte) error {
 	if m.Voters == nil { // conf-state is newer than the snapshot, so it takes precedence
 		m.Voters = metadata.Message(1).Numbers(1)
 	}
-	m.Snapshot = stores.Position{Index: metadata.Number(2), Term: metadata.Number(3)}
+	m.Snapshot = stores.EntryID{Index: metadata.Number(2), Term: metadata.Number(3)}
 	for _, entry := range data.Messages(2) {
 		v := decodeVersionedValue(entry.Message(2))
 		v.Key, v.Revision = string(entry.Bytes(1)), m.Snapshot.Index
@@ -165,7 +165,7 @@ func (m *replica) applyEntry(index uint64, b []byte) error {
 	case kind == entryNormal && len(entry.Bytes(4)) > 0:
 		m.applyWrite(index, entry.Bytes(4))
 	}
-	m.Last = stores.Position{Index: index, Term: term}
+	m.LastEntry = stores.EntryID{Index: index, Term: term}
 	m.digests = append(m.digests, entryDigest{term: term, entryHash: xxh3.Hash(b), stateHash: m.stateHash})
 	return nil
 }
@@ -218,7 +218,7 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 // put sets the current value of v.Key, or deletes the key if v.Payload is nil.
 func (m *replica) put(v stores.Value) {
 	old := m.values[v.Key]
-	m.store.Replace(old, v)
+	m.store.RecordWrite(old, v)
 	m.stateHash ^= hashKeyVersion(old) ^ hashKeyVersion(v)
 	m.values[v.Key] = v
 	if v.Payload == nil {
@@ -239,7 +239,7 @@ func hashKeyVersion(v stores.Value) uint64 {
 // parseClusterIdentity returns the cluster name and fingerprint in a nodes_config payload, or zero
 // values if they are absent or unreadable.
 func parseClusterIdentity(payload []byte) (name string, fingerprint uint64) {
-	value, err := valuejson.New("nodes_config", payload)
+	value, err := valuejson.Render("nodes_config", payload)
 	if err != nil {
 		return "", 0
 	}

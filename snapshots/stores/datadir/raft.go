@@ -19,11 +19,11 @@ func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.S
 	for i, dir := range dirs {
 		replicas[i] = readReplica(dir)
 	}
-	r := &stores.Raft{Used: chooseSourceReplica(replicas, recordCounts)}
-	source := replicas[r.Used]
+	r := &stores.RaftState{SourceMember: chooseSourceReplica(replicas, recordCounts)}
+	source := replicas[r.SourceMember]
 	store := &stores.Store{
-		Kind: stores.MetadataServer, Name: source.Directory, Format: dirs[r.Used].describeFormat(), Raft: r,
-		Older: source.store.Older, History: source.store.History, Deleted: source.store.Deleted,
+		Kind: stores.MetadataServer, Name: source.Directory, Format: dirs[r.SourceMember].describeFormat(), Raft: r,
+		SupersededCount: source.store.SupersededCount, History: source.store.History, Deleted: source.store.Deleted,
 	}
 	for _, m := range replicas {
 		r.Members = append(r.Members, m.Member)
@@ -36,9 +36,9 @@ func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.S
 	computeCommitIndex(r, source, slices.DeleteFunc(slices.Clone(replicas), source.isFromOtherCluster))
 	for i, other := range replicas {
 		switch c, differ := findConflict(source, other); {
-		case i == r.Used:
+		case i == r.SourceMember:
 		case source.isFromOtherCluster(other):
-			r.Conflicts = append(r.Conflicts, stores.Conflict{Member: i, Foreign: true})
+			r.Conflicts = append(r.Conflicts, stores.Conflict{Member: i, OtherCluster: true})
 		case differ:
 			c.Member = i
 			r.Conflicts = append(r.Conflicts, c)
@@ -72,7 +72,7 @@ func chooseSourceReplica(replicas []*replica, recordCounts map[string]uint64) (s
 		candidate, best := scoreOf(m), scoreOf(replicas[source])
 		if cmp.Or(cmp.Compare(min(candidate.services, 1), min(best.services, 1)),
 			cmp.Compare(candidate.records, best.records), cmp.Compare(candidate.servers, best.servers),
-			m.Last.Compare(replicas[source].Last)) > 0 {
+			m.LastEntry.Compare(replicas[source].LastEntry)) > 0 {
 			source = i
 		}
 	}
@@ -85,23 +85,23 @@ func (m *replica) isFromOtherCluster(other *replica) bool {
 	if m.Fingerprint != 0 && other.Fingerprint != 0 {
 		return m.Fingerprint != other.Fingerprint
 	}
-	return m.Cluster != "" && other.Cluster != "" && m.Cluster != other.Cluster
+	return m.ClusterName != "" && other.ClusterName != "" && m.ClusterName != other.ClusterName
 }
 
 // computeCommitIndex sets r.CommitIndex and r.CommitIndexExact for the log of source. replicas are
 // the members of the same cluster, including source.
-func computeCommitIndex(r *stores.Raft, source *replica, replicas []*replica) {
+func computeCommitIndex(r *stores.RaftState, source *replica, replicas []*replica) {
 	for _, m := range replicas {
 		// An entry that any member knows to be committed is in the source's log, unless the logs
 		// conflict.
-		r.Committed = max(r.Committed, m.Snapshot.Index, min(m.Commit, m.Last.Index))
+		r.CommitIndex = max(r.CommitIndex, m.Snapshot.Index, min(m.CommitIndex, m.LastEntry.Index))
 	}
 	voters := source.Voters
 	majority := cluster.Majority(len(voters))
 	known := voterReplicas(replicas, voters)
-	r.Committed = min(r.Committed, source.Last.Index)
-	r.Settled = len(voters) > 0
-	for index := source.Last.Index; index > r.Committed && len(voters) > 0; index-- {
+	r.CommitIndex = min(r.CommitIndex, source.LastEntry.Index)
+	r.CommitIndexExact = len(voters) > 0
+	for index := source.LastEntry.Index; index > r.CommitIndex && len(voters) > 0; index-- {
 		replicated := 0
 		for _, m := range known {
 			if m.hasEntry(source, index) {
@@ -110,10 +110,10 @@ func computeCommitIndex(r *stores.Raft, source *replica, replicas []*replica) {
 		}
 		switch {
 		case replicated >= majority: // all earlier entries are then committed too
-			r.Committed = index
+			r.CommitIndex = index
 			return
 		case replicated+len(voters)-len(known) >= majority:
-			r.Settled = false // the voters that were not read could complete a majority
+			r.CommitIndexExact = false // the voters that were not read could complete a majority
 		}
 	}
 }
@@ -126,7 +126,7 @@ func voterReplicas(replicas []*replica, voters []uint64) []*replica {
 	for _, m := range replicas {
 		if id := uint64(m.NodeID); id == 0 {
 			anonymous = append(anonymous, m)
-		} else if slices.Contains(voters, id) && (byNode[id] == nil || m.Last.Compare(byNode[id].Last) > 0) {
+		} else if slices.Contains(voters, id) && (byNode[id] == nil || m.LastEntry.Compare(byNode[id].LastEntry) > 0) {
 			byNode[id] = m
 		}
 	}
@@ -149,7 +149,7 @@ func (m *replica) hasEntry(source *replica, index uint64) bool {
 // resulting state. differ is false if the logs match wherever they overlap.
 func findConflict(source, other *replica) (c stores.Conflict, differ bool) {
 	from := max(source.Snapshot.Index, other.Snapshot.Index)
-	for index := from; index <= min(source.Last.Index, other.Last.Index); index++ {
+	for index := from; index <= min(source.LastEntry.Index, other.LastEntry.Index); index++ {
 		mine, ok := source.digestAt(index)
 		theirs, known := other.digestAt(index)
 		if !ok || !known {
@@ -163,8 +163,8 @@ func findConflict(source, other *replica) (c stores.Conflict, differ bool) {
 			Index: index, Terms: [2]uint64{mine.term, theirs.term},
 			// In Raft, a term has one leader, which proposes one entry per index, and equal entries
 			// produce equal state on every member.
-			Agreed: mine.term == theirs.term ||
-				index <= max(source.Snapshot.Index, source.Commit) && index <= max(other.Snapshot.Index, other.Commit),
+			SafetyViolation: mine.term == theirs.term ||
+				index <= max(source.Snapshot.Index, source.CommitIndex) && index <= max(other.Snapshot.Index, other.CommitIndex),
 		}, true
 	}
 	return stores.Conflict{}, false

@@ -35,7 +35,7 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 	for _, dir := range byKind[stores.LogServer] {
 		server := readLogServer(dir)
 		servers = append(servers, server)
-		recordCounts[path.Dir(dir.name)] += server.LogServer.Records()
+		recordCounts[path.Dir(dir.name)] += server.LogServer.RecordCount()
 	}
 	if members := byKind[stores.MetadataServer]; len(members) > 0 {
 		found = append(found, readMetadataServers(members, recordCounts))
@@ -43,7 +43,7 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 		for _, conflict := range raft.Conflicts {
 			node := path.Dir(raft.Members[conflict.Member].Directory)
 			servers = slices.DeleteFunc(servers, func(server *stores.Store) bool {
-				return conflict.Foreign && path.Dir(server.Name) == node
+				return conflict.OtherCluster && path.Dir(server.Name) == node
 			})
 		}
 	}

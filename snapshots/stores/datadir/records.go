@@ -20,12 +20,12 @@ import (
 
 // A Record identifies a log record on a log server by its loglet offset. CreatedAtNanos is its
 // creation time in nanoseconds since the Unix epoch; 0 if unknown.
-type Record struct{ Offset, Written uint64 }
+type Record struct{ Offset, CreatedAtNanos uint64 }
 
 // ReadRecords lists the records in the named log-store directory, by loglet and in ascending order
 // of offset. from selects the loglets, and gives the lowest offset to return for each. The result
 // may include trimmed records. If there is an error, the result may be incomplete.
-func Records(fsys fs.FS, name string, from map[cluster.LogletID]uint64) (map[cluster.LogletID][]Record, error) {
+func ReadRecords(fsys fs.FS, name string, from map[cluster.LogletID]uint64) (map[cluster.LogletID][]Record, error) {
 	dir, err := openDBDir(fsys, name)
 	if err != nil {
 		return nil, err
@@ -52,14 +52,14 @@ func Records(fsys fs.FS, name string, from map[cluster.LogletID]uint64) (map[clu
 		}
 	}
 	for id := range records {
-		records[id] = InOrder(records[id])
+		records[id] = SortAndDedupRecords(records[id])
 	}
 	return records, firstReadError(dir.db, "")
 }
 
 // SortAndDedupRecords sorts records by offset in place, and returns them with one record per
 // offset.
-func InOrder(records []Record) []Record {
+func SortAndDedupRecords(records []Record) []Record {
 	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
 	return slices.CompactFunc(records, func(a, b Record) bool { return a.Offset == b.Offset })
 }
@@ -80,7 +80,7 @@ func recordCreationTime(record []byte) uint64 {
 // WAL, and problems whose source is ignoredSource.
 func firstReadError(db *rocksdb.DB, ignoredSource string) error {
 	problems := db.Problems()
-	if i := slices.IndexFunc(problems, func(p stores.Problem) bool { return !p.Torn && p.Source != ignoredSource }); i >= 0 {
+	if i := slices.IndexFunc(problems, func(p stores.Problem) bool { return !p.TornWrite && p.Source != ignoredSource }); i >= 0 {
 		return &problems[i]
 	}
 	return nil
@@ -95,23 +95,23 @@ const (
 )
 
 // A PartitionState holds the state machine variables of one partition store.
-type Partition struct {
+type PartitionState struct {
 	// AppliedLSN is the LSN of the last applied record; 0 if the store was created but never
 	// flushed to disk.
-	Applied cluster.LSN
+	AppliedLSN cluster.LSN
 	// SchemaRegistry and RuleBook are the partition's copies of these metadata values, in the
 	// encoding of the metadata store; nil if absent.
-	Services, Rules []byte
+	SchemaRegistry, RuleBook []byte
 	// Epoch is the latest leader epoch, ReplicaSetVersion the version of the replica set, and
 	// EpochMetadataVersion the version of the metadata document that held both. The partition
 	// rejects older values. All are 0 if the store does not have them.
-	Epoch             cluster.LeaderEpoch
-	Replicas, Version cluster.Version
+	Epoch                                   cluster.LeaderEpoch
+	ReplicaSetVersion, EpochMetadataVersion cluster.Version
 }
 
 // ReadPartitions returns the state of each partition store in the named "db" directory of a node.
 // If there is an error, partitions may be missing from the result or out of date.
-func Partitions(fsys fs.FS, name string) (map[cluster.PartitionID]Partition, error) {
+func ReadPartitions(fsys fs.FS, name string) (map[cluster.PartitionID]PartitionState, error) {
 	db, err := rocksdb.Open(fsys, name)
 	if err != nil {
 		return nil, err
@@ -122,20 +122,20 @@ func Partitions(fsys fs.FS, name string) (map[cluster.PartitionID]Partition, err
 // ReadPartitionSnapshot returns the state of partition id from the snapshot in the named directory.
 // A snapshot consists of SST files only, so a missing manifest or WAL is not an error. An
 // unreadable file, or a snapshot without the partition, is an error.
-func Snapshot(fsys fs.FS, name string, id cluster.PartitionID) (p Partition, err error) {
+func ReadPartitionSnapshot(fsys fs.FS, name string, id cluster.PartitionID) (p PartitionState, err error) {
 	db, err := rocksdb.Open(fsys, name)
 	if err != nil {
 		return p, err
 	}
 	p = readPartitionStates(db)[id]
-	if err = firstReadError(db, path.Clean(name)); err == nil && p.Applied == 0 {
+	if err = firstReadError(db, path.Clean(name)); err == nil && p.AppliedLSN == 0 {
 		err = errors.New("its tables do not have the partition")
 	}
 	return p, err
 }
 
-func readPartitionStates(db *rocksdb.DB) map[cluster.PartitionID]Partition {
-	partitions := make(map[cluster.PartitionID]Partition)
+func readPartitionStates(db *rocksdb.DB) map[cluster.PartitionID]PartitionState {
+	partitions := make(map[cluster.PartitionID]PartitionState)
 	for _, family := range db.ColumnFamilies() {
 		id, err := strconv.ParseUint(strings.TrimPrefix(family, partitionFamilyPrefix), 10, 16)
 		if err != nil || !strings.HasPrefix(family, partitionFamilyPrefix) {
@@ -154,14 +154,14 @@ func readPartitionStates(db *rocksdb.DB) map[cluster.PartitionID]Partition {
 				newest[key], values[key] = entry.Sequence, slices.Clone(entry.Value)
 			}
 		}
-		var p Partition
+		var p PartitionState
 		if applied := values[string(first)]; applied != nil {
-			p.Applied = cluster.LSN(wire.Protobuf(applied[1:]).Number(1))
-			p.Services, p.Rules = values[string(variableKey(varSchemaRegistry))], values[string(variableKey(varRuleBook))]
+			p.AppliedLSN = cluster.LSN(wire.Protobuf(applied[1:]).Number(1))
+			p.SchemaRegistry, p.RuleBook = values[string(variableKey(varSchemaRegistry))], values[string(variableKey(varRuleBook))]
 			if epoch := values[string(variableKey(varLeaderEpoch))]; epoch != nil {
 				leader := wire.Bilrost(epoch[1:]) // unreadable fields stay 0
-				p.Version, p.Epoch = cluster.Version(leader.Number(1)), cluster.LeaderEpoch(leader.Number(3))
-				p.Replicas = cluster.Version(leader.Message(4).Message(1).Number(1))
+				p.EpochMetadataVersion, p.Epoch = cluster.Version(leader.Number(1)), cluster.LeaderEpoch(leader.Number(3))
+				p.ReplicaSetVersion = cluster.Version(leader.Message(4).Message(1).Number(1))
 			}
 		}
 		partitions[cluster.PartitionID(id)] = p

@@ -39,15 +39,15 @@ func exponentialPayload(n int) []byte {
 }
 
 func TestRender_LimitsExponentialOutput(t *testing.T) {
-	v, err := New("nodes_config", exponentialPayload(3))
+	v, err := Render("nodes_config", exponentialPayload(3))
 	if err != nil || v.Err != nil || len(v.Text) < 100 {
 		t.Fatal(v, err)
 	}
-	v, err = New("nodes_config", exponentialPayload(100))
+	v, err = Render("nodes_config", exponentialPayload(100))
 	if err != nil || !errors.Is(v.Err, errOutputTooLarge) {
 		t.Fatal(v, err)
 	}
-	v, err = New("nodes_config", exponentialPayload(maxDepth+10))
+	v, err = Render("nodes_config", exponentialPayload(maxDepth+10))
 	if err != nil || v.Err == nil || len(v.Text) > 2*maxOutputSize(len(exponentialPayload(maxDepth))) {
 		t.Fatal(v, err)
 	}
@@ -74,7 +74,7 @@ func TestRender_BoundsAllocation(t *testing.T) {
 	for name, payload := range payloads {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := New(ruleBookKey, payload)
+		_, err := Render(ruleBookKey, payload)
 		runtime.ReadMemStats(&after)
 		if taken := after.TotalAlloc - before.TotalAlloc; taken > 1<<20 {
 			t.Errorf("%s: %d bytes take %d, %v", name, len(payload), taken, err)
@@ -103,7 +103,7 @@ func TestRender_RejectsInvalidPayloads(t *testing.T) {
 		"bilrost":        {codecBilrost, 4, 1},
 		"bilrost, text":  []byte("\x06nonsense"),
 	} {
-		if v, err := New("nodes_config", payload); err == nil {
+		if v, err := Render("nodes_config", payload); err == nil {
 			t.Errorf("%s: was read: %+v", name, v)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 // CodecCompactSchema is the codec byte of the compact schema registry encoding, introduced in
 // Restate 1.8: a Bilrost message in one Zstandard frame.
-const CodecSchema = 8
+const CodecCompactSchema = 8
 
 // maxSchemaBytes limits the decompressed size of a schema registry. Restate does not send larger
 // documents.

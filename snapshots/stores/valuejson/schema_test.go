@@ -24,11 +24,11 @@ func loadCompactSchema(t testing.TB) []byte {
 func TestRender_RejectsTruncatedCompactSchema(t *testing.T) {
 	payload := loadCompactSchema(t)
 	for n := range payload {
-		if v, err := New("schema_registry", payload[:n]); err == nil {
+		if v, err := Render("schema_registry", payload[:n]); err == nil {
 			t.Errorf("cut off at %d: %s", n, v.Text)
 		}
 	}
-	if _, err := New("schema_registry", append(payload, '\n')); err != nil {
+	if _, err := Render("schema_registry", append(payload, '\n')); err != nil {
 		t.Errorf("trailing newline: %v", err)
 	}
 }
@@ -37,10 +37,10 @@ func TestRender_RejectsTruncatedCompactSchema(t *testing.T) {
 // for it.
 func TestRender_RejectsDecompressionBomb(t *testing.T) {
 	encoder, _ := zstd.NewWriter(nil)
-	bomb := encoder.EncodeAll(bytes.Repeat([]byte{0}, maxSchemaBytes), []byte{CodecSchema})
+	bomb := encoder.EncodeAll(bytes.Repeat([]byte{0}, maxSchemaBytes), []byte{CodecCompactSchema})
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, err := New("schema_registry", bomb)
+	_, err := Render("schema_registry", bomb)
 	runtime.ReadMemStats(&after)
 	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || allocated > 1<<20 {
 		t.Errorf("%v: %d bytes were allocated for %d", err, allocated, len(bomb))
@@ -57,7 +57,7 @@ func FuzzCompactSchema(f *testing.F) {
 	f.Add(message)
 	f.Add([]byte("\x05\x04\x00\x00\x00\x00"))
 	f.Fuzz(func(t *testing.T, message []byte) { // fuzz the Bilrost message, not the compression
-		v, err := New("schema_registry", encoder.EncodeAll(message, []byte{CodecSchema}))
+		v, err := Render("schema_registry", encoder.EncodeAll(message, []byte{CodecCompactSchema}))
 		if err == nil && (!gjson.ValidBytes(v.Text) || len(v.Text) > 100*maxOutputSize(len(message))) {
 			t.Errorf("%d bytes became %d: %.1000s", len(message), len(v.Text), v.Text)
 		}

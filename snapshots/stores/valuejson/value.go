@@ -30,7 +30,7 @@ const ruleBookKey = "rule_book"
 // Render converts the stored payload of a metadata key, a codec byte followed by the encoded data,
 // to JSON. It returns an error only if nothing can be rendered; a partial rendering has Value.Err
 // set.
-func New(key string, payload []byte) (*Value, error) {
+func Render(key string, payload []byte) (*Value, error) {
 	if len(payload) == 0 {
 		return nil, errors.New("the value is empty")
 	}
@@ -40,7 +40,7 @@ func New(key string, payload []byte) (*Value, error) {
 		return renderFlexBuffers(body)
 	case codec == codecJSON:
 		return FromJSON(body)
-	case codec == CodecSchema:
+	case codec == CodecCompactSchema:
 		return renderCompactSchema(body)
 	case codec == codecBilrost && key == ruleBookKey:
 		return renderRuleBook(body)

@@ -36,7 +36,7 @@ func loadEtcdFixtures(t testing.TB) (values, printed map[string][]byte) {
 func TestRender_MatchesRestatectlOutput(t *testing.T) {
 	values, printed := loadEtcdFixtures(t)
 	for key, payload := range values {
-		v, err := New(key, payload)
+		v, err := Render(key, payload)
 		if err != nil {
 			t.Fatalf("%s: %v", key, err)
 		}
@@ -58,12 +58,12 @@ func TestRender_NormalizesJSONPayloads(t *testing.T) {
 			"compact":  gjson.GetBytes(text, "@ugly").Raw,
 			"indented": gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw,
 		} {
-			got, err := New(key, append([]byte{codecJSON}, layout...))
+			got, err := Render(key, append([]byte{codecJSON}, layout...))
 			if err != nil || string(got.Text) != string(text) {
 				t.Errorf("%s, %s: %v\n%s", key, name, err, got.Text)
 			}
 		}
-		v, err := New(key, append([]byte{codecJSON}, text...))
+		v, err := Render(key, append([]byte{codecJSON}, text...))
 		if err != nil || len(v.Text) != len(text) || uint64(v.Version) != gjson.GetBytes(text, "version").Uint() {
 			t.Errorf("%s in JSON: %v, %v", key, v, err)
 		}
@@ -75,7 +75,7 @@ func TestRender_RuleBook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := New(ruleBookKey, payload)
+	v, err := Render(ruleBookKey, payload)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,11 +104,11 @@ func TestRender_RuleBook(t *testing.T) {
 		t.Error("not JSON")
 	}
 	for n := range len(payload) - 1 {
-		if v, err := New(ruleBookKey, payload[:n+1]); err == nil && !gjson.Valid(string(v.Text)) {
+		if v, err := Render(ruleBookKey, payload[:n+1]); err == nil && !gjson.Valid(string(v.Text)) {
 			t.Errorf("cut at %d: %s", n, string(v.Text))
 		}
 	}
-	if _, err := New("nodes_config", payload); err == nil {
+	if _, err := Render("nodes_config", payload); err == nil {
 		t.Error("Bilrost was accepted for a key other than rule_book")
 	}
 }
@@ -150,7 +150,7 @@ func TestRender_CorruptPayloads(t *testing.T) {
 	values, printed := loadEtcdFixtures(t)
 	for key, payload := range values {
 		for n := range payload {
-			if v, err := New(key, payload[:n]); err == nil {
+			if v, err := Render(key, payload[:n]); err == nil {
 				t.Errorf("%s cut at %d of %d is read: %v", key, n, len(payload), v)
 			}
 		}
@@ -159,7 +159,7 @@ func TestRender_CorruptPayloads(t *testing.T) {
 			for bit := range 8 {
 				damaged := bytes.Clone(payload)
 				damaged[i] ^= 1 << bit
-				v, err := New(key, damaged)
+				v, err := Render(key, damaged)
 				if err != nil {
 					errors[err.Error()] = true
 					continue
@@ -193,7 +193,7 @@ func FuzzRender(f *testing.F) {
 	f.Add(ruleBookKey, []byte("\x06\x04\x01\x05\x17\x01*\x14\x04\x01\x09\x02\x04\x0a\x05\x05hello\x08\x84\xd2\xdc\xaf\x9f\x33"))
 	f.Add("nodes_config", []byte("\x05{\"version\":1,\"a\":[1.50,{}],\"version\":2}"))
 	f.Fuzz(func(t *testing.T, key string, payload []byte) {
-		v, err := New(key, payload)
+		v, err := Render(key, payload)
 		if err != nil {
 			return
 		}

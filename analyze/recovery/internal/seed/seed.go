@@ -48,7 +48,7 @@ type Partition struct {
 	ReplaySegments []snapshots.Segment
 	// State is read from the partition store or snapshot that the partition starts from. The
 	// partition rejects older epochs and versions.
-	State datadir.Partition
+	State datadir.PartitionState
 	// Workers are the nodes that have the partition store with State; empty if all workers start
 	// from the same state.
 	Workers []cluster.NodeID
@@ -83,10 +83,10 @@ func InitialDocuments(partitions []Partition, logServers, workers Placement) []D
 		if len(p.Workers) == 0 {
 			p.Workers = workers.Nodes
 		}
-		docs = append(docs, newDocument(fmt.Sprint("pp_epoch_", p.ID), p.State.Version, map[string]any{
+		docs = append(docs, newDocument(fmt.Sprint("pp_epoch_", p.ID), p.State.EpochMetadataVersion, map[string]any{
 			"epoch": p.State.Epoch, "leader_metadata": nil, "next": nil,
 			"current": map[string]any{
-				"version": p.State.Replicas + 1, "replica_set": plainNodeIDs(p.Workers),
+				"version": p.State.ReplicaSetVersion + 1, "replica_set": plainNodeIDs(p.Workers),
 				"replication": workers.Replication.String(), "context": struct{}{}, "modified_at": 1,
 			},
 		}))
