@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -89,11 +88,9 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	for _, detail := range append([][2]string{{"entity", entity}}, findingDetails(&shown)...) {
 		p.addItem(gutter+1, width, label(detail[0]), detail[1])
 	}
-	name := label("fix")
-	for _, line := range remediation.FormatSteps(f.Steps, "# ") {
-		// commands must be safe to copy and paste
-		p.addItem(gutter+1, width, name, boldCodeStyle.span(line)).noWrap = true
-		name = joinSpans(" ")
+	if len(f.Steps) > 0 {
+		p.addItem(gutter+1, 0, label("remediation")).noWrap = true
+		p.addBlock(block{Kind: stepsBlock, indent: gutter + 3, Steps: f.Steps, Numbered: true})
 	}
 }
 
@@ -122,8 +119,10 @@ func findingDetails(f *lint.Finding) (list [][2]string) {
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
-	for _, step := range remediation.FormatSteps(f.Steps, "# ") {
-		add("fix", step)
+	for _, step := range f.Steps {
+		for _, line := range step.LabelledLines() {
+			add("fix", line)
+		}
 	}
 	return list
 }

@@ -521,11 +521,11 @@ func assertWellFormedGitLab(t *testing.T, out []byte, _ *analyze.Report) {
 }
 
 // statusLabelPattern matches the status labels of a cluster.
-var statusLabelPattern = regexp.MustCompile(`^(WORKING|CONFIGURATION IS FINE|DEGRADED|OUTAGE|UNDECIDED)(, DATA (AT RISK|LOST))?$`)
+var statusLabelPattern = regexp.MustCompile(`^(AVAILABLE|CONFIGURATION IS FINE|DEGRADED|OUTAGE|UNKNOWN)(, DATA (AT RISK|LOST))?$`)
 
 // emphasizedLabelPattern matches the text, other than status labels, that a Markdown report may
 // emphasize.
-var emphasizedLabelPattern = regexp.MustCompile(`^(error|warning|note|Danger:|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
+var emphasizedLabelPattern = regexp.MustCompile(`^(error|warning|note|Warning:|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
 
 // markdownParser parses GitHub Flavored Markdown.
 var markdownParser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()

@@ -113,9 +113,10 @@ func markdownStep(mark string, step remediation.StepText) (lines []string) {
 		}
 	}
 	add(step.Do, escapeMarkdown(wording.Capitalize(step.Do)))
-	add(step.Warning, "**Danger:** "+escapeMarkdown(step.Warning))
+	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
+	add(step.Command, "Run:")
 	add(step.Command, fencedCodeBlock(step.Command)...)
-	add(step.Verification, "→ "+escapeMarkdown(step.Verification))
+	add(step.Verification, "Verify: "+escapeMarkdown(step.Verification))
 	return lines
 }
 

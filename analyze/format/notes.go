@@ -90,5 +90,5 @@ func firstStepText(steps []remediation.Step) string {
 			first.Warning = step.Warning
 		}
 	}
-	return strings.Join(remediation.FormatSteps([]remediation.Step{first}, ""), " ")
+	return strings.Join(first.LabelledLines(), " ")
 }

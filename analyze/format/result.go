@@ -54,7 +54,7 @@ func (p *page) addResult(r *analyze.Result) {
 		}
 		p.addFullFindings(append(findings, suppressed...))
 	} else if hasFindings {
-		p.addSection("Problems")
+		p.addSection("Findings")
 		p.addProblems(problems, suppressed)
 	}
 	p.addRuleCrashes(r)

@@ -12,14 +12,14 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// statusLabel returns the cluster status as a short upper-case label, such as "WORKING" or
+// statusLabel returns the cluster status as a short upper-case label, such as "AVAILABLE" or
 // "DEGRADED, DATA AT RISK".
 func statusLabel(c *remediation.Diagnosis) string { return statusLabelInCase(c, strings.ToUpper) }
 
 // statusLabelInCase returns the status label with changeCase applied to the status words. The
 // phrase that names an observing node keeps its case.
 func statusLabelInCase(c *remediation.Diagnosis, changeCase func(string) string) string {
-	text := string(c.Service)
+	text := serviceLabels[c.Service]
 	switch {
 	case c.Basis == health.Settings:
 		text = "settings"
@@ -32,6 +32,10 @@ func statusLabelInCase(c *remediation.Diagnosis, changeCase func(string) string)
 		text = "metadata outage"
 	}
 	return changeCase(text) + textIf(c.Observer != 0, " as "+c.Observer.String()+" sees it") + changeCase(dataWarningSuffixes[c.Data])
+}
+
+var serviceLabels = map[health.Service]string{
+	health.Working: "available", health.Degraded: "degraded", health.UndecidedService: "unknown", health.Outage: "outage",
 }
 
 // dataWarningSuffixes are appended to the status label when records are lost or at risk.
@@ -95,7 +99,7 @@ func (p *page) addStatus(c *remediation.Diagnosis) {
 	if statusRank(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 {
 		p.addStatusRows(currentStatusRows(c))
 	}
-	p.addStepsSection("What to do", c.Steps)
+	p.addStepsSection("Remediation", c.Steps)
 	if unknown := c.SnapshotCoverage.Unknown; statusRank(c) == 0 && len(unknown) > 0 {
 		p.addLine("Not known: whether there are usable snapshots of "+wording.NounWithIDs("partition", unknown)+". To be sure: ",
 			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown)))

@@ -45,7 +45,7 @@ func (s *terminalWriter) writeBlock(b *block) {
 	case b.truncate:
 		s.writeLine(prefix + terminalWidths.Truncate(text, max(s.lineWidth()-displayWidth(prefix), 40), "…"))
 	case b.noWrap, b.Kind == headingBlock:
-		s.writeLine(prefix + text)
+		s.writeLine(strings.TrimRight(prefix+text, " "))
 	default:
 		s.writeWrapped(prefix, text)
 	}
@@ -122,21 +122,26 @@ func (s *terminalWriter) writeStatusRows(list []statusRow) {
 	}
 }
 
-// writeStep writes a remediation step. The warning precedes the command, which is never wrapped.
+// writeStep writes a remediation step with a label before each part except the instruction. The
+// warning precedes the command, which is never wrapped.
 func (s *terminalWriter) writeStep(prefix string, step remediation.StepText) {
-	if step.Do != "" {
-		s.writeWrapped(prefix, wording.Capitalize(step.Do))
+	// nextLine returns the start of the next line. Only the first line has the step's number.
+	nextLine := func(style textStyle, label string) string {
+		start := prefix + textIf(label != "", padRight(s.Palette.paint(style, label), len("Warning: ")))
 		prefix = blankPrefix(prefix)
+		return start
+	}
+	if step.Do != "" {
+		s.writeWrapped(nextLine(plainStyle, ""), wording.Capitalize(step.Do))
 	}
 	if step.Warning != "" {
-		s.writeWrapped(prefix+s.Palette.paint(boldRedStyle, "! "), step.Warning)
-		prefix = blankPrefix(prefix)
+		s.writeWrapped(nextLine(boldRedStyle, "Warning:"), step.Warning)
 	}
 	if step.Command != "" {
-		s.writeLine(prefix + s.Palette.paint(boldStyle, step.Command))
+		s.writeLine(nextLine(plainStyle, "Run:") + s.Palette.paint(boldStyle, step.Command))
 	}
 	if step.Verification != "" {
-		s.writeWrapped(blankPrefix(prefix), "→ "+step.Verification)
+		s.writeWrapped(nextLine(plainStyle, "Verify:"), step.Verification)
 	}
 }
 

@@ -47,6 +47,15 @@ func (s Step) Text() StepText {
 	return StepText{s.Do.String(), s.Command.String(), s.Warning.String(), s.Verification.String(), s.Risk}
 }
 
+// LabelledLines renders the step as plain lines: the instruction, and then the other parts after
+// their labels "Warning:", "Run:" and "Verify:". Empty parts are omitted.
+func (s Step) LabelledLines() []string {
+	if s.Command != nil {
+		s.Command = message.New("Run: {}", s.Command)
+	}
+	return FormatSteps([]Step{s}, "")
+}
+
 // FormatSteps renders steps as lines of text: the instruction, the warning, the command and the
 // verification, in that order. Every line except a command begins with commentPrefix.
 func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
@@ -56,13 +65,13 @@ func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
 			lines = append(lines, commentPrefix+step.Do)
 		}
 		if step.Warning != "" {
-			lines = append(lines, commentPrefix+"! "+step.Warning)
+			lines = append(lines, commentPrefix+"Warning: "+step.Warning)
 		}
 		if step.Command != "" {
 			lines = append(lines, step.Command)
 		}
 		if step.Verification != "" {
-			lines = append(lines, commentPrefix+"→ "+step.Verification)
+			lines = append(lines, commentPrefix+"Verify: "+step.Verification)
 		}
 	}
 	return lines

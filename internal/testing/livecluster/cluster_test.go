@@ -169,7 +169,7 @@ func TestCapture_WorksInEveryShell(t *testing.T) {
 	for _, version := range []string{"1.7.12", "1.8.1"} {
 		t.Run(version, func(t *testing.T) {
 			cluster := Start(t, version, 3, "")
-			assertShellsCapture(t, cluster, "healthy", "3 nodes, 4 logs", "WORKING")
+			assertShellsCapture(t, cluster, "healthy", "3 nodes, 4 logs", "AVAILABLE")
 			cluster.Kill(2)
 			cluster.Kill(3)
 			cluster.Eventually("see that N1 misses the others", func() error {

@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="condition">
-      <system-out><![CDATA[WORKING, DATA AT RISK: Some records have fewer copies than configured: N4 has none. Create snapshots and trim the logs. ! Do not remove another log server before the logs are trimmed. It may have the only copies. restatectl snapshots create --trim-log → It prints "Snapshot created" for each partition. If it prints an ERROR, try again: another snapshot may still run.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK: Some records have fewer copies than configured: N4 has none. Create snapshots and trim the logs. Warning: Do not remove another log server before the logs are trimmed. It may have the only copies. Run: restatectl snapshots create --trim-log Verify: It prints "Snapshot created" for each partition. If it prints an ERROR, try again: another snapshot may still run.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -21,8 +21,8 @@ warning: Log 0, segment 0 still lists N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, says N1 (0_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
-  fix        restatectl snapshots create 0 --trim-log
-  fix        restatectl logs describe 0
+  fix        Run: restatectl snapshots create 0 --trim-log
+  fix        Run: restatectl logs describe 0
 
 warning: Log 0, segment 8 still lists N4, which was removed
   at         metadata/bifrost_config.json:99:108
@@ -33,8 +33,8 @@ warning: Log 0, segment 8 still lists N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, says N1 (0_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
-  fix        restatectl snapshots create 0 --trim-log
-  fix        restatectl logs describe 0
+  fix        Run: restatectl snapshots create 0 --trim-log
+  fix        Run: restatectl logs describe 0
 
 warning: Log 1, segment 0 still lists N4, which was removed
   at         metadata/bifrost_config.json:124:121
@@ -45,8 +45,8 @@ warning: Log 1, segment 0 still lists N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 1 is trimmed up to LSN 0 only, says N1 (1_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
-  fix        restatectl snapshots create 1 --trim-log
-  fix        restatectl logs describe 1
+  fix        Run: restatectl snapshots create 1 --trim-log
+  fix        Run: restatectl logs describe 1
 
 warning: Log 2, segment 0 still lists N4, which was removed
   at         metadata/bifrost_config.json:22:119
@@ -57,8 +57,8 @@ warning: Log 2, segment 0 still lists N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 2 is trimmed up to LSN 0 only, says N2 (2_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
-  fix        restatectl snapshots create 2 --trim-log
-  fix        restatectl logs describe 2
+  fix        Run: restatectl snapshots create 2 --trim-log
+  fix        Run: restatectl logs describe 2
 
 warning: Log 3, segment 0 still lists N4, which was removed
   at         metadata/bifrost_config.json:56:120
@@ -70,8 +70,8 @@ warning: Log 3, segment 0 still lists N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, says N1 (3_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
-  fix        restatectl snapshots create 3 --trim-log
-  fix        restatectl logs describe 3
+  fix        Run: restatectl snapshots create 3 --trim-log
+  fix        Run: restatectl logs describe 3
 
 warning: Log 3, segment 5 still lists N4, which was removed
   at         metadata/bifrost_config.json:65:118
@@ -83,8 +83,8 @@ warning: Log 3, segment 5 still lists N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, says N1 (3_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
-  fix        restatectl snapshots create 3 --trim-log
-  fix        restatectl logs describe 3
+  fix        Run: restatectl snapshots create 3 --trim-log
+  fix        Run: restatectl logs describe 3
 ]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="removed-too-early">
@@ -95,13 +95,13 @@ error: N4 was removed too early: 6 log segments still need it
   expected   a node that leaves when nothing lists it any more
   related    metadata/bifrost_config.json:90:110: a sealed segment that lists it
   why        The copies on it are gone. Their records have fewer copies than configured.
-  fix        # Create snapshots and trim the logs.
-  fix        # ! Do not remove another log server before the logs are trimmed. It may have the only copies.
-  fix        restatectl snapshots create 0-3 --trim-log
-  fix        # → It prints "Snapshot created" for each partition. If it prints an ERROR, try again: another snapshot may still run.
-  fix        # If it says that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart them one by one, and trim again.
-  fix        # Check that each log has only one segment left. If not, send requests with different keys, and trim again: Restate trims a log up to the oldest snapshot that it keeps.
-  fix        restatectl logs describe 0-3
+  fix        Create snapshots and trim the logs.
+  fix        Warning: Do not remove another log server before the logs are trimmed. It may have the only copies.
+  fix        Run: restatectl snapshots create 0-3 --trim-log
+  fix        Verify: It prints "Snapshot created" for each partition. If it prints an ERROR, try again: another snapshot may still run.
+  fix        If it says that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart them one by one, and trim again.
+  fix        Check that each log has only one segment left. If not, send requests with different keys, and trim again: Restate trims a log up to the oldest snapshot that it keeps.
+  fix        Run: restatectl logs describe 0-3
 
 causes nodeset-removed-node: Log 0, segment 0 still lists N4, which was removed, and 3 more: logs 0-2
 ]]></failure>
@@ -117,7 +117,7 @@ causes nodeset-removed-node: Log 0, segment 0 still lists N4, which was removed,
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
     <testcase classname="small" name="condition">
-      <system-out><![CDATA[CONFIGURATION IS FINE, DATA AT RISK: This capture cannot tell which nodes are up. Some records have fewer copies than configured: N4 has none. Let the logs write to other nodes. ! Do not remove another log server before the logs are trimmed. It may have the only copies. restatectl logs reconfigure --log-id 0 → It prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
+      <system-out><![CDATA[CONFIGURATION IS FINE, DATA AT RISK: This capture cannot tell which nodes are up. Some records have fewer copies than configured: N4 has none. Let the logs write to other nodes. Warning: Do not remove another log server before the logs are trimmed. It may have the only copies. Run: restatectl logs reconfigure --log-id 0 Verify: It prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>
@@ -131,8 +131,8 @@ warning: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed 
   expected   no removed node in a segment that is not trimmed
   related    metadata/nodes_config.json:7:9: N4 is a tombstone
   why        the copies N4 held are gone, and Restate computes quorums as if it had never been a member; harmless only if the segment lies below the trim point
-  fix        restatectl snapshots create 0 --trim-log
-  fix        restatectl logs describe 0
+  fix        Run: restatectl snapshots create 0 --trim-log
+  fix        Run: restatectl logs describe 0
 ]]></failure>
     </testcase>
     <testcase classname="small" name="role-missing">
@@ -143,8 +143,8 @@ note: log 1, segment 0 (1_0, sealed): nodeset contains N4, which was removed fro
   expected   no removed node in a segment that is not trimmed
   related    metadata/nodes_config.json:7:9: N4 is a tombstone
   why        the copies N4 held are gone, and Restate computes quorums as if it had never been a member; harmless only if the segment lies below the trim point
-  fix        restatectl snapshots create 1 --trim-log
-  fix        restatectl logs describe 1
+  fix        Run: restatectl snapshots create 1 --trim-log
+  fix        Run: restatectl logs describe 1
 ]]></system-out>
     </testcase>
     <testcase classname="small" name="metadata-corrupt">
