@@ -24,8 +24,9 @@ var flagAliases = map[string]string{
 
 // reorderArgs rewrites a command line into the order that urfave/cli requires: commands and flags,
 // then "--", then positional arguments. This allows flags after positional arguments. It also
-// expands flagAliases, and inserts "check" if the first argument is a capture.
-func reorderArgs(root *cli.Command, words []string) ([]string, error) {
+// expands flagAliases and comma-separated lists, inserts "check" if the first argument is a
+// capture, and supplies the default argument of "check" and "golden check".
+func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
 	var path, commandsAndFlags, positional []string
 	var errs *multierror.Error
 	command, help := root, false
@@ -55,12 +56,15 @@ func reorderArgs(root *cli.Command, words []string) ([]string, error) {
 			return nil, unknownFlagError(command, path, word)
 		case flag == nil:
 			errs = multierror.Append(errs, unknownFlagError(command, path, word))
-		case !flag.TakesValue() || strings.Contains(word, "="):
+		case !flag.TakesValue():
 			commandsAndFlags = append(commandsAndFlags, word)
+		case strings.Contains(word, "="):
+			name, value, _ := strings.Cut(word, "=")
+			commandsAndFlags = appendFlag(commandsAndFlags, flag, name, value)
 		case len(words) == 0 || looksLikeFlag(words[0]):
 			errs = multierror.Append(errs, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, path...)))
 		default:
-			commandsAndFlags, words = append(commandsAndFlags, word+"="+words[0]), words[1:]
+			commandsAndFlags, words = appendFlag(commandsAndFlags, flag, word, words[0]), words[1:]
 		}
 	}
 	switch {
@@ -70,8 +74,28 @@ func reorderArgs(root *cli.Command, words []string) ([]string, error) {
 		return append(path, completionFlag), nil
 	case help && (positional == nil || command.Subcommands == nil):
 		return append(path, "--help"), nil
+	case positional == nil && command.Name == "check":
+		positional = []string{defaultCaptures}
+		if isPipe(c.Stdin) {
+			c.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
+		}
 	}
 	return slices.Concat(commandsAndFlags, []string{"--"}, positional), nil
+}
+
+// defaultCaptures names every capture in the current directory and its subdirectories.
+const defaultCaptures = "./..."
+
+// appendFlag appends name=value to arguments. The value of a listFlag is split at commas, and the
+// flag is repeated for each element.
+func appendFlag(arguments []string, flag cli.Flag, name, value string) []string {
+	if _, isList := flag.(listFlag); !isList {
+		return append(arguments, name+"="+value)
+	}
+	for element := range strings.SplitSeq(value, ",") {
+		arguments = append(arguments, name+"="+strings.TrimSpace(element))
+	}
+	return arguments
 }
 
 // isCaptureArgument reports whether argument is "-" or an existing path, optionally followed by
@@ -86,13 +110,23 @@ func looksLikeFlag(argument string) bool {
 	return len(argument) > 1 && argument[0] == '-' && argument[1] != '/'
 }
 
+// flagSynonyms maps the name of a flag that users may expect to the flag to suggest, for commands
+// that have the latter but not the former.
+var flagSynonyms = map[string]string{
+	"target-version": "to", "release": "to", "to": "output", "out": "output", "overwrite": "force", "keep": "finding",
+	"silent": "quiet", "verbose": "all", "exclude": "skip",
+}
+
 func unknownFlagError(command *cli.Command, path []string, word string) error {
 	word, _, _ = strings.Cut(word, "=")
 	suggestion := ""
-	if strings.ContainsAny(word, "./") {
-		suggestion = "; a file whose name starts with - goes behind --"
-	} else { // cli.SuggestFlag always returns a flag, so check that it is similar
-		name := strings.TrimLeft(word, "-")
+	name := strings.TrimLeft(word, "-")
+	switch synonym := flagSynonyms[name]; {
+	case strings.ContainsAny(word, "./"):
+		suggestion = "; put -- before a file name that starts with -"
+	case findFlag(command, synonym) != nil:
+		suggestion = "; did you mean --" + synonym + "?"
+	default: // cli.SuggestFlag always returns a flag, so check that it is similar
 		closest := cli.SuggestFlag(command.Flags, name, true)
 		if spelling.Nearest(name, []string{strings.TrimLeft(closest, "-")}) != "" {
 			suggestion = "; did you mean " + closest + "?"

@@ -21,17 +21,16 @@ var captureScript string
 // captureFileFlags are the flags that add local files to a capture. Each has a shell function of
 // the same name in capture.sh, with underscores for hyphens.
 var captureFileFlags = []struct{ name, usage string }{
-	{"server-config", "add the configuration `FILE` of a server, without secrets and comments"},
-	{"data-dir", "add the cluster marker and a list of the files in the data directory `DIR` of a server"},
-	{"snapshots", "add the names of all partition snapshots in `BUCKET`, such as s3://bucket/prefix or a directory, and what describes them"},
-	{"server-log", "add the last 2 MB of the log `FILE`"},
+	{"server-config", "include the server configuration `FILE`, without secrets and comments"},
+	{"data-dir", "include the cluster marker and a file listing of the server's data directory `DIR`"},
+	{"snapshots", "include the listing and metadata of the snapshot repository at `LOCATION`: s3://bucket/prefix or a directory"},
+	{"server-log", "include the last 2 MB of the server log `FILE`"},
 }
 
 func captureCommand() commandSpec {
-	flags := []cli.Flag{&cli.StringFlag{
-		Name:  "address",
-		Usage: "ask the nodes at `URL,...` (default: RESTATECTL_ADDRESS, or http://localhost:5122/)",
-	}}
+	flags := []cli.Flag{
+		newListFlag("address", "query the nodes at `URL,...` (default: RESTATECTL_ADDRESS, or http://localhost:5122/)"),
+	}
 	for _, files := range captureFileFlags {
 		flags = append(flags, &cli.StringSliceFlag{Name: files.name, Usage: files.usage})
 	}
@@ -44,7 +43,7 @@ func captureCommand() commandSpec {
 		}
 		// a single pass, so a flag value is never taken for a placeholder
 		c.print(strings.NewReplacer(
-			"address=''\n", "address="+wording.ShellQuote(format.Sanitize(c.String("address")))+"\n",
+			"address=''\n", "address="+wording.ShellQuote(format.Sanitize(strings.Join(c.StringSlice("address"), ",")))+"\n",
 			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",
 			"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
 		).Replace(captureScript))

@@ -10,6 +10,7 @@ package commands
 
 import (
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -32,7 +33,7 @@ func Run(arguments []string, env Environment) (code int) {
 
 func (c *invocation) run(words []string) error {
 	root := c.rootCommand()
-	arranged, err := reorderArgs(root, words)
+	arranged, err := c.reorderArgs(root, words)
 	if err != nil {
 		return err
 	}
@@ -110,6 +111,9 @@ func (c *invocation) runCommand(spec commandSpec) (err error) {
 	}
 	if c.outputs, err = parseOutputs(c.Context); err != nil {
 		return err
+	}
+	if c.Bool("quiet") {
+		c.Stdout, c.stdout.dest = io.Discard, io.Discard
 	}
 	return spec.run(c)
 }

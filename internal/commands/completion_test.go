@@ -141,9 +141,9 @@ func TestCompletion_WorksInShells(t *testing.T) {
 	}
 	// After "--", the completion flag would count as a positional argument and the command would
 	// run.
-	const writing = "restate-lint config init -- zzz"
+	const writing = "restate-lint check -o written -- zzz"
 	defer func() {
-		if os.Remove(completionFlag) == nil {
+		if os.Remove("written") == nil {
 			t.Error("a script ran the command")
 		}
 	}()

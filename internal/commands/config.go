@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/urfave/cli/v2"
+
 	"restate-lint/analyze/format"
 	"restate-lint/golden/config"
 	"restate-lint/snapshots/load"
@@ -15,12 +17,13 @@ import (
 
 func configCommand() commandSpec {
 	return commandSpec{name: "config", subcommands: []commandSpec{
-		{name: "init", argsUsage: "[FILE]", run: runConfigInit},
-		{name: "show", argsUsage: "[CAPTURE...]", run: runConfigShow, flags: withConfigFlags(
-			newEnumFlag("format", "how to print the answer", "text", "json"),
+		{name: "init", run: runConfigInit, flags: []cli.Flag{
+			outputFileFlag("write the configuration to `FILE` (default: " + config.FileName + ")"),
+		}},
+		{name: "show", argsUsage: "[CAPTURE...]", run: runConfigShow, flags: withConfigFlags(formatFlags(textAnd("json"),
 			boolFlag("all", "show every severity and option, also those that are as usual"),
 			profileFlag("show it with a profile: "),
-		)},
+		)...)},
 		{name: "schema", run: func(c *invocation) error {
 			c.print(string(config.Schema()))
 			return nil
@@ -29,10 +32,11 @@ func configCommand() commandSpec {
 }
 
 func runConfigInit(c *invocation) error {
-	if c.NArg() > 1 {
-		return usageErrorf("config init takes one FILE; unexpected %q", c.Args().Get(1))
+	name := cmp.Or(c.String("output"), config.FileName)
+	if name == "-" {
+		c.print(string(config.StarterFile))
+		return nil
 	}
-	name := cmp.Or(c.Args().First(), config.FileName)
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666) //nolint:gosec // not secret; the umask applies
 	if errors.Is(err, fs.ErrExist) {
 		return usageErrorf("%s exists already; \"%s config show\" says what it changes", displayName(name), Name)
@@ -78,9 +82,15 @@ func runConfigShow(c *invocation) error {
 			e.Captures = append(e.Captures, name)
 		}
 	}
-	if c.String("format") == "json" {
-		return format.EncodeJSON(c.stdout, map[string]any{"configurations": all})
+	if err := c.openOutputs(format.Options{}); err != nil {
+		return err
 	}
-	c.print(wording.Join(all, "\n"))
+	for _, o := range c.outputs {
+		if o.format.Name == "json" {
+			c.reportIOError(format.EncodeJSON(o.writer, map[string]any{"configurations": all}))
+		} else {
+			o.writer.print(wording.Join(all, "\n"))
+		}
+	}
 	return nil
 }

@@ -12,18 +12,16 @@ import (
 )
 
 func describeCommand() commandSpec {
-	return commandSpec{name: "describe", argsUsage: "CAPTURE [LOGLET]", run: runDescribe, flags: []cli.Flag{
-		newEnumFlag("format", "how to print the description", "text", "json"),
+	return commandSpec{name: "describe", argsUsage: "CAPTURE [LOGLET]", run: runDescribe, flags: formatFlags(textAnd("json"),
 		boolFlag("documents", "show every document and store that was read, with source, version and size"),
 		boolFlag("nodes", "show the nodes"),
 		boolFlag("logs", "show the logs"),
 		boolFlag("partitions", "show the partitions"),
 		boolFlag("services", "show which deployment serves each service"),
-		&cli.StringFlag{Name: "log", Usage: "show the chain of log `N`"},
+		&cli.StringFlag{Name: "log", Usage: "show the segment chain of log `ID`"},
 		&cli.StringFlag{Name: "loglet", Usage: "show the loglet `ID`: 0_1 or its raw number"},
 		allFlag(),
-		colorFlag(),
-	}}
+	)}
 }
 
 func runDescribe(c *invocation) error {
@@ -39,7 +37,7 @@ func runDescribe(c *invocation) error {
 	if err != nil {
 		return analysisError(s, "", err)
 	}
-	if c.String("format") == "json" {
+	if c.hasOutputFormat("json") {
 		if err := description.HashSources(); err != nil {
 			return err
 		}

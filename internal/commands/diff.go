@@ -10,7 +10,8 @@ import (
 )
 
 func diffCommand() commandSpec {
-	return commandSpec{name: "diff", argsUsage: "BEFORE AFTER", flags: withConfigFlags(answerFlags(allFlag())...), run: runDiff}
+	flags := withConfigFlags(answerFlags(append(ruleFlags("run"), allFlag())...)...)
+	return commandSpec{name: "diff", argsUsage: "BEFORE AFTER", flags: flags, run: runDiff}
 }
 
 func runDiff(c *invocation) error {

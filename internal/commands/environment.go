@@ -44,6 +44,15 @@ func isTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
+func isPipe(stream any) bool {
+	file, ok := stream.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeNamedPipe != 0
+}
+
 // commit is the git commit that the program was built from. It is empty unless set at link time:
 //
 //	go build -ldflags "-X restate-lint/internal/commands.commit=COMMIT"

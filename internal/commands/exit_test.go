@@ -167,7 +167,7 @@ func FuzzArguments(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line string) {
 		env, stdout, _ := bufferedEnvironment()
 		c := newInvocation(env)
-		arranged, err := reorderArgs(c.rootCommand(), strings.Split(line, "\x00"))
+		arranged, err := c.reorderArgs(c.rootCommand(), strings.Split(line, "\x00"))
 		if err != nil && c.finish(err) != exitUsage {
 			t.Errorf("%q: %v", line, err)
 		}

@@ -21,15 +21,16 @@ import (
 
 func exportCommand() commandSpec {
 	return commandSpec{name: "export", argsUsage: "CAPTURE", run: runExport, flags: []cli.Flag{
-		&cli.StringFlag{Name: "to", Usage: "write to `DIR`; it is created if needed"},
-		boolFlag("overwrite", "replace existing files"),
+		outputDirFlag("write the documents to `DIR`, which is created if necessary"),
+		boolFlag("force", "overwrite existing files"),
+		quietFlag(),
 	}}
 }
 
 func runExport(c *invocation) error {
-	dir := c.String("to")
+	dir := c.String("output")
 	if dir == "" && c.NArg() == 1 {
-		return usageErrorf("export needs a directory to write to: --to DIR")
+		return usageErrorf("export needs an output directory: --output DIR")
 	}
 	s, err := c.loadSoleCapture()
 	if err != nil {
@@ -51,8 +52,8 @@ func runExport(c *invocation) error {
 	names := slices.Sorted(maps.Keys(files))
 	var errs *multierror.Error
 	for _, name := range names {
-		if _, err := root.Lstat(name); err == nil && !c.Bool("overwrite") {
-			errs = multierror.Append(errs, usageErrorf("%s exists: nothing was written; --overwrite replaces files",
+		if _, err := root.Lstat(name); err == nil && !c.Bool("force") {
+			errs = multierror.Append(errs, usageErrorf("%s already exists, so nothing was written; use --force to overwrite it",
 				displayName(filepath.Join(dir, name))))
 		}
 	}

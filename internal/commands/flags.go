@@ -31,6 +31,15 @@ func parsedFlag[T any](name, usage string, target *T, parse func(string) (T, err
 	}}
 }
 
+// A listFlag takes a comma-separated list and can be repeated. reorderArgs splits the lists, so
+// cli.Context.StringSlice returns single elements. Paths may contain commas, so a flag that takes
+// paths is never a listFlag.
+type listFlag struct{ *cli.StringSliceFlag }
+
+func newListFlag(name, usage string) cli.Flag {
+	return listFlag{&cli.StringSliceFlag{Name: name, Usage: usage}}
+}
+
 // An enumFlag is a flag that accepts one of a fixed list of values. The first value is the default.
 type enumFlag struct {
 	*cli.StringFlag
@@ -38,15 +47,12 @@ type enumFlag struct {
 }
 
 func newEnumFlag(name, usage string, values ...string) cli.Flag {
-	flag, errorPrefix := &cli.StringFlag{Name: name, Value: values[0], Usage: usage + ": `" + strings.Join(values, "|") + "`"}, "--"+name+": unknown value"
-	if name == "format" { // -o as in kubectl
-		flag.Aliases, errorPrefix = []string{"o"}, "unknown format"
-	}
+	flag := &cli.StringFlag{Name: name, Value: values[0], Usage: usage + ": `" + strings.Join(values, "|") + "`"}
 	flag.Action = func(_ *cli.Context, word string) error {
 		if slices.Contains(values, word) {
 			return nil
 		}
-		return invalidChoiceError(errorPrefix, word, values)
+		return invalidChoiceError("--"+name+": unknown value", word, values)
 	}
 	return enumFlag{flag, values}
 }
@@ -68,10 +74,12 @@ func invalidChoiceError(prefix, value string, allowed []string) error {
 }
 
 func colorFlag() cli.Flag {
-	return newEnumFlag("color", "colour the text; auto does on a terminal, or as NO_COLOR and FORCE_COLOR say", "auto", "always", "never")
+	return newEnumFlag("color", "when to use color; auto follows the terminal, NO_COLOR and FORCE_COLOR", "auto", "always", "never")
 }
 
-func allFlag() cli.Flag { return boolFlag("all", "print long lists and tables as a whole") }
+func quietFlag() cli.Flag { return boolFlag("quiet", "print nothing to standard output", "q") }
+
+func allFlag() cli.Flag { return boolFlag("all", "print long lists and tables in full") }
 
 // findFlag returns the flag of command that an argument such as --name or --name=value refers to,
 // or nil.

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-multierror"
-	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
@@ -17,9 +16,9 @@ import (
 
 func goldenAcceptCommand() commandSpec {
 	flags := goldenFlags("accept", "accept the pending reports in `DIR`: all, or those that you name",
-		&cli.StringSliceFlag{Name: "key", Usage: "accept what this `KEY` names, even a new error: a rule, a fingerprint, or \"cluster\""},
+		newListFlag("key", "accept only the differences `KEY,...`, including new errors: rule ids, fingerprints, or \"cluster\""),
 		boolFlag("force", "write in CI, too"),
-		allFlag(),
+		allFlag(), quietFlag(), colorFlag(),
 	)
 	return commandSpec{
 		name:      "accept",

@@ -16,7 +16,7 @@ func goldenCheckCommand() commandSpec {
 		return f.Name != "text" && f.Name != "json" && format.GoldenResultFormats[f.Name] == nil
 	})
 	flags := goldenFlags("compare", "write the reports that differ to `DIR`", formatFlags(formats, allFlag())...)
-	return commandSpec{name: "check", argsUsage: "CAPTURE...", flags: flags, run: goldenAction(false, runGoldenCheck)}
+	return commandSpec{name: "check", argsUsage: "[CAPTURE...]", flags: flags, run: goldenAction(false, runGoldenCheck)}
 }
 
 // runGoldenCheck prints how each report compares with its golden. With --pending, it saves

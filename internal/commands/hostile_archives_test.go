@@ -173,20 +173,20 @@ func TestRun_HostileArchiveMembersAreContained(t *testing.T) {
 			t.Skip(err)
 		}
 		before = readTree(t, root)
-		if code, text := check("export", "--to", out, archive+"/metadata"); code != 2 ||
+		if code, text := check("export", "-o", out, archive+"/metadata"); code != 2 ||
 			!strings.Contains(text, "nodes_config.json exists: nothing was written") {
 			t.Errorf("%s: exit code %d: %s", form, code, text)
 		}
 		if after := readTree(t, root); !maps.Equal(after, before) {
 			t.Errorf("%s: files were written despite the error: %v", form, slices.Sorted(maps.Keys(after)))
 		}
-		if _, text := check("export", "--overwrite", "--to", out, archive); !strings.Contains(text, "is not a regular file") {
+		if _, text := check("export", "--force", "-o", out, archive); !strings.Contains(text, "is not a regular file") {
 			t.Errorf("%s: the link was written to, or replaced: %s", form, text)
 		}
 		if err := os.Remove(document); err != nil {
 			t.Fatal(err)
 		}
-		check("export", "--overwrite", "--to", out, archive)
+		check("export", "--force", "-o", out, archive)
 		after := readTree(t, root)
 		if !strings.HasPrefix(after["out/nodes_config.json"], "-rw------- {\n") {
 			t.Errorf("%s: exported %q", form, after["out/nodes_config.json"])

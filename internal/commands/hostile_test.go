@@ -129,7 +129,7 @@ func TestRun_EscapesHostileCaptureText(t *testing.T) {
 			{"whatif", "--format=markdown"}, {"whatif", "--without=N1", "--format=html"},
 			{"removable", "--format=html"}, {"removable", "N2", "--format=markdown"},
 			{"upgrade", "--to=1.7", "--format=markdown"}, {"upgrade", "--to=1.7", "--format=html"},
-			{"export", "--to=" + filepath.Join(to, "export")},
+			{"export", "--output=" + filepath.Join(to, "export")},
 			{"golden", "accept", "--dir=" + filepath.Join(to, "goldens")}, {"golden", "check", "--diff",
 				"--dir=" + filepath.Join(to, "none")},
 			{"golden", "review", "--dir=" + filepath.Join(to, "none")},

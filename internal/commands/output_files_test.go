@@ -38,7 +38,7 @@ func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
 		"redact --output=file.json", "redact --output=other --names=file.json", "minimize --output=file.json",
 		"check --format=json=file.json", "check --output=file.json", "golden check --output=file.json",
 		"golden check --format=json --output=file.json",
-		"golden accept --dir=.", "golden check --pending=.", "export --overwrite --to=.",
+		"golden accept --dir=.", "golden check --pending=.", "export --force --output=.",
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Chdir(t.TempDir())

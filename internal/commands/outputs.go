@@ -20,27 +20,70 @@ type formatFlag struct {
 	formats []format.Format
 }
 
-// formatFlags returns --format and --output, followed by more. parseOutputs interprets the two
-// flags.
-func formatFlags(formats []format.Format, more ...cli.Flag) []cli.Flag {
-	return append([]cli.Flag{
-		formatFlag{formats: formats, StringSliceFlag: &cli.StringSliceFlag{
-			Name: "format",
-			Usage: "print the report as `FORMAT[=FILE]`: " + strings.Join(formatNames(formats), ", ") +
-				" (default: text). Only one can go to standard output",
-		}},
-		&cli.StringSliceFlag{
-			Name:    "output",
-			Aliases: []string{"o"},
-			Usage:   "write the report to `FILE`; without --format, its name says the format, as in report.html. -o json is --format json",
-		},
-	}, more...)
+func newFormatFlag(formats []format.Format) cli.Flag {
+	return formatFlag{formats: formats, StringSliceFlag: &cli.StringSliceFlag{
+		Name: "format",
+		Usage: "print the result as `FORMAT[=FILE]`: " + strings.Join(formatNames(formats), ", ") +
+			" (default: text). Repeat the flag to write further formats to files",
+	}}
 }
 
-// answerFlags returns the output and color flags of a command that prints a format.Answer, such as
-// whatif or diff, together with the command's own flags.
-func answerFlags(own ...cli.Flag) []cli.Flag {
-	return formatFlags(format.AnswerFormats(), append(own, colorFlag())...)
+// formatFlags returns own, followed by the flags of every command that prints a result: --format,
+// --output, --quiet and --color. parseOutputs interprets the first two.
+func formatFlags(formats []format.Format, own ...cli.Flag) []cli.Flag {
+	output := &cli.StringSliceFlag{
+		Name:    "output",
+		Aliases: []string{"o"},
+		Usage:   "write the result to `FILE`; without --format, the file extension selects the format",
+		Action:  func(c *cli.Context, paths []string) error { return validateOutputPaths(c, paths...) },
+	}
+	return append(own, newFormatFlag(formats), output, quietFlag(), colorFlag())
+}
+
+// answerFlags is formatFlags for a command that supports every format of a format.Answer, such as
+// whatif or diff.
+func answerFlags(own ...cli.Flag) []cli.Flag { return formatFlags(format.AnswerFormats(), own...) }
+
+// textAnd returns the text format and the named format of a format.Answer.
+func textAnd(name string) []format.Format {
+	return slices.DeleteFunc(format.AnswerFormats(), func(f format.Format) bool { return f.Name != "text" && f.Name != name })
+}
+
+// outputFileFlag returns --output for a command that writes one file in a fixed format.
+func outputFileFlag(usage string) cli.Flag {
+	return &cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: usage, Action: func(c *cli.Context, path string) error {
+		return validateOutputPaths(c, path)
+	}}
+}
+
+// outputDirFlag returns --output for a command that writes several files to a directory.
+func outputDirFlag(usage string) cli.Flag {
+	return &cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: usage, Action: func(c *cli.Context, path string) error {
+		if path == "-" {
+			return usageErrorf("--output: %s writes a directory, and cannot write it to standard output", c.Command.Name)
+		}
+		return validateOutputPaths(c, path)
+	}}
+}
+
+// validateOutputPaths rejects a value of --output that is the name of a format. Users of kubectl
+// type "-o json", and do not expect a file named "json".
+func validateOutputPaths(c *cli.Context, paths ...string) error {
+	for _, path := range paths {
+		if !slices.Contains(append(formatNames(format.Formats()), "yaml", "wide"), path) {
+			continue
+		}
+		if flag, ok := findFlag(c.Command, "format").(formatFlag); ok && slices.Contains(formatNames(flag.formats), path) {
+			return usageErrorf("--output takes a path, not a format: use --format %s, or --output ./%[1]s", path)
+		}
+		return usageErrorf("--output takes a path, not a format. To write to the path %q, use --output ./%[1]s", path)
+	}
+	return nil
+}
+
+// hasOutputFormat reports whether any of the requested outputs has the named format.
+func (c *invocation) hasOutputFormat(name string) bool {
+	return slices.ContainsFunc(c.outputs, func(o *output) bool { return o.format.Name == name })
 }
 
 func formatNames(formats []format.Format) (names []string) {
@@ -50,16 +93,17 @@ func formatNames(formats []format.Format) (names []string) {
 	return names
 }
 
-// parseOutputs returns the outputs that --format and --output request. A command without
-// formatFlags has a single output on standard output. Two outputs with the same destination are a
-// usage error.
+// parseOutputs returns the outputs that --format and --output request, or nil for a command without
+// --format. Two outputs with the same destination are a usage error.
 func parseOutputs(c *cli.Context) (outputs []*output, err error) {
-	formats, requests := format.Formats(), []outputRequest{{format: cmp.Or(c.String("format"), "text")}}
-	if flag, ok := findFlag(c.Command, "format").(formatFlag); ok {
-		formats = flag.formats
-		if requests, err = parseOutputRequests(c, formatNames(formats)); err != nil {
-			return nil, err
-		}
+	flag, ok := findFlag(c.Command, "format").(formatFlag)
+	if !ok {
+		return nil, nil
+	}
+	formats := flag.formats
+	requests, err := parseOutputRequests(c, formatNames(formats))
+	if err != nil {
+		return nil, err
 	}
 	var errs *multierror.Error
 	for _, w := range requests {
@@ -85,19 +129,10 @@ type outputRequest struct{ format, file string }
 // parseOutputRequests combines --format and --output. A format without "=FILE" is written to the
 // --output file, if any. names lists the supported formats, the default first.
 func parseOutputRequests(c *cli.Context, names []string) (requests []outputRequest, err error) {
-	words := slices.Clone(c.StringSlice("format"))
-	var files []string
-	for _, to := range c.StringSlice("output") {
-		bare := to != "-" && !strings.ContainsAny(to, `./\`)
-		// "-o json" selects a format, as in kubectl; a file name needs a dot or a slash
-		if slices.Contains(names, to) || bare && to != "" && !c.IsSet("format") {
-			words = append(words, to)
-		} else if to != "" {
-			files = append(files, to)
-		}
-	}
+	// The --output of recover is a directory, not a string slice, so it yields no files here.
+	files := slices.DeleteFunc(slices.Clone(c.StringSlice("output")), func(file string) bool { return file == "" })
 	unused := files
-	for _, word := range words {
+	for _, word := range c.StringSlice("format") {
 		name, file, named := strings.Cut(word, "=")
 		switch {
 		case named && file == "":

@@ -25,11 +25,12 @@ import (
 
 func recoverCommand() commandSpec {
 	return commandSpec{name: "recover", argsUsage: "CAPTURE", run: runRecover, flags: []cli.Flag{
-		newEnumFlag("format", "how to print the plan", "text", "json"),
-		&cli.StringSliceFlag{Name: "lost", Usage: "the `NODES` whose disks are gone for good"},
-		boolFlag("new-store", "etcd or the bucket with the metadata is gone, too: its copy is a backup"),
-		&cli.StringFlag{Name: "output", Usage: "write the files for the steps to `DIR`, which must not exist"},
-		&cli.StringFlag{Name: "verify", Usage: "compare the cluster with the plan in `DIR`, which --output wrote"},
+		newListFlag("lost", "the disks of the nodes `NODE,...` are permanently lost"),
+		boolFlag("new-store", "the external metadata store (etcd or a bucket) is also lost: treat its copy as a backup"),
+		&cli.StringFlag{Name: "verify", Usage: "compare the recovered cluster with the plan in `DIR`, which --output wrote"},
+		newFormatFlag(textAnd("json")),
+		outputDirFlag("write the plan and the files that its steps need to `DIR`, which must not exist"),
+		quietFlag(),
 		colorFlag(),
 	}}
 }

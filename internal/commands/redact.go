@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
@@ -18,19 +17,14 @@ import (
 
 func redactCommand() commandSpec {
 	return commandSpec{name: "redact", argsUsage: "CAPTURE", run: runRedact, flags: []cli.Flag{
-		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`, a tar archive (default: standard output)"},
-		&cli.StringFlag{
-			Name:  "keep",
-			Usage: "leave some names as they are: `KINDS` are " + redact.KeepNodes + ", " + redact.KeepServices + ", or both with a comma",
-		},
-		&cli.StringFlag{Name: "names", Usage: "write to `FILE` what each name was. Do not share it"},
+		newListFlag("keep", "do not replace names of the kinds `KIND,...`: "+redact.KeepNodes+", "+redact.KeepServices),
+		&cli.StringFlag{Name: "names", Usage: "write the original of each pseudonym to `FILE`. Do not share this file"},
+		outputFileFlag("write the tar archive to `FILE` (default: standard output)"),
 	}}
 }
 
 func runRedact(c *invocation) error {
-	keep, kinds := strings.FieldsFunc(c.String("keep"), func(r rune) bool {
-		return r == ','
-	}), []string{redact.KeepNodes, redact.KeepServices}
+	keep, kinds := c.StringSlice("keep"), []string{redact.KeepNodes, redact.KeepServices}
 	var errs *multierror.Error
 	for _, kind := range keep {
 		if !slices.Contains(kinds, kind) {
@@ -40,7 +34,7 @@ func runRedact(c *invocation) error {
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	output, namesFile := c.String("output"), c.String("names")
+	output, namesFile := outputFile(c), c.String("names")
 	if output == "" && isTerminal(c.Stdout) {
 		return usageErrorf("redact writes an archive: --output shared.tar")
 	} else if namesFile != "" && resolvePath(namesFile) == resolvePath(output) {
@@ -79,11 +73,11 @@ func runRedact(c *invocation) error {
 func minimizeCommand() commandSpec {
 	return commandSpec{name: "minimize", argsUsage: "CAPTURE", run: runMinimize, flags: []cli.Flag{
 		&cli.StringFlag{
-			Name:  "keep",
-			Usage: "the `FINDING` that has to stay: a rule, a fingerprint, or " + redact.KeepVerdict,
+			Name:  "finding",
+			Usage: "the `FINDING` to preserve: a rule id, a fingerprint, or " + redact.KeepVerdict,
 			Value: redact.KeepVerdict,
 		},
-		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE` (default: standard output)"},
+		outputFileFlag("write the minimized capture to `FILE` (default: standard output)"),
 	}}
 }
 
@@ -92,11 +86,11 @@ func runMinimize(c *invocation) error {
 	if err != nil {
 		return err
 	}
-	small, err := r.Minimize(c.String("keep"))
+	small, err := r.Minimize(c.String("finding"))
 	if err != nil {
-		return usageErrorf("--keep: %s", err.Error())
+		return usageErrorf("--finding: %s", err.Error())
 	}
-	return writePrivateFile(c, c.String("output"), small)
+	return writePrivateFile(c, outputFile(c), small)
 }
 
 // loadRedactedCapture loads and redacts the command's only capture. keep lists the kinds of names
@@ -110,6 +104,14 @@ func loadRedactedCapture(c *invocation, keep ...string) (*redact.Capture, error)
 		return nil, fmt.Errorf("%s: nothing was written: %w", displayName(c.inputs[0].Name), err)
 	}
 	return r, nil
+}
+
+// outputFile returns the value of an outputFileFlag, or "" for standard output.
+func outputFile(c *invocation) string {
+	if path := c.String("output"); path != "-" {
+		return path
+	}
+	return ""
 }
 
 // writePrivateFile atomically writes text to a file that only its owner can read. If name is empty,

@@ -2,8 +2,7 @@ package commands
 
 import (
 	"slices"
-
-	"github.com/urfave/cli/v2"
+	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
@@ -14,11 +13,8 @@ import (
 )
 
 func rulesCommand() commandSpec {
-	return commandSpec{name: "rules", run: runRules, flags: []cli.Flag{
-		newEnumFlag("format", "how to print the list", "text", "json"),
-		profileFlag("list only the rules of a profile, with its thresholds: "),
-		colorFlag(),
-	}}
+	flags := append(ruleFlags("list"), profileFlag("list only the rules of a profile, with its thresholds: "))
+	return commandSpec{name: "rules", run: runRules, flags: formatFlags(textAnd("json"), flags...)}
 }
 
 func runRules(c *invocation) error {
@@ -30,15 +26,16 @@ func runRules(c *invocation) error {
 		}
 		profile = configurations[0].profile
 	}
-	return c.writeAnswer(format.Rules(profile, new(config.File).EnabledRules(profile), len(rules.All())))
+	selected, err := c.selectedRules(profile, new(config.File))
+	if err != nil {
+		return err
+	}
+	return c.writeAnswer(format.Rules(profile, selected, len(rules.All())))
 }
 
 func explainCommand() commandSpec {
-	return commandSpec{name: "explain", argsUsage: "RULE...", run: runExplain, flags: []cli.Flag{
-		newEnumFlag("format", "how to print the documentation", "text", "markdown"),
-		boolFlag("all", "explain every rule"),
-		colorFlag(),
-	}}
+	flags := formatFlags(textAnd("markdown"), boolFlag("all", "explain every rule"))
+	return commandSpec{name: "explain", argsUsage: "RULE...", run: runExplain, flags: flags}
 }
 
 func runExplain(c *invocation) error {
@@ -46,14 +43,14 @@ func runExplain(c *invocation) error {
 	switch {
 	case c.Bool("all") && c.Args().Present():
 		return usageErrorf("explain takes a RULE or --all, not both")
-	case c.Bool("all") && c.String("format") == "markdown":
+	case c.Bool("all") && c.hasOutputFormat("markdown"):
 		return c.writeAnswer(format.RuleReference(all))
 	case c.Bool("all"):
 		return c.writeAnswer(format.Explain(all...))
 	case !c.Args().Present():
 		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists them", Name)
 	}
-	matched, err := matchRules(all, c.Args().Slice())
+	matched, err := matchRules(all, strings.Split(strings.Join(c.Args().Slice(), ","), ","))
 	if err != nil {
 		return usageErrors("", err)
 	}

@@ -46,6 +46,15 @@ func (c *invocation) selectedRules(profile *analyze.Profile, file *config.File) 
 	return selected, nil
 }
 
+// ruleFlags returns --rule and --skip, which selectedRules interprets. verb begins their usage
+// texts.
+func ruleFlags(verb string) []cli.Flag {
+	return []cli.Flag{
+		newListFlag("rule", verb+" only the rules `RULE,...`; a RULE is an id or a pattern such as 'nodeset-*'"),
+		newListFlag("skip", "do not "+verb+" the rules `RULE,...`"),
+	}
+}
+
 func profileFlag(usage string) cli.Flag {
 	return &cli.StringFlag{
 		Name:  "profile",
@@ -80,7 +89,6 @@ func reportFlags(failOnUsage string, more ...cli.Flag) []cli.Flag {
 		newEnumFlag("show", "print findings of this severity and above", "warning", "note", "error"),
 		boolFlag("all", "print every finding in full, including notes"),
 		boolFlag("show-suppressed", "print suppressed findings too; they never count"),
-		colorFlag(),
 	}, more...)
 }
 

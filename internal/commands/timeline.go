@@ -21,8 +21,8 @@ func timelineCommand() commandSpec {
 	return commandSpec{name: "timeline", argsUsage: "PATH...", run: runTimeline, flags: answerFlags(
 		&cli.StringFlag{Name: "since", Usage: "leave out what ended before `TIME`"},
 		&cli.StringFlag{Name: "until", Usage: "leave out what began after `TIME`"},
-		&cli.StringSliceFlag{Name: "partition", Usage: "show only partition `N`"},
-		&cli.StringSliceFlag{Name: "node", Usage: "show only the events of `NODE`: N3 or a name"},
+		newListFlag("partition", "show only the partitions `ID,...`"),
+		newListFlag("node", "show only the events of the nodes `NODE,...`, given by id (N3) or name"),
 		boolFlag("all", "print every event"),
 	)}
 }

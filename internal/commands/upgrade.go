@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-multierror"
-	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
@@ -18,15 +17,13 @@ import (
 func upgradeCommand() commandSpec {
 	var request upgrade.Request
 	flags := answerFlags(
-		parsedFlag("to", "the `RELEASE` to upgrade to", &request.To, upgrade.ParseTarget),
+		parsedFlag("to", "the target `RELEASE` of the upgrade", &request.To, upgrade.ParseTarget),
 		parsedFlag("from", "the `RELEASE` that the cluster runs, if the capture does not show it", &request.From, upgrade.ParseTarget),
-		parsedFlag("rollback-to", "check the way back to this `RELEASE`: after the upgrade, or without --to from what runs now", &request.RollbackTo, upgrade.ParseTarget),
-		&cli.StringSliceFlag{
-			Name: "uses",
-			Usage: "the cluster uses this `FEATURE`; with \"none\", it uses no others than you name: " +
-				strings.Join(upgrade.FeatureNames(), ", "),
-		},
-		boolFlag("require-complete", "answer \"no go\" if something was not checked"),
+		parsedFlag("rollback-to", "check a rollback to `RELEASE`: from the release of --to, or else from the running release",
+			&request.RollbackTo, upgrade.ParseTarget),
+		newListFlag("uses", "declare that the cluster uses the features `FEATURE,...`: "+strings.Join(upgrade.FeatureNames(), ", ")+
+			". Add \"none\" to declare that it uses no others"),
+		boolFlag("require-complete", "report no-go if anything could not be checked"),
 	)
 	return commandSpec{
 		name:      "upgrade",

@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"github.com/urfave/cli/v2"
-
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
@@ -13,10 +11,7 @@ import (
 func whatIfCommand() commandSpec {
 	var replication cluster.Replication
 	flags := answerFlags(
-		&cli.StringSliceFlag{
-			Name:  "without",
-			Usage: "these `NODES` fail: N3, a name, zone:eu.a, region:eu, @FILE with one on a line, or a list with commas",
-		},
+		newListFlag("without", "simulate the failure of the nodes `NODE,...`"),
 		boolFlag("survey", "try every node, zone and region, and every set of two or three nodes"),
 		parsedFlag("replication", "try `PROPERTY` as the default replication: 3 or '{node: 3, zone: 2}'", &replication,
 			cluster.ParseReplication),

@@ -1,0 +1,111 @@
+package commands
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+)
+
+// flagValues maps every flag of the program to the placeholders that its value may have in the
+// help, separated by spaces; a boolean flag has none. A new flag must be added here. If the idea
+// already has a flag, use that flag instead.
+var flagValues = map[string]string{
+	"format": "FORMAT[=FILE]", "output": "FILE DIR", "quiet": "", "color": "auto|always|never", "all": "", "force": "",
+	"to": "RELEASE", "from": "RELEASE", "rollback-to": "RELEASE", "uses": "FEATURE,...",
+	"rule": "RULE,...", "skip": "RULE,...", "profile": "NAME", "config": "FILE", "no-config": "",
+	"fail-on": "error|warning|note|never", "show": "warning|note|error", "show-suppressed": "", "require-complete": "", "root": "DIR",
+	"without": "NODE,...", "lost": "NODE,...", "node": "NODE,...", "partition": "ID,...", "since": "TIME", "until": "TIME",
+	"survey": "", "replication": "PROPERTY", "new-store": "", "verify": "DIR",
+	"documents": "", "nodes": "", "logs": "", "partitions": "", "services": "", "log": "ID", "loglet": "ID",
+	"dir": "DIR", "pending": "DIR", "only": "all|new|gone", "key": "KEY,...",
+	"keep": "KIND,...", "names": "FILE", "finding": "FINDING",
+	"address": "URL,...", "server-config": "FILE", "data-dir": "DIR", "snapshots": "LOCATION", "server-log": "FILE",
+}
+
+// shortFlags lists the only flags that have a one-letter form.
+var shortFlags = map[string][]string{"output": {"o"}, "quiet": {"q"}}
+
+// companionFlags maps a flag to the flags that every command with that flag must also have.
+var companionFlags = map[string][]string{
+	"format": {"output", "quiet", "color"}, "rule": {"skip"}, "skip": {"rule"}, "config": {"no-config"}, "no-config": {"config"},
+}
+
+var placeholderPattern = regexp.MustCompile("`(.*?)`")
+
+func forEachCommand(do func(path []string, command *cli.Command)) {
+	walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, do)
+}
+
+func TestFlags_FollowConventions(t *testing.T) {
+	used := make(map[string]bool)
+	forEachCommand(func(path []string, command *cli.Command) {
+		for _, visible := range command.VisibleFlags() {
+			flag, name := visible.(cli.DocGenerationFlag), visible.Names()[0]
+			used[name] = true
+			placeholder := ""
+			if match := placeholderPattern.FindStringSubmatch(flag.GetUsage()); match != nil {
+				placeholder = match[1]
+			}
+			want, known := flagValues[name]
+			if !known || !slices.Contains(strings.Split(want, " "), placeholder) || flag.TakesValue() != (want != "") {
+				t.Errorf("%s --%s %s: flagValues has %q (listed: %v)", path, name, placeholder, want, known)
+			}
+			if aliases := flag.Names()[1:]; !slices.Equal(aliases, shortFlags[name]) {
+				t.Errorf("%s --%s has the aliases %q, want %q", path, name, aliases, shortFlags[name])
+			}
+			if _, isList := flag.(listFlag); isList != strings.HasSuffix(placeholder, ",...") {
+				t.Errorf("%s --%s %s: a flag is a listFlag exactly if its placeholder ends with \",...\"", path, name, placeholder)
+			}
+			if _, isFormat := flag.(formatFlag); isFormat != (name == "format") {
+				t.Errorf("%s --%s: only --format selects a format, and it must be a formatFlag", path, name)
+			}
+			for _, companion := range companionFlags[name] {
+				if findFlag(command, companion) == nil {
+					t.Errorf("%s has --%s, but no --%s", path, name, companion)
+				}
+			}
+		}
+		if findFlag(command, "to") == nil && (findFlag(command, "from") != nil || findFlag(command, "rollback-to") != nil) {
+			t.Errorf("%s takes a release, but has no --to", path)
+		}
+	})
+	for name := range flagValues {
+		if !used[name] {
+			t.Errorf("no command has --%s", name)
+		}
+	}
+}
+
+func TestFlags_OutputIsNeverAFormat(t *testing.T) {
+	t.Chdir(t.TempDir())
+	forEachCommand(func(path []string, command *cli.Command) {
+		if findFlag(command, "output") == nil {
+			return
+		}
+		code, _, stderr := runBuffered(append(path, "-o", "json"))
+		if code != int(exitUsage) || !strings.Contains(stderr, "--output takes a path") || pathExists("json") {
+			t.Errorf("%s -o json: exit code %d: %s", path, code, stderr)
+		}
+	})
+}
+
+func TestFlags_ListsMayBeCommaSeparatedOrRepeated(t *testing.T) {
+	c := newInvocation(Environment{})
+	forEachCommand(func(path []string, command *cli.Command) {
+		for _, flag := range command.VisibleFlags() {
+			name := "--" + flag.Names()[0]
+			if !flag.(cli.DocGenerationFlag).TakesValue() {
+				continue
+			}
+			joined, errJoined := c.reorderArgs(c.rootCommand(), append(path, name, "a,b"))
+			repeated, errRepeated := c.reorderArgs(c.rootCommand(), append(path, name, "a", name+"=b"))
+			isList := strings.HasSuffix(flagValues[flag.Names()[0]], ",...")
+			if errJoined != nil || errRepeated != nil || slices.Equal(joined, repeated) != isList {
+				t.Errorf("%s %s: %q (%v) and %q (%v); is a list: %v", path, name, joined, errJoined, repeated, errRepeated, isList)
+			}
+		}
+	})
+}
