@@ -318,6 +318,31 @@ func (r *Reader) ContainsDocument(source *text.Source) bool {
 	})
 }
 
+// LooseDocuments reports whether source holds a part of a capture, such as a metadata document, a
+// SQL table or other restatectl output, or is named like one. Status dumps, server configurations
+// and server logs are not such parts. keys identifies the documents at the start of source that a
+// capture can contain only once. It discards everything that r has read.
+func (r *Reader) LooseDocuments(source *text.Source) (keys []string, isLoose bool) {
+	if r.IsDump(source) {
+		return nil, false
+	}
+	r.reset("")
+	name, s := path.Base(string(source.Name)), r.snapshot
+	r.ReadFile(text.FromBytes(name, source.Head(documentSniffSize)), "", true)
+	for _, d := range s.Documents {
+		if d.Kind.IsStored() {
+			keys = append(keys, d.Key())
+		} else if d.Kind.IsLive() { // different queries may return rows of the same table
+			keys = append(keys, string(d.Kind)+" as "+name)
+		}
+	}
+	hasContent := len(s.Documents)+len(s.Observations) > 0 || s.Manifest != nil ||
+		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound })
+	// A failed export leaves an empty file, and a table may have no rows.
+	hasExportName := documents.KindOf(documents.KeyFromFileName(name)) != "" || strings.HasPrefix(name, "sql-")
+	return keys, hasContent || hasExportName && len(s.Configs)+len(s.DeploymentFiles)+len(s.ServerLogs) == 0
+}
+
 // IsDump reports whether source was written by `restatectl status --dump`, and so is a capture by
 // itself.
 func (r *Reader) IsDump(source *text.Source) bool {

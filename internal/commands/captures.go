@@ -55,19 +55,37 @@ func countStdinArguments(arguments []string) (n int) {
 	return n
 }
 
+// isPathArgument reports whether argument names an existing file or directory, or standard input.
+func isPathArgument(argument string) bool {
+	return pathExists(argument) || countStdinArguments([]string{argument}) > 0
+}
+
+// quoteArguments returns path arguments as they would be typed in a shell command.
+func quoteArguments(arguments []string) string {
+	quoted := make([]string, len(arguments))
+	for i, argument := range arguments {
+		quoted[i] = load.QuoteArg(argument)
+	}
+	return strings.Join(quoted, " ")
+}
+
 // findArgumentCaptures validates the positional arguments and passes them to findCaptures.
 func (c *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
 	arguments, err := c.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	return c.findCaptures(arguments...), nil
+	return c.findCaptures(arguments...)
 }
 
 // findCaptures appends the captures that arguments name to c.inputs. It prints an error for each
-// path that cannot be used, and returns those paths, as the user typed them, as failures.
-func (c *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure) {
+// path that cannot be used, and returns those paths, as the user typed them, as failures. It
+// returns a usage error if two loose files contain the same document.
+func (c *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure, err error) {
 	captures, err := load.FindWithStdin(c.Stdin, arguments...)
+	if err := duplicateDocumentError(err); err != nil {
+		return nil, err
+	}
 	c.inputs = append(c.inputs, captures...)
 	for _, problem := range splitErrors(err) {
 		c.reportIOError(problem)
@@ -77,7 +95,18 @@ func (c *invocation) findCaptures(arguments ...string) (failures []analyze.Captu
 		}
 		failures = append(failures, failure)
 	}
-	return failures
+	return failures, nil
+}
+
+// duplicateDocumentError returns a usage error if err, from package load, reports that two loose
+// files contain the same document. Otherwise it returns nil.
+func duplicateDocumentError(err error) error {
+	for _, problem := range splitErrors(err) {
+		if errors.Is(problem, load.ErrDuplicateDocument) {
+			return usageErrorf("%v", problem)
+		}
+	}
+	return nil
 }
 
 // splitErrors returns the errors in a *multierror.Error. Any other error is returned as the only
@@ -91,24 +120,29 @@ func splitErrors(err error) []error {
 	return nil
 }
 
-// loadSoleCapture loads the capture of a command that takes exactly one positional argument.
+// loadSoleCapture loads the capture of a command whose positional arguments name one capture.
 func (c *invocation) loadSoleCapture() (*snapshots.Snapshot, error) {
-	arguments, err := c.captureArguments(1)
+	arguments, err := c.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	return c.loadCapture(arguments[0], "one capture")
+	return c.loadCapture("one capture", arguments...)
 }
 
-// loadCapture finds and reads the capture that argument names, which must be exactly one.
+// loadCapture finds and reads the capture that arguments name, which must be exactly one.
 // expectedCount, such as "two captures", is how many the command takes, for the usage error.
-func (c *invocation) loadCapture(argument, expectedCount string) (*snapshots.Snapshot, error) {
+func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*snapshots.Snapshot, error) {
 	before := len(c.inputs)
-	if len(c.findCaptures(argument)) > 0 {
+	if failures, err := c.findCaptures(arguments...); err != nil {
+		return nil, err
+	} else if len(failures) > 0 {
 		return nil, &exitError{code: exitUnreadable}
 	}
-	if found := len(c.inputs) - before; found != 1 {
-		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, argument, found)
+	if found := len(c.inputs) - before; found != 1 && len(arguments) > 1 {
+		return nil, usageErrorf("%s takes %s, but the arguments name %d. Only metadata documents and SQL tables are combined into one",
+			c.Command.Name, expectedCount, found)
+	} else if found != 1 {
+		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, arguments[0], found)
 	}
 	s, err := c.inputs[before].Read()
 	if err != nil {

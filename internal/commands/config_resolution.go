@@ -66,7 +66,8 @@ func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedCon
 		}
 		profile, err := c.selectedProfile(files[path])
 		errs = multierror.Append(errs, err)
-		bundled := explicitPath == "" && capture.Path != "" && path == filepath.Join(capture.Path, config.FileName)
+		bundled := explicitPath == "" && capture.Path != "" && capture.Parts == nil &&
+			path == filepath.Join(capture.Path, config.FileName)
 		all = append(all, &resolvedConfig{files[path], profile, origin, bundled})
 	}
 	today, err = c.currentDate()

@@ -2,7 +2,10 @@ package commands
 
 import (
 	"cmp"
+	"math"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -25,11 +28,22 @@ func describeCommand() commandSpec {
 }
 
 func runDescribe(c *invocation) error {
-	view, err := parseDescribeView(c)
+	paths, err := c.captureArguments(math.MaxInt)
 	if err != nil {
 		return err
 	}
-	s, err := c.loadCapture(c.Args().First(), "one capture")
+	loglet := ""
+	if last := len(paths) - 1; last > 0 && isLogletArgument(paths[last]) {
+		paths, loglet = paths[:last], paths[last]
+	}
+	if slices.ContainsFunc(paths[1:], isLogletArgument) {
+		return usageErrorf("describe takes one loglet, as its last argument")
+	}
+	view, err := parseDescribeView(c, loglet)
+	if err != nil {
+		return err
+	}
+	s, err := c.loadCapture("one capture", paths...)
 	if err != nil {
 		return err
 	}
@@ -45,9 +59,16 @@ func runDescribe(c *invocation) error {
 	return c.writeAnswer(format.Describe(description))
 }
 
-// parseDescribeView returns the sections that the flags and the optional LOGLET argument select.
-// The default is nodes, logs, partitions and services.
-func parseDescribeView(c *invocation) (analyze.DescribeOptions, error) {
+// isLogletArgument reports whether an argument of describe is meant as a loglet id, even a
+// malformed one, and not as a further file of the capture.
+func isLogletArgument(argument string) bool {
+	_, err := cluster.ParseLogletID(argument)
+	return err == nil || !isPathArgument(argument) && !strings.ContainsAny(argument, `./\`)
+}
+
+// parseDescribeView returns the sections that the flags and the LOGLET argument select, which is ""
+// if omitted. The default is nodes, logs, partitions and services.
+func parseDescribeView(c *invocation, logletArgument string) (analyze.DescribeOptions, error) {
 	view := analyze.DescribeOptions{
 		Nodes:      c.Bool("nodes"),
 		Logs:       c.Bool("logs"),
@@ -55,12 +76,10 @@ func parseDescribeView(c *invocation) (analyze.DescribeOptions, error) {
 		Services:   c.Bool("services"),
 		Documents:  c.Bool("documents"),
 	}
-	if _, err := c.captureArguments(2); err != nil {
-		return view, err
-	} else if c.NArg() == 2 && c.IsSet("loglet") {
+	if logletArgument != "" && c.IsSet("loglet") {
 		return view, usageErrorf("describe takes one loglet: --loglet or a second argument")
 	}
-	if loglet := cmp.Or(c.String("loglet"), c.Args().Get(1)); loglet != "" || c.IsSet("loglet") {
+	if loglet := cmp.Or(c.String("loglet"), logletArgument); loglet != "" || c.IsSet("loglet") {
 		id, err := cluster.ParseLogletID(loglet)
 		if node, other := cluster.ParseNodeID(loglet); err != nil && other == nil {
 			return view, usageErrorf("%v is a node and no loglet: describe --nodes lists them, and removable %[1]v says what needs one", node)

@@ -34,7 +34,7 @@ func runDiff(c *invocation) error {
 // checkDiffInput loads and checks one of the two captures of diff. Each gets its own checker,
 // because the captures may have the same name.
 func checkDiffInput(c *invocation, argument string) (*analyze.Result, error) {
-	s, err := c.loadCapture(argument, "two captures")
+	s, err := c.loadCapture("two captures", argument)
 	if err != nil {
 		return nil, err
 	}

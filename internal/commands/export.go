@@ -29,7 +29,7 @@ func exportCommand() commandSpec {
 
 func runExport(c *invocation) error {
 	dir := c.String("output")
-	if dir == "" && c.NArg() == 1 {
+	if dir == "" && c.NArg() > 0 {
 		return usageErrorf("export needs an output directory: --output DIR")
 	}
 	s, err := c.loadSoleCapture()

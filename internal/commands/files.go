@@ -54,7 +54,7 @@ func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 		info    fs.FileInfo
 	}
 	var inputs []input
-	for _, capture := range captures {
+	for _, capture := range splitLooseCaptures(captures...) {
 		// a capture file may be a symlink to another directory
 		for _, file := range append([]string{"."}, capture.Files...) {
 			if capture.Path == "" { // standard input, which may be redirected from a file
@@ -85,11 +85,26 @@ func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 	return nil
 }
 
+// splitLooseCaptures returns captures, with each capture of several loose files replaced by its
+// parts.
+func splitLooseCaptures(captures ...load.Capture) (split []load.Capture) {
+	for _, capture := range captures {
+		if capture.Parts == nil {
+			split = append(split, capture)
+		}
+		split = append(split, capture.Parts...)
+	}
+	return split
+}
+
 // checkOutsideCaptureDir is like checkOutsideCaptures, but also rejects the directory of a
 // single-file capture. It is for output that could later be mistaken for part of the capture.
 func checkOutsideCaptureDir(capture load.Capture, path string) error {
-	capture.Path = captureDir(capture)
-	return checkOutsideCaptures([]load.Capture{capture}, path)
+	parts := splitLooseCaptures(capture)
+	for i := range parts {
+		parts[i].Path = captureDir(parts[i])
+	}
+	return checkOutsideCaptures(parts, path)
 }
 
 // resolvePath returns the absolute path with symlinks resolved, even if its last elements do not

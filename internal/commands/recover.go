@@ -61,7 +61,7 @@ func runRecover(c *invocation) error {
 		if request.NewStore {
 			request.WriteCommand += "--new-store "
 		}
-		request.WriteCommand += "--output plan " + load.QuoteArg(c.Args().First())
+		request.WriteCommand += "--output plan " + quoteArguments(c.Args().Slice())
 	}
 	plan, err := recovery.NewPlan(Version, s, c.inputs[0].FS, request)
 	if err != nil {

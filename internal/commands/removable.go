@@ -15,6 +15,27 @@ func removableCommand() commandSpec {
 	return commandSpec{name: "removable", argsUsage: "[NODE...] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
 }
 
+// splitNodesAndPaths splits the arguments of removable, of which there is at least one, into node
+// selectors and the paths of the capture. The capture is the last argument, or the first if only
+// that one exists. It extends over adjacent loose files, but not over directories, because a data
+// directory is often named after its node.
+func splitNodesAndPaths(arguments []string) (nodes, paths []string) {
+	isFile := func(argument string) bool { return isPathArgument(argument) && !isDir(argument) }
+	last := len(arguments) - 1
+	if last > 0 && pathExists(arguments[0]) && !isPathArgument(arguments[last]) {
+		end := 1
+		for isFile(arguments[0]) && isFile(arguments[end]) {
+			end++
+		}
+		return arguments[end:], arguments[:end]
+	}
+	start := last
+	for start > 0 && isFile(arguments[last]) && isFile(arguments[start-1]) {
+		start--
+	}
+	return arguments[:start], arguments[start:]
+}
+
 func runRemovable(c *invocation) error {
 	arguments, err := c.captureArguments(math.MaxInt)
 	if err != nil {
@@ -27,15 +48,12 @@ func runRemovable(c *invocation) error {
 		return usageErrorf("the capture is missing. To make one now: %s capture | sh | %[1]s removable %s -", Name,
 			strings.Join(arguments, " "))
 	}
-	if last > 0 && pathExists(arguments[0]) && !pathExists(arguments[last]) {
-		// also accept the capture as the first argument
-		arguments = append(arguments[1:], arguments[0])
-	}
-	selectors, err := parseNodeSelectors("NODE", arguments[:last])
+	nodes, paths := splitNodesAndPaths(arguments)
+	selectors, err := parseNodeSelectors("NODE", nodes)
 	if err != nil {
 		return err
 	}
-	s, err := c.loadCapture(arguments[last], "one capture")
+	s, err := c.loadCapture("one capture", paths...)
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,9 @@ func runTimeline(c *invocation) error {
 		return errStdinTwice
 	}
 	logs, captures, err := load.ReadAll(c.Stdin, paths...)
+	if err := duplicateDocumentError(err); err != nil {
+		return err
+	}
 	for _, problem := range splitErrors(err) {
 		c.printError("%v", problem)
 		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), exitUnreadable)

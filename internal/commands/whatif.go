@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"strings"
+
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
@@ -33,7 +35,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 		return err
 	case c.Bool("survey") && c.IsSet("replication"):
 		return usageErrorf("--survey and --replication are two questions: ask one at a time")
-	case c.NArg() == 2 && !pathExists(c.Args().First()):
+	case c.NArg() >= 2 && !isPathArgument(c.Args().First()) && !strings.ContainsAny(c.Args().First(), `/\`):
 		return usageErrorf("whatif takes 1 capture; did you mean --without %s?", displayName(c.Args().First()))
 	}
 	s, err := c.loadSoleCapture()

@@ -25,6 +25,9 @@ const (
 	repositoryDir = "snapshots"
 )
 
+// scriptArchiveDir is the top-level directory in the archive that `restate-lint capture` writes.
+const scriptArchiveDir = "capture"
+
 var (
 	// exportDirs are all subdirectories that belong to a capture.
 	exportDirs = []string{metadataDir, "config", logsDir, "restatectl", repositoryDir, "sql"}
@@ -56,16 +59,15 @@ type Capture struct {
 	Files []string
 	FS    fs.FS
 	// Path is the absolute path of the capture's file or directory, or of the archive that contains
-	// it. It is empty for standard input. It never appears in a report.
+	// it. For several loose files it is their common directory. It is empty for standard input and
+	// pipes. It never appears in a report.
 	Path string
+	// Parts has a single-file capture for each loose file if the capture consists of several, and
+	// is nil otherwise. The rest of the directory Path is then not part of the capture.
+	Parts []Capture
 
-	singleFile bool     // the capture is one file, not a directory
-	loc        location // where Find found the capture; zero otherwise
+	loc location // where Find found the capture; zero otherwise
 }
-
-// IsFile reports whether the capture is a single file, such as one that was passed to Find
-// directly.
-func (c Capture) IsFile() bool { return c.singleFile }
 
 // Read parses the capture's files into a snapshot. Unreadable and unrecognized files are recorded
 // as gaps.

@@ -32,13 +32,19 @@ import (
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each
 // path is one of the following:
 //
-//   - A file is one capture with one source, whatever it contains.
+//   - Loose files, which hold metadata documents, SQL tables or other restatectl output, together
+//     form one capture, named after their common directory. If two of them contain the same
+//     document, they yield no capture and an error that wraps ErrDuplicateDocument.
+//   - Any other file, such as a status dump, a store or a server configuration, is one capture.
+//   - A pipe from a shell's process substitution (/dev/fd/N) is buffered and treated like a file.
 //   - A directory is one capture if a file in it or under its metadata subdirectory contains a
 //     Restate metadata document or is named like one. The files under the other export
 //     subdirectories (config, logs, restatectl, snapshots, sql) then belong to the capture too. So
 //     do stores: files in the directory itself, files under its subdirectories etcd, bucket and
 //     object-store, and the databases of Restate nodes and etcd members whose data directory it is
 //     or contains. A directory with nothing but one store somewhere below it is also a capture.
+//   - A directory in which the archive of `restate-lint capture` was extracted stands for its
+//     subdirectory "capture".
 //   - An archive (tar, zip, gzip or Zstandard; see package archives) is treated like a directory,
 //     or stands for the only capture anywhere in it. A path may continue inside an archive.
 //   - In a directory with only server configuration files, each file is a capture.
@@ -68,6 +74,9 @@ func FindWithStdin(stdin io.Reader, paths ...string) ([]Capture, error) {
 		if err := f.addPath(arg); err != nil {
 			f.reportError(arg, err)
 		}
+	}
+	if loc, capture, ok := f.looseCapture(); ok {
+		f.addCapture(loc, capture, 1)
 	}
 	return f.sortedCaptures(), f.errs.ErrorOrNil()
 }
@@ -113,15 +122,16 @@ func (f *finder) addPath(arg string) error {
 		return f.searchDir(loc, recursive)
 	case recursive:
 		return errNotDirectory
+	case !f.collectIfLoose(loc):
+		f.addCapture(loc, newFileCapture(loc), 1)
 	}
-	f.addCapture(loc, newFileCapture(loc), 1)
 	return nil
 }
 
 // locate resolves a path argument to a directory or a file. An archive counts as a directory.
 func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	if rest, ok := strings.CutPrefix(filepath.ToSlash(arg)+"/", stdinPath+"/"); ok && f.stdin != nil {
-		in, err := readStdin(f.stdin)
+		in, err := readStream(stdinName, f.stdin)
 		if err != nil {
 			return loc, false, err
 		}
@@ -139,6 +149,12 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 		return loc, false, err
 	case info.Mode().IsRegular():
 		return f.resolveFile(singleFileFS(absolute), loc, rest)
+	case info.Mode()&fs.ModeNamedPipe != 0 && isInheritedDescriptor(loc.absPath):
+		in, err := readPipe(arg)
+		if err != nil {
+			return loc, false, err
+		}
+		return f.resolveFile(in, location{absPath: in.name, namePath: in.name, dir: ".", displayPath: arg}, rest)
 	case !info.IsDir():
 		return loc, false, errors.New("not a regular file")
 	}
@@ -163,6 +179,8 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 		candidates = f.walk(loc, 0)
 		if files := mergeStoreFiles(loc, candidates); !recursive && files != nil {
 			candidates = []candidate{{loc, append(files, f.repositoryFiles(loc, repositoryDir)...), 0}}
+		} else if extracted := extractedCapture(loc, candidates); !recursive && extracted != nil {
+			candidates = extracted
 		} else if !recursive && len(candidates) > 0 {
 			return &PathError{
 				Err:  errors.New("is no capture itself, but there are some below it"),
@@ -197,12 +215,24 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 	return nil
 }
 
+// extractedCapture recognizes a directory loc in which the archive of `restate-lint capture` was
+// extracted: apart from archives, its only candidate is the subdirectory scriptArchiveDir. It
+// returns that candidate, named after loc as it would be after an archive, and otherwise nil.
+func extractedCapture(loc location, candidates []candidate) []candidate {
+	onDisk := slices.DeleteFunc(slices.Clone(candidates), func(match candidate) bool { return match.loc.archivePath != "" })
+	if len(onDisk) != 1 || onDisk[0].loc.dir != path.Join(loc.dir, scriptArchiveDir) {
+		return nil
+	}
+	onDisk[0].loc.namePath = loc.namePath
+	return onDisk
+}
+
 // addConfigFiles adds each server configuration file in the directory loc as a capture of its own,
 // and reports whether there was any.
 func (f *finder) addConfigFiles(loc location) (found bool) {
 	files, _ := f.listDir(loc)
 	for _, name := range files {
-		capture := Capture{FS: subFS(loc.fsys, loc.dir), Files: []string{name}, singleFile: true}
+		capture := Capture{FS: subFS(loc.fsys, loc.dir), Files: []string{name}}
 		if snapshots.HasConfigExtension(name) && f.reader.ContainsServerConfig(text.NewSource(capture.FS, name)) {
 			f.addCapture(loc.child(name), capture, 1)
 			found = true
@@ -273,9 +303,8 @@ func cutEllipsis(arg string) (dir string, ok bool) {
 func (f *finder) addCapture(loc location, capture Capture, nameLen int) {
 	elements := strings.FieldsFunc(strings.TrimPrefix(loc.namePath, filepath.ToSlash(filepath.VolumeName(loc.namePath))),
 		func(r rune) bool { return r == '/' })
-	capture.Path = filepath.FromSlash(cmp.Or(loc.archivePath, loc.absPath))
-	if loc.absPath == stdinName || loc.archivePath == stdinName {
-		capture.Path = ""
+	if capture.Parts == nil {
+		capture.Path = loc.diskPath()
 	}
 	p := f.captures[loc.absPath]
 	if p == nil || len(p.pathElements) < len(elements) {
@@ -498,7 +527,7 @@ func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location,
 // newFileCapture returns the capture that consists of the single file at loc.
 func newFileCapture(loc location) Capture {
 	capture := newDirCapture(location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}, []string{path.Base(loc.dir)})
-	capture.Name, capture.singleFile = path.Base(loc.dir), true
+	capture.Name = path.Base(loc.dir)
 	return capture
 }
 

@@ -150,12 +150,14 @@ func TestFind_InArchives(t *testing.T) {
 			"1: " + members, "",
 		}, {
 			"a compressed file is a file",
-			map[string]string{
-				"n.json.gz": makeArchive(t, ".gz", map[string]string{"": smallNodes}),
-				"x":         makeArchive(t, ".zst", map[string]string{"": smallNodes}),
-			},
-			"n.json.gz x",
-			"n.json.gz: n.json\nx: x", "",
+			map[string]string{"n.json.gz": makeArchive(t, ".gz", map[string]string{"": smallNodes})},
+			"n.json.gz",
+			"n.json.gz: n.json", "",
+		}, {
+			"a compressed file needs no extension",
+			map[string]string{"x": makeArchive(t, ".zst", map[string]string{"": smallNodes})},
+			"x",
+			"x: x", "",
 		}, {
 			"compressed files and archives belong to a capture like files and directories",
 			map[string]string{"c/nodes_config.json.gz": makeArchive(t, ".gz", map[string]string{"": smallNodes}),

@@ -55,6 +55,7 @@ type finder struct {
 	cache            *archives.Cache
 	reader           *snapshots.Reader
 	captures         map[string]*namedCapture // keyed by absolute path
+	looseFiles       []looseFile              // in the order of the arguments
 	errs             *multierror.Error
 	reported         map[string]bool   // messages in errs, for deduplication
 	internedNames    map[string]string // file names, to share their memory

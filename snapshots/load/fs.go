@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"io/fs"
@@ -39,28 +40,49 @@ const (
 	stdinName = "stdin"
 )
 
-// maxStdinSize is the most standard input that is buffered, in bytes. It is a variable so that
-// tests can lower it.
+// maxStdinSize is the most that is buffered of standard input or of a pipe, in bytes. It is a
+// variable so that tests can lower it.
 var maxStdinSize int64 = 1 << 30
 
-// A stdinFS is a file system with one file, stdinName, that holds the buffered standard input, so
-// that it can be read repeatedly.
-type stdinFS []byte
+// A streamFS is a file system with one file, which holds the buffered content of standard input or
+// of a pipe, so that it can be read repeatedly.
+type streamFS struct {
+	name    string
+	content []byte
+}
 
-func readStdin(in io.Reader) (stdinFS, error) {
+// readStream buffers in as a file called name. It fails if in has more than maxStdinSize bytes.
+func readStream(name string, in io.Reader) (*streamFS, error) {
 	content, err := io.ReadAll(io.LimitReader(in, maxStdinSize+1))
 	if err == nil && int64(len(content)) > maxStdinSize {
 		err = fmt.Errorf("more than %d MiB: save it as a file, and give its path", maxStdinSize>>20)
 	}
-	return content, err
+	return &streamFS{name, content}, err
+}
+
+// isInheritedDescriptor reports whether absPath names an open file descriptor of this process, as
+// a shell passes it for <(command). Other named pipes are never opened, because they may have no
+// writer, and opening them would block forever.
+func isInheritedDescriptor(absPath string) bool {
+	return absPath == "/dev/stdin" || path.Dir(absPath) == "/dev/fd" || path.Dir(absPath) == "/proc/self/fd"
+}
+
+// readPipe buffers the pipe at a path such as /dev/fd/63, as a file called "pipe-63".
+func readPipe(pipePath string) (*streamFS, error) {
+	pipe, err := os.Open(pipePath)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = pipe.Close() }() // opened read-only
+	return readStream("pipe-"+filepath.Base(pipePath), pipe)
 }
 
 // Open implements fs.FS.
-func (in stdinFS) Open(name string) (fs.File, error) {
-	if name != stdinName {
+func (in *streamFS) Open(name string) (fs.File, error) {
+	if name != in.name {
 		return nil, fs.ErrNotExist
 	}
-	return archives.NewMemFile(name, in), nil
+	return archives.NewMemFile(name, in.content), nil
 }
 
 // A rootedFS is a directory on disk that symbolic links cannot escape.
@@ -113,6 +135,15 @@ type location struct {
 	namePath    string // path from which the capture's name is derived; usually absPath
 	archivePath string // absolute path of the enclosing archive, or empty
 	displayPath string // path for error messages, based on the user's argument
+}
+
+// diskPath returns the absolute path of the location, or of the archive that contains it. It returns
+// "" for standard input and pipes.
+func (loc location) diskPath() string {
+	if onDisk := filepath.FromSlash(cmp.Or(loc.archivePath, loc.absPath)); filepath.IsAbs(onDisk) {
+		return onDisk
+	}
+	return ""
 }
 
 // child returns the location of the directory entry name.

@@ -23,6 +23,7 @@ const logSniffSize = 64 << 10
 
 // ReadAll reads all server logs and captures at or below paths, including those in archives. The
 // path "-" reads stdin: a log is streamed, and other input is buffered in memory up to 1 GiB.
+// Loose files form one capture, as for Find.
 //
 // The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
 // Everything that could be read is returned along with it.
@@ -31,6 +32,11 @@ func ReadAll(stdin io.Reader, paths ...string) ([]*serverlog.Log, []*snapshots.S
 	for _, arg := range paths {
 		if err := c.readPath(arg); err != nil {
 			c.reportError(arg, err)
+		}
+	}
+	if loc, capture, ok := c.looseCapture(); ok {
+		if err := c.readCapture(capture); err != nil {
+			c.reportError(cmp.Or(loc.displayPath, capture.Name), err)
 		}
 	}
 	return c.logs, c.snapshots, c.errs.ErrorOrNil()
@@ -87,10 +93,18 @@ func (c *collector) readFile(loc location) error {
 	if serverlog.HasLog(source) {
 		return c.readLog(source)
 	}
-	s, err := newFileCapture(loc).Read()
 	if isUTF16Log(source) {
 		return errUTF16
-	} else if err != nil {
+	} else if c.collectIfLoose(loc) {
+		return nil
+	}
+	return c.readCapture(newFileCapture(loc))
+}
+
+// readCapture adds the snapshot of capture, or returns errNoLogOrCapture if it is unreadable.
+func (c *collector) readCapture(capture Capture) error {
+	s, err := capture.Read()
+	if err != nil {
 		return errNoLogOrCapture
 	}
 	c.snapshots = append(c.snapshots, s)

@@ -1,0 +1,114 @@
+package load
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/internal/storescan"
+	"restate-lint/snapshots/text"
+)
+
+// ErrDuplicateDocument is wrapped by the error of Find if two loose files contain the same
+// document, and so cannot belong to one capture.
+var ErrDuplicateDocument = errors.New("files on one command line form one capture; use one directory for each capture")
+
+// A looseFile is a path argument that holds a part of a capture, such as one metadata document.
+type looseFile struct {
+	loc  location
+	keys []string // the documents in the file, as returned by snapshots.Reader.LooseDocuments
+}
+
+// collectIfLoose reports whether the file at loc is a part of a capture, and if so appends it to
+// f.looseFiles.
+func (f *finder) collectIfLoose(loc location) bool {
+	source := text.NewSource(loc.fsys, loc.dir)
+	if head := source.Head(storescan.SniffSize); storescan.IsStoreCandidate(path.Base(loc.dir), head, source.Size) {
+		return false
+	}
+	keys, isLoose := f.reader.LooseDocuments(source)
+	if isLoose {
+		f.looseFiles = append(f.looseFiles, looseFile{loc, keys})
+	}
+	return isLoose
+}
+
+// looseCapture returns the capture that f.looseFiles form, and the location after which it is
+// named. ok is false if there are no loose files, or if two of them contain the same document,
+// which is reported as an error.
+func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
+	if len(f.looseFiles) == 0 || f.reportDuplicateDocument() {
+		return loc, capture, false
+	}
+	loc = f.looseFiles[0].loc
+	if len(f.looseFiles) == 1 {
+		return loc, newFileCapture(loc), true
+	}
+	for _, file := range f.looseFiles {
+		part := newFileCapture(file.loc)
+		part.Path = file.loc.diskPath()
+		capture.Parts = append(capture.Parts, part)
+	}
+	capture.Path = commonDir(capture.Parts)
+	dir, files := filepath.ToSlash(capture.Path), make(looseFS)
+	for _, file := range f.looseFiles {
+		files[strings.TrimPrefix(file.loc.absPath, strings.TrimSuffix(dir, "/")+"/")] = file.loc
+	}
+	capture.FS, capture.Files = files, slices.Sorted(maps.Keys(files))
+	// Prefer the name of the directory, unless that directory is a capture in this search too.
+	if dir != "" && f.captures[dir] == nil {
+		loc = location{absPath: dir, namePath: dir}
+	}
+	capture.Name = path.Base(loc.namePath)
+	return loc, capture, true
+}
+
+// reportDuplicateDocument records an error and returns true if two of f.looseFiles contain the same
+// document.
+func (f *finder) reportDuplicateDocument() bool {
+	firstPath := make(map[string]string)
+	for _, file := range f.looseFiles {
+		for _, key := range file.keys {
+			if first, seen := firstPath[key]; seen {
+				f.reportError(file.loc.displayPath,
+					fmt.Errorf("contains %s, and so does %s: %w", text.Untrusted(key), text.Untrusted(first), ErrDuplicateDocument))
+				return true
+			}
+			firstPath[key] = file.loc.displayPath
+		}
+	}
+	return false
+}
+
+// commonDir returns the deepest directory that contains all parts that are on disk, or "" if all
+// were read from pipes.
+func commonDir(parts []Capture) (dir string) {
+	for _, part := range parts {
+		if part.Path == "" {
+			continue
+		} else if dir == "" {
+			dir = filepath.Dir(part.Path)
+		}
+		for dir != filepath.Dir(dir) && !strings.HasPrefix(part.Path, dir+string(filepath.Separator)) {
+			dir = filepath.Dir(dir)
+		}
+	}
+	return dir
+}
+
+// A looseFS presents files from different locations as one file system without directories.
+type looseFS map[string]location
+
+// Open implements fs.FS.
+func (files looseFS) Open(name string) (fs.File, error) {
+	loc, ok := files[name]
+	if !ok {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
+	}
+	return loc.fsys.Open(loc.dir)
+}
