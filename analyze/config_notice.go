@@ -14,7 +14,7 @@ import (
 // file that was found inside a capture. It does not affect the exit code.
 type ConfigNotice struct {
 	Kind   ConfigNoticeKind       `json:"kind"`
-	Source lint.SuppressionSource `json:"by"`
+	Source lint.SuppressionSource `json:"source"`
 	// File is the base name of the configuration file. Line is the first line of the entry, or 0 if
 	// unknown.
 	File string `json:"file"`
@@ -35,7 +35,7 @@ const (
 	// the entry has expired and no longer suppresses findings
 	ExpiredEntry ConfigNoticeKind = "expired"
 	// the file came with a capture, and could hide its problems
-	BundledWithCapture ConfigNoticeKind = "brought"
+	BundledWithCapture ConfigNoticeKind = "bundled-with-capture"
 )
 
 var configNoticeKinds = []ConfigNoticeKind{UnusedEntry, ExpiredEntry, BundledWithCapture}

@@ -23,7 +23,7 @@ type SourceDescription struct {
 	Store string `json:"store,omitempty"`
 	// SupersededBy names the source that is used in place of this duplicate. It is empty if this
 	// source is used.
-	SupersededBy text.Untrusted `json:"used_instead,omitempty"`
+	SupersededBy text.Untrusted `json:"superseded_by,omitempty"`
 	// Complete is false if a part of the source could not be read. The gaps have the details.
 	Complete bool `json:"complete"`
 }
@@ -38,7 +38,7 @@ type StoreDescription struct {
 	// Values counts the keys of Restate's metadata, OlderValues the overwritten and deleted values
 	// that the store retains, and OtherKeys the keys that are not Restate's.
 	Values      int `json:"values"`
-	OlderValues int `json:"older_values"`
+	OlderValues int `json:"superseded_values"`
 	OtherKeys   int `json:"other_keys"`
 	// Problems counts the unreadable or malformed parts of the store. Each is also listed as a gap.
 	Problems int `json:"problems"`
@@ -63,14 +63,14 @@ type MetadataServerDescription struct {
 	Term      uint64 `json:"term"`
 	// EntriesBehind is the number of Raft log entries by which this member trails the used member.
 	// It is 0 if the two logs are not comparable.
-	EntriesBehind uint64 `json:"behind,omitempty"`
+	EntriesBehind uint64 `json:"entries_behind,omitempty"`
 	// Used marks the member whose values are shown. OtherCluster marks a member of a different
 	// cluster, Diverged one whose log contradicts that of the used member, TornWAL one whose
 	// write-ahead log ends within a record, and Standby one that is not a voter.
 	Used         bool `json:"used,omitempty"`
-	OtherCluster bool `json:"foreign,omitempty"`
-	Diverged     bool `json:"differs,omitempty"`
-	TornWAL      bool `json:"torn,omitempty"`
+	OtherCluster bool `json:"other_cluster,omitempty"`
+	Diverged     bool `json:"diverged,omitempty"`
+	TornWAL      bool `json:"torn_wal,omitempty"`
 	Standby      bool `json:"standby,omitempty"`
 }
 

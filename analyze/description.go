@@ -128,13 +128,13 @@ type MemberDescription struct {
 	// what the member's storage state permits.
 	Effective     *bool `json:"effective,omitempty"`
 	AcceptsWrites *bool `json:"accepts_writes,omitempty"`
-	MayRespond    *bool `json:"may_answer,omitempty"`
+	MayRespond    *bool `json:"may_respond,omitempty"`
 }
 
 // A LogletDescription describes a loglet, its nodeset and its quorums.
 type LogletDescription struct {
 	Loglet cluster.LogletID `json:"loglet"`
-	RawID  uint64           `json:"raw"`
+	RawID  uint64           `json:"raw_id"`
 	// Uses are the segments that reference this loglet. There is exactly one unless the metadata is
 	// corrupt.
 	Uses        []LogletUse            `json:"uses"`
@@ -162,20 +162,20 @@ type QuorumDescription struct {
 	Effective []cluster.NodeID `json:"effective_nodeset"`
 	// Shortfalls lists the scopes at which the effective nodeset cannot satisfy the replication
 	// property, such as "1 of 2 zones".
-	Shortfalls []string `json:"missing"`
+	Shortfalls []string `json:"shortfalls"`
 	// WriteQuorum is true if records can be written. FMajority is "success", "success-with-risk",
 	// "best-effort" or "none"; with the first two, the loglet can be sealed and its tail found.
 	WriteQuorum bool              `json:"write_quorum"`
 	FMajority   cluster.FMajority `json:"f_majority"`
 	// Observed has the quorums given the captured node liveness, or nil if the capture does not
 	// determine them.
-	Observed *ObservedQuorums `json:"now,omitempty"`
+	Observed *ObservedQuorums `json:"observed,omitempty"`
 }
 
 // ObservedQuorums lists the quorums that a nodeset had when it was captured, and the members that
 // accepted writes.
 type ObservedQuorums struct {
-	WritableMembers []cluster.NodeID `json:"storing"`
+	WritableMembers []cluster.NodeID `json:"writable_members"`
 	WriteQuorum     bool             `json:"write_quorum"`
 	FMajority       bool             `json:"f_majority"`
 }

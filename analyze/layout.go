@@ -21,7 +21,7 @@ type Layout struct {
 	// already unavailable. The list is nil for very large clusters.
 	Failures []Forecast `json:"failures,omitzero"`
 	// Restarts has, for each unresponsive node, what becomes available again if the node restarts.
-	Restarts []Forecast `json:"returns,omitzero"`
+	Restarts []Forecast `json:"restarts,omitzero"`
 }
 
 // A PartitionPlacement lists the nodes that hold a partition and its log.
@@ -44,7 +44,7 @@ type Forecast struct {
 	Nodes  []cluster.NodeID `json:"nodes"`
 	health.Impact
 	// Undecided counts the additional partitions whose availability the capture does not determine.
-	Undecided int `json:"undecided,omitempty"`
+	Undecided int `json:"unknown,omitempty"`
 }
 
 // A NodeDescription combines a node's entry in the nodes configuration with its use by logs. For a
@@ -65,7 +65,7 @@ type NodeDescription struct {
 	Release       cluster.Release             `json:"release,omitzero"`
 
 	// Usage counts the segments that reference the node. It is nil if the logs were not captured.
-	Usage *NodeUsage `json:"use,omitempty"`
+	Usage *NodeUsage `json:"usage,omitempty"`
 }
 
 // A NodeUsage counts the segments that have a node in their nodeset or as their sequencer.

@@ -300,7 +300,7 @@ func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 
 // The JSON form has no urgency, so the decoder must take it from the rules.
 func TestDecodeReport_RestoresOrderOfProblems(t *testing.T) {
-	const saved = `{"schema_version": 1, "snapshots": [{"name": "c", "findings": [
+	const saved = `{"schema_version": 2, "captures": [{"name": "c", "findings": [
 		{"severity": "error", "fingerprint": "a-retired-rule@cluster"},
 		{"severity": "error", "fingerprint": "log-server-data-loss@node/N2"},
 		{"severity": "error", "fingerprint": "node-dead@node/N1"},

@@ -24,7 +24,7 @@ import (
 
 // SchemaVersion is the version of the JSON report format. Adding a field keeps the version; any
 // other change increments it.
-const SchemaVersion = 1
+const SchemaVersion = 2
 
 // A Report holds the results of one run on any number of captures. Its JSON form is deterministic:
 // it contains neither absolute paths nor the time of the run.
@@ -35,18 +35,18 @@ type Report = ReportOf[*Result]
 type ReportOf[R any] struct {
 	SchemaVersion int  `json:"schema_version"`
 	Tool          Tool `json:"tool"`
-	Captures      []R  `json:"snapshots"`
+	Captures      []R  `json:"captures"`
 	// Failures lists the captures that could not be checked.
 	Failures []CaptureFailure `json:"failures,omitempty"`
 	// ConfigNotices lists warnings about restate-lint's configuration files.
-	ConfigNotices []ConfigNotice `json:"remarks,omitempty"`
+	ConfigNotices []ConfigNotice `json:"config_notices,omitempty"`
 	Summary       Summary        `json:"summary"`
 }
 
 // A CaptureFailure records a capture that could not be checked, because it was unreadable or
 // restate-lint crashed on it.
 type CaptureFailure struct {
-	Capture text.Untrusted `json:"snapshot"`
+	Capture text.Untrusted `json:"capture"`
 	// Path has the same meaning as Result.Path.
 	Path   string `json:"path,omitempty"`
 	Reason string `json:"reason"`
@@ -92,7 +92,7 @@ type Result struct {
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
 	// unknown.
 	CapturedAt time.Time              `json:"captured_at,omitzero"`
-	Health     *remediation.Diagnosis `json:"condition"`
+	Health     *remediation.Diagnosis `json:"health"`
 	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
 	Layout *Layout `json:"layout,omitempty"`
 	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and

@@ -26,6 +26,15 @@ const maxSavedReportBytes = 1 << 30
 // input.
 var ErrNotReport = errors.New("not a report of restate-lint")
 
+// UnsupportedSchemaError returns the error for a saved file whose schema version is not
+// SchemaVersion. recreate is the instruction for replacing a file of an older version.
+func UnsupportedSchemaError(version int, recreate string) error {
+	if version > SchemaVersion {
+		recreate = "Upgrade restate-lint"
+	}
+	return fmt.Errorf("schema_version %d is not supported: this restate-lint reads version %d. %s", version, SchemaVersion, recreate)
+}
+
 // DecodeReport decodes a report that was saved as JSON or embedded in an HTML report. It validates
 // only what comparisons need, because a golden file contains no more: capture names, and the
 // fingerprints and severities of findings. Unknown JSON fields are ignored.
@@ -50,7 +59,8 @@ func DecodeReport(content []byte, rules []*lint.Rule) (*Report, error) {
 	}
 	switch versioned := saved.SchemaVersion != math.MinInt; {
 	case versioned && saved.SchemaVersion != SchemaVersion:
-		return nil, fmt.Errorf("schema_version %d is not known: this version of the program reads %d", saved.SchemaVersion, SchemaVersion)
+		return nil, UnsupportedSchemaError(saved.SchemaVersion,
+			"Check the capture again. For a golden file, delete it and run `restate-lint golden accept`")
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrNotReport, err)
 	case !versioned:

@@ -25,7 +25,7 @@ type Difference struct {
 	// AddedFacts lists the facts that the current report has and the golden lacks, as sorted
 	// "entity: name" strings. The golden came from a less complete capture or an older version of
 	// restate-lint. Added facts do not count as changes.
-	AddedFacts []string `json:"added,omitempty"`
+	AddedFacts []string `json:"added_facts,omitempty"`
 
 	filter ChangeFilter
 }
@@ -126,7 +126,7 @@ func (d *Difference) clusterGotWorse() bool {
 		string(health.AtRisk): 1, string(health.Lost): 2,
 	}
 	return d.IdentityWarning != "" || len(d.NoLongerCaptured) > 0 || slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
-		return e.Kind == "condition" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
+		return e.Kind == "health" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
 	})
 }
 
@@ -179,7 +179,7 @@ type VerdictState string
 
 // Values of VerdictState.
 const (
-	Matching   VerdictState = "accepted"   // the report matches the golden
+	Matching   VerdictState = "matching"   // the report matches the golden
 	Different  VerdictState = "different"  // the report differs from the golden
 	Missing    VerdictState = "missing"    // the capture has no golden
 	Unreadable VerdictState = "unreadable" // the capture or its golden cannot be read
@@ -187,7 +187,7 @@ const (
 
 // A Verdict is the result of comparing the report of one capture with its golden.
 type Verdict struct {
-	Capture string `json:"snapshot"`
+	Capture string `json:"capture"`
 	// Golden is the path of the golden relative to its store, with forward slashes.
 	Golden string       `json:"golden"`
 	State  VerdictState `json:"state"`
@@ -267,9 +267,9 @@ func (s VerdictCounts) String() string {
 func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.ConfigNotice) error {
 	return format.EncodeJSON(w, struct {
 		SchemaVersion int                    `json:"schema_version"`
-		Captures      []*Verdict             `json:"snapshots"`
+		Captures      []*Verdict             `json:"captures"`
 		Orphaned      []string               `json:"orphaned"`
-		Remarks       []analyze.ConfigNotice `json:"remarks,omitempty"`
+		Remarks       []analyze.ConfigNotice `json:"config_notices,omitempty"`
 		Summary       VerdictCounts          `json:"summary"`
 	}{analyze.SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, CountVerdicts(verdicts)})
 }

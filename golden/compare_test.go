@@ -21,10 +21,10 @@ import (
 func exampleGolden() *golden.Golden {
 	return &golden.Golden{Capture: "dump", State: &statediff.State{
 		Facts: map[analyze.Entity]analyze.Facts{
-			parseEntity("cluster"):   newFacts(factTexts{"name": "c", "nodes": "2"}),
-			parseEntity("condition"): newFacts(factTexts{"service": "degraded", "data": "safe"}),
-			parseEntity("node N2"):   newFacts(factTexts{"name": "n2", "storage": "read-write"}),
-			parseEntity("node N10"):  newFacts(factTexts{"name": "n10", "storage": "read-write"}),
+			parseEntity("cluster"):  newFacts(factTexts{"name": "c", "nodes": "2"}),
+			parseEntity("health"):   newFacts(factTexts{"service": "degraded", "data": "safe"}),
+			parseEntity("node N2"):  newFacts(factTexts{"name": "n2", "storage": "read-write"}),
+			parseEntity("node N10"): newFacts(factTexts{"name": "n10", "storage": "read-write"}),
 		},
 		Findings: []lint.Finding{
 			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/10", Title: "log 10: bad"},
@@ -46,26 +46,26 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		{"a finding new", func(g *golden.Golden) {
 			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
 		}, "the cluster is as accepted, 1 new", true, false},
-		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] }, "the cluster is as accepted, 1 gone", false, true},
+		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] }, "the cluster is as accepted, 1 resolved", false, true},
 		{"a finding more severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error },
-			"the cluster is as accepted, 1 graver", true, false},
+			"the cluster is as accepted, 1 escalated", true, false},
 		{"a finding less severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
-			"the cluster is as accepted, 1 milder", false, true},
+			"the cluster is as accepted, 1 downgraded", false, true},
 		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = suppressed },
-			"the cluster is as accepted, 1 milder", false, true},
+			"the cluster is as accepted, 1 downgraded", false, true},
 		{"a node gone", func(g *golden.Golden) { delete(g.Facts, parseEntity("node N2")) }, "the cluster changed", false, false},
 		{"a node changed", func(g *golden.Golden) {
 			g.Facts[parseEntity("node N2")]["storage"] = analyze.FactValue{Text: "gone"}
 		}, "the cluster changed", false, false},
 		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "less was captured", true, false},
 		{"service worse", func(g *golden.Golden) {
-			g.Facts[parseEntity("condition")]["service"] = analyze.FactValue{Text: "outage"}
+			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
 		}, "the cluster changed", true, false},
 		{"service better", func(g *golden.Golden) {
-			g.Facts[parseEntity("condition")]["service"] = analyze.FactValue{Text: "working"}
+			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "available"}
 		}, "the cluster changed", false, false},
 		{"data worse", func(g *golden.Golden) {
-			g.Facts[parseEntity("condition")]["data"] = analyze.FactValue{Text: "at-risk"}
+			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "at-risk"}
 		}, "the cluster changed", true, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -99,8 +99,8 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 		outcomes []analyze.Outcome
 		want     string
 	}{
-		{[]analyze.Outcome{{Rule: "finds", State: analyze.Undecided}}, "less was captured, 2 unseen"},
-		{[]analyze.Outcome{{Rule: "finds", State: analyze.Passed}}, "less was captured, 2 gone"},
+		{[]analyze.Outcome{{Rule: "finds", State: analyze.Undecided}}, "less was captured, 2 undecided"},
+		{[]analyze.Outcome{{Rule: "finds", State: analyze.Passed}}, "less was captured, 2 resolved"},
 		{[]analyze.Outcome{{Rule: "finds-better", State: analyze.Passed}}, "less was captured"},
 	} {
 		if got := golden.Compare(exampleGolden(), golden.FromResult(&analyze.Result{Name: "dump", Outcomes: test.outcomes})).Summary(); got != test.want {
@@ -143,7 +143,7 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 			nodes++
 		}
 	}
-	g.Facts[parseEntity("condition")] = newFacts(factTexts{"service": one("service", "working", "outage")})
+	g.Facts[parseEntity("health")] = newFacts(factTexts{"service": one("service", "available", "outage")})
 	g.Facts[parseEntity("cluster")] = newFacts(factTexts{"name": one("cluster", "c", "d"), "nodes": fmt.Sprint(nodes)})
 	for i := range 6 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s finding %d", label, i)) {

@@ -30,8 +30,8 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"trailing text", good + "{}", analyze.ErrNotReport, "after top-level value"},
 		{"a list", "[]", analyze.ErrNotReport, "it is of the type array"},
 		{"a capture", `{"version": 3, "logs": []}`, analyze.ErrNotReport, "it has no schema_version"},
-		{"a report without captures", `{"schema_version": 1, "snapshots": []}`, nil, "a report on 0 captures"},
-		{"a newer schema", with(`"schema_version": 1`, `"schema_version": 2, "more": true`), nil, "schema_version 2 is not known"},
+		{"a report without captures", `{"schema_version": 2, "captures": []}`, nil, "a report on 0 captures"},
+		{"a newer schema", with(`"schema_version": 2`, `"schema_version": 3, "more": true`), nil, "schema_version 3 is not supported"},
 		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict,
 			"line 6: holds merge-conflict markers"},
 		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict,
@@ -78,7 +78,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(good)
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
-	f.Add([]byte(`{"schema_version":1,"snapshots":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
+	f.Add([]byte(`{"schema_version":2,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
 	f.Add([]byte("<<<<<<< HEAD\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		g, err := golden.Decode(text)

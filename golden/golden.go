@@ -75,7 +75,7 @@ func (g *Golden) Encode() []byte {
 	return fmt.Appendf(nil, goldenFileFormat, analyze.SchemaVersion, quoteJSON(g.Capture), joinJSONLines(entities), joinJSONLines(findings))
 }
 
-const goldenFileFormat = `{"schema_version": %d, "snapshots": [{
+const goldenFileFormat = `{"schema_version": %d, "captures": [{
   "name": %s,
   "facts": {%s},
   "findings": [%s]

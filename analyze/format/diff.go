@@ -33,14 +33,14 @@ func (p *page) addDiff(d *statediff.Diff) {
 	different := d.HasChanges()
 	for i := range d.Events {
 		// do not report the restart of a node that is unresponsive again
-		if e := &d.Events[i]; e.Fact == "run" {
+		if e := &d.Events[i]; e.Fact == "generation" {
 			e.Entities = slices.DeleteFunc(e.Entities, func(node *statediff.FactChange) bool {
 				return slices.Contains(d.After.Unresponsive, cluster.NodeID(node.ID))
 			})
 		}
 	}
 	// the change of status is already printed above
-	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 })
+	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "health" || len(e.Entities) == 0 })
 	p.addDifference(d.Difference)
 	if !different {
 		conclusion := "No difference."
@@ -161,7 +161,7 @@ func describeEvent(e *statediff.Event) (subject, description string) {
 	}
 	kind, list := wording.Plural(len(e.Entities), e.Kind, e.Kind+"s"), strings.Join(names, ", ")
 	switch {
-	case e.Kind == "condition":
+	case e.Kind == "health":
 		return "cluster", e.Description
 	case len(names) > maxNamesShown:
 		return wording.GroupDigits(len(e.Entities)) + " of " + wording.Count(e.TotalEntities, e.Kind), e.Description

@@ -24,15 +24,15 @@ var ndjsonFormat = Format{
 // An NDJSONRow is one line of the ndjson format. Every row has all columns, so that a database can
 // infer the schema from any row.
 type NDJSONRow struct {
-	Capture string `json:"snapshot"`
+	Capture string `json:"capture"`
 	Cluster string `json:"cluster"`
 	// null if unknown, so that the column keeps its timestamp type
 	CapturedAt *time.Time `json:"captured_at"`
 	Service    string     `json:"service"`
 	Data       string     `json:"data"`
-	// Kind is "condition" for the first row of a capture. Later rows are "finding", "suppressed",
+	// Kind is "health" for the first row of a capture. Later rows are "finding", "suppressed",
 	// "undecided", "crashed", "unreadable" or "gap".
-	Kind        string `json:"row"`
+	Kind        string `json:"kind"`
 	Rule        string `json:"rule"`
 	Severity    string `json:"severity"`
 	Entity      string `json:"entity"`

@@ -13,7 +13,7 @@ import (
 type noteKind string
 
 const (
-	statusNote         noteKind = "condition"
+	statusNote         noteKind = "health"
 	ruleCrashNote      noteKind = "crashed"
 	captureFailureNote noteKind = "not-checked"
 	unreadableNote     noteKind = "unreadable"
@@ -41,7 +41,7 @@ type captureNote struct {
 // undecided rules.
 func captureNotes(r *analyze.Result) []captureNote {
 	severity := []lint.Severity{0, lint.Note, lint.Warning, lint.Error}[statusRank(r.Health)]
-	notes := []captureNote{{statusNote, "condition", "condition", severity, "",
+	notes := []captureNote{{statusNote, "health", "health", severity, "",
 		appendStep(statusSentence(r.Health), firstStepText(r.Health.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {

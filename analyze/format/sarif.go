@@ -95,7 +95,7 @@ func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, pl
 
 func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	properties := sarifObject{ // fields that have no standard SARIF property
-		"snapshot": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.Pos.Pointer,
+		"capture": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.Pos.Pointer,
 		"nodeset": f.Nodeset, "observed": f.Observed, "expected": f.Expected, "why": f.Why,
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })

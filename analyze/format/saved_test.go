@@ -110,10 +110,10 @@ func TestSavedReport_TextHasPositionsButNoExcerpts(t *testing.T) {
 	assertGolden(t, "saved.txt", renderReport(t, format.Formats()[0], saveAndReload(t, analyze.NewReport("1.2.3", r))))
 }
 
-const validResultJSON = `{"name": "a", "condition": {"service": "working", "data": "safe"}, "outcomes": [{"rule": "r", "severity": "note", "state": "found"}], "findings": [{"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`
+const validResultJSON = `{"name": "a", "health": {"service": "available", "data": "safe"}, "outcomes": [{"rule": "r", "severity": "note", "state": "found"}], "findings": [{"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`
 
 func reportJSON(result string) string {
-	return `{"schema_version": 1, "tool": {"name": "restate-lint", "version": "9"}, "snapshots": [` + result + `], "new": true}`
+	return `{"schema_version": 2, "tool": {"name": "restate-lint", "version": "9"}, "captures": [` + result + `], "new": true}`
 }
 
 func TestReadReport_RejectsInvalidReports(t *testing.T) {
@@ -130,12 +130,12 @@ func TestReadReport_RejectsInvalidReports(t *testing.T) {
 		reportJSON(validResultJSON) + "x": "invalid character 'x'",
 		`{}`:                              "it has no schema_version",
 		`{"schema_version": "1"}`:         "schema_version is of the type string",
-		`{"schema_version": 0}`:           "schema_version 0 is not known: this version of the program reads 1",
-		`{"schema_version": 1}`:           "it has no captures",
-		`{"schema_version": 1, "tool": {}, "snapshots": null, "snapshot": "x"}`:                                     "it has no captures",
-		`{"schema_version": 1, "snapshots": []}`:                                                                    "it names no tool",
-		change("working", "fine"):                                                                                   "a condition that no cluster can have",
-		change(`"condition"`, `"unknown"`):                                                                          "a condition that no cluster can have",
+		`{"schema_version": 0}`:           "schema_version 0 is not supported: this restate-lint reads version 2",
+		`{"schema_version": 2}`:           "it has no captures",
+		`{"schema_version": 2, "tool": {}, "captures": null, "capture": "x"}`:                                       "it has no captures",
+		`{"schema_version": 2, "captures": []}`:                                                                     "it names no tool",
+		change("available", "fine"):                                                                                 "a condition that no cluster can have",
+		change(`"health"`, `"unknown"`):                                                                             "a condition that no cluster can have",
 		reportJSON("null"):                                                                                          "capture 0 is null",
 		reportJSON(validResultJSON + "," + validResultJSON):                                                         `two captures are called "a"`,
 		change(`"rule": "r"`, `"rule": "R\u001b"`):                                                                  `"R\x1b" is not the id of a rule`,
@@ -162,6 +162,17 @@ func TestReadReport_RejectsInvalidReports(t *testing.T) {
 	}
 }
 
+func TestReadReport_ExplainsOtherSchemaVersions(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"schema_version": 1, "snapshots": [{"name": "a", "condition": {}}]}`: "Check the capture again. For a golden file, delete it",
+		`{"schema_version": 3, "captures": {}}`:                                "reads version 2. Upgrade restate-lint",
+	} {
+		if _, err := analyze.ReadReport(strings.NewReader(text), nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}
+
 func FuzzSavedReport(f *testing.F) {
 	f.Add([]byte(reportJSON(validResultJSON)))
 	for _, text := range []string{"::error::<a|b>", "\x1b[2J\n"} {
@@ -184,8 +195,8 @@ func FuzzSavedReport(f *testing.F) {
 	})
 }
 
-// Older saved reports do not record that a headline starts with a node id. Lower-casing "N3" to
-// "n3" would turn the id into a node name.
+// A headline without a topic may start with a node id. Lower-casing "N3" to "n3" would turn the id
+// into a node name.
 func TestSavedReport_WithoutTopicKeepsCaseOfNodeID(t *testing.T) {
 	s, err := load.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
 	if err != nil {

@@ -63,7 +63,6 @@ func headlineSuffix(c *remediation.Diagnosis) string {
 	case c.Topic == health.TopicOther:
 		return ", but " + wording.Uncapitalize(c.Headline.String())
 	}
-	// older saved reports have no topic, so the headline may not be safe to lower-case
 	return ". " + c.Headline.String()
 }
 

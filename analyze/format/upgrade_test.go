@@ -56,7 +56,7 @@ func TestUpgrade_SanitizesText(t *testing.T) {
 		}
 		var text bytes.Buffer
 		text.WriteString(format.TextOptions{}.Render(format.Upgrade(report)))
-		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "no go: ") {
+		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "no-go: ") {
 			t.Errorf("%q", text.String())
 		}
 	}

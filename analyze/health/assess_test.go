@@ -314,7 +314,7 @@ func BenchmarkDiagnose(b *testing.B) {
 // than in fewer.
 func checkMonotonic(t *testing.T, fewer, more *remediation.Diagnosis) {
 	t.Helper()
-	worse := []string{"working", "degraded", "undecided", "outage"}
+	worse := []string{"available", "degraded", "unknown", "outage"}
 	states := []health.State{health.Works, health.NoRedundancy, health.Undecided, health.Stopped}
 	if slices.Index(worse, string(fewer.Service)) > slices.Index(worse, string(more.Service)) {
 		t.Errorf("service is %s without %v and %s without %v", fewer.Service, fewer.Unresponsive, more.Service, more.Unresponsive)

@@ -13,12 +13,12 @@ import (
 // A Bootstrap describes what a worker with an empty partition store would start a set of partitions
 // from.
 type Bootstrap struct {
-	Source BootstrapSource `json:"from"`
+	Source BootstrapSource `json:"source"`
 	// Partitions are the partitions with this source and reason, in ascending order.
 	Partitions []cluster.PartitionID `json:"partitions"`
 	// Reason explains why the partitions cannot start, or what the capture lacks to decide that. It
 	// is nil if they can start.
-	Reason message.Message `json:"why,omitempty"`
+	Reason message.Message `json:"reason,omitempty"`
 }
 
 // A BootstrapSource is the data from which a new replica of a partition starts.
@@ -29,8 +29,8 @@ type BootstrapSource string
 const (
 	FromSnapshot  BootstrapSource = "snapshot"
 	FromLog       BootstrapSource = "log" // the log was never trimmed, and no snapshot exists
-	FromNothing   BootstrapSource = "nothing"
-	FromUndecided BootstrapSource = "undecided"
+	FromNothing   BootstrapSource = "none"
+	FromUndecided BootstrapSource = "unknown"
 )
 
 // Bootstraps determines whether each partition could be rebuilt if only the workers' partition

@@ -22,7 +22,7 @@ func ExampleAssess() {
 	fmt.Println("without N3:", health.Assess(snapshot, 3).Service)
 	fmt.Println("without N2 and N3:", health.Assess(snapshot, 2, 3).Service)
 	// Output:
-	// as captured: working
+	// as captured: available
 	// without N3: degraded
 	// without N2 and N3: outage
 }

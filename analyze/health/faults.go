@@ -13,37 +13,37 @@ type Fault string
 const (
 	// FaultCrashLoop means that the node exits soon after each start, or that two servers run with
 	// the same node id.
-	FaultCrashLoop Fault = "restarts"
+	FaultCrashLoop Fault = "crash-loop"
 	// FaultClockSkew means that peers can connect to the node, but consider it dead because of
 	// clock skew.
-	FaultClockSkew Fault = "clock"
+	FaultClockSkew Fault = "clock-skew"
 	// FaultPartitioned means that a network partition separates the node from the largest
 	// component.
-	FaultPartitioned Fault = "cut-off"
+	FaultPartitioned Fault = "partitioned"
 	// FaultUnreachable means that the node is running but peers cannot connect to it: its
 	// advertised address is wrong, or a link is broken.
-	FaultUnreachable Fault = "unreached"
+	FaultUnreachable Fault = "unreachable"
 	// FaultWritesRejected means that the node's log server rejects writes because its disk was full
 	// or failed. It does so until it is restarted.
-	FaultWritesRejected Fault = "closed"
+	FaultWritesRejected Fault = "writes-rejected"
 	// FaultNoLogServerRole means that the node is in the nodeset of an open segment, but runs
 	// without the log-server role.
-	FaultNoLogServerRole Fault = "no-log-server"
+	FaultNoLogServerRole Fault = "no-log-server-role"
 	// FaultMetadataStandby means that the node's metadata server lost its data and is on standby,
 	// although its peers still count it as a member.
-	FaultMetadataStandby Fault = "no-vote"
+	FaultMetadataStandby Fault = "metadata-standby"
 	// FaultStoreUnreachable means that the node cannot reach the external metadata store, while
 	// other nodes can.
-	FaultStoreUnreachable Fault = "no-store"
+	FaultStoreUnreachable Fault = "store-unreachable"
 	// FaultHanging means that the node accepts connections, but some or all requests time out.
-	FaultHanging Fault = "hangs"
+	FaultHanging Fault = "hanging"
 	// FaultFlaky means that the node responds intermittently.
-	FaultFlaky Fault = "flickers"
+	FaultFlaky Fault = "flaky"
 	// FaultUnreachableFromClient means that peers reach the node, but the machine that made the
 	// capture does not. The cluster itself may be healthy.
-	FaultUnreachableFromClient Fault = "hidden"
+	FaultUnreachableFromClient Fault = "unreachable-from-client"
 	// FaultUnexplained means that a request to the node failed with an unrecognized error.
-	FaultUnexplained Fault = "doubted"
+	FaultUnexplained Fault = "unexplained"
 )
 
 // A faultText holds the wording for a fault. See Fault.Describe and Fault.Label.

@@ -24,7 +24,7 @@ type Status struct {
 	Basis   Basis   `json:"basis"`
 	// Observer is the node through which the outage was observed. It is 0 unless Basis is
 	// SingleObserver.
-	Observer cluster.NodeID `json:"witness,omitzero"`
+	Observer cluster.NodeID `json:"observer,omitzero"`
 	// Headline summarizes the status in a few sentences, the most important first.
 	Headline message.Message `json:"headline"`
 	// Topic classifies the first sentence of the headline, so that a report can choose how to
@@ -32,20 +32,20 @@ type Status struct {
 	Topic Topic `json:"topic,omitempty"`
 	// Unresponsive are the registered nodes that the capture shows as down or unreachable, and
 	// those that the caller assumed to be down.
-	Unresponsive []cluster.NodeID `json:"silent_nodes"`
+	Unresponsive []cluster.NodeID `json:"unresponsive_nodes"`
 	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
-	PossiblyRunning []cluster.NodeID `json:"unanswered_nodes,omitempty"`
+	PossiblyRunning []cluster.NodeID `json:"possibly_running_nodes,omitempty"`
 	// Impaired are the nodes that are running or crash-looping, but are not dependable.
-	Impaired   []Impairment               `json:"weak_nodes"`
+	Impaired   []Impairment               `json:"impaired_nodes"`
 	Metadata   Metadata                   `json:"metadata"`
 	Logs       Group[cluster.LogID]       `json:"logs"`
 	Partitions Group[cluster.PartitionID] `json:"partitions"`
 	// PartitionsUnobserved is true if nodes responded, but none reported the state of its partition
 	// processors. The states in Partitions are then inferred from the metadata alone.
-	PartitionsUnobserved bool `json:"partitions_unseen,omitempty"`
+	PartitionsUnobserved bool `json:"partitions_unobserved,omitempty"`
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
 	// their logs were trimmed and no snapshot is known to cover the trimmed records.
-	SnapshotCoverage SnapshotCoverage `json:"snapshots"`
+	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
 
 	evidence           *sim.Evidence
 	details            Details
@@ -116,7 +116,7 @@ type Topic string
 
 // The values of Topic.
 const (
-	TopicFaultTolerant Topic = "any-node" // any single node can fail
+	TopicFaultTolerant Topic = "fault-tolerant" // any single node can fail
 	// a list of nodes, in a cluster observed to be working
 	TopicNodes Topic = "nodes"
 	// any other statement about a cluster observed to be working
@@ -211,10 +211,10 @@ type Service string
 // The values of Service, from best to worst. UndecidedService means that the capture lacks the
 // information to decide.
 const (
-	Working Service = "working"
+	Working Service = "available"
 	// fully available, or recovering unaided, with reduced redundancy
 	Degraded         Service = "degraded"
-	UndecidedService Service = "undecided"
+	UndecidedService Service = "unknown"
 	Outage           Service = "outage" // something is unavailable and will not recover unaided
 )
 
@@ -225,7 +225,7 @@ type Data string
 // The values of Data, from best to worst.
 const (
 	Safe          Data = "safe"
-	UndecidedData Data = "undecided"
+	UndecidedData Data = "unknown"
 	// records are under-replicated, or in neither a log nor a snapshot
 	AtRisk Data = "at-risk"
 	// no node has a segment's records, and no partition is known to have applied them
@@ -243,7 +243,7 @@ const (
 	Observed Basis = "observed"
 	// SingleObserver means that the responsive nodes see an outage, but the other nodes may be
 	// running behind a network partition.
-	SingleObserver Basis = "one witness"
+	SingleObserver Basis = "single-observer"
 	// Configuration means that the capture has no liveness data, so every registered node is
 	// assumed to be up.
 	Configuration Basis = "configuration"
@@ -256,10 +256,10 @@ type State string
 
 // The values of State. NoRedundancy means available, but one more node failure may end that.
 const (
-	Works        State = "works"
-	NoRedundancy State = "no-reserve"
-	Undecided    State = "undecided"
-	Stopped      State = "stopped"
+	Works        State = "available"
+	NoRedundancy State = "no-redundancy"
+	Undecided    State = "unknown"
+	Stopped      State = "unavailable"
 )
 
 // Metadata is the state of the metadata store. Alive is the number of members that can vote, and
@@ -267,7 +267,7 @@ const (
 type Metadata struct {
 	State   State `json:"state"`
 	Alive   int   `json:"alive,omitempty"`
-	Quorum  int   `json:"needed,omitempty"`
+	Quorum  int   `json:"quorum,omitempty"`
 	Members int   `json:"members,omitempty"`
 }
 
@@ -275,9 +275,9 @@ type Metadata struct {
 // the state Works.
 type Group[ID ~uint32] struct {
 	Total        int  `json:"total"`
-	Stopped      []ID `json:"stopped"`
-	NoRedundancy []ID `json:"no_reserve"`
-	Undecided    []ID `json:"undecided"`
+	Stopped      []ID `json:"unavailable"`
+	NoRedundancy []ID `json:"no_redundancy"`
+	Undecided    []ID `json:"unknown"`
 }
 
 // State returns the state of one log or partition.

@@ -31,7 +31,7 @@ type Finding struct {
 	Phrase string `json:"-"`
 	// PluralPhrase is Phrase for several subjects, such as "are dead". If it is empty, findings are
 	// not merged into one sentence.
-	PluralPhrase string `json:"together,omitempty"`
+	PluralPhrase string `json:"plural_phrase,omitempty"`
 	// Message repeats the main fields as one paragraph. The engine sets it; see FullMessage.
 	Message string `json:"message"`
 	// Nodeset lists the members of the affected nodeset with their classes, if the finding is about
@@ -108,7 +108,7 @@ type Subject struct {
 	Loglet  *cluster.LogletID     `json:"loglet,omitempty"`
 	Node    *cluster.NodeID       `json:"node,omitempty"`
 	// such as "restate-3"; for display only
-	NodeName   text.Untrusted       `json:"name,omitempty"`
+	NodeName   text.Untrusted       `json:"node_name,omitempty"`
 	Partition  *cluster.PartitionID `json:"partition,omitempty"`
 	Deployment string               `json:"deployment,omitempty"`
 	Document   string               `json:"document,omitempty"` // such as "nodes_config"

@@ -68,7 +68,7 @@ type Doc struct {
 	// Why explains the consequences for the cluster's data and availability.
 	Why string `json:"why"`
 	// WhenHarmless describes the situations in which a finding can be ignored.
-	WhenHarmless string `json:"legal"`
+	WhenHarmless string `json:"when_harmless"`
 	// Fix describes the remediation.
 	Fix string `json:"fix"`
 	// Evidence lists the sources of the facts: issues of restatedev/restate, documentation and

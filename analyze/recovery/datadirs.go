@@ -26,12 +26,12 @@ const (
 
 // A DataDir is a copy of a node's data directory that the operator supplied.
 type DataDir struct {
-	Path string `json:"folder"`
+	Path string `json:"path"`
 	Node Owner  `json:"node"`
 	// RecordCount is the number of records that the node's log server has ever stored. Term and
 	// Index identify the last entry of its metadata Raft log; the highest term, then the highest
 	// index, is the most recent.
-	RecordCount uint64 `json:"records"`
+	RecordCount uint64 `json:"record_count"`
 	Term        uint64 `json:"term"`
 	Index       uint64 `json:"index"`
 	// Use is the role of this directory in the plan.
@@ -83,7 +83,7 @@ const (
 	DirUsed DataDirUse = "used"
 	// DirSuperseded is a directory that adds nothing to the others, such as an older copy of the
 	// same node.
-	DirSuperseded DataDirUse = "older"
+	DirSuperseded DataDirUse = "superseded"
 	// DirEmpty belongs to a server that was started with an empty disk and has no data yet.
 	DirEmpty DataDirUse = "empty"
 	// DirOtherCluster belongs to a different cluster, typically one provisioned on replacement

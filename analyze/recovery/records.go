@@ -27,14 +27,14 @@ type RecoverablePartition struct {
 	// RecoveredLSN is the LSN up to which all records are preserved. LastRecordTime is when the
 	// last preserved record was written; nil if unknown. LostRecords is the number of records after
 	// RecoveredLSN; 0 if the end of the log is unknown.
-	RecoveredLSN   cluster.LSN `json:"until"`
-	LastRecordTime *time.Time  `json:"last"`
-	LostRecords    uint64      `json:"gone"`
+	RecoveredLSN   cluster.LSN `json:"recovered_lsn"`
+	LastRecordTime *time.Time  `json:"last_record_time"`
+	LostRecords    uint64      `json:"lost_records"`
 	// Truncated is set if records after RecoveredLSN are lost, or may be.
-	Truncated bool `json:"cut"`
+	Truncated bool `json:"truncated"`
 	// SnapshotTime is the creation time of the snapshot that the recovered state ends with; nil if
 	// it ends with a log record or a node's partition store.
-	SnapshotTime *time.Time `json:"saved"`
+	SnapshotTime *time.Time `json:"snapshot_time"`
 
 	initial seed.Partition
 }

@@ -30,9 +30,9 @@ type Plan struct {
 	// data directory, most recent metadata first; if no recovery is needed, they are all nodes that
 	// are not lost.
 	Lost      []cluster.NodeID `json:"lost"`
-	Survivors []cluster.NodeID `json:"left"`
+	Survivors []cluster.NodeID `json:"survivors"`
 	// DataDirs are the data directories that were read.
-	DataDirs []DataDir `json:"copies"`
+	DataDirs []DataDir `json:"data_dirs"`
 	// Partitions describes how much of each partition is preserved. It is empty if no recovery is
 	// needed or inputs are missing.
 	Partitions []RecoverablePartition `json:"partitions"`
@@ -67,14 +67,14 @@ type Action struct {
 	// because the nodes then have no ids yet.
 	Nodes []cluster.NodeID `json:"nodes,omitempty"`
 	// RestoresAvailability is set on the action after which the cluster serves requests again.
-	RestoresAvailability bool `json:"answers,omitempty"`
+	RestoresAvailability bool `json:"restores_availability,omitempty"`
 	// PreviousVersion is the version of the schema registry or rule book before the disaster, which
 	// the restored one must exceed; 0 if there was none.
-	PreviousVersion cluster.Version `json:"behind,omitempty"`
+	PreviousVersion cluster.Version `json:"previous_version,omitempty"`
 	// LogReplication and PartitionReplication are the replication factors after a
 	// RestoreReplication action.
-	LogReplication       int `json:"log_copies,omitempty"`
-	PartitionReplication int `json:"partition_copies,omitempty"`
+	LogReplication       int `json:"log_replication,omitempty"`
+	PartitionReplication int `json:"partition_replication,omitempty"`
 }
 
 // An ActionKind identifies what an Action does.
@@ -85,17 +85,17 @@ const (
 	// WriteFiles writes the plan's documents and scripts to disk.
 	WriteFiles ActionKind = "write-files"
 	// ConfirmDisksLost asks the operator to confirm that no lost disk can be recovered.
-	ConfirmDisksLost ActionKind = "look-for-disks"
+	ConfirmDisksLost ActionKind = "confirm-disks-lost"
 	// StopReplacementServers stops the empty or newly provisioned servers in place of lost nodes.
-	StopReplacementServers ActionKind = "stop-strangers"
+	StopReplacementServers ActionKind = "stop-replacement-servers"
 	// StopSurvivors stops the nodes that still have their disks.
 	StopSurvivors ActionKind = "stop-survivors"
 	// SecureBackups stores the copied data in a safe place before anything is modified.
-	SecureBackups ActionKind = "keep-copies"
+	SecureBackups ActionKind = "secure-backups"
 	// RestoreBackups installs backups as the data directories of lost nodes.
 	RestoreBackups ActionKind = "restore-backups"
 	// DiscardCorruptPartitionStores moves corrupt partition databases out of the data directories.
-	DiscardCorruptPartitionStores ActionKind = "move-partitions"
+	DiscardCorruptPartitionStores ActionKind = "discard-corrupt-partition-stores"
 	// ChangeSettings updates restate.toml on all servers.
 	ChangeSettings ActionKind = "change-settings"
 	// StartFirst starts the bootstrap nodes in metadata migration mode.
@@ -108,22 +108,22 @@ const (
 	// for lost records.
 	SkipGaps ActionKind = "skip-gaps"
 	// CreateSnapshots snapshots all partitions, for new nodes to start from.
-	CreateSnapshots ActionKind = "save-partitions"
+	CreateSnapshots ActionKind = "create-snapshots"
 	// TrimLogs trims logs so that lagging workers load the new snapshots.
 	TrimLogs ActionKind = "trim-logs"
 	// StartReplacements starts an empty server in place of each lost node.
-	StartReplacements ActionKind = "start-empty"
+	StartReplacements ActionKind = "start-replacements"
 	// AddMetadataMembers adds the lost metadata servers back to the Raft group.
-	AddMetadataMembers ActionKind = "add-members"
+	AddMetadataMembers ActionKind = "add-metadata-members"
 	// RegisterServices registers the deployments again, because no schema registry could be
 	// recovered.
 	RegisterServices ActionKind = "register-services"
 	// RestoreRules recreates the rule book through the admin API.
-	RestoreRules ActionKind = "make-rules"
+	RestoreRules ActionKind = "restore-rules"
 	// RestoreReplication restores the original log and partition replication.
-	RestoreReplication ActionKind = "replicate"
+	RestoreReplication ActionKind = "restore-replication"
 	// VerifyRecovery compares the recovered cluster with the plan.
-	VerifyRecovery ActionKind = "compare"
+	VerifyRecovery ActionKind = "verify-recovery"
 )
 
 // scriptName returns the file name of the log trimming script for an action of this kind.

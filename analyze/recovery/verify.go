@@ -26,11 +26,11 @@ type Verification struct {
 	// Unavailable are the partitions that do not serve requests, BehindPlan those whose applied LSN
 	// is lower than planned, and Unknown those whose state the capture does not show. Each list is
 	// in ascending order.
-	Unavailable []cluster.PartitionID `json:"stopped"`
-	BehindPlan  []cluster.PartitionID `json:"short"`
+	Unavailable []cluster.PartitionID `json:"unavailable"`
+	BehindPlan  []cluster.PartitionID `json:"behind_plan"`
 	Unknown     []cluster.PartitionID `json:"unknown"`
 	// UserNotices describe the data loss that the cluster's users need to know about.
-	UserNotices []message.Message  `json:"tell"`
+	UserNotices []message.Message  `json:"user_notices"`
 	Steps       []remediation.Step `json:"steps"`
 	Gaps        []analyze.Gap      `json:"gaps"`
 }
@@ -40,11 +40,16 @@ var ErrPlanMismatch = errors.New("is no plan for this cluster")
 
 // Verify compares the capture s of a recovered cluster with planJSON, the JSON encoding of its
 // Plan. version is the version of restate-lint, for the report header. It returns ErrPlanMismatch
-// for a plan of another cluster, and an error that wraps analyze.ErrNoNodes if s has no nodes
-// configuration.
+// for a plan of another cluster, an error for a plan of another schema version, and an error that
+// wraps analyze.ErrNoNodes if s has no nodes configuration.
 func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Verification, error) {
 	var plan Plan
-	if err := json.Unmarshal(planJSON, &plan); err != nil || len(plan.Partitions) == 0 || len(plan.Actions) != len(plan.Steps) {
+	err := json.Unmarshal(planJSON, &plan)
+	if plan.SchemaVersion != 0 && plan.SchemaVersion != analyze.SchemaVersion {
+		return nil, fmt.Errorf("%s: %w", PlanFile,
+			analyze.UnsupportedSchemaError(plan.SchemaVersion, "Verify the plan with the restate-lint that wrote it"))
+	}
+	if err != nil || plan.SchemaVersion == 0 || len(plan.Partitions) == 0 || len(plan.Actions) != len(plan.Steps) {
 		return nil, ErrPlanMismatch
 	}
 	planned := make(map[cluster.PartitionID]bool)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -72,7 +73,10 @@ func TestVerify(t *testing.T) {
 			if test.change != nil {
 				test.change(s)
 			}
-			plan := Plan{Fingerprint: s.Fingerprint().String(), Actions: []Action{test.action}, Steps: make([]remediation.Step, 1)}
+			plan := Plan{
+				Header: analyze.NewHeader("", s), Fingerprint: s.Fingerprint().String(),
+				Actions: []Action{test.action}, Steps: make([]remediation.Step, 1),
+			}
 			for p := range s.Partitions.All() {
 				plan.Partitions = append(plan.Partitions, RecoverablePartition{Partition: p.ID})
 			}

@@ -4,274 +4,274 @@ package remediation
 // which fields of message.Args it uses.
 const (
 	// CaptureSeparately applies to a capture that mixes documents of two clusters.
-	CaptureSeparately ActionID = "one-cluster"
+	CaptureSeparately ActionID = "capture-separately"
 	// SaveCachedMetadata saves Args.Document from the servers' memory when its stored copy is
 	// unreadable.
-	SaveCachedMetadata ActionID = "save-memory"
+	SaveCachedMetadata ActionID = "save-cached-metadata"
 	// RepairStoredDocument has the stored copy of Args.Document repaired.
-	RepairStoredDocument ActionID = "repair-document"
+	RepairStoredDocument ActionID = "repair-stored-document"
 
 	// startAllServers applies when no server responded to the capture.
-	startAllServers ActionID = "start-all"
+	startAllServers ActionID = "start-all-servers"
 	// killHungServer applies when the server accepted the connection and did not respond.
-	killHungServer ActionID = "end-silent"
+	killHungServer ActionID = "kill-hung-server"
 	// captureAtOtherAddress applies when the capture may have used the wrong address.
-	captureAtOtherAddress ActionID = "ask-there"
+	captureAtOtherAddress ActionID = "capture-at-other-address"
 	// captureThroughSocket applies when the cluster uses TLS and restatectl does not support it.
-	captureThroughSocket ActionID = "ask-socket"
+	captureThroughSocket ActionID = "capture-through-socket"
 	// joinExistingCluster applies to an unprovisioned server.
-	joinExistingCluster ActionID = "join-elsewhere"
+	joinExistingCluster ActionID = "join-existing-cluster"
 	// startRemainingNodes applies to a server that waits for a metadata quorum.
-	startRemainingNodes ActionID = "start-rest"
+	startRemainingNodes ActionID = "start-remaining-nodes"
 	// connectRemainingNodes applies to a server that waits for a metadata quorum whose other
 	// members may be running.
-	connectRemainingNodes ActionID = "reach-rest"
+	connectRemainingNodes ActionID = "connect-remaining-nodes"
 	// startPossiblePeers applies to a server that has not found its cluster.
-	startPossiblePeers ActionID = "start-any"
+	startPossiblePeers ActionID = "start-possible-peers"
 	// configurePeerAddresses applies to a server that has not found its cluster, although the
 	// cluster may be running.
-	configurePeerAddresses ActionID = "name-rest"
+	configurePeerAddresses ActionID = "configure-peer-addresses"
 	// provisionCluster creates a new cluster. Args.Text is the --address option with a leading
 	// space, or empty.
-	provisionCluster ActionID = "provision"
+	provisionCluster ActionID = "provision-cluster"
 	// joinCluster applies to servers whose logs show that they never joined a cluster. Args.Text
 	// names them.
-	joinCluster ActionID = "join"
+	joinCluster ActionID = "join-cluster"
 
 	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
-	ProbeNodes ActionID = "ask-them"
+	ProbeNodes ActionID = "probe-nodes"
 	// recoverFromSnapshots applies to a capture that contains only partition snapshots.
-	recoverFromSnapshots ActionID = "new-cluster"
+	recoverFromSnapshots ActionID = "recover-from-snapshots"
 	// CollectDataDirs applies to the log servers Args.Nodes, whose data directories are missing
 	// from the captured ones.
-	CollectDataDirs ActionID = "find-disks"
+	CollectDataDirs ActionID = "collect-data-dirs"
 
 	// RestoreMetadataStore applies to an unresponsive external metadata store. Args.Text names the
 	// store.
-	RestoreMetadataStore ActionID = "store-back"
+	RestoreMetadataStore ActionID = "restore-metadata-store"
 	// RestoreNetwork applies to a network partition between the components Args.Groups.
-	RestoreNetwork ActionID = "mend-network"
+	RestoreNetwork ActionID = "restore-network"
 
 	// RestoreNodeName applies to a server that was restarted under another node name. See
 	// RestoreNodeNameArgs.
-	RestoreNodeName ActionID = "rename"
+	RestoreNodeName ActionID = "restore-node-name"
 	// RemoveLeftoverNode applies to Args.Nodes, which were registered while a server ran under a
 	// wrong name.
-	RemoveLeftoverNode ActionID = "leftover"
+	RemoveLeftoverNode ActionID = "remove-leftover-node"
 	// CheckSnapshotDestination applies when the snapshot repository may belong to another cluster.
-	CheckSnapshotDestination ActionID = "own-snapshots"
+	CheckSnapshotDestination ActionID = "check-snapshot-destination"
 	// ChangeSnapshotDestination applies when the snapshot repository is known to belong to another
 	// cluster.
-	ChangeSnapshotDestination ActionID = "their-snapshots"
+	ChangeSnapshotDestination ActionID = "change-snapshot-destination"
 	// RestoreOldDisk applies to Args.Nodes, which started without their log data.
-	RestoreOldDisk ActionID = "old-disk"
+	RestoreOldDisk ActionID = "restore-old-disk"
 	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
 	// intact.
-	EnableLogServerReads ActionID = "read-again"
+	EnableLogServerReads ActionID = "enable-log-server-reads"
 	// fixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
-	fixClock ActionID = "set-clock"
+	fixClock ActionID = "fix-clock"
 	// probeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
 	// is the address of one of them.
-	probeOtherServers ActionID = "ask-others"
+	probeOtherServers ActionID = "probe-other-servers"
 	// keepOneCluster applies when servers that were meant to form one cluster may have provisioned
 	// several.
-	keepOneCluster ActionID = "keep-one"
+	keepOneCluster ActionID = "keep-one-cluster"
 	// FixAddressPlaceholder applies to a node whose advertised address contains the unexpanded
 	// placeholder Args.Text.
-	FixAddressPlaceholder ActionID = "fill-in"
+	FixAddressPlaceholder ActionID = "fix-address-placeholder"
 
 	// connectLogServers applies to Args.Nodes, whose sequencers cannot reach their log servers.
-	connectLogServers ActionID = "reach-servers"
+	connectLogServers ActionID = "connect-log-servers"
 	// FixNodeReachability applies to Args.Nodes, to which peers cannot connect. If exactly one link
 	// is broken, Args.OtherNodes are its ends.
-	FixNodeReachability ActionID = "reach"
+	FixNodeReachability ActionID = "fix-node-reachability"
 	// diagnoseHangingNode applies to Args.Nodes, which accept connections and do not respond in
 	// time.
-	diagnoseHangingNode ActionID = "unhang"
+	diagnoseHangingNode ActionID = "diagnose-hanging-node"
 	// DiagnoseFlakyNode applies to Args.Nodes, which respond intermittently.
-	DiagnoseFlakyNode ActionID = "steady"
+	DiagnoseFlakyNode ActionID = "diagnose-flaky-node"
 	// connectMetadataStore applies to Args.Nodes, which cannot reach the external metadata store.
-	connectMetadataStore ActionID = "reach-store"
+	connectMetadataStore ActionID = "connect-metadata-store"
 	// captureOnNode applies to Args.Nodes, which only the machine that ran restatectl cannot reach.
-	captureOnNode ActionID = "from-a-node"
+	captureOnNode ActionID = "capture-on-node"
 	// readCaptureError applies to Args.Nodes, to which a request failed for an unknown reason.
-	readCaptureError ActionID = "read-complaint"
+	readCaptureError ActionID = "read-capture-error"
 
 	// stopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
-	stopRequests ActionID = "send-none"
+	stopRequests ActionID = "stop-requests"
 	// redirectRequests routes client requests around a broken link. Args.OtherNodes are the two
 	// ends of the link, and Args.Nodes is a third node with an ingress, or empty.
-	redirectRequests ActionID = "send-elsewhere"
+	redirectRequests ActionID = "redirect-requests"
 	// UnfreezeLeadership applies to Args.Partitions, whose leader election is frozen.
 	UnfreezeLeadership ActionID = "unfreeze-leadership"
 	// KillInvocation applies to Args.Partitions, whose processors an invocation crashes repeatedly.
 	// Args.Text is the invocation id.
-	KillInvocation ActionID = "end-invocation"
+	KillInvocation ActionID = "kill-invocation"
 
 	// KillHungProcess applies to the unresponsive Args.Nodes, which did not refuse connections, so
 	// their processes may still be running.
-	KillHungProcess ActionID = "end-hanging"
+	KillHungProcess ActionID = "kill-hung-process"
 	// StartAnyNode applies when starting any one of Args.Nodes with its data ends the outage.
-	StartAnyNode ActionID = "start-one"
+	StartAnyNode ActionID = "start-any-node"
 	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
-	StartNodes ActionID = "start"
+	StartNodes ActionID = "start-nodes"
 	// AwaitStartup applies to Args.Nodes, which are running but not serving yet.
-	AwaitStartup ActionID = "await-start"
+	AwaitStartup ActionID = "await-startup"
 	// FindOfflineNodes applies when the metadata quorum is lost and the capture does not show which
 	// nodes are down.
-	FindOfflineNodes ActionID = "see-nodes"
+	FindOfflineNodes ActionID = "find-offline-nodes"
 	// StartIfExited applies to the unresponsive Args.Nodes, each of which may still be running.
-	StartIfExited ActionID = "start-ended"
+	StartIfExited ActionID = "start-if-exited"
 	// StartOtherNodes follows StartAnyNode and starts the remaining nodes.
-	StartOtherNodes ActionID = "start-others"
+	StartOtherNodes ActionID = "start-other-nodes"
 	// addMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
 	// metadata server that is down.
-	addMetadataAddresses ActionID = "more-addresses"
+	addMetadataAddresses ActionID = "add-metadata-addresses"
 	// VerifyNodesOnline checks that the started nodes stay up. Args.Nodes, which may be empty, must
 	// not be stopped in the meantime.
-	VerifyNodesOnline ActionID = "see-back"
+	VerifyNodesOnline ActionID = "verify-nodes-online"
 
 	// CreateMissingSnapshots applies to Args.Partitions, whose logs were trimmed beyond their
 	// newest snapshots.
-	CreateMissingSnapshots ActionID = "snapshot-gap"
+	CreateMissingSnapshots ActionID = "create-missing-snapshots"
 
 	// DiagnoseCrashLoop applies to the crash-looping Args.Nodes.
-	DiagnoseCrashLoop ActionID = "read-node-log"
+	DiagnoseCrashLoop ActionID = "diagnose-crash-loop"
 	// FreeDiskSpace applies to the log servers Args.Nodes, which reject writes.
-	FreeDiskSpace ActionID = "free-disk"
+	FreeDiskSpace ActionID = "free-disk-space"
 	// AddLogServerRole applies to Args.Nodes, which are in active nodesets and lack the log-server
 	// role.
-	AddLogServerRole ActionID = "add-role"
+	AddLogServerRole ActionID = "add-log-server-role"
 	// RejoinMetadataStore applies to a member of the metadata store that is on standby and does not
 	// vote.
-	RejoinMetadataStore ActionID = "rejoin"
+	RejoinMetadataStore ActionID = "rejoin-metadata-store"
 
 	// EndSequencerBackoff applies to Args.Logs, whose sequencers are waiting to retry a write.
-	EndSequencerBackoff ActionID = "end-wait"
+	EndSequencerBackoff ActionID = "end-sequencer-backoff"
 
 	// copyDataDirs applies when the nodes that are down may fail to start.
-	copyDataDirs ActionID = "copy-disks"
+	copyDataDirs ActionID = "copy-data-dirs"
 	// PreserveRemainingData applies when a majority of the metadata servers may be permanently
 	// lost. It warns against provisioning.
-	PreserveRemainingData ActionID = "never-provision"
+	PreserveRemainingData ActionID = "preserve-remaining-data"
 	// RemoveDisabledNode applies to Args.Nodes, which are down and cannot start because their log
 	// servers are disabled.
-	RemoveDisabledNode ActionID = "take-out"
+	RemoveDisabledNode ActionID = "remove-disabled-node"
 	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
-	ReplaceLostNode ActionID = "replace"
+	ReplaceLostNode ActionID = "replace-lost-node"
 	// RecreateLostNode applies to Args.Nodes, which are down and without which some logs can be
 	// neither written nor trimmed.
-	RecreateLostNode ActionID = "come-back-empty"
+	RecreateLostNode ActionID = "recreate-lost-node"
 
 	// LowerLogReplication sets the log replication to Args.Text, which the log servers can satisfy.
-	LowerLogReplication ActionID = "lower-replication"
+	LowerLogReplication ActionID = "lower-log-replication"
 	// RepairLogMetadata applies to Args.Logs, which cannot be sealed because too many members of
 	// their nodesets never existed.
-	RepairLogMetadata ActionID = "no-members"
+	RepairLogMetadata ActionID = "repair-log-metadata"
 	// ReopenLogs applies to Args.Logs, which are sealed and can get a new segment.
-	ReopenLogs ActionID = "reopen"
+	ReopenLogs ActionID = "reopen-logs"
 
 	// StartNewerRelease applies when the schema registry has an encoding that requires Restate
 	// 1.8.1 or later.
-	StartNewerRelease ActionID = "newer-release"
+	StartNewerRelease ActionID = "start-newer-release"
 	// VerifyPartitionsActive applies when partitions are expected to start, or their state was not
 	// captured.
-	VerifyPartitionsActive ActionID = "see-partitions"
+	VerifyPartitionsActive ActionID = "verify-partitions-active"
 	// DiagnoseUnreadyReplicas applies to Args.Nodes, which host replicas that are needed and do not
 	// become ready.
-	DiagnoseUnreadyReplicas ActionID = "ready-copies"
+	DiagnoseUnreadyReplicas ActionID = "diagnose-unready-replicas"
 	// UndoDowngrade applies when no node can start a partition, possibly because of a downgrade.
-	UndoDowngrade ActionID = "older-release"
+	UndoDowngrade ActionID = "undo-downgrade"
 	// DiagnosePartitionStart applies to Args.Partitions, which no node can start.
-	DiagnosePartitionStart ActionID = "read-server-log"
+	DiagnosePartitionStart ActionID = "diagnose-partition-start"
 	// AwaitNewLeaders applies to stalled partitions, whose leaders may be changing.
-	AwaitNewLeaders ActionID = "see-leaders"
+	AwaitNewLeaders ActionID = "await-new-leaders"
 	// RestartNodes applies to Args.Nodes, whose partitions are stalled.
 	RestartNodes ActionID = "restart-nodes"
 
 	// ReactivateWorker applies to the draining workers Args.Nodes, which partitions still depend
 	// on.
-	ReactivateWorker ActionID = "keep-worker"
+	ReactivateWorker ActionID = "reactivate-worker"
 	// AddNode adds capacity before nodes are removed. Args.Text describes what would be missing.
-	AddNode ActionID = "more-nodes"
+	AddNode ActionID = "add-node"
 	// ConfigureSnapshotsBeforeDrain is ConfigureSnapshots at an earlier point, before nodes are
 	// drained.
-	ConfigureSnapshotsBeforeDrain ActionID = "repository-first"
+	ConfigureSnapshotsBeforeDrain ActionID = "configure-snapshots-before-drain"
 	// ReplicateLogs applies when new log segments would be stored on a single node.
 	ReplicateLogs ActionID = "replicate-logs"
 	// AddMetadataMember adds Args.Nodes to the metadata store, in place of a member that is being
 	// removed.
-	AddMetadataMember ActionID = "replace-member"
+	AddMetadataMember ActionID = "add-metadata-member"
 	// AddMetadataServer applies when the last metadata server is to be removed.
-	AddMetadataServer ActionID = "last-member"
+	AddMetadataServer ActionID = "add-metadata-server"
 
 	// RemoveMetadataMember applies to the metadata servers Args.Nodes, which are being removed or
 	// lost their data.
-	RemoveMetadataMember ActionID = "leave-metadata"
+	RemoveMetadataMember ActionID = "remove-metadata-member"
 	// DrainLogServer makes the log servers Args.Nodes read-only.
-	DrainLogServer ActionID = "no-new-records"
+	DrainLogServer ActionID = "drain-log-server"
 	// DrainWorker moves all partitions off the workers Args.Nodes.
-	DrainWorker ActionID = "no-new-partitions"
+	DrainWorker ActionID = "drain-worker"
 	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being
 	// removed.
-	UnpinLeader ActionID = "unpin"
+	UnpinLeader ActionID = "unpin-leader"
 	// UnfreezePlacement applies to Args.Partitions, whose placement is frozen on nodes that are
 	// down or being removed.
 	UnfreezePlacement ActionID = "unfreeze-placement"
 	// awaitPartitionsMoved waits until no partition runs on Args.Nodes.
-	awaitPartitionsMoved ActionID = "partitions-move"
+	awaitPartitionsMoved ActionID = "await-partitions-moved"
 
 	// AllowEmptyDiskBeforeTrim applies to the log servers Args.Nodes, which lost their data and
 	// without which some logs can be neither written nor trimmed.
-	AllowEmptyDiskBeforeTrim ActionID = "empty-first"
+	AllowEmptyDiskBeforeTrim ActionID = "allow-empty-disk-before-trim"
 	// StartEmptyBeforeTrim starts Args.Nodes with an empty data directory.
-	StartEmptyBeforeTrim ActionID = "start-first"
+	StartEmptyBeforeTrim ActionID = "start-empty-before-trim"
 	// AwaitWritableBeforeTrim waits until the log servers Args.Nodes accept writes.
-	AwaitWritableBeforeTrim ActionID = "see-first"
+	AwaitWritableBeforeTrim ActionID = "await-writable-before-trim"
 	// joinMetadataBeforeTrim adds Args.Nodes to the metadata store again.
-	joinMetadataBeforeTrim ActionID = "join-first"
+	joinMetadataBeforeTrim ActionID = "join-metadata-before-trim"
 	// reconfigureLogsBeforeTrim lets Args.Logs write to the restarted log servers.
-	reconfigureLogsBeforeTrim ActionID = "use-first"
+	reconfigureLogsBeforeTrim ActionID = "reconfigure-logs-before-trim"
 
 	// MoveLogWrites applies to Args.Logs, which write to nodes that are being removed, lost their
 	// data, or never existed.
-	MoveLogWrites ActionID = "write-elsewhere"
+	MoveLogWrites ActionID = "move-log-writes"
 
 	// ConfigureSnapshots applies when no snapshot repository is configured. Args.Nodes, which may
 	// be empty, are the nodes whose restart causes a partial outage.
-	ConfigureSnapshots ActionID = "set-repository"
+	ConfigureSnapshots ActionID = "configure-snapshots"
 	// locateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
-	locateRecords ActionID = "see-records"
+	locateRecords ActionID = "locate-records"
 	// TrimUnderReplicatedLogs applies to Args.Partitions, whose logs have old segments with missing
 	// copies.
-	TrimUnderReplicatedLogs ActionID = "new-copies"
+	TrimUnderReplicatedLogs ActionID = "trim-under-replicated-logs"
 	// TrimLogs applies to Args.Partitions, whose logs have old segments that are otherwise intact.
-	TrimLogs ActionID = "trim"
+	TrimLogs ActionID = "trim-logs"
 	// ConfigureSnapshotsIfMissing applies when the capture does not show whether a snapshot
 	// repository is configured.
-	ConfigureSnapshotsIfMissing ActionID = "perhaps-repository"
+	ConfigureSnapshotsIfMissing ActionID = "configure-snapshots-if-missing"
 	// VerifyLogsTrimmed checks that Args.Logs were trimmed. An idle partition creates no new
 	// snapshot, so one attempt may not be enough.
-	VerifyLogsTrimmed ActionID = "trim-again"
+	VerifyLogsTrimmed ActionID = "verify-logs-trimmed"
 
 	// ReplaceRestoredNode applies to Args.Nodes, whose disks were restored from older backups.
-	ReplaceRestoredNode ActionID = "older-copy"
+	ReplaceRestoredNode ActionID = "replace-restored-node"
 	// allowEmptyDiskAfterTrim applies to the log servers Args.Nodes, whose lost data is no longer
 	// needed.
-	allowEmptyDiskAfterTrim ActionID = "empty-disk"
+	allowEmptyDiskAfterTrim ActionID = "allow-empty-disk-after-trim"
 	// StartEmptyAfterTrim starts Args.Nodes with an empty data directory.
-	StartEmptyAfterTrim ActionID = "start-empty"
+	StartEmptyAfterTrim ActionID = "start-empty-after-trim"
 	// awaitWritableAfterTrim waits until the log servers Args.Nodes accept writes.
-	awaitWritableAfterTrim ActionID = "see-started"
+	awaitWritableAfterTrim ActionID = "await-writable-after-trim"
 	// JoinMetadataAfterTrim adds Args.Nodes to the metadata store again.
-	JoinMetadataAfterTrim ActionID = "join-metadata"
+	JoinMetadataAfterTrim ActionID = "join-metadata-after-trim"
 	// reconfigureLogsAfterTrim lets Args.Logs write to the restarted log servers.
-	reconfigureLogsAfterTrim ActionID = "use-again"
+	reconfigureLogsAfterTrim ActionID = "reconfigure-logs-after-trim"
 
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
-	RecheckRemovable ActionID = "ask-again"
+	RecheckRemovable ActionID = "recheck-removable"
 	// StopNodes stops Args.Nodes, which are being removed and still running.
-	StopNodes ActionID = "stop"
+	StopNodes ActionID = "stop-nodes"
 	// RemoveNodes removes Args.Nodes from the nodes configuration.
-	RemoveNodes ActionID = "remove"
+	RemoveNodes ActionID = "remove-nodes"
 )

@@ -10,10 +10,10 @@ type Step struct {
 	// Command is the shell command to run. It is nil if the step has none.
 	Command message.Message `json:"command"`
 	// Warning describes what the operator must avoid. It is nil if the step has none.
-	Warning message.Message `json:"danger"`
+	Warning message.Message `json:"warning"`
 	// Verification describes how to confirm that the step succeeded. It is nil if the next step
 	// confirms it, or if a failure is reported as an error.
-	Verification message.Message `json:"proof"`
+	Verification message.Message `json:"verification"`
 	// Risk classifies the warning. It is empty for most steps.
 	Risk Risk `json:"risk,omitempty"`
 	// Action identifies the catalog entry. It is empty for a step that a rule defines itself.

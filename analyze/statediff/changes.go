@@ -17,7 +17,7 @@ import (
 type Difference struct {
 	// IdentityWarning is a sentence that warns that the two states belong to different clusters. It
 	// is empty otherwise.
-	IdentityWarning string          `json:"headline,omitempty"`
+	IdentityWarning string          `json:"identity_warning,omitempty"`
 	Events          []Event         `json:"events"`
 	Findings        []FindingChange `json:"findings"`
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
@@ -31,13 +31,13 @@ type ChangeKind string
 // The kinds of finding changes, in display order.
 const (
 	FindingNew       ChangeKind = "new"
-	FindingEscalated ChangeKind = "graver" // more severe than before, or no longer suppressed
+	FindingEscalated ChangeKind = "escalated" // more severe than before, or no longer suppressed
 	// found now; the rule was undecided before, so the problem may be older
-	FindingNewlyVisible ChangeKind = "seen"
-	FindingDowngraded   ChangeKind = "milder" // less severe than before, or newly suppressed
+	FindingNewlyVisible ChangeKind = "newly-visible"
+	FindingDowngraded   ChangeKind = "downgraded" // less severe than before, or newly suppressed
 	// no longer found, but the rule is undecided now, so the problem may persist
-	FindingUndecided ChangeKind = "unseen"
-	FindingResolved  ChangeKind = "gone"
+	FindingUndecided ChangeKind = "undecided"
+	FindingResolved  ChangeKind = "resolved"
 )
 
 // ChangeKinds lists every ChangeKind in display order.
@@ -318,7 +318,7 @@ func effectiveSeverity(f *lint.Finding) int {
 type Diff struct {
 	analyze.Header
 	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
-	BeforeName text.Untrusted         `json:"since"`
+	BeforeName text.Untrusted         `json:"before_name"`
 	Before     *remediation.Diagnosis `json:"before"`
 	After      *remediation.Diagnosis `json:"after"`
 	// Services are the services registered in the later capture.

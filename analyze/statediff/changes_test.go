@@ -124,7 +124,7 @@ func changesOf(d *statediff.Difference) (changes []entityChange) {
 }
 
 // increaseOnlyFacts are facts that nodes can lose, so only their increase is reported.
-var increaseOnlyFacts = []string{"trimmed", "snapshot", "applied"}
+var increaseOnlyFacts = []string{"trim point", "snapshot lsn", "applied lsn"}
 
 // Comparing in the reverse direction must yield the inverse changes.
 func TestCompare_IsSymmetric(t *testing.T) {
@@ -165,7 +165,7 @@ func TestCompare_IsSymmetric(t *testing.T) {
 func drawState(t *rapid.T, label string) *statediff.State {
 	all := map[string]factTexts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}
 	for kind, values := range map[string]map[string][]string{
-		"node":      {"storage": {"read-write", "gone"}, "run": {"1", "2", "10"}, "liveness": {"alive", "dead"}},
+		"node":      {"storage": {"read-write", "gone"}, "generation": {"1", "2", "10"}, "liveness": {"alive", "dead"}},
 		"partition": {"replicas": {"N1 N2", "N2 N3", "N1 N2 N3"}, "leader": {"N1", "N2"}},
 	} {
 		count := 0

@@ -17,10 +17,10 @@ type Event struct {
 	// Fact is the name of the fact that changed, or empty if the entities were added or removed.
 	Fact string `json:"fact"`
 	// Description is the change in words, such as "moved from N2 to N4".
-	Description string `json:"what"`
+	Description string `json:"description"`
 	// TotalEntities is the number of entities of this kind in either state, changed or not.
-	TotalEntities int           `json:"of"`
-	Significance  Significance  `json:"weight"`
+	TotalEntities int           `json:"total_entities"`
+	Significance  Significance  `json:"significance"`
 	Entities      []*FactChange `json:"entities"`
 }
 
@@ -40,10 +40,10 @@ type Significance string
 const (
 	SignificanceGrowth Significance = "growth" // continuous progress of any cluster in use
 	// happens occasionally in a healthy cluster, without an operator
-	SignificanceRoutine Significance = "usual"
-	SignificanceManual  Significance = "change" // caused by an operator
+	SignificanceRoutine Significance = "routine"
+	SignificanceManual  Significance = "manual" // caused by an operator
 	// caused by an operator or a failure; stored in golden files
-	SignificanceDurable Significance = "lasting"
+	SignificanceDurable Significance = "durable"
 )
 
 var significanceOrder = []Significance{SignificanceDurable, SignificanceManual, SignificanceRoutine, SignificanceGrowth}
@@ -64,10 +64,10 @@ type changeDescriber func(level int, before, after analyze.FactValue) string
 // factSpecs lists the compared facts. Events of equal significance appear in this order. An empty
 // fact name stands for the existence of the entity.
 var factSpecs = []factSpec{
-	{"condition", "service", SignificanceDurable, describeTransition("service")},
-	{"condition", configuredServiceFact, SignificanceDurable, describeTransition(configuredServiceFact)},
-	{"condition", "data", SignificanceDurable, describeTransition("data")},
-	{"condition", "reserve", SignificanceDurable, describeTransition("reserve")},
+	{"health", "service", SignificanceDurable, describeTransition("service")},
+	{"health", configuredServiceFact, SignificanceDurable, describeTransition(configuredServiceFact)},
+	{"health", "data", SignificanceDurable, describeTransition("data")},
+	{"health", "fault tolerance", SignificanceDurable, describeTransition("fault tolerance")},
 	{"cluster", "name", SignificanceDurable, describeQuotedTransition("name")},
 	{"cluster", "fingerprint", SignificanceDurable, describeWithFormat("is another one: its fingerprint was %v, and is %v")},
 	{"cluster", "log provider", SignificanceDurable, describeTransition("log provider")},
@@ -81,7 +81,7 @@ var factSpecs = []factSpec{
 	{"cluster", "services", SignificanceDurable, nil},
 	{"node", "", SignificanceDurable, describeExistence("joined the cluster", "left the cluster")},
 	{"node", "liveness", SignificanceDurable, describeByNewValue(string(snapshots.Dead), "stopped answering", "came back")},
-	{"node", "run", SignificanceRoutine, describeCounter("restarted", "went back to an earlier run")},
+	{"node", "generation", SignificanceRoutine, describeCounter("restarted", "went back to an earlier run")},
 	{"node", "name", SignificanceDurable, describeQuotedTransition("name")},
 	{"node", "roles", SignificanceDurable, describeTransition("roles")},
 	{"node", "storage", SignificanceDurable, describeTransition("log server")},
@@ -98,8 +98,8 @@ var factSpecs = []factSpec{
 	{"log", "nodes of segment", SignificanceManual, func(level int, before, after analyze.FactValue) string {
 		return "segment edited: " + describeNodeMove(level, before, after)
 	}},
-	{"log", "trimmed", SignificanceRoutine, describeIncreaseOnly("trimmed")},
-	{"log", "start", SignificanceRoutine, describeCounter("trimmed", "less trimmed")},
+	{"log", "trim point", SignificanceRoutine, describeIncreaseOnly("trimmed")},
+	{"log", "head lsn", SignificanceRoutine, describeCounter("trimmed", "less trimmed")},
 	{"partition", "", SignificanceDurable, describeExistence("created", "gone")},
 	{"partition", "keys", SignificanceManual, describeTransition("keys")},
 	{"partition", "replicas", SignificanceDurable, describeNodeMove},
@@ -108,8 +108,8 @@ var factSpecs = []factSpec{
 			"another node instead of " + before.Text, after.Text, "another node"}[level]
 	}},
 	{"partition", "policies", SignificanceDurable, describeTransition("policies")},
-	{"partition", "snapshot", SignificanceRoutine, describeIncreaseOnly("saved in a new snapshot")},
-	{"partition", "applied", SignificanceGrowth, describeIncreaseOnly("applied more records")},
+	{"partition", "snapshot lsn", SignificanceRoutine, describeIncreaseOnly("saved in a new snapshot")},
+	{"partition", "applied lsn", SignificanceGrowth, describeIncreaseOnly("applied more records")},
 	{"setting", "", SignificanceDurable, describeExistence("now set", "no longer set")},
 	{"setting", uniformValueFact, SignificanceDurable, func(_ int, before, after analyze.FactValue) string {
 		if before.Text == after.Text { // only the secret part of the value changed

@@ -90,7 +90,7 @@ const configuredServiceFact = "service by configuration"
 // addStatus records availability, data safety and redundancy. Observed availability and
 // availability inferred from the configuration are separate facts.
 func (state *State) addStatus(c *remediation.Diagnosis) {
-	facts, service := state.factsFor(analyze.Entity{Kind: "condition"}), "service"
+	facts, service := state.factsFor(analyze.Entity{Kind: "health"}), "service"
 	if c.Basis == health.Configuration {
 		service = configuredServiceFact
 	}
@@ -105,9 +105,9 @@ func (state *State) addStatus(c *remediation.Diagnosis) {
 	if c.Basis == health.Observed && c.Service != health.UndecidedService {
 		redundancy := analyze.NoneText
 		if c.ToleratesNodeFailure() {
-			redundancy = "any one node can be lost"
+			redundancy = "any one node"
 		}
-		facts.Add("reserve", redundancy)
+		facts.Add("fault tolerance", redundancy)
 	}
 }
 
@@ -175,7 +175,7 @@ func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfig
 		}
 		facts.AddIfNotEmpty("address", string(node.Address))
 		if node.Generation.Generation > 0 {
-			facts.AddCounter("run", uint64(node.Generation.Generation))
+			facts.AddCounter("generation", uint64(node.Generation.Generation))
 		}
 		facts.AddIfNotEmpty("liveness", string(analyze.NodeLiveness(s, c, node.ID)))
 	}
@@ -229,9 +229,9 @@ func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMet
 			continue
 		}
 		if point := s.Live.TrimPoint(log); point.Worker != nil {
-			facts.AddCounter("trimmed", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
+			facts.AddCounter("trim point", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
 		} else if metadata.Logs.Document.Complete {
-			facts.AddCounter("start", uint64(log.Head().BaseLSN))
+			facts.AddCounter("head lsn", uint64(log.Head().BaseLSN))
 		}
 		facts.Add("state", analyze.SealedSegment)
 		if tail.Kind != snapshots.SealMarker {
@@ -284,7 +284,7 @@ func (state *State) addPartitions(s *snapshots.Snapshot, metadata *snapshots.Cac
 			set = append(set, "leadership frozen")
 		}
 		if epoch.Affinity != nil {
-			set = append(set, "led by "+epoch.Affinity.String())
+			set = append(set, "leader pinned to "+epoch.Affinity.String())
 		}
 		facts.Add("policies", cmp.Or(strings.Join(set, ", "), analyze.NoneText))
 	}
@@ -293,8 +293,8 @@ func (state *State) addPartitions(s *snapshots.Snapshot, metadata *snapshots.Cac
 	}
 	for _, processor := range s.Live.Processors {
 		facts := state.factsFor(analyze.NumberedEntity("partition", processor.Partition))
-		facts.AddCounter("applied", max(facts["applied"].Number, uint64(processor.LastAppliedLSN)))
-		facts.AddCounter("snapshot", max(facts["snapshot"].Number, uint64(processor.ArchivedLSN)))
+		facts.AddCounter("applied lsn", max(facts["applied lsn"].Number, uint64(processor.LastAppliedLSN)))
+		facts.AddCounter("snapshot lsn", max(facts["snapshot lsn"].Number, uint64(processor.ArchivedLSN)))
 	}
 }
 

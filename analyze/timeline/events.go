@@ -87,7 +87,7 @@ func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
 		}
 	}
 	if side := map[bool]string{true: "ahead of", false: "behind"}[n.clockLead > 0]; n.HasLog && n.clockLead != 0 {
-		list = append(list, n.newEvent(n.processes[0].FirstTime, "clock",
+		list = append(list, n.newEvent(n.processes[0].FirstTime, "clock-skew",
 			"had a clock %s %s the others: its times are corrected", wording.Duration(n.clockLead.Abs()), side))
 	}
 	if n.logCoverageStart() == 0 && n.processes[0].FirstTime > b.From+minute {
@@ -114,20 +114,20 @@ func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
-	serverlog.TrimRequested:         {"trimmed", "log", "trimmed by hand beyond the newest snapshot", ""},
+	serverlog.TrimRequested:         {"log-trimmed", "log", "trimmed by hand beyond the newest snapshot", ""},
 	serverlog.SegmentSealed:         {kindLogReconfigured, "log", "reconfigured by hand", ""},
-	serverlog.SealRequested:         {"sealed", "log", "sealed by hand", ""},
+	serverlog.SealRequested:         {"log-sealed", "log", "sealed by hand", ""},
 	serverlog.SnapshotRequested:     {kindManualSnapshot, "snapshot of partition", "made by hand", ""},
-	serverlog.ReconfigurationFailed: {"not extended", "log", "gets no new segment", "get no new segment"},
+	serverlog.ReconfigurationFailed: {"reconfiguration-failed", "log", "gets no new segment", "get no new segment"},
 	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "does not start", "do not start"},
 	serverlog.NoSpareLogServer:      {kindNoSpareLogServer, "log", "has no log server in reserve", "have no log server in reserve"},
-	serverlog.AppendWaveFailed:      {"not written", "log", "cannot be written: too few log servers answer", ""},
-	serverlog.LeaderElectionFailed: {"no leader", "partition", "gets no new leader: the metadata store does not answer",
+	serverlog.AppendWaveFailed:      {"append-failed", "log", "cannot be written: too few log servers answer", ""},
+	serverlog.LeaderElectionFailed: {"leader-election-failed", "partition", "gets no new leader: the metadata store does not answer",
 		"get no new leader: the metadata store does not answer"},
-	serverlog.PeerClockAhead:      {"clock", "", "had a clock ahead of the others", ""},
-	serverlog.PeerDiskReplaced:    {"disk lost", "", "came back without its disk", ""},
-	serverlog.LogStoreDisabled:    {"takes no records", "", "takes no records until somebody restarts it", ""},
-	serverlog.MemoryOvercommitted: {"memory", "", "may use more memory than it has", ""},
+	serverlog.PeerClockAhead:      {"clock-skew", "", "had a clock ahead of the others", ""},
+	serverlog.PeerDiskReplaced:    {"disk-lost", "", "came back without its disk", ""},
+	serverlog.LogStoreDisabled:    {"writes-rejected", "", "takes no records until somebody restarts it", ""},
+	serverlog.MemoryOvercommitted: {"memory-overcommitted", "", "may use more memory than it has", ""},
 	serverlog.FatalError:          {kindStartFailed, "", "ended at its start", "ended at each start"},
 	serverlog.ServiceUnreachable:  {kindServiceDown, "", "did not answer", ""},
 }

@@ -12,7 +12,7 @@ import (
 // A missing log might show that a server reconfigured the log automatically.
 func TestNew_ManualReconfigurationNeedsAllLogs(t *testing.T) {
 	files := parseIncidentLogs(t, "orders")
-	reconfigured := func(e timeline.Event) bool { return e.Kind == "reconfigured" }
+	reconfigured := func(e timeline.Event) bool { return e.Kind == "log-reconfigured" }
 	if !slices.ContainsFunc(timeline.New(slices.Concat(files...)).Events, reconfigured) {
 		t.Error("no manual reconfiguration found with all logs")
 	}
@@ -55,9 +55,9 @@ func TestCondensedEvents_NamesEachNodeOnce(t *testing.T) {
 func TestCondensedEvents_KeepsTextAfterCommas(t *testing.T) {
 	const what = "logs 0, 2 reconfigured by hand"
 	got := timeline.Timeline{Events: []timeline.Event{
-		{Time: 1, LastTime: 1, Count: 1, Kind: "reconfigured", Description: what},
-		{Time: 2, LastTime: 2, Count: 1, Kind: "cut off", Name: "east, 1", Description: "was cut off from the others"},
-		{Time: 5e9, LastTime: 5e9, Count: 1, Kind: "reconfigured", Description: what},
+		{Time: 1, LastTime: 1, Count: 1, Kind: "log-reconfigured", Description: what},
+		{Time: 2, LastTime: 2, Count: 1, Kind: "isolated", Name: "east, 1", Description: "was cut off from the others"},
+		{Time: 5e9, LastTime: 5e9, Count: 1, Kind: "log-reconfigured", Description: what},
 	}}
 	if events := got.CondensedEvents(2); len(events) != 2 || events[0].Title != what ||
 		events[1].Title != "east, 1 was cut off from the others" {

@@ -34,14 +34,14 @@ type Timeline struct {
 	Nodes      []Node      `json:"nodes"`
 	Partitions []Partition `json:"partitions"`
 	// MetadataQuorumLosses are the intervals in which the metadata store had no quorum.
-	MetadataQuorumLosses []Interval `json:"no_majority"`
+	MetadataQuorumLosses []Interval `json:"metadata_quorum_losses"`
 	// Events are in chronological order.
 	Events []Event `json:"events"`
 	// MetadataChanges are the changes found in captured metadata, in version order. Their time is 0
 	// (null in JSON) if it is not known.
-	MetadataChanges []Event `json:"changes,omitempty"`
+	MetadataChanges []Event `json:"metadata_changes,omitempty"`
 	// Caveats are sentences that describe where the logs are incomplete.
-	Caveats []string `json:"holes"`
+	Caveats []string `json:"caveats"`
 
 	totalPartitions int        // includes the partitions that Select removed
 	logsCoverStart  bool       // the logs of all nodes cover the timeline from its start
@@ -66,10 +66,10 @@ type Node struct {
 	// timeline.
 	Since Time `json:"since"`
 	// HasLog is true if the input includes a log of this node.
-	HasLog bool `json:"log"`
+	HasLog bool `json:"has_log"`
 	// Downtimes are the intervals in which the node was down, paused or isolated, in chronological
 	// order.
-	Downtimes []Downtime `json:"away"`
+	Downtimes []Downtime `json:"downtimes"`
 }
 
 // An Event is one entry of the timeline, such as a crash or a log reconfiguration.
@@ -79,19 +79,19 @@ type Event struct {
 	// cluster, a log or a partition.
 	Node cluster.OptionalNodeID `json:"node"`
 	Name string                 `json:"name,omitempty"`
-	Kind string                 `json:"event"`
+	Kind string                 `json:"kind"`
 	// Title is a sentence without a final period. Description is the same text without the node
 	// name.
 	Title       string `json:"title"`
-	Description string `json:"what"`
+	Description string `json:"description"`
 	// Partitions lists the affected partitions or logs. It is empty for events of a node.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 	// Effect describes the impact on partitions. CausedOutage is true if some became unavailable.
 	Effect       string `json:"effect,omitempty"`
-	CausedOutage bool   `json:"harm,omitempty"`
+	CausedOutage bool   `json:"caused_outage,omitempty"`
 	// Count is the number of occurrences between Time and LastTime.
 	Count    int  `json:"count"`
-	LastTime Time `json:"last"`
+	LastTime Time `json:"last_time"`
 
 	nodeNames []string // node names of all events merged into this one
 }
@@ -100,14 +100,14 @@ func (e Event) startTime() Time { return e.Time }
 
 // Values of Event.Kind. Partitions can recover after the first two.
 const (
-	kindStarted, kindLogWritable            = "started", "written again"
+	kindStarted, kindLogWritable            = "started", "log-writable"
 	kindJoined                              = "joined"
-	kindLeftMetadataStore                   = "left"
+	kindLeftMetadataStore                   = "left-metadata-store"
 	kindRemoved                             = "removed"
-	kindNoSpareLogServer                    = "few servers"
-	kindStartFailed                         = "not starting"
-	kindBrokenLink, kindServiceDown         = "link cut", "service down"
-	kindLogReconfigured, kindManualSnapshot = "reconfigured", "snapshot"
+	kindNoSpareLogServer                    = "no-spare-log-server"
+	kindStartFailed                         = "start-failed"
+	kindBrokenLink, kindServiceDown         = "broken-link", "service-down"
+	kindLogReconfigured, kindManualSnapshot = "log-reconfigured", "manual-snapshot"
 )
 
 // routineKinds are the event kinds that occur in normal operation, in the order in which they are
@@ -139,7 +139,7 @@ const (
 type Interval struct {
 	From        Time   `json:"from"`
 	To          Time   `json:"to"`
-	Explanation string `json:"why,omitempty"`
+	Explanation string `json:"explanation,omitempty"`
 	// AtLeast is true if the length is a lower bound.
 	AtLeast bool `json:"at_least,omitempty"`
 }
@@ -210,11 +210,11 @@ func groupConsecutive[T any, K comparable](items []T, maxGap Time, keyAndSpan fu
 // responds again. AtLeast is true if the downtime may have begun earlier.
 type Downtime struct {
 	Interval
-	ReadyTime Time  `json:"up"` // when all of the node's roles had started again
+	ReadyTime Time  `json:"ready_time"` // when all of the node's roles had started again
 	Cause     Cause `json:"cause"`
 	// FirstFailedStart is the time of the first failed start, and FailedStarts counts those before
 	// To.
-	FirstFailedStart Time             `json:"failed,omitzero"`
+	FirstFailedStart Time             `json:"first_failed_start,omitzero"`
 	FailedStarts     int              `json:"failed_starts,omitempty"`
 	Reason           serverlog.Reason `json:"reason,omitempty"`
 
@@ -237,13 +237,13 @@ type Cause string
 const (
 	Stopped  Cause = "stopped" // the operator stopped the node
 	Crashed  Cause = "crashed"
-	Exited   Cause = "ended" // the process exited by itself and logged why
-	Paused   Cause = "frozen"
-	Isolated Cause = "cut off" // the node ran, but its peers could not reach it
-	Slow     Cause = "slow"    // the node ran, but its gossip arrived too late
+	Exited   Cause = "exited" // the process exited by itself and logged why
+	Paused   Cause = "paused"
+	Isolated Cause = "isolated" // the node ran, but its peers could not reach it
+	Slow     Cause = "slow"     // the node ran, but its gossip arrived too late
 	// Unreachable is a node without a log that its peers could not reach. It may have been paused,
 	// isolated or down.
-	Unreachable Cause = "unreached"
+	Unreachable Cause = "unreachable"
 )
 
 // causePhrases maps each cause to the phrase that follows the node's name in an event.
@@ -271,6 +271,6 @@ type Partition struct {
 	Since Time `json:"since"`
 	// Outages are the intervals in which the partition was unavailable. Unknown are those in which
 	// the logs do not identify its leader.
-	Outages []Interval `json:"silent"`
+	Outages []Interval `json:"outages"`
 	Unknown []Interval `json:"unknown,omitempty"`
 }

@@ -48,7 +48,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 	request.rules = checks
 	e := &evaluator{Snapshot: s, status: remediation.Diagnose(s), missingVqueues: nodesMissingVqueuesSetting(s),
 		request: request, nodes: registeredNodes(s), report: &Report{
-			SchemaVersion: schemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
+			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
 			Running:     []ReleaseGroup{}, Blockers: []Reason{}, Warnings: []Reason{}, Undecided: []Reason{}, Steps: []remediation.Step{},
 		}}
@@ -165,7 +165,7 @@ func (e *evaluator) checkClusterStatus() {
 	now := e.status
 	item := Reason{
 		Check:    upgradeBlockedID,
-		GateID:   "condition",
+		GateID:   "health",
 		Message:  now.Headline.String(),
 		Steps:    now.Steps,
 		Evidence: "Restate documentation, upgrading: a rolling upgrade needs the other nodes",

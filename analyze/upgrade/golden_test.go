@@ -91,7 +91,7 @@ func summarizeReport(r *Report, now *remediation.Diagnosis) string {
 	var text strings.Builder
 	for mark, items := range [][]Reason{r.Blockers, r.Warnings} {
 		for _, item := range items {
-			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "condition" {
+			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "health" {
 				item.Observed = item.Message // only these messages vary between captures
 			}
 			fmt.Fprintf(&text, "  %s %s: %s\n", []string{"blocker", "warning"}[mark], cmp.Or(item.GateID, item.Check), item.Observed)

@@ -41,17 +41,13 @@ type Request struct {
 	Settings map[string]lint.Settings
 }
 
-// schemaVersion is the version of a Report's JSON form. Increase it for any change other than an
-// addition.
-const schemaVersion = 2
-
 // A Verdict states whether an upgrade or rollback may proceed.
 type Verdict string
 
 // The verdicts on an upgrade or rollback.
 const (
 	VerdictGo   Verdict = "go"
-	VerdictNoGo Verdict = "no go"
+	VerdictNoGo Verdict = "no-go"
 )
 
 // A Report is the verdict on an upgrade or rollback, with its reasons and steps. Its JSON form
@@ -59,7 +55,7 @@ const (
 type Report struct {
 	SchemaVersion int            `json:"schema_version"`
 	Tool          analyze.Tool   `json:"tool"`
-	Capture       text.Untrusted `json:"snapshot"`
+	Capture       text.Untrusted `json:"capture"`
 	ClusterName   text.Untrusted `json:"cluster_name"`
 	// From is the oldest release that any node runs. Running groups the nodes by release, oldest
 	// first.
@@ -69,7 +65,7 @@ type Report struct {
 	RollbackTo cluster.Release `json:"rollback_to,omitzero"`
 	Verdict    Verdict         `json:"verdict"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
-	RollbackOutlook string   `json:"way_back,omitempty"`
+	RollbackOutlook string   `json:"rollback_outlook,omitempty"`
 	Blockers        []Reason `json:"blockers"`
 	Warnings        []Reason `json:"warnings"`
 	Undecided       []Reason `json:"undecided"`
@@ -78,7 +74,7 @@ type Report struct {
 	Steps []remediation.Step `json:"steps"`
 	// Alternative evaluates the opposite direction if the nodes run different minor releases. It is
 	// nil otherwise.
-	Alternative *Report `json:"instead,omitempty"`
+	Alternative *Report `json:"alternative,omitempty"`
 
 	// CrashedRules has the id and panic message of each rule that crashed.
 	CrashedRules []string `json:"-"`
@@ -113,7 +109,7 @@ type Reason struct {
 	// Check is the id of a lint rule, or of one of GateRules. In the latter case, GateID identifies
 	// the specific gate.
 	Check   string `json:"check"`
-	GateID  string `json:"row,omitempty"`
+	GateID  string `json:"gate_id,omitempty"`
 	Message string `json:"message"`
 	// Observed is the evidence from the capture. For an undecided check, Missing names the
 	// documents that would decide it.

@@ -114,9 +114,9 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		{"healthy-3node-1.8.1-1-idle", "", "1.6", VerdictNoGo, "too-far-back", ""},
 		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", VerdictGo, "", ""},
 		{"compact-schema", "", "1.7", VerdictNoGo, "schema-in-bilrost", ""},
-		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "condition", "See whether N4 can read the snapshots"},
+		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "See whether N4 can read the snapshots"},
 		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Start all nodes with Restate 1.8.1"},
-		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "condition", "Start all nodes with Restate 1.8.1"},
+		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Start all nodes with Restate 1.8.1"},
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
 		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)
@@ -538,9 +538,9 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		"patched-faults-1.7.12/02-partition_table-overlap":       {"key-ranges-broken"},
 		"patched-faults-1.7.12/09-bifrost-bad-index":             {"metadata-corrupt"},
 		"patched-faults-1.7.12/14-nodes_config-name_lookup":      {"node-name-conflict"},
-		"impossible-replication-1.7.12/1-after-config-set":       {"condition"},
-		"removed-node-1.7.12/4-tombstone":                        {"condition", "removed-too-early"},
-		"storage-dataloss-1.7.12/3-data-loss-state":              {"condition", "log-server-data-loss"},
+		"impossible-replication-1.7.12/1-after-config-set":       {"health"},
+		"removed-node-1.7.12/4-tombstone":                        {"health", "removed-too-early"},
+		"storage-dataloss-1.7.12/3-data-loss-state":              {"health", "log-server-data-loss"},
 		"placement-policies-1.7.12/1-policies":                   {"leadership-frozen"},
 		"healthy-3node-1.7.12":                                   nil,
 		"upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers": nil,

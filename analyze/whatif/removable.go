@@ -30,18 +30,18 @@ const (
 	// metadata still references it.
 	RemovedTooEarly RemovalVerdict = "already removed too early"
 	// RemovalUndecided means that no blocker was found, but the capture lacks evidence.
-	RemovalUndecided RemovalVerdict = "undecided"
+	RemovalUndecided RemovalVerdict = "unknown"
 )
 
 // A RemovalReport states which nodes of a cluster can be removed.
 type RemovalReport struct {
 	analyze.Header
-	Status *remediation.Diagnosis `json:"condition"`
+	Status *remediation.Diagnosis `json:"health"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
 	Nodes []NodeRemoval `json:"nodes"`
 	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two
 	// registered nodes were selected.
-	JointRemoval *JointRemoval `json:"together,omitempty"`
+	JointRemoval *JointRemoval `json:"joint_removal,omitempty"`
 	// Undecided lists the checks that lacked evidence. If there are any, no verdict is RemovalSafe.
 	Undecided []analyze.UndecidedPart `json:"undecided"`
 	Gaps      []analyze.Gap           `json:"gaps"`
@@ -66,7 +66,7 @@ type NodeRemoval struct {
 	Steps []remediation.Step `json:"steps"`
 	// RemainingRisk lists the nodes that become single points of failure after the removal. It is
 	// nil in a report on all nodes, and if the node holds neither logs nor metadata.
-	RemainingRisk *RemainingRisk `json:"afterwards,omitempty"`
+	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
 }
 
 // Limits of a report on all nodes: the loglets listed for each blocker, and the number of nodes up

@@ -319,9 +319,9 @@ func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluste
 type RemainingRisk struct {
 	// CriticalForWrites are the nodes whose individual failure would prevent new segments with the
 	// default replication.
-	CriticalForWrites []cluster.NodeID `json:"stops_writes"`
+	CriticalForWrites []cluster.NodeID `json:"critical_for_writes"`
 	// CriticalForMetadata are the nodes whose individual failure would break the metadata quorum.
-	CriticalForMetadata []cluster.NodeID `json:"loses_metadata_quorum"`
+	CriticalForMetadata []cluster.NodeID `json:"critical_for_metadata"`
 	// Warning describes both lists in one sentence. It is empty if both are empty.
 	Warning string `json:"warning,omitempty"`
 }
@@ -332,7 +332,7 @@ type JointRemoval struct {
 	Nodes []cluster.NodeID `json:"nodes"`
 	// Blockers are the roles, capacity and quorum that the cluster would lack without all of Nodes.
 	Blockers      []Blocker      `json:"blockers"`
-	RemainingRisk *RemainingRisk `json:"afterwards,omitempty"`
+	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
 }
 
 // remainingRisk computes the single points of failure after the leaving nodes are removed. It

@@ -36,7 +36,7 @@ const (
 type RestatectlPrediction struct {
 	// Accepts is nil if the outcome depends on metadata that was not captured or is unreadable.
 	Accepts *bool            `json:"accepts"`
-	Reason  RestatectlReason `json:"ground,omitempty"`
+	Reason  RestatectlReason `json:"reason,omitempty"`
 	// Refusals are the error messages that restatectl may print. It prints only one, and the loglet
 	// that it names varies between runs.
 	Refusals []string `json:"refusals"`

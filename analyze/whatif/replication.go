@@ -15,7 +15,7 @@ type ReplicationReport struct {
 	analyze.Header
 	// AssumedDown are the nodes that are assumed to have failed and are excluded from the
 	// candidates.
-	AssumedDown []cluster.NodeID `json:"without"`
+	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	Replication string           `json:"replication"`
 	Logs        NodeSelection    `json:"logs"`
 	// Partitions is nil if no worker is registered.
@@ -29,14 +29,14 @@ type NodeSelection struct {
 	Possible bool `json:"possible"`
 	// CurrentReplication is the cluster's current default. It is empty if that is unknown or not a
 	// replication property.
-	CurrentReplication string `json:"now,omitempty"`
+	CurrentReplication string `json:"current_replication,omitempty"`
 	// WeakerThanCurrent is set if the evaluated property requires fewer copies than the current
 	// default at some scope.
-	WeakerThanCurrent bool `json:"weaker,omitempty"`
+	WeakerThanCurrent bool `json:"weaker_than_current,omitempty"`
 	// Candidates are the read-write log servers, or the active workers, sorted by id.
 	Candidates []cluster.NodeID `json:"candidates"`
 	// Shortfalls describe the scopes that have too few failure domains, such as "1 of 2 zones".
-	Shortfalls []string `json:"missing"`
+	Shortfalls []string `json:"shortfalls"`
 	// WithoutLocation are the candidates that lack a location that the property requires. One such
 	// log server makes every nodeset selection fail; replica set selection skips such workers.
 	WithoutLocation []cluster.NodeID `json:"without_location"`
@@ -46,10 +46,10 @@ type NodeSelection struct {
 	TargetSize int `json:"target_size,omitempty"`
 	// ExampleNodeset is a nodeset that Restate might select for one segment. Other segments may get
 	// other nodes.
-	ExampleNodeset []cluster.NodeID `json:"example,omitempty"`
+	ExampleNodeset []cluster.NodeID `json:"example_nodeset,omitempty"`
 	// Tolerance is the worst-case fault tolerance of ExampleNodeset. It is nil if selection is
 	// impossible, and for replica sets, where any one member can lead.
-	Tolerance *ToleranceByScope `json:"survives,omitempty"`
+	Tolerance *ToleranceByScope `json:"tolerance,omitempty"`
 }
 
 // ToleranceByScope is the number of simultaneous node, zone and region failures that a nodeset

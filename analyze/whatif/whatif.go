@@ -22,17 +22,17 @@ import (
 type WhatIf struct {
 	analyze.Header
 	// AssumedDown are the selected nodes, in ascending order.
-	AssumedDown []cluster.NodeID `json:"without"`
+	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	// Before is the status as captured. Its steps also include the fixes that the selected nodes
 	// need before they can be restarted.
 	Before *remediation.Diagnosis `json:"before"`
 	After  *remediation.Diagnosis `json:"after"`
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
-	PausedPartitions []cluster.PartitionID `json:"pauses,omitempty"`
+	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
 	// Bootstraps state how each partition could be rebuilt if all partition stores, and nothing
 	// else, were lost.
-	Bootstraps []health.Bootstrap `json:"fresh_starts"`
+	Bootstraps []health.Bootstrap `json:"bootstraps"`
 	Gaps       []analyze.Gap      `json:"gaps"`
 }
 
@@ -102,16 +102,16 @@ func HasUndecidedParts(c *remediation.Diagnosis) bool {
 type FailureSurvey struct {
 	analyze.Header
 	// AssumedDown are the nodes that are assumed to have failed before each simulated failure.
-	AssumedDown []cluster.NodeID       `json:"without"`
+	AssumedDown []cluster.NodeID       `json:"assumed_down"`
 	Before      *remediation.Diagnosis `json:"before"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
 	// A set is skipped if one of its subsets already causes an outage.
-	Failures []FailureCase `json:"losses"`
+	Failures []FailureCase `json:"failures"`
 	// MaxSetSizeTried is the largest size for which all sets of nodes were tried: 3, or less in
 	// small and in very large clusters.
-	MaxSetSizeTried int `json:"largest_sets_tried"`
+	MaxSetSizeTried int `json:"max_set_size_tried"`
 	// Bootstraps has the same meaning as WhatIf.Bootstraps.
-	Bootstraps []health.Bootstrap `json:"fresh_starts"`
+	Bootstraps []health.Bootstrap `json:"bootstraps"`
 	Gaps       []analyze.Gap      `json:"gaps"`
 }
 
@@ -120,7 +120,7 @@ type FailureCase struct {
 	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
 	Domain string                 `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID       `json:"nodes"`
-	Status *remediation.Diagnosis `json:"condition"`
+	Status *remediation.Diagnosis `json:"health"`
 }
 
 // surveyWorkBudget limits the number of simulated failures multiplied by the size of the cluster.

@@ -84,7 +84,7 @@ type Suppression struct {
 	// id such as "N4" is short for "**/node/N4".
 	Entity string `json:"entity"`
 	// Capture is a doublestar.Match pattern for capture names. Empty matches all captures.
-	Capture string `json:"snapshot,omitempty"`
+	Capture string `json:"capture,omitempty"`
 	Reason  string `json:"reason"`
 	Owner   string `json:"owner,omitempty"`
 	// Expires is the last UTC date on which the suppression applies, such as 2027-01-31. Empty

@@ -46,7 +46,7 @@ profiles:
 suppressions:
 - rule: nodeset-*
   entity: log/*/segment/*/node/N4
-  snapshot: prod-*
+  capture: prod-*
   reason: >
     N4 was drained
     before

@@ -108,7 +108,7 @@ func drawConfiguration(t *rapid.T) any {
 		}),
 		"suppressions": listOf(t, "suppressions", func() any {
 			return drawObject(t, "suppression", map[string]func() any{
-				"rule": rulePattern, "entity": entity, "snapshot": entity, "reason": text, "owner": text, "expires": day,
+				"rule": rulePattern, "entity": entity, "capture": entity, "reason": text, "owner": text, "expires": day,
 			})
 		}),
 	})

@@ -22,8 +22,8 @@ type EffectiveConfig struct {
 	// the file was selected.
 	File         string                 `json:"file"`
 	Origin       string                 `json:"origin"`
-	Captures     []string               `json:"snapshots"`
-	Settings     []Setting              `json:"parts"`
+	Captures     []string               `json:"captures"`
+	Settings     []Setting              `json:"settings"`
 	Suppressions []EffectiveSuppression `json:"suppressions"`
 }
 
@@ -36,17 +36,17 @@ type Setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 	// Default is the value that applies without a configuration file or profile.
-	Default string `json:"usual"`
+	Default string `json:"default"`
 	// Source is where the value was set: a position such as ".restate-lint.yaml:7", a flag,
 	// "profile ci", or "default".
-	Source string `json:"from"`
+	Source string `json:"source"`
 }
 
 // An EffectiveSuppression is a suppression with its expiry status and source position.
 type EffectiveSuppression struct {
 	Suppression
 	Expired bool   `json:"expired,omitempty"`
-	Source  string `json:"from"`
+	Source  string `json:"source"`
 }
 
 // NewEffectiveConfig returns the configuration that results from file and profile, which may be

@@ -29,7 +29,7 @@ profiles:
 suppressions:
   # - rule: nodeset-removed-node
   #   entity: log/*/segment/*/node/N4   # as in the fingerprint, behind the @; ** is any number of steps
-  #   snapshot: production-*            # optional: the name of the capture
+  #   capture: production-*            # optional: the name of the capture
   #   reason: N4 was drained before it was removed, and its segments are being trimmed
   #   owner: storage team               # optional
   #   expires: 2030-01-31               # optional: the last day on which it holds

@@ -167,7 +167,7 @@ func TestSuppressor(t *testing.T) {
 - {rule: nodeset-removed-node, entity: "**/node/N4", reason: first, expires: 2027-01-31}
 - {rule: nodeset-*, entity: "log/0/segment/7/**", reason: second, owner: me}
 - {rule: nodeset-unknown-node, entity: "**", reason: third}
-- {rule: trim-gap, entity: "**", snapshot: elsewhere, reason: fourth}
+- {rule: trim-gap, entity: "**", capture: elsewhere, reason: fourth}
 - {rule: trim-gap, entity: "**", reason: fifth, expires: 2026-01-01}
 `)
 	findings := func() []lint.Finding {
@@ -230,7 +230,7 @@ unused third`},
 func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 	file := mustParse(t, `suppressions:
 - {rule: nodeset-*, entity: "**/node/N4", reason: a, expires: 2027-01-31}
-- {rule: "*", entity: "**/segment/1/**", snapshot: "s*", reason: b}
+- {rule: "*", entity: "**/segment/1/**", capture: "s*", reason: b}
 - {rule: trim-gap, entity: "**", reason: c}
 `)
 	states := rapid.SampledFrom([]analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})

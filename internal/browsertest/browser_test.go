@@ -243,7 +243,7 @@ func TestWhatIfANodeFails(t *testing.T) {
 				var answer struct {
 					After struct {
 						Metadata   struct{ State string }
-						Partitions struct{ Stopped []int }
+						Partitions struct{ Unavailable []int }
 					}
 				}
 				if err := json.Unmarshal(output(t, "whatif", directory, "--without", loss, "--format", "json"), &answer); err != nil {
@@ -256,7 +256,7 @@ func TestWhatIfANodeFails(t *testing.T) {
 				stopped := do(t, tab, chromedp.Evaluate[[]int](`[...document.querySelectorAll("th.no:not(.m), .field .no")].map(e => +e.dataset.u)`))
 				majority := do(t, tab, chromedp.Evaluate[bool](`!document.querySelector("th.m.no")`))
 				do(t, tab, chromedp.Click(chromedp.CSS(".clear")))
-				if want := answer.After; !slices.Equal(stopped, want.Partitions.Stopped) || majority == (want.Metadata.State == "stopped") {
+				if want := answer.After; !slices.Equal(stopped, want.Partitions.Unavailable) || majority == (want.Metadata.State == "unavailable") {
 					t.Errorf("without %s the page shows %v, %v: %s; whatif says %+v", loss, stopped, majority, sentence, want)
 				}
 				if first, _, _ := strings.Cut(strings.Replace(loss, ":", " ", 1), ","); !strings.HasPrefix(sentence, "If "+first) {

@@ -60,7 +60,7 @@ func failingCaptures(t *testing.T) (dirs []string) {
 var damagePatternByFormat = map[string]string{
 	"text":     `(?i)could not be read`,
 	"json":     `"damaged": true|"failures": \[`,
-	"ndjson":   `"row":"unreadable".*"severity":"error"`,
+	"ndjson":   `"kind":"unreadable".*"severity":"error"`,
 	"sarif":    `(?s)"executionSuccessful": false.*"ruleId": "(unreadable|not-checked)"`,
 	"junit":    `<error type="(unreadable|not checked)"`,
 	"github":   `(?m)^::error .*title=(unreadable|not checked)`,

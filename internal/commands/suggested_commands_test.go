@@ -335,9 +335,9 @@ func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 		}
 		_, report, _ := runCLI(t, nil, "check", "--format=json", capture)
 		var now struct {
-			Snapshots []struct {
-				Condition struct {
-					Silent []string `json:"silent_nodes"`
+			Captures []struct {
+				Health struct {
+					Unresponsive []string `json:"unresponsive_nodes"`
 				}
 			}
 		}
@@ -352,7 +352,7 @@ func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 		for _, found := range standby.FindAllStringSubmatch(string(status), -1) {
 			votes[found[1]] = false
 		}
-		for _, silent := range now.Snapshots[0].Condition.Silent {
+		for _, silent := range now.Captures[0].Health.Unresponsive {
 			votes[silent] = false
 		}
 		for node := range votes {

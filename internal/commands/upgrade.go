@@ -65,7 +65,7 @@ func runUpgrade(c *invocation, request upgrade.Request) error {
 		return analysisError(s, "", err)
 	}
 	c.raiseExitCodeIf(len(report.Blockers) > 0, exitFindings)
-	// "no go" only because evidence is missing
+	// "no-go" only because evidence is missing
 	c.raiseExitCodeIf(len(report.Blockers) == 0 && report.Verdict == upgrade.VerdictNoGo, exitUnreadable)
 	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	for _, crash := range report.CrashedRules {

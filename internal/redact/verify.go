@@ -20,7 +20,7 @@ import (
 
 // ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
 // as positions and hashes.
-var ignoredReportKeys = []string{"at", "bytes", "column", "documents", "line", "name", "part", "pointer", "sha256", "source", "stores"}
+var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "node_name", "part", "pointer", "sha256", "source", "stores"}
 
 // verifySameReport returns an error unless the redacted files produce the same report as original,
 // apart from pseudonyms and positions.

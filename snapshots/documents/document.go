@@ -72,8 +72,8 @@ type GapCause string
 
 // The causes of gaps. The values appear in JSON reports.
 const (
-	StoreUnresponsive GapCause = "silent-store"   // no request to the metadata store succeeded
-	FailedRequest     GapCause = "failed-request" // restatectl exited with an error
+	StoreUnresponsive GapCause = "store-unresponsive" // no request to the metadata store succeeded
+	FailedRequest     GapCause = "failed-request"     // restatectl exited with an error
 )
 
 // String formats the gap as "key (source): reason", leaving out an empty key or source.

@@ -92,6 +92,9 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 			storeFiles = append(storeFiles, name)
 		} else if databases := parseStoreSummary(source); databases != nil {
 			summarized = append(summarized, databases...)
+		} else if isOutdatedStoreSummary(head) {
+			r.AddGap(documents.Gap{Source: source.Name, Damaged: true,
+				Reason: "written by an older restate-lint: run `restate-lint redact` on the original capture again"})
 		} else {
 			r.ReadFile(source, "", onlyFile)
 		}

@@ -11,16 +11,21 @@ import (
 // A storeSummary describes the stores that a capture was extracted from, so that the extracted
 // documents can be analyzed without the stores. Capture.Extract writes it as JSON.
 type storeSummary struct {
-	Databases []*stores.Store
+	SchemaVersion int
+	Databases     []*stores.Store
 }
 
 // storeSummaryPrefix is the text with which every encoded storeSummary begins.
-const storeSummaryPrefix = `{"Databases":[`
+const storeSummaryPrefix = `{"SchemaVersion":2,"Databases":[`
+
+// isOutdatedStoreSummary reports whether head, the start of a file, belongs to a store summary of
+// schema version 1, which had no version field.
+func isOutdatedStoreSummary(head []byte) bool { return bytes.HasPrefix(head, []byte(`{"Databases":[`)) }
 
 // encodeStoreSummary returns the JSON summary of databases. It omits the history and truncates each
 // value to its codec byte.
 func encodeStoreSummary(databases []*stores.Store) []byte {
-	var d storeSummary
+	d := storeSummary{SchemaVersion: 2}
 	for _, store := range databases {
 		stripped := *store
 		stripped.Values = truncatePayloads(store.Values)

@@ -51,17 +51,17 @@ type Store struct {
 	// Values are the current values, sorted by key. Deleted keys are omitted.
 	Values []Value
 	// SupersededCount is the number of overwritten or deleted values that the store still contains.
-	SupersededCount int `json:"Older"`
+	SupersededCount int
 	// History holds the most recently superseded values, oldest first, up to 16 MiB of payloads.
 	History []Value
 	// Deleted are the deletions that the store still has a record of.
 	Deleted []Value
 	// UnrelatedKeyCount is the number of keys that are not Restate metadata keys.
-	UnrelatedKeyCount int `json:"Others"`
+	UnrelatedKeyCount int
 	// MaybeStale is set if newer writes may exist elsewhere, so that a key missing here may exist.
 	// It is set for an etcd member's database file, but not for the output of `etcdctl snapshot
 	// save`.
-	MaybeStale bool `json:"Unsure"`
+	MaybeStale bool
 	// Raft is the consensus state of the replicated metadata servers; nil for other kinds of store.
 	Raft *RaftState
 	// LogServer is the loglet state of a log server; nil for other kinds of store.
@@ -143,7 +143,7 @@ type Problem struct {
 	// TornWrite is set if the newest write-ahead log of a database ends in the middle of a record.
 	// This happens if the process is killed, or the log is copied, during a write. The torn write
 	// was never acknowledged.
-	TornWrite bool `json:"Torn"`
+	TornWrite bool
 	// Reason describes the problem. It starts in lower case and does not repeat Key or Source.
 	Reason string
 }
@@ -201,14 +201,14 @@ type RaftState struct {
 	// SourceMember is the index in Members of the member that the store's values come from: the one
 	// with the most up-to-date log. If the members belong to several clusters, the cluster with the
 	// most data is chosen first.
-	SourceMember int `json:"Used"`
+	SourceMember int
 	// CommitIndex is the highest log index known to be committed, because a member recorded it as
 	// committed, a snapshot includes it, or a majority of the voters has the entry.
-	CommitIndex uint64 `json:"Committed"`
+	CommitIndex uint64
 	// CommitIndexExact is set if enough voters' directories were read to show that no later entry
 	// is on a majority. Otherwise later entries may be committed too, because members persist their
 	// commit index with a delay.
-	CommitIndexExact bool `json:"Settled"`
+	CommitIndexExact bool
 	// Conflicts lists the members that diverge from the source member.
 	Conflicts []Conflict
 }
@@ -233,7 +233,7 @@ type Member struct {
 	NodeID uint32
 	// ClusterName and Fingerprint identify the cluster according to the member's own nodes_config.
 	// They are zero if the member has none.
-	ClusterName string `json:"Cluster"`
+	ClusterName string
 	Fingerprint uint64
 	// Size is the total size of the directory's files, in bytes.
 	Size int64
@@ -241,16 +241,16 @@ type Member struct {
 	Standby bool
 	// CommitIndex is the commit index in the member's persisted hard state. It lags behind the
 	// actual commit index.
-	CommitIndex uint64 `json:"Commit"`
+	CommitIndex uint64
 	// Voters are the node ids of the voters in the member's Raft configuration.
 	Voters []uint64
 	// Snapshot is the last entry included in the member's Raft snapshot.
 	Snapshot EntryID
 	// LastEntry is the last entry of the member's log.
-	LastEntry EntryID `json:"Last"`
+	LastEntry EntryID
 	// TornWrite describes the incomplete record at the end of the member's write-ahead log; nil if
 	// there is none. The torn write was never acknowledged.
-	TornWrite *Problem `json:"Torn"`
+	TornWrite *Problem
 }
 
 // A Conflict describes how a member diverges from RaftState.SourceMember.
@@ -263,11 +263,11 @@ type Conflict struct {
 	Terms [2]uint64
 	// OtherCluster is set if the member's nodes_config belongs to a different cluster. The logs are
 	// then not compared, and Index and Terms are zero.
-	OtherCluster bool `json:"Foreign"`
+	OtherCluster bool
 	// SafetyViolation is set if the differing entries have the same term or are both committed.
 	// Raft rules this out, so the directories come from two clusters, or one was corrupted or
 	// restored from a backup.
-	SafetyViolation bool `json:"Agreed"`
+	SafetyViolation bool
 }
 
 // Compare orders two entries by term, then by index, and returns -1, 0 or +1. Applied to the last

@@ -13,10 +13,10 @@
     const ids = layout.nodes.map(n => n.node), units = new Map(layout.partitions.map(p => [String(p.partition), p]));
     const key = nodes => [...nodes].sort((a, b) => ids.indexOf(a) - ids.indexOf(b)).join(" ");
     const failures = new Map((layout.failures || []).map(f => [f.domain || key(f.nodes), f]));
-    const returns = new Map((layout.returns || []).map(f => [key(f.nodes), f]));
+    const returns = new Map((layout.restarts || []).map(f => [key(f.nodes), f]));
     const say = map.querySelector(".say span"), detail = map.querySelector(".detail"), idle = [say.textContent, detail.textContent];
     const question = map.querySelector(".question"), asked = question.textContent;
-    const stopped = layout.partitions.filter(p => p.state === "stopped").length;
+    const stopped = layout.partitions.filter(p => p.state === "unavailable").length;
     const thens = new Map(all("[data-node]", map).map(e => [e, e.querySelector(".then").textContent]));
     const most = map.matches(".wide") ? 3 : 6;
     let picked = [], domain = "";
@@ -24,7 +24,7 @@
     function loss(nodes, where) {
       const found = [where, ...nodes, nodes.length > 1 ? key(nodes) : ""].map(k => failures.get(k)).filter(Boolean);
       return {
-        metadata: found.some(f => f.metadata), undecided: found.some(f => f.undecided),
+        metadata: found.some(f => f.metadata), undecided: found.some(f => f.unknown),
         partitions: [...new Set(found.flatMap(f => f.partitions || []))].sort((a, b) => a - b),
       };
     }

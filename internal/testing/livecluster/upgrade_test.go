@@ -85,10 +85,10 @@ func TestUpgradeAndBack(t *testing.T) {
 // end the outage.
 func TestRollbackWithUnreadableSchema(t *testing.T) {
 	c := Start(t, "1.8.1", 3, "experimental-enable-schema-bilrost-encoding = true\nexperimental-enable-vqueues = true")
-	assertGate(t, c, "before the first deployment", "--rollback-to", "1.7.12", "no go",
+	assertGate(t, c, "before the first deployment", "--rollback-to", "1.7.12", "no-go",
 		"Take experimental-enable-schema-bilrost-encoding out")
 	c.Serve()
-	assertGate(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "no go", "kept in the encoding of 1.8", "Stay on 1.8 or newer")
+	assertGate(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "no-go", "kept in the encoding of 1.8", "Stay on 1.8 or newer")
 
 	all := func(release string) {
 		for id := range c.nodes {

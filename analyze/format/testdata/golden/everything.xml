@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
-    <testcase classname="4-tombstone" name="condition">
+    <testcase classname="4-tombstone" name="health">
       <system-out><![CDATA[AVAILABLE, DATA AT RISK: Some records have fewer copies than configured: N4 has none. Create snapshots and trim the logs. Warning: Do not remove another log server before the logs are trimmed. It may have the only copies. Run: restatectl snapshots create --trim-log Verify: It prints "Snapshot created" for each partition. If it prints an ERROR, try again: another snapshot may still run.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
@@ -116,7 +116,7 @@ causes nodeset-removed-node: Log 0, segment 0 still lists N4, which was removed,
     <testcase classname="4-tombstone" name="trim-gap"></testcase>
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
-    <testcase classname="small" name="condition">
+    <testcase classname="small" name="health">
       <system-out><![CDATA[CONFIGURATION IS FINE, DATA AT RISK: This capture cannot tell which nodes are up. Some records have fewer copies than configured: N4 has none. Let the logs write to other nodes. Warning: Do not remove another log server before the logs are trimmed. It may have the only copies. Run: restatectl logs reconfigure --log-id 0 Verify: It prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
