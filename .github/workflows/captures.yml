@@ -23,7 +23,7 @@ jobs:
         id: check
         uses: ./.github/actions/check
         with:
-          snapshots: snapshots/testdata/captures/healthy-3node-1.7.12
+          captures: snapshots/testdata/captures/healthy-3node-1.7.12
           arguments: --fail-on=warning
           sarif: restate-lint.sarif
       - name: Upload the findings to code scanning
@@ -38,7 +38,7 @@ jobs:
         uses: ./.github/actions/check
         with:
           command: golden check
-          snapshots: snapshots/testdata/captures/...
+          captures: snapshots/testdata/captures/...
           arguments: |
             --dir=golden/testdata
             --pending=pending

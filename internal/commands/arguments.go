@@ -147,7 +147,7 @@ var commandSynonyms = map[string]string{
 // pointer to whatif.
 func unknownCommandError(parent *cli.Command, words []string) error {
 	if slices.Contains(strings.Fields(strings.Join(words, " ")), "restart") {
-		return usageErrorf("may a node be restarted? Ask: %s whatif --without NODE CAPTURE", Name)
+		return usageErrorf("to check whether a node can be restarted, run: %s whatif --without NODE CAPTURE", Name)
 	}
 	suggestion, name := "", cmp.Or(commandSynonyms[words[0]], words[0])
 	near := slices.DeleteFunc(slices.Clone(parent.Subcommands), func(c *cli.Command) bool {

@@ -201,7 +201,7 @@ record_running_settings() (
 print_toml_redactor() {
 	cat <<-'AWK'
 		function consume(found) { if (found) { token = substr(rest, 1, RLENGTH); rest = substr(rest, RLENGTH + 1) } return found }
-		function expect(found) { if (!consume(found)) { print "this is no TOML" >"/dev/stderr"; exit 1 } return token }
+		function expect(found) { if (!consume(found)) { print "invalid TOML" >"/dev/stderr"; exit 1 } return token }
 		function skip_blanks() { while (consume(match(rest, /^([ \t\r\n]+|#[^\n]*)/))); }
 		function key(    name) {
 			do name = name expect(match(rest, /^[ \t]*([A-Za-z0-9_-]+|"[^"\\\n]*"|'[^'\n]*')[ \t]*[.]?/)); while (name ~ /[.]$/)
@@ -309,11 +309,11 @@ to_file_name() { printf '%s\n' "$1" | sed 's/[^A-Za-z0-9.-]/_/g; s/^[^A-Za-z0-9]
 
 main() {
 	if [ -t 1 ]; then
-		echo 'The capture is a tar archive. Send it to a file: … | sh > capture.tar' >&2
+		echo 'The capture is a tar archive. Redirect it to a file: … | sh > capture.tar' >&2
 		exit 2
 	fi
 	if ! command -v restatectl >/dev/null; then
-		echo 'There is no restatectl here. Run this where it is, such as on a node of the cluster.' >&2
+		echo 'restatectl was not found. Run this script where restatectl is installed, such as on a node of the cluster.' >&2
 		exit 1
 	fi
 	work=$(mktemp -d) || exit
@@ -343,8 +343,8 @@ main() {
 	END
 	tar -cf - -C "$work" capture
 	if ! grep -q '"exit": 0' "$work/requests"; then
-		echo "Nothing answered at $RESTATECTL_ADDRESS. Run this on a node, or name some: restate-lint capture --address http://HOST:5122/,…
-restate-lint check says more of this capture." >&2
+		echo "No node responded at $RESTATECTL_ADDRESS. Run this script on a node, or use: restate-lint capture --address http://HOST:5122/
+To see why the requests failed, run restate-lint check on this capture." >&2
 		exit 1
 	fi
 }

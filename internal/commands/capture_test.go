@@ -183,7 +183,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 			for _, want := range []string{
 				`"restatectl_version": "restatectl 1.8.1"`,
 				`"node": "N2"`,
-				`"exit": 1, "error": "this is no TOML"}`,
+				`"exit": 1, "error": "invalid TOML"}`,
 				`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
 				`http://alone:5122/ metadata get --key nodes_config", "at": `,
 				`"exit": 3, "error": "three \"nodes\" with a \\ and an [1mescape"}`,
@@ -260,7 +260,7 @@ func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 	var stderr, archive strings.Builder
 	command := exec.Command(shell, "-s")
 	command.Env, command.Stdin, command.Stdout, command.Stderr = []string{"PATH=" + t.TempDir()}, strings.NewReader(script), &archive, &stderr
-	if err := command.Run(); err == nil || archive.Len() > 0 || !strings.HasPrefix(stderr.String(), "There is no restatectl here. ") {
+	if err := command.Run(); err == nil || archive.Len() > 0 || !strings.HasPrefix(stderr.String(), "restatectl was not found. ") {
 		t.Errorf("%v: %q, and an archive of %d bytes", err, stderr.String(), archive.Len())
 	}
 }

@@ -30,14 +30,15 @@ func (c *invocation) captureArguments(maxArguments int) ([]string, error) {
 	arguments := c.Args().Slice()
 	switch {
 	case len(arguments) == 0:
-		return nil, usageErrorf("%s needs a CAPTURE: a file, a directory, an archive, - for standard input, or DIR/... for every capture below a directory", c.Command.Name)
+		return nil, usageErrorf("%s needs a CAPTURE: files, a directory, an archive, or - for standard input%s",
+			c.Command.Name, helpHint(c.Command.HelpName))
 	case len(arguments) > maxArguments:
 		return nil, usageErrorf("%s takes %s; unexpected %q", c.Command.Name, wording.Count(maxArguments, "capture"),
 			arguments[maxArguments])
 	case countStdinArguments(arguments) > 1:
 		return nil, errStdinTwice
 	case slices.Contains(arguments, ""):
-		return nil, usageErrorf("the name of a CAPTURE is empty")
+		return nil, usageErrorf("the CAPTURE argument is empty")
 	}
 	return arguments, nil
 }

@@ -9,8 +9,10 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -52,12 +54,15 @@ func (c *invocation) rootCommand() *cli.Command {
 	return c.buildCommand("", commandSpec{
 		name:  Name,
 		flags: []cli.Flag{boolFlag("version", "print the version, the commit and the rule set")},
-		subcommands: []commandSpec{
-			captureCommand(), checkCommand(), renderCommand(), describeCommand(), exportCommand(), redactCommand(), minimizeCommand(),
-			whatIfCommand(), diffCommand(), timelineCommand(), removableCommand(), recoverCommand(), upgradeCommand(),
-			{name: "golden", subcommands: []commandSpec{goldenCheckCommand(), goldenAcceptCommand(), goldenReviewCommand()}},
-			configCommand(), rulesCommand(), explainCommand(), completionCommand(), manCommand(),
-		},
+		subcommands: slices.Concat(
+			inGroup("check and inspect",
+				checkCommand(), captureCommand(), describeCommand(), exportCommand(), rulesCommand(), explainCommand()),
+			inGroup("before a change", whatIfCommand(), removableCommand(), upgradeCommand()),
+			inGroup("after an incident", diffCommand(), timelineCommand(), recoverCommand()),
+			inGroup("CI", goldenCommand(), configCommand(), renderCommand()),
+			inGroup("sharing", redactCommand(), minimizeCommand()),
+			inGroup("shell integration", completionCommand(), manCommand()),
+		),
 		run: func(c *invocation) error {
 			if c.Bool("version") {
 				c.print(versionText())
@@ -70,12 +75,24 @@ func (c *invocation) rootCommand() *cli.Command {
 	})
 }
 
+func goldenCommand() commandSpec {
+	return commandSpec{name: "golden", subcommands: []commandSpec{goldenCheckCommand(), goldenAcceptCommand(), goldenReviewCommand()}}
+}
+
+// inGroup returns specs with heading as their group in the help text.
+func inGroup(heading string, specs ...commandSpec) []commandSpec {
+	for i := range specs {
+		specs[i].group = heading
+	}
+	return specs
+}
+
 // buildCommand converts spec and its subcommands to urfave/cli commands. parentPath holds the names
 // of the parent commands, each followed by a space.
 func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Command {
 	fullName := parentPath + spec.name
 	built := &cli.Command{
-		Name: spec.name, ArgsUsage: spec.argsUsage, CustomHelpTemplate: helpTemplate,
+		Name: spec.name, Category: cmp.Or(spec.group, "commands"), ArgsUsage: spec.argsUsage, CustomHelpTemplate: helpTemplate,
 		// The default help flag of urfave/cli is a global that concurrent runs would share. The
 		// library recognizes this replacement by its name.
 		HideHelp:     true,
@@ -106,6 +123,8 @@ func (c *invocation) runCommand(spec commandSpec) (err error) {
 			names = append(names, sub.name)
 		}
 		return usageErrorf("%s needs a command: %s", spec.name, strings.Join(names, ", "))
+	case spec.argsUsage == "" && c.NArg() == 1 && findFlag(c.Command, "output") != nil && findFlag(c.Command, "format") == nil:
+		return usageErrorf("%s takes no arguments; did you mean --output %s?", spec.name, displayName(c.Args().First()))
 	case spec.argsUsage == "" && c.Args().Present():
 		return usageErrorf("%s takes no arguments; unexpected %q%s", spec.name, c.Args().First(), helpHint(c.Command.HelpName))
 	}

@@ -24,7 +24,7 @@ func withConfigFlags(flags ...cli.Flag) []cli.Flag {
 			Name:  "config",
 			Usage: "use the configuration `FILE` for all captures, instead of the nearest " + config.FileName + "; see \"config --help\"",
 		},
-		boolFlag("no-config", "use no configuration. Captures that you do not trust can contain one that hides findings"),
+		boolFlag("no-config", "ignore configuration files; an untrusted capture can contain a file that hides findings"),
 	)
 }
 
@@ -43,9 +43,9 @@ type resolvedConfig struct {
 func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedConfig, today string, err error) {
 	explicitPath := c.String("config")
 	if c.IsSet("config") && c.Bool("no-config") {
-		return nil, "", usageErrorf("choose one of --config and --no-config")
+		return nil, "", usageErrorf("--config and --no-config cannot be combined")
 	} else if c.IsSet("config") && explicitPath == "" {
-		return nil, "", usageErrorf("--config: the empty text is not the name of a file")
+		return nil, "", usageErrorf("--config: the file name is empty")
 	}
 	var errs *multierror.Error
 	files := map[string]*config.File{"": {}} // nil for an invalid file

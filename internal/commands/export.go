@@ -40,7 +40,7 @@ func runExport(c *invocation) error {
 	if err := checkOutsideCaptureDir(c.inputs[0], dir); err != nil {
 		return err
 	} else if len(files) == 0 {
-		return fmt.Errorf("%s: holds no document of the metadata store", s.Name)
+		return fmt.Errorf("%s: contains no metadata store documents", s.Name)
 	} else if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fileError(dir, err)
 	}
@@ -70,7 +70,7 @@ func runExport(c *invocation) error {
 		default:
 			c.print(fmt.Sprintf("%s: %v from %s\n", path, d.Version, d.Source.Name))
 			if d.Kind == documents.RuleBook {
-				c.printError("%s: restatectl metadata get cannot print the rule book, which is in bilrost; this is restate-lint's own form of it", path)
+				c.printError("%s: written in restate-lint's own format, because restatectl cannot print the bilrost-encoded rule book", path)
 			}
 		}
 	}
@@ -110,7 +110,7 @@ func exportDocument(root *os.Root, name string, d *documents.Document) error {
 	text := bytes.NewBufferString("null\n")
 	if d != nil {
 		if !d.Complete {
-			return errors.New("it could not be read as a whole")
+			return errors.New("the document could not be read completely")
 		}
 		text.Reset()
 		if err := load.PrintDocument(text, d); err != nil {

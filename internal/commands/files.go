@@ -76,7 +76,7 @@ func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 				visited[ancestor] = true
 				info, err := os.Stat(ancestor)
 				if i := slices.IndexFunc(inputs, func(in input) bool { return err == nil && os.SameFile(in.info, info) }); i >= 0 {
-					return usageErrorf("%s is in the capture %s, and nothing is written there; choose another place",
+					return usageErrorf("%s is inside the capture %s, which is never modified; choose another path",
 						displayName(path), displayName(inputs[i].capture))
 				}
 			}

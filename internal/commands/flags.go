@@ -124,7 +124,7 @@ func parseNodeSelectors(flagName string, values []string) (selectors []string, e
 			word = strings.TrimSpace(word)
 			file, isFile := strings.CutPrefix(word, "@")
 			if file == "" {
-				errs = multierror.Append(errs, usageErrorf("%s: %q names no node", flagName, text.Untrusted(value)))
+				errs = multierror.Append(errs, usageErrorf("%s: %q is not a node", flagName, text.Untrusted(value)))
 			} else if !isFile {
 				selectors = append(selectors, word)
 			} else if selectors, err = appendSelectorsFromFile(selectors, file); err != nil {
@@ -149,7 +149,7 @@ func appendSelectorsFromFile(selectors []string, file string) ([]string, error) 
 		}
 	}
 	if err == nil && len(selectors) == before {
-		err = fmt.Errorf("%s names no node", displayName(file))
+		err = fmt.Errorf("%s lists no nodes", displayName(file))
 	}
 	return selectors, err
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// helpFiles holds the help text of each command. The first line of each file is the summary.
+// helpFiles holds the help text of each command. The first line of each file is the summary. It is
+// followed by an introductory paragraph and a paragraph of examples, which a test runs.
 //
 //go:embed help
 var helpFiles embed.FS

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -22,4 +23,19 @@ func TestHelp_FitsEightyColumns(t *testing.T) {
 	}
 	fits(nil, nil)
 	walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, fits)
+}
+
+// Every flag that a help text mentions must exist, unless it belongs to another program.
+func TestHelp_MentionsOnlyExistingFlags(t *testing.T) {
+	mentioned := regexp.MustCompile(`--([a-z-]+)`)
+	otherPrograms := regexp.MustCompile(`(?m)^  (restatectl|kubectl) [^|\n]*`)
+	check := func(path []string, command *cli.Command) {
+		for _, match := range mentioned.FindAllStringSubmatch(otherPrograms.ReplaceAllString(command.UsageText, ""), -1) {
+			if _, exists := flagValues[match[1]]; !exists {
+				t.Errorf("the help of %q mentions the unknown flag %s", path, match[0])
+			}
+		}
+	}
+	check(nil, newInvocation(Environment{}).rootCommand())
+	forEachCommand(check)
 }

@@ -190,7 +190,7 @@ func TestGitHubAction_PassesInputsThroughEnvironment(t *testing.T) {
 		}
 	}
 	for name, input := range action.Inputs {
-		if input.Description == "" || !used["inputs."+name] || input.Required == (input.Default != "") && name == "snapshots" {
+		if input.Description == "" || !used["inputs."+name] || input.Required == (input.Default != "") && name == "captures" {
 			t.Errorf("the input %s is not described, or nothing uses it", name)
 		}
 	}
@@ -341,7 +341,7 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 	if used != 2 {
 		t.Errorf("it uses the action %d times", used)
 	}
-	code, log, summary := runAction(t, map[string]string{"snapshots": "snapshots/testdata/captures/removed-node-1.7.12/4-tombstone"})
+	code, log, summary := runAction(t, map[string]string{"captures": "snapshots/testdata/captures/removed-node-1.7.12/4-tombstone"})
 	if code != "1" || !strings.Contains(log,
 		"::error file=snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/nodes_config.json,line=138,") {
 		t.Errorf("exit code %s: %s", code, log)

@@ -17,6 +17,8 @@ import (
 // A commandSpec declares a command of the program, or a group of subcommands.
 type commandSpec struct {
 	name string
+	// group is the heading under which the parent's help lists the command (default: "commands").
+	group string
 	// argsUsage describes the positional arguments in the help text. It is empty if the command
 	// takes no arguments.
 	argsUsage   string

@@ -115,7 +115,7 @@ func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 			file = filepath.Clean(w.file)
 		}
 		if k := slices.IndexFunc(outputs, func(o *output) bool { return resolvePath(o.path) == resolvePath(file) }); k >= 0 {
-			errs = multierror.Append(errs, usageErrorf("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE",
+			errs = multierror.Append(errs, usageErrorf("%s and %s cannot both be written to %s; use --format %[2]s=FILE",
 				outputs[k].format.Name, w.format, cmp.Or(file, "standard output")))
 		}
 		outputs = append(outputs, &output{format: formats[i], path: file})
@@ -138,7 +138,8 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 		case named && file == "":
 			return nil, usageErrorf("--format %s: the file name after = is missing", word)
 		case !named && len(files) > 1:
-			return nil, usageErrorf("%s cannot go to both %s and %s; name one file: --format %[1]s=FILE", word, files[0], files[1])
+			return nil, usageErrorf("%s cannot be written to both %s and %s; use --format %[1]s=FILE",
+				word, files[0], files[1])
 		case !named && len(files) == 1:
 			file, unused = files[0], nil
 		}

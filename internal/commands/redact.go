@@ -36,9 +36,9 @@ func runRedact(c *invocation) error {
 	}
 	output, namesFile := outputFile(c), c.String("names")
 	if output == "" && isTerminal(c.Stdout) {
-		return usageErrorf("redact writes an archive: --output shared.tar")
+		return usageErrorf("redact does not write a tar archive to a terminal; use --output FILE")
 	} else if namesFile != "" && resolvePath(namesFile) == resolvePath(output) {
-		return usageErrorf("--names and --output are the same file: the names must not be shared")
+		return usageErrorf("--names and --output must be different files, because the original names must not be shared")
 	}
 	r, err := loadRedactedCapture(c, keep...)
 	if err != nil {
@@ -62,9 +62,9 @@ func runRedact(c *invocation) error {
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s replaced, %s left out", wording.Count(len(r.Originals), "name"), wording.Count(r.OmittedFields, "field"))
+	text := fmt.Sprintf("%s replaced, %s omitted", wording.Count(len(r.Originals), "name"), wording.Count(r.OmittedFields, "field"))
 	if r.Stores > 0 {
-		text += "; of " + wording.Count(r.Stores, "database") + ", only the documents are there"
+		text += "; only the metadata documents of " + wording.Count(r.Stores, "database") + " are included"
 	}
 	c.printError("%s", text)
 	return nil

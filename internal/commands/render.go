@@ -16,7 +16,7 @@ func renderCommand() commandSpec {
 	return commandSpec{
 		name:      "render",
 		argsUsage: "REPORT",
-		flags:     formatFlags(format.Formats(), reportFlags("in junit, fail tests")...),
+		flags:     formatFlags(format.Formats(), reportFlags("in junit output, fail a test")...),
 		run:       runRender,
 	}
 }

@@ -48,7 +48,7 @@ func runExplain(c *invocation) error {
 	case c.Bool("all"):
 		return c.writeAnswer(format.Explain(all...))
 	case !c.Args().Present():
-		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists them", Name)
+		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
 	}
 	matched, err := matchRules(all, strings.Split(strings.Join(c.Args().Slice(), ","), ","))
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
 	"restate-lint/rules"
-	"restate-lint/rules/spelling"
 )
 
 // matchRules returns the rules in all that match any of the id patterns, without duplicates. A
@@ -50,8 +49,8 @@ func (c *invocation) selectedRules(profile *analyze.Profile, file *config.File) 
 // texts.
 func ruleFlags(verb string) []cli.Flag {
 	return []cli.Flag{
-		newListFlag("rule", verb+" only the rules `RULE,...`; a RULE is an id or a pattern such as 'nodeset-*'"),
-		newListFlag("skip", "do not "+verb+" the rules `RULE,...`"),
+		newListFlag("rule", verb+" only `RULE,...`: rule ids, or patterns such as 'nodeset-*'"),
+		newListFlag("skip", "do not "+verb+" `RULE,...`: rule ids, or patterns"),
 	}
 }
 
@@ -74,9 +73,7 @@ func (c *invocation) selectedProfile(file *config.File) (*analyze.Profile, error
 	name := c.String("profile")
 	profile := file.FindProfile(name)
 	if profile == nil {
-		names := file.ProfileNames()
-		return nil, usageErrorf("--profile: %q is not a profile%s; there are %s", name,
-			spelling.DidYouMean(name, names), strings.Join(names, ", "))
+		return nil, invalidChoiceError("--profile: unknown profile", name, file.ProfileNames())
 	}
 	return profile, nil
 }
@@ -85,10 +82,10 @@ func (c *invocation) selectedProfile(file *config.File) (*analyze.Profile, error
 // followed by more. failOnUsage begins the usage text of --fail-on.
 func reportFlags(failOnUsage string, more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		newEnumFlag("fail-on", failOnUsage+" on findings of this severity and above", "error", "warning", "note", "never"),
-		newEnumFlag("show", "print findings of this severity and above", "warning", "note", "error"),
+		newEnumFlag("fail-on", failOnUsage+" on findings at or above this severity", "error", "warning", "note", "never"),
+		newEnumFlag("show", "print findings at or above this severity", "warning", "note", "error"),
 		boolFlag("all", "print every finding in full, including notes"),
-		boolFlag("show-suppressed", "print suppressed findings too; they never count"),
+		boolFlag("show-suppressed", "also print suppressed findings; they never affect the exit code"),
 	}, more...)
 }
 

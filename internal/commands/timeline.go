@@ -19,8 +19,8 @@ import (
 
 func timelineCommand() commandSpec {
 	return commandSpec{name: "timeline", argsUsage: "PATH...", run: runTimeline, flags: answerFlags(
-		&cli.StringFlag{Name: "since", Usage: "leave out what ended before `TIME`"},
-		&cli.StringFlag{Name: "until", Usage: "leave out what began after `TIME`"},
+		&cli.StringFlag{Name: "since", Usage: "omit events that ended before `TIME`"},
+		&cli.StringFlag{Name: "until", Usage: "omit events that began after `TIME`"},
 		newListFlag("partition", "show only the partitions `ID,...`"),
 		newListFlag("node", "show only the events of the nodes `NODE,...`, given by id (N3) or name"),
 		boolFlag("all", "print every event"),

@@ -14,10 +14,10 @@ func whatIfCommand() commandSpec {
 	var replication cluster.Replication
 	flags := answerFlags(
 		newListFlag("without", "simulate the failure of the nodes `NODE,...`"),
-		boolFlag("survey", "try every node, zone and region, and every set of two or three nodes"),
-		parsedFlag("replication", "try `PROPERTY` as the default replication: 3 or '{node: 3, zone: 2}'", &replication,
+		boolFlag("survey", "simulate the failure of every node, zone and region, and of every set of two or three nodes"),
+		parsedFlag("replication", "simulate `PROPERTY` as the default replication: 3 or '{node: 3, zone: 2}'", &replication,
 			cluster.ParseReplication),
-		boolFlag("require-complete", "exit with 3 if a part of the answer is undecided"),
+		boolFlag("require-complete", "exit with 3 if any part of the result is unknown"),
 		allFlag(),
 	)
 	return commandSpec{

@@ -44,7 +44,7 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 	if i >= 0 {
 		m.want = &m.baseline.Findings[i]
 	} else if keep != KeepVerdict {
-		return nil, errors.New("nothing is found by " + keep)
+		return nil, errors.New("no finding matches " + keep)
 	}
 	m.shrink(&m.files)
 	after := analyze.Check(m.parse(), rules.All(), analyze.Options{})

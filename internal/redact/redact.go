@@ -56,7 +56,7 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 		}
 		rewritten, err := r.redactFile(f)
 		if r.work > maxWork {
-			err = errors.New("it has far more in it than real captures: leave out what nobody needs")
+			err = errors.New("the capture is too large to redact; remove files that are not needed")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", text.Untrusted(f.Name), err)

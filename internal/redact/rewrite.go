@@ -513,7 +513,7 @@ func (p *pseudonymizer) replaceFileName(name string) string {
 func (r *rewriter) redactTOML(content []byte) ([]byte, error) {
 	// enforces the size limits that the TOML decoder lacks
 	if serverconfig.ParseFile(text.FromBytes("restate.toml", content), content) == nil {
-		return nil, errors.New("no configuration of a server")
+		return nil, errors.New("not a server configuration")
 	}
 	var table map[string]any
 	if err := toml.Unmarshal(bytes.TrimPrefix(content, []byte("\ufeff")), &table); err != nil {

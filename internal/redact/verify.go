@@ -31,14 +31,14 @@ func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []l
 	}
 	found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
 	if err == nil && len(found) != 1 {
-		err = errors.New("it is no longer one capture")
+		err = errors.New("the redacted files do not form exactly one capture")
 	}
 	if err != nil {
 		return err
 	}
 	redacted, err := found[0].Read()
 	if err != nil {
-		return fmt.Errorf("without its names, it cannot be read: %w", err)
+		return fmt.Errorf("the redacted capture cannot be read: %w", err)
 	}
 	unescapes := []string{`\x24`, "$", `\x60`, "`"}
 	pairs := slices.Clone(unescapes)
@@ -51,9 +51,9 @@ func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []l
 	before, after := reportLines(original, strings.NewReplacer(unescapes...)), reportLines(redacted, strings.NewReplacer(pairs...))
 	for i := range max(len(before), len(after)) {
 		if i == len(before) || i < len(after) && after[i] < before[i] {
-			return fmt.Errorf("without its names, another report comes out: %s", after[i])
+			return fmt.Errorf("redaction would change the report by adding %s", after[i])
 		} else if i == len(after) || after[i] != before[i] {
-			return fmt.Errorf("without its names, another report comes out: not %s", before[i])
+			return fmt.Errorf("redaction would change the report by removing %s", before[i])
 		}
 	}
 	return nil

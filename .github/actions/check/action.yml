@@ -1,21 +1,21 @@
 name: restate-lint
-description: Check captures of Restate cluster metadata, or compare them with their golden files
+description: Check exported Restate metadata for nodesets that reference absent nodes and other problems, or compare reports with golden files
 
 inputs:
-  snapshots:
-    description: Files, directories, archives, or DIR/... for every capture below a directory; one per line
+  captures:
+    description: The captures to check, one per line. Each is a file, a directory, an archive, or DIR/... for every capture in a directory tree
     required: true
   command:
-    description: check, or golden check
+    description: The command to run, either check or golden check
     default: check
   arguments:
-    description: More arguments, one per line, such as --fail-on=warning
+    description: Additional arguments, one per line, such as --fail-on=warning
     default: ""
   sarif:
-    description: Path of the SARIF file that check writes; empty for none
+    description: Path of the SARIF file that check writes; if empty, no SARIF file is written
     default: ""
   version:
-    description: The release to download, such as 0.1.0. If empty, the action builds its own source, which needs Go
+    description: The release to download, such as 0.1.0. If empty, the action builds restate-lint from source, which requires Go
     default: ""
 
 outputs:
@@ -23,7 +23,7 @@ outputs:
     description: Exit code of restate-lint; the action fails unless it is 0
     value: ${{ steps.run.outputs.exit-code }}
   sarif:
-    description: The SARIF file; empty if none was written
+    description: Path of the SARIF file; empty if none was written
     value: ${{ steps.run.outputs.sarif }}
 
 runs:
@@ -43,6 +43,6 @@ runs:
       env:
         ACTION: ${{ github.action_path }}
         COMMAND: ${{ inputs.command }}
-        SNAPSHOTS: ${{ inputs.snapshots }}
+        CAPTURES: ${{ inputs.captures }}
         ARGUMENTS: ${{ inputs.arguments }}
         SARIF: ${{ inputs.sarif }}

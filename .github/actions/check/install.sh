@@ -11,7 +11,7 @@ to=$RUNNER_TEMP/restate-lint
 mkdir -p "$to"
 
 if [ -z "$VERSION" ]; then
-  command -v go >/dev/null || fail "Go is not there to build with: use actions/setup-go before, or name a version"
+  command -v go >/dev/null || fail "Go is not installed: run actions/setup-go first, or set the version input"
   # The runner's checkout has no Git history, so pass the ref to the linker.
   case ${ACTION_REF:=} in
     *[!A-Za-z0-9._/-]*) ACTION_REF= ;;
@@ -20,33 +20,33 @@ if [ -z "$VERSION" ]; then
   exit
 fi
 
-[[ $VERSION =~ ^v?([0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)$ ]] || fail "version: it is not one such as 0.1.0"
+[[ $VERSION =~ ^v?([0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)$ ]] || fail "version: must be a release number such as 0.1.0"
 version=${BASH_REMATCH[1]}
 case $RUNNER_OS in
   Linux) os=linux ending=tar.gz ;;
   macOS) os=darwin ending=tar.gz ;;
   Windows) os=windows ending=zip ;;
-  *) fail "there is no release for $RUNNER_OS" ;;
+  *) fail "no binary is released for $RUNNER_OS" ;;
 esac
 case $RUNNER_ARCH in
   X64) arch=amd64 ;;
   ARM64) arch=arm64 ;;
-  *) fail "there is no release for $RUNNER_ARCH" ;;
+  *) fail "no binary is released for $RUNNER_ARCH" ;;
 esac
 
 archive=restate-lint_${version}_${os}_${arch}.$ending
 from=$GITHUB_SERVER_URL/$ACTION_REPOSITORY/releases/download/v$version
 cd "$to"
 for file in checksums.txt "$archive"; do
-  curl --fail --silent --show-error --location --proto '=https' --retry 3 --output "$file" "$from/$file" || fail "$from/$file cannot be had"
+  curl --fail --silent --show-error --location --proto '=https' --retry 3 --output "$file" "$from/$file" || fail "$from/$file could not be downloaded"
 done
 # Verify only the checksum of this archive.
 awk -v archive="$archive" '$2 == archive' checksums.txt > checksum
-[ -s checksum ] || fail "checksums.txt has no $archive"
+[ -s checksum ] || fail "checksums.txt has no entry for $archive"
 if command -v sha256sum >/dev/null; then
-  sha256sum --check --status checksum || fail "$archive has another checksum than checksums.txt says"
+  sha256sum --check --status checksum || fail "$archive does not match its checksum in checksums.txt"
 else
-  shasum -a 256 --check --status checksum || fail "$archive has another checksum than checksums.txt says"
+  shasum -a 256 --check --status checksum || fail "$archive does not match its checksum in checksums.txt"
 fi
 case $ending in
   zip) unzip -oq "$archive" restate-lint.exe ;;

@@ -15,13 +15,13 @@ lines() {
   done <<<"$1"
 }
 
-lines "$SNAPSHOTS"
-[ ${#list[@]} -gt 0 ] || fail "snapshots: there is none"
-snapshots=("${list[@]}")
+lines "$CAPTURES"
+[ ${#list[@]} -gt 0 ] || fail "captures: at least one path is required"
+captures=("${list[@]}")
 lines "$ARGUMENTS"
 arguments=(${list[@]+"${list[@]}"})
 case $SARIF in
-  *$'\n'* | *$'\r'*) fail "sarif: the name of a file has no line breaks" ;;
+  *$'\n'* | *$'\r'*) fail "sarif: the path must not contain line breaks" ;;
 esac
 
 page=$RUNNER_TEMP/restate-lint/page.md
@@ -33,20 +33,20 @@ case $COMMAND in
     ;;
   "golden check")
     command=(golden check --format=github "--format=markdown=$page")
-    [ -z "$SARIF" ] || fail "sarif: golden check writes none"
+    [ -z "$SARIF" ] || fail "sarif: golden check does not support SARIF output"
     ;;
-  *) fail "command: it is neither check nor golden check" ;;
+  *) fail "command: must be check or golden check" ;;
 esac
 
 code=0
-"$RUNNER_TEMP/restate-lint/restate-lint" "${command[@]}" ${arguments[@]+"${arguments[@]}"} -- "${snapshots[@]}" || code=$?
+"$RUNNER_TEMP/restate-lint/restate-lint" "${command[@]}" ${arguments[@]+"${arguments[@]}"} -- "${captures[@]}" || code=$?
 
 # GitHub limits a job summary to 1 MiB.
 if [ -f "$page" ]; then
   if [ "$(wc -c <"$page")" -le 1000000 ]; then
     cat "$page" >>"$GITHUB_STEP_SUMMARY"
   else
-    echo "restate-lint found more than a summary can hold: the log has it." >>"$GITHUB_STEP_SUMMARY"
+    echo "The restate-lint report is too large for a job summary. See the job log." >>"$GITHUB_STEP_SUMMARY"
   fi
 fi
 echo "exit-code=$code" >>"$GITHUB_OUTPUT"

@@ -1,0 +1,143 @@
+package commands_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/commands"
+)
+
+const (
+	exampleCaptures = "../../snapshots/testdata/captures/"
+	exampleCluster  = exampleCaptures + "removed-node-1.7.12/"
+	exampleLogs     = "../../snapshots/testdata/incidents/orders/logs.tar.gz"
+	exampleSurvivor = "../../snapshots/stores/datadir/testdata/survivor.tar.gz"
+)
+
+// exampleInputs maps each input that the examples in the help name to the test data that stands in
+// for it. A directory is packed if the input's name ends with ".tar".
+var exampleInputs = map[string]string{
+	"nodes_config.json":   exampleCluster + "4-tombstone/metadata/nodes_config.json",
+	"bifrost_config.json": exampleCluster + "4-tombstone/metadata/bifrost_config.json",
+	"capture.tar":         exampleCluster + "0-before",
+	"before.tar":          exampleCluster + "0-before",
+	"after.tar":           exampleCluster + "4-tombstone",
+	"captures/prod.tar":   exampleCluster + "0-before",
+	"snapshot.db.gz":      "../../snapshots/internal/etcd/testdata/capture/snapshot.db.gz",
+	"logs/logs.tar.gz":    exampleLogs,
+	"copies":              exampleSurvivor,
+	"recovered.tar":       exampleSurvivor,
+}
+
+// fakeKubectl is a shell script that imitates kubectl. "logs" prints the server logs in the archive
+// $LOGS, and "exec -i POD -- COMMAND" runs the command locally.
+const fakeKubectl = `#!/bin/sh
+if [ "$1" = logs ]; then exec tar -xzOf "$LOGS"; fi
+shift 4
+exec "$@"`
+
+// Every help text must have examples, and they must work when run in order.
+func TestHelp_ExamplesWork(t *testing.T) {
+	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
+		t.Skip("the examples need bash")
+	}
+	files, err := filepath.Glob("help/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no help texts: %v", err)
+	}
+	env := exampleEnvironment(t)
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			examples := helpExamples(t, file)
+			dir := writeExampleInputs(t, strings.Join(examples, "\n"))
+			for _, example := range examples {
+				var stderr strings.Builder
+				command := exec.Command("bash", "-o", "pipefail", "-c", example) //nolint:gosec // the command comes from this repository
+				command.Dir, command.Env, command.Stderr = dir, env, &stderr
+				err := command.Run()
+				// Exit code 1 reports findings. Exit code 3 without a message reports missing evidence.
+				if code := command.ProcessState.ExitCode(); code != 0 && code != 1 && (code != 3 || stderr.Len() > 0) {
+					t.Errorf("%s: %v\n%s", example, err, &stderr)
+				}
+			}
+		})
+	}
+}
+
+// helpExamples returns the commands in the "examples:" paragraph of a help file. It fails the test
+// if there are none.
+func helpExamples(t *testing.T, file string) (examples []string) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, paragraph, _ := strings.Cut(string(text), "\nexamples:\n")
+	paragraph, _, _ = strings.Cut(paragraph, "\n\n")
+	for line := range strings.Lines(paragraph) {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") {
+			examples = append(examples, line)
+		}
+	}
+	if len(examples) == 0 {
+		t.Fatal("the help has no examples")
+	}
+	return examples
+}
+
+// exampleEnvironment returns environment variables whose PATH provides restate-lint, and a fake
+// restatectl and kubectl.
+func exampleEnvironment(t *testing.T) []string {
+	t.Helper()
+	must := func(path string, err error) string {
+		if err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	tools := t.TempDir()
+	for name, script := range map[string]string{
+		"restatectl":  fakeRestatectl,
+		"kubectl":     fakeKubectl,
+		commands.Name: "#!/bin/sh\nexec '" + must(os.Executable()) + "' \"$@\"\n",
+	} {
+		if err := os.WriteFile(filepath.Join(tools, name), []byte(script), 0o700); err != nil { //nolint:gosec // scripts are executable
+			t.Fatal(err)
+		}
+	}
+	return append(os.Environ(), runAsProgramEnv+"=1", "CI=", "PATH="+tools+":"+os.Getenv("PATH"),
+		"CAPTURE="+must(filepath.Abs(exampleCaptures+"healthy-3node-1.7.12")), "LOGS="+must(filepath.Abs(exampleLogs)))
+}
+
+// writeExampleInputs returns a temporary directory with those exampleInputs that script mentions.
+func writeExampleInputs(t *testing.T, script string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, source := range exampleInputs {
+		if top, _, _ := strings.Cut(name, "/"); !strings.Contains(script, " "+top) {
+			continue
+		}
+		if err := writeExampleInput(filepath.Join(dir, name), source); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func writeExampleInput(path, source string) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	if info, err := os.Stat(source); err == nil && info.IsDir() {
+		return packArchive(path, source)
+	}
+	content, err := os.ReadFile(source)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, content, 0o600)
+}
