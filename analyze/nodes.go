@@ -17,7 +17,7 @@ import (
 
 // ErrNoNodes is returned when the nodes configuration, which every quorum calculation needs, is
 // missing or incomplete.
-var ErrNoNodes = errors.New("no answer without the whole nodes_config")
+var ErrNoNodes = errors.New("this command needs the complete nodes_config")
 
 // CheckNodesReadable returns an error that wraps ErrNoNodes if any entry of the nodes configuration
 // is unreadable.
@@ -31,7 +31,7 @@ func CheckNodesReadable(s *snapshots.Snapshot) error {
 // UnreadableNodesMessage returns the message that reports the nodes_config entries of ids as
 // unreadable.
 func UnreadableNodesMessage(ids []cluster.NodeID) string {
-	return "what nodes_config says of " + wording.JoinAnd(ids) + " cannot be read"
+	return "the nodes_config " + wording.Plural(len(ids), "entry", "entries") + " of " + wording.JoinAnd(ids) + " cannot be read"
 }
 
 // A NodeList is a list of node ids in ascending order.
@@ -79,7 +79,7 @@ func ResolveNodeSelectors(s *snapshots.Snapshot, selectors []string) ([]cluster.
 		if !isDomain {
 			id, err := resolveNode(s.Nodes, selector)
 			if err != nil {
-				problems, knownNodesHint = append(problems, err.Error()), "; there are "+wording.JoinAnd(ConfiguredNodes(s))
+				problems, knownNodesHint = append(problems, err.Error()), "; known nodes: "+wording.JoinAnd(ConfiguredNodes(s))
 			}
 			ids = append(ids, id)
 			continue
@@ -92,7 +92,8 @@ func ResolveNodeSelectors(s *snapshots.Snapshot, selectors []string) ([]cluster.
 			problems = append(problems, fmt.Sprintf("%s: no node has a %v", selector, scope))
 		} else if len(domains[name]) == 0 {
 			problems = append(problems,
-				fmt.Sprintf("%s: no node is in that %v; there are %s", selector, scope, wording.JoinAnd(slices.Sorted(maps.Keys(domains)))))
+				fmt.Sprintf("%s: no node is in that %v; known %[2]vs: %s", selector, scope,
+					wording.JoinAnd(slices.Sorted(maps.Keys(domains)))))
 		}
 		ids = append(ids, domains[name]...)
 	}
@@ -102,7 +103,7 @@ func ResolveNodeSelectors(s *snapshots.Snapshot, selectors []string) ([]cluster.
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	if unknown := unreferencedUnknownNodes(s, ids); len(unknown) > 0 {
-		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s",
+		return nil, fmt.Errorf("%s: not in the nodes configuration or in any nodeset; known nodes: %s",
 			wording.JoinAnd(unknown), wording.JoinAnd(ConfiguredNodes(s)))
 	}
 	return ids, nil
@@ -129,18 +130,18 @@ func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.
 	}
 	if process, err := cluster.ParseGenerationalNodeID(selector); err == nil {
 		if node := nodes.Get(process.ID); node != nil && !node.Removed && process.Generation > node.Generation.Generation {
-			return 0, fmt.Errorf("%s never ran: the last start of %v is %v", selector, process.ID, node.Generation)
+			return 0, fmt.Errorf("%s does not exist: the latest generation of %v is %v", selector, process.ID, node.Generation)
 		}
 		return process.ID, nil
 	}
 	named := NodeIDs(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }))
 	switch len(named) {
 	case 0:
-		return 0, fmt.Errorf("%q is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one", selector)
+		return 0, fmt.Errorf("%q is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE", selector)
 	case 1:
 		return named[0], nil
 	}
-	return 0, fmt.Errorf("%q is the name of %s: give one of these", selector, wording.JoinAnd(named))
+	return 0, fmt.Errorf("%q is the name of %s: use a node id instead", selector, wording.JoinAnd(named))
 }
 
 // nodesByDomain groups the nodes by the name of their zone or region, depending on scope. Nodes

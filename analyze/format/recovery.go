@@ -17,7 +17,7 @@ func RecoveryPlan(r *recovery.Plan) Answer {
 		p.addParagraph(r.Headline.String())
 		if len(r.DataDirs) > 1 {
 			p.addBlankLine()
-			addTable(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.DataDirs,
+			addTable(p, []string{"DIRECTORY", "NODE", "RECORDS", "RAFT-TERM", "RAFT-INDEX", "STATUS"}, r.DataDirs,
 				func(c *recovery.DataDir) []string {
 					return []string{c.Path, c.Node.String(), fmt.Sprint(c.RecordCount), fmt.Sprint(c.Term),
 						fmt.Sprint(c.Index), string(c.Use)}
@@ -25,24 +25,24 @@ func RecoveryPlan(r *recovery.Plan) Answer {
 		}
 		if slices.ContainsFunc(r.Partitions, func(partition recovery.RecoverablePartition) bool { return partition.Truncated }) {
 			p.addBlankLine()
-			addTable(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions,
+			addTable(p, []string{"PARTITION", "RECOVERED-UP-TO", "DATA-LOST"}, r.Partitions,
 				func(partition *recovery.RecoverablePartition) []string {
-					lost, until := "only later writes", "LSN "+fmt.Sprint(partition.RecoveredLSN)
+					lost, until := "only later writes, if any", "LSN "+fmt.Sprint(partition.RecoveredLSN)
 					if !partition.RecoveryPoint().IsZero() {
 						until = wording.DateTime(partition.RecoveryPoint())
 					}
 					switch {
 					case partition.IsEmpty():
-						lost, until = "everything", ""
+						lost, until = "all data", ""
 					case partition.LostRecords > 0:
 						lost = "at least " + wording.Count(int(min(partition.LostRecords, math.MaxInt32)), "record")
 					case partition.Truncated:
-						lost = "what came later"
+						lost = "all later writes"
 					}
 					return []string{fmt.Sprint(partition.Partition), until, lost}
 				}, showAllHint)
 		}
-		p.addStepsSection("What to do", r.Steps)
+		p.addStepsSection("Recovery steps", r.Steps)
 		p.addGaps(r.Gaps)
 	})
 }
@@ -56,8 +56,8 @@ func RecoveryOutcome(r *recovery.Verification) Answer {
 		for _, sentence := range r.UserNotices {
 			announcements = append(announcements, sentence.String())
 		}
-		p.addListSection("What to tell", announcements)
-		p.addStepsSection("What to do", r.Steps)
+		p.addListSection("Tell your users", announcements)
+		p.addStepsSection("Remaining steps", r.Steps)
 		p.addGaps(r.Gaps)
 	})
 }

@@ -21,11 +21,11 @@ func Removable(r *whatif.RemovalReport, brief bool) Answer {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		if statusRank(r.Status) > 0 {
 			p.addBlankLine()
-			p.addLabelledStatus("Now", r.Status)
+			p.addLabelledStatus("Current state", r.Status)
 		}
 		if brief {
 			p.addBlankLine()
-			addTable(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes,
+			addTable(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "BLOCKERS"}, r.Nodes,
 				func(n *whatif.NodeRemoval) []string {
 					outcome, _ := describeRestatectlOutcome(n)
 					return formatCells(n.Node, n.Name, n.StorageState, n.WorkerState, formatRemovalVerdict(n), outcome,
@@ -48,7 +48,7 @@ func Removable(r *whatif.RemovalReport, brief bool) Answer {
 // number of remaining steps.
 func formatRemovalVerdict(n *whatif.NodeRemoval) string {
 	if n.Verdict == whatif.RemovalBlocked {
-		return "not yet: " + wording.Count(len(n.Steps), "step")
+		return "blocked: " + wording.Count(len(n.Steps), "step")
 	}
 	return string(n.Verdict)
 }
@@ -59,7 +59,7 @@ func summarizeBlockers(n *whatif.NodeRemoval) string {
 		list = append(list, string(b.Kind)+parenthesize(formatNonZero(b.Count)))
 	}
 	if len(list) == 0 && n.Class != cluster.Active {
-		return "nothing: " + n.Class.String()
+		return "none: " + n.Class.String()
 	}
 	return strings.Join(list, ", ")
 }
@@ -68,15 +68,15 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval) {
 	p.addSection(wording.NodeLabel(n.Node, n.Name), ": ", removalVerdictStyles[n.Verdict].span(formatRemovalVerdict(n))).IsHeadline = true
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
-		facts[0] = "its entry in nodes_config cannot be read"
+		facts[0] = "the node's entry in the nodes configuration is unreadable"
 	}
 	if len(n.Roles) > 0 {
-		facts = append(facts, wording.Join(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
+		facts = append(facts, wording.Join(n.Roles, ", "), "storage state "+string(n.StorageState), "worker state "+string(n.WorkerState))
 	}
 	p.addIndented(2, strings.Join(facts, " · "))
-	blockersTitle, stepsTitle := "in the way:", "To remove it"
+	blockersTitle, stepsTitle := "Blockers:", "Steps to remove the node"
 	if n.Verdict == whatif.RemovedTooEarly {
-		blockersTitle, stepsTitle = "still there:", "To repair it"
+		blockersTitle, stepsTitle = "Remaining references:", "Remediation"
 	}
 	p.addBlockers(blockersTitle, n.Blockers)
 	p.addBlankLine()
@@ -112,12 +112,12 @@ func (p *page) addRemovalWarning(a *whatif.RemainingRisk) {
 // addJointRemoval adds the blockers and warnings that arise only when several nodes are removed
 // together.
 func (p *page) addJointRemoval(t *whatif.JointRemoval) {
-	verdict := joinSpans(greenStyle.span("enough nodes remain"), ". First clear what is in the way of each.")
+	verdict := joinSpans(greenStyle.span("enough nodes remain"), ". Clear the blockers of each node first.")
 	if len(t.Blockers) > 0 {
-		verdict = joinSpans(boldRedStyle.span(string(whatif.RemovalBlocked)), ", besides what is in the way of each alone")
+		verdict = joinSpans(boldRedStyle.span(string(whatif.RemovalBlocked)), ", in addition to the blockers of each node")
 	}
 	p.addSection(wording.JoinAnd(t.Nodes)+" together", ": ", verdict).IsHeadline = true
-	p.addBlockers("in the way:", t.Blockers)
+	p.addBlockers("Blockers:", t.Blockers)
 	p.addRemovalWarning(t.RemainingRisk)
 }
 
@@ -127,19 +127,19 @@ func describeRestatectlOutcome(n *whatif.NodeRemoval) (word, sentence string) {
 	a := &n.Restatectl
 	switch {
 	case a.Accepts == nil && n.Class == cluster.Undetermined:
-		return "not known", "may accept or refuse it: its entry cannot be read"
+		return "unknown", "may accept or refuse: the node's entry is unreadable"
 	case a.Accepts == nil:
-		return "not known", "may accept or refuse it: some logs were not captured"
+		return "unknown", "may accept or refuse: some logs were not captured"
 	case a.Reason == whatif.ReasonNotRegistered:
 		return "accepts", "would succeed and change nothing: " + n.Node.String() + " is not registered"
 	case a.Reason == whatif.ReasonStorageDisabled:
-		return "accepts", "would accept: it does not look at the nodesets of a disabled log server, and never at partitions"
+		return "accepts", "would accept: it skips the nodesets of a disabled log server, and never checks partitions"
 	case *a.Accepts:
-		return "accepts", "would accept" + textIf(n.Verdict == whatif.RemovalBlocked, ": it does not look at what is in the way")
+		return "accepts", "would accept" + textIf(n.Verdict == whatif.RemovalBlocked, ": it does not check for these blockers")
 	case a.Reason == whatif.ReasonRestatectlPanics:
-		return "panics", "would panic: a loglet has another id than its log and segment index imply"
+		return "panics", "would panic: a loglet's id does not match its log and segment index"
 	case len(a.Refusals) == 1:
 		return "refuses", "would refuse: " + a.Refusals[0]
 	}
-	return "refuses", fmt.Sprintf("would refuse, with one of %d loglets: %s", len(a.Refusals), a.Refusals[0])
+	return "refuses", fmt.Sprintf("would refuse, naming one of %d loglets: %s", len(a.Refusals), a.Refusals[0])
 }

@@ -51,7 +51,7 @@ func (p *page) addTimeline(tl *timeline.Timeline) {
 		p.addBlankLine()
 	}
 	for _, hole := range tl.Caveats {
-		p.addLabelled(0, "Not known:", hole)
+		p.addLabelled(0, "Incomplete:", hole)
 	}
 }
 
@@ -62,7 +62,7 @@ func (p *page) addMetadataChanges(tl *timeline.Timeline) {
 	if len(changes) == 0 || len(tl.Events) > 0 && !p.ShowAll {
 		return
 	}
-	p.addSection("What changed in the metadata")
+	p.addSection("Metadata changes")
 	if more := len(changes) - maxEventsShown; more > 0 && !p.ShowAll {
 		p.addIndented(2, "… ", wording.Count(more, "older change"), ": --all shows them")
 		changes = changes[more:]

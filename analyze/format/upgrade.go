@@ -14,13 +14,13 @@ import (
 func Upgrade(r *upgrade.Report) Answer { return jsonAnswerCase(r, (*page).addUpgrade) }
 
 func (p *page) addUpgrade(r *upgrade.Report) {
-	p.addHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "of unknown name")).IsHeadline = true
+	p.addHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "(name unknown)")).IsHeadline = true
 	p.addBlankLine()
 	p.addField(8, "running", wording.Join(r.Running, "; "))
-	p.addField(8, "way back", r.RollbackOutlook)
+	p.addField(8, "rollback", r.RollbackOutlook)
 	p.addUpgradeDetails(r)
 	if other := r.Alternative; other != nil {
-		p.addSection("The other way out: ", upgradeVerdict(other))
+		p.addSection("Alternative: ", upgradeVerdict(other))
 		p.addUpgradeDetails(other)
 	}
 }
@@ -37,16 +37,16 @@ func upgradeVerdict(r *upgrade.Report) richText {
 	case r.To.IsZero():
 		request = ": rollback to " + r.RollbackTo.String()
 	case !r.RollbackTo.IsZero():
-		request += " with a way back to " + r.RollbackTo.String()
+		request += " with a possible rollback to " + r.RollbackTo.String()
 	}
 	return joinSpans(colour.span(verdict), request)
 }
 
 func (p *page) addUpgradeDetails(r *upgrade.Report) {
 	if len(r.Steps) == 0 && r.Verdict == upgrade.VerdictGo {
-		p.addParagraph("All nodes run ", cmp.Or(r.To, r.RollbackTo).String(), " already.")
+		p.addParagraph("All nodes already run ", cmp.Or(r.To, r.RollbackTo).String(), ".")
 	}
-	p.addStepsSection("What to do", r.Steps)
+	p.addStepsSection("Steps", r.Steps)
 	for _, item := range r.Blockers {
 		item.Steps = nil // the steps of blockers are already listed above
 		p.addUpgradeItem(boldRedStyle.span("blocker"), item)

@@ -20,13 +20,13 @@ func WhatIf(r *whatif.WhatIf) Answer {
 		p.addBlankLine()
 		p.addLabelledStatus("Without "+wording.JoinAnd(r.AssumedDown), r.After).IsHeadline = true
 		if statusRank(r.Before) > 0 {
-			p.addLabelledStatus("Already now", r.Before)
+			p.addLabelledStatus("Current state", r.Before)
 		}
 		p.addStatusRows(availabilityRows(r.Before, r.After))
-		p.addStepsSection("What to do now", r.Before.Steps)
+		p.addStepsSection("Remediation for the current state", r.Before.Steps)
 		p.addRestartAdvice(r)
 		if r.After.Service == health.Outage && r.Before.Service != health.Outage {
-			p.addStepsSection("What to do if it happens", r.After.Steps)
+			p.addStepsSection("Remediation if the failure occurs", r.After.Steps)
 		}
 		p.addRebuildOutlook(r.Bootstraps, r.Before)
 		p.addGaps(r.Gaps)
@@ -48,19 +48,19 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 	p.addBlankLine()
 	switch {
 	case len(r.Before.Steps) > 0:
-		p.addLine("Before you restart " + nodes + ", do the steps above.")
+		p.addLine("Complete the steps above before you restart " + nodes + ".")
 	case r.After.Service == health.Outage:
-		p.addLine("A part of the cluster stops while " + nodes + wording.Plural(len(r.AssumedDown), " restarts.", " restart."))
+		p.addLine("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage.")
 	case len(r.PausedPartitions) > 0:
-		p.addLine("Restart " + nodes + " one after the other: " + wording.NounWithIDs("partition", r.PausedPartitions) +
-			wording.Plural(len(r.PausedPartitions), " has", " have") + " no other copies, and would pause.")
+		p.addLine("Restart " + nodes + " one at a time: " + wording.NounWithIDs("partition", r.PausedPartitions) +
+			wording.Plural(len(r.PausedPartitions), " has", " have") + " no other replicas and would be temporarily unavailable.")
 	case r.Before.IsStoreAccessUnverified():
-		p.addLine(nodes + " may be restarted if all other nodes reach the metadata store. The capture does not show that.")
+		p.addLine(nodes + " can be restarted if all other nodes can reach the metadata store. The capture does not show whether they can.")
 	default:
-		p.addLine(nodes + " may be restarted" + wording.Plural(len(r.AssumedDown), ".", " at the same time."))
+		p.addLine(nodes + " can be restarted safely" + wording.Plural(len(r.AssumedDown), ".", " at the same time."))
 		if others := r.After.NonObservers(); others != nil {
-			p.addLine("That holds if " + wording.JoinAnd(others) +
-				" reach each other. Only nodes with the role admin tell whom they reach.")
+			p.addLine("This assumes that " + wording.JoinAnd(others) +
+				" can reach each other. Only admin nodes report which peers they can reach.")
 		}
 	}
 }
@@ -85,12 +85,12 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 		}
 	}
 	if len(impossible)+len(unknown) == 0 && len(sources) > 0 {
-		later := textIf(now.Service == health.Outage, " once the cluster works again")
-		p.addParagraph("If only the partition stores of the workers were lost, every partition could be rebuilt" +
+		later := textIf(now.Service == health.Outage, " once the outage is over")
+		p.addParagraph("If only the workers' partition stores were lost, every partition could be rebuilt" +
 			later + ": " + wording.JoinAnd(sources) + ".")
 	}
-	p.addPairsSection("Partitions that could not be rebuilt without the partition stores", impossible)
-	p.addPairsSection("Not known: could partitions be rebuilt without the partition stores?", unknown)
+	p.addPairsSection("Partitions that could not be rebuilt if their partition stores were lost", impossible)
+	p.addPairsSection("Unknown whether these partitions could be rebuilt if their partition stores were lost", unknown)
 }
 
 // Survey formats which node, zone and region failures a cluster survives.
@@ -98,9 +98,9 @@ func Survey(v *whatif.FailureSurvey) Answer {
 	return jsonAnswerCase(v, func(p *page, v *whatif.FailureSurvey) {
 		p.addInventory(v.ClusterName, &v.Inventory)
 		p.addBlankLine()
-		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Now")
+		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
 		p.addLabelledStatus(label, v.Before).IsHeadline = v.Before.Service == health.Outage
-		p.addStepsSection("What to do first", v.Before.Steps)
+		p.addStepsSection("Remediation", v.Before.Steps)
 		p.addRebuildOutlook(v.Bootstraps, v.Before)
 		var shown []whatif.FailureCase
 		// fewest failed nodes that cause an outage, and that leave the status undecided
@@ -122,18 +122,18 @@ func Survey(v *whatif.FailureSurvey) Answer {
 		case v.Before.Service == health.Outage:
 		case minUndecided > 0 && minUndecided != minOutage && v.Before.Service != health.UndecidedService:
 			p.addLine("Losing ", wording.Count(minUndecided, "node"),
-				" may cause an outage: the capture does not tell.",
-				textIf(minOutage > 0, fmt.Sprint(" Losing ", minOutage, " can cause one."))).IsHeadline = true
+				" may cause an outage, but the capture lacks the evidence to decide.",
+				textIf(minOutage > 0, fmt.Sprint(" Losing ", minOutage, " nodes can cause an outage."))).IsHeadline = true
 		case minOutage > 0:
 			p.addLine("Losing ", wording.Count(minOutage, "node"), " can cause an outage.").IsHeadline = true
 		case v.MaxSetSizeTried == 0:
-			p.addLine("The cluster is too large to try the loss of every node: ask with --without.").IsHeadline = true
+			p.addLine("The cluster is too large to simulate every node failure. Select nodes with --without.").IsHeadline = true
 		case v.Before.Service == health.UndecidedService:
-			p.addLine("No loss that was tried is known to cause an outage.").IsHeadline = true
+			p.addLine("None of the simulated failures is known to cause an outage.").IsHeadline = true
 		default:
 			p.addLine("Losing up to ", wording.Count(v.MaxSetSizeTried, "node"), " causes no outage.").IsHeadline = true
 		}
-		addTable(p, []string{"LOST", "CLUSTER", "METADATA", "LOGS-STOPPED", "PARTITIONS-STOPPED"}, shown,
+		addTable(p, []string{"FAILURE", "CLUSTER", "METADATA", "LOGS-NOT-WRITABLE", "PARTITIONS-UNAVAILABLE"}, shown,
 			func(loss *whatif.FailureCase) []string {
 				name, c := cmp.Or(loss.Domain, wording.Join(loss.Nodes, "+")), loss.Status
 				metadata := string(c.Metadata.State) +
@@ -164,20 +164,21 @@ type selectionLabels struct{ flag, purpose, candidateNoun, setNoun, impossibleEf
 
 var (
 	logSelectionLabels = selectionLabels{
-		flag:             "log-replication",
-		purpose:          "new segments",
-		candidateNoun:    "read-write log server",
-		setNoun:          "nodesets",
-		impossibleEffect: "no new segment could be made: each log stops when its open segment is sealed, as with the next leader",
-		noLocationEffect: "no location that it asks for, and a single such log server stops every choice of a nodeset",
+		flag:          "log-replication",
+		purpose:       "new segments",
+		candidateNoun: "read-write log server",
+		setNoun:       "nodesets",
+		impossibleEffect: "no new segment could be created: each log would stop being writable when its open segment is sealed, as on a " +
+			"leader change",
+		noLocationEffect: "the location that the property requires is not set, and one such log server makes every nodeset selection fail",
 	}
 	partitionSelectionLabels = selectionLabels{
 		flag:             "partition-replication",
 		purpose:          "partitions",
 		candidateNoun:    "active worker",
 		setNoun:          "replica sets",
-		impossibleEffect: "no replica set could be chosen: partitions would keep those they have, whatever happens to the nodes",
-		noLocationEffect: "no location that it asks for: passed over",
+		impossibleEffect: "no replica set could be selected: partitions would keep their current replica sets even if those nodes fail",
+		noLocationEffect: "the location that the property requires is not set, so replica sets skip such workers",
 	}
 )
 
@@ -188,17 +189,17 @@ func (p *page) addSelection(labels *selectionLabels, replication, without string
 	case !a.Possible:
 		verdict = boldRedStyle.span("NOT possible")
 	case effect != "":
-		verdict = plainStyle.span("possible, but the loss of one node can " + effect)
+		verdict = plainStyle.span("possible, but losing one node can " + effect)
 	}
 	p.addHeading(3, boldStyle.span("replication "+replication+" for "+labels.purpose), without, ": ", verdict).IsHeadline = true
 	if len(a.Shortfalls) > 0 {
-		addField("missing", "there are only "+wording.JoinAnd(a.Shortfalls))
+		addField("missing", "only "+wording.JoinAnd(a.Shortfalls))
 	}
 	if len(a.WithoutLocation) > 0 {
-		addField("unlocated", wording.JoinAnd(a.WithoutLocation)+": "+labels.noLocationEffect)
+		addField("no location", wording.JoinAnd(a.WithoutLocation)+": "+labels.noLocationEffect)
 	}
 	if !a.Possible {
-		addField("means", labels.impossibleEffect)
+		addField("effect", labels.impossibleEffect)
 	}
 	addField("candidates", wording.Count(len(a.Candidates), labels.candidateNoun)+
 		textIf(len(a.Candidates) > 0, ": "+wording.JoinAnd(a.Candidates)))
@@ -206,9 +207,9 @@ func (p *page) addSelection(labels *selectionLabels, replication, without string
 		addField(labels.setNoun, describeChosenSet(a))
 		addFaultTolerance(addField, a)
 	}
-	addField("now", a.CurrentReplication+textIf(a.WeakerThanCurrent, ", which promises more"))
+	addField("current", a.CurrentReplication+textIf(a.WeakerThanCurrent, ", which is stronger"))
 	if a.Possible && a.CurrentReplication != "" && a.CurrentReplication != replication {
-		p.addItem(2, 12, "to set it", codeStyle.span("restatectl config set --"+labels.flag+" '"+replication+"'"))
+		p.addItem(2, 12, "to apply", codeStyle.span("restatectl config set --"+labels.flag+" '"+replication+"'"))
 	}
 }
 
@@ -221,7 +222,7 @@ func describeChosenSet(a *whatif.NodeSelection) string {
 	if a.TargetSize > 0 {
 		size = fmt.Sprintf("target size %d", a.TargetSize)
 	}
-	return text + " (" + size + "), such as " + wording.JoinAnd(a.ExampleNodeset)
+	return text + " (" + size + "), for example " + wording.JoinAnd(a.ExampleNodeset)
 }
 
 // singleFailureImpact returns the worst effect of one node failure on the selected nodeset or
@@ -232,11 +233,11 @@ func singleFailureImpact(a *whatif.NodeSelection) string {
 		return "leave partitions without a leader"
 	case s == nil:
 	case s.Nodes.Writes == 0 && s.Nodes.Sealing == 0:
-		return "stop writes and make segments unsealable"
+		return "stop writes and prevent sealing"
 	case s.Nodes.Writes == 0:
 		return "stop writes"
 	case s.Nodes.Sealing == 0:
-		return "make segments unsealable"
+		return "prevent sealing"
 	}
 	return ""
 }
@@ -247,7 +248,7 @@ func addFaultTolerance(addField func(name, text string), a *whatif.NodeSelection
 		addField("writes", describeFaultTolerance("survive", s, func(l *whatif.FaultTolerance) int { return l.Writes }))
 		addField("sealing", describeFaultTolerance("survives", s, func(l *whatif.FaultTolerance) int { return l.Sealing }))
 	case a.Size == 1:
-		addField("leadership", "stops with the loss of the node that has the only replica")
+		addField("leadership", "is lost if the node with the only replica fails")
 	default:
 		addField("leadership", "survives the loss of any "+wording.Count(a.Size-1, "node")+": one replica is enough to lead")
 	}
@@ -257,7 +258,7 @@ func addFaultTolerance(addField func(name, text string), a *whatif.NodeSelection
 // tolerated selects the operation's count, for writes or sealing.
 func describeFaultTolerance(verb string, s *whatif.ToleranceByScope, tolerated func(*whatif.FaultTolerance) int) string {
 	if tolerated(&s.Nodes) == 0 {
-		return "can stop with the loss of one node"
+		return "can fail after the loss of one node"
 	}
 	survived := []string{"any " + wording.Count(tolerated(&s.Nodes), "node")}
 	var notSurvived []string

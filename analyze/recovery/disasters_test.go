@@ -106,7 +106,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 			disaster:    "all-data-nodes-lost",
 			lost:        "N3,N4",
 			survivors:   "[N1 N2 N5]",
-			wantText:    "Partitions 0-3 cannot go on",
+			wantText:    "Partitions 0-3 need a recovery",
 			reusesStore: true,
 		},
 		{disaster: "provisioned-replacements", lost: "N2,N3", survivors: "[N1]", replacements: "n2 n3", complete: "0-3"},
@@ -115,7 +115,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 			survivors:    "[N1]",
 			replacements: "n2 n3",
 			complete:     "0-3",
-			wantText:     "n2 and n3 are a new, empty cluster.",
+			wantText:     "n2 and n3 belong to a new, empty cluster.",
 		},
 		{disaster: "replaced-yesterday", lost: "N3", survivors: "[N1]", replacements: "n3", complete: "0-3"},
 		{disaster: "idle-partitions-without-snapshot", survivors: "[]", empty: "0, 2, 4, 6-7, 9-11"},
@@ -133,7 +133,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 			lost:      "N2,N3",
 			survivors: "[N1]",
 			complete:  "0-3",
-			wantText:  "02:40 UTC, the last record. If the cluster answered after that",
+			wantText:  "02:40 UTC (the last surviving record). Any writes that the cluster accepted later",
 		},
 		{disaster: "backup-of-running-node", lost: "N1,N2,N3", survivors: "[N1]", complete: "0-3", wantAction: RestoreBackups},
 		{disaster: "rules", lost: "N2,N3", survivors: "[N1]", complete: "0-3", rules: "[100,3]", wantAction: RestoreRules},
@@ -189,7 +189,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 		},
 		{
 			disaster: "all-data-nodes-lost", variant: "a backup has nothing new", lost: "N2,N3,N4",
-			wantText: "was on N3 (n4) and N4 (n5).", survivors: "[N1 N5]", reusesStore: true, wantAction: AddMetadataMembers,
+			wantText: "was stored on N3 (n4) and N4 (n5).", survivors: "[N1 N5]", reusesStore: true, wantAction: AddMetadataMembers,
 		},
 		{disaster: "all-data-nodes-lost", variant: "most metadata servers are gone, too", lost: "N1,N2,N3,N4", survivors: "[N5]"},
 		{
@@ -255,28 +255,28 @@ func TestNewPlan_NoRecoveryOrMissingInputs(t *testing.T) {
 		change         func(disasterFixture)
 		wantText       string
 	}{
-		{"rules", "", nil, "No recovery is needed if the disks are intact"},
-		{"rules", "N1", nil, "No recovery is needed if the disks are intact"},
-		{"replaced-yesterday", "", nil, "No recovery is needed if the disk is intact"},
-		{"metadata-in-object-store", "N2", nil, "No recovery is needed if the disk is intact"},
-		{"all-data-nodes-lost", "N1", nil, "No recovery is needed if the disks are intact"},
+		{"rules", "", nil, "No recovery is needed if their disks are intact"},
+		{"rules", "N1", nil, "No recovery is needed if their disks are intact"},
+		{"replaced-yesterday", "", nil, "No recovery is needed if its disk is intact"},
+		{"metadata-in-object-store", "N2", nil, "No recovery is needed if its disk is intact"},
+		{"all-data-nodes-lost", "N1", nil, "No recovery is needed if their disks are intact"},
 		{"provisioned-replacements", "", func(d disasterFixture) { d.remove("n1", "snapshots") }, "No recovery is needed: "},
 		{"all-data-nodes-lost", "N3", nil, "Copy the data directory of N4"},
 		{"metadata-in-object-store", "N2,N3", func(d disasterFixture) { d.remove("metadata") }, "etcdctl snapshot save"},
 		{"metadata-in-object-store", "N2,N3", func(d disasterFixture) { d.remove("metadata/bifrost_config") },
-			"Copy the whole metadata again: it has no log 0"},
+			"Copy the complete metadata again: log 0 is missing"},
 		{"metadata-in-object-store", "N2,N3", func(d disasterFixture) { d.remove("metadata/partition_table") },
-			"Copy the whole metadata again: it has no partition table"},
-		{"replaced-yesterday", "N1,N3", func(d disasterFixture) { d.remove("n1") }, "name the snapshots alone"},
+			"Copy the complete metadata again: the partition table is missing"},
+		{"replaced-yesterday", "N1,N3", func(d disasterFixture) { d.remove("n1") }, "pass only the snapshot repository"},
 		{"idle-partitions-without-snapshot", "", func(d disasterFixture) { d.remove("snapshots/3/latest.json") },
 			"Copy latest.json of partition 3"},
-		{"metadata-in-object-store", "N2,N3", func(d disasterFixture) { d.remove("n1/db") }, "Copy the whole folder db of N1"},
+		{"metadata-in-object-store", "N2,N3", func(d disasterFixture) { d.remove("n1/db") }, "Copy the complete db directory of N1"},
 		// the snapshots do not belong to the cluster with the most data
 		{"rules", "N2,N3", func(d disasterFixture) {
 			d.remove("snapshots")
 			d.copyFromArchive("backup-of-running-node", "n1", "other")
 			d.copyFromArchive("rules", "snapshots", "snapshots")
-		}, "The snapshots are not of that of other"},
+		}, "The snapshots belong to a different cluster than other"},
 	} {
 		d := newDisasterFixture(t, test.disaster)
 		if test.change != nil {

@@ -24,7 +24,9 @@ func (r *Plan) chooseInitialPlacement() error {
 		r.workers, r.replicationReduced = r.logServers, true
 		return nil
 	}
-	placeRole := func(role cluster.Role, wanted cluster.Replication, lower func(cluster.Replication, []cluster.Member) (cluster.Replication, bool)) seed.Placement {
+	placeRole := func(
+		role cluster.Role, wanted cluster.Replication, lower func(cluster.Replication, []cluster.Member) (cluster.Replication, bool),
+	) seed.Placement {
 		startsEmpty := func(n *snapshots.Node) bool {
 			return r.needsReplacement(n) || role == cluster.RoleLogServer && r.hasWipedLogStore(n)
 		}
@@ -91,14 +93,15 @@ func (r *Plan) buildFiles() (map[string][]byte, error) {
 	files := map[string][]byte{"fingerprint": fmt.Appendln(nil, uint64(fingerprint))}
 	for _, d := range docs {
 		if d.Version > maxDocumentVersion && !r.reuseStore {
-			return nil, fmt.Errorf("%w with version %d of %s: each one takes a command. Ask Restate's developers",
+			return nil, fmt.Errorf("%w with version %d of %s: restoring it takes one write per version. Contact Restate's developers",
 				ErrNoRecovery, d.Version, d.Key)
 		}
 		files[d.Key+".json"] = d.Text
 		files["versions"] = fmt.Appendln(files["versions"], d.Key, uint32(d.Version))
 	}
 	for kind, trims := range r.trims {
-		script := []byte("#!/bin/sh\n# Trims records that snapshots have. A partition that is behind them loads its snapshot then.\nset -eu\n")
+		script := []byte("#!/bin/sh\n# Trims records that snapshots cover. A partition that is behind the trim point then loads its " +
+			"snapshot.\nset -eu\n")
 		for _, t := range trims {
 			script = fmt.Appendf(script, "restatectl --yes logs trim --trim-point %d %d\n", uint64(t.trimPoint), uint64(t.log))
 		}
@@ -162,7 +165,7 @@ func (r *Plan) storageStateChanges() map[cluster.NodeID]cluster.StorageState {
 // buildNodesScript returns the script that updates node states in a reused metadata store. The
 // nodes configuration cannot be overwritten instead, because every server start changes it.
 func (r *Plan) buildNodesScript() []byte {
-	script := []byte("# put.sh runs this. It lets the lost nodes come back empty.\n")
+	script := []byte("# Run by put.sh. Allows the lost nodes to rejoin with empty disks.\n")
 	states := r.storageStateChanges()
 	for _, id := range slices.Sorted(maps.Keys(states)) {
 		script = fmt.Appendf(script, "restatectl --yes nodes set-storage-state --nodes %v --storage-state %s --force\n", id, states[id])

@@ -39,15 +39,15 @@ func TestPutScript_NewStore(t *testing.T) {
 		store       map[string]string
 		wantOutputs []string // expected output of each run
 	}{
-		{"twice", "0", nil, []string{"logs: version 3\ndone\n", "filled before: go on with the next step.\ndone\n"}},
+		{"twice", "0", nil, []string{"logs: version 3\ndone\n", "already filled. Continue with the next step.\ndone\n"}},
 		{"provision fails", "2", nil, []string{"FAILED", "done\n"}},
 		{"a document fails", "6", nil, []string{"FAILED", "done\n"}},
 		{"the last write fails", "11", nil, []string{"FAILED", "done\n"}},
 		{"the old store responds", "0", map[string]string{"nodes_config": `"cluster_fingerprint": 42`},
-			[]string{"NOTHING WAS PUT", "NOTHING WAS PUT"}},
+			[]string{"NOTHING WAS WRITTEN", "NOTHING WAS WRITTEN"}},
 		{"another cluster responds", "0",
 			map[string]string{"nodes_config": `"cluster_fingerprint": 8`, "partition_table": `"num_partitions": 4,`},
-			[]string{"NOTHING WAS PUT"}},
+			[]string{"NOTHING WAS WRITTEN"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			plan := map[string]string{
@@ -69,7 +69,7 @@ func TestPutScript_NewStore(t *testing.T) {
 // put.sh writes the logs configuration to a reused store only once, and only if that configuration
 // is unchanged since it was copied and no partition processor is running.
 func TestPutScript_ReusedStore(t *testing.T) {
-	const again = "filled before: go on with the next step.\ndone\n"
+	const again = "already filled. Continue with the next step.\ndone\n"
 	for _, test := range []struct {
 		name, fail, file, text string
 		wantOutputs            []string // expected output of each run
@@ -79,9 +79,9 @@ func TestPutScript_ReusedStore(t *testing.T) {
 		{name: "a document fails", fail: "5", wantOutputs: []string{"FAILED", "done\n", again}},
 		{name: "the logs fail", fail: "6", wantOutputs: []string{"FAILED", "done\n", again}},
 		{"the store does not respond", "0", "bifrost_config", "", []string{"--new-store"}},
-		{"another cluster responds", "0", "nodes_config", `"cluster_fingerprint": 8`, []string{"NOTHING WAS PUT"}},
-		{"the logs have changed", "0", "bifrost_config", `"version": 3`, []string{"NOTHING WAS PUT"}},
-		{"a partition runs", "0", "partitions", "0 N2:1 Follower", []string{"NOTHING WAS PUT"}},
+		{"another cluster responds", "0", "nodes_config", `"cluster_fingerprint": 8`, []string{"NOTHING WAS WRITTEN"}},
+		{"the logs have changed", "0", "bifrost_config", `"version": 3`, []string{"NOTHING WAS WRITTEN"}},
+		{"a partition runs", "0", "partitions", "0 N2:1 Follower", []string{"NOTHING WAS WRITTEN"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			plan := map[string]string{

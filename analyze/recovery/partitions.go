@@ -34,10 +34,11 @@ func (r *Plan) validateSnapshots() error {
 	}
 	first := s.Repository.Latest[0].Fingerprint
 	if slices.ContainsFunc(s.Repository.Latest, func(latest *repository.LatestSnapshot) bool { return latest.Fingerprint != first }) {
-		return fmt.Errorf("%w from snapshots of several clusters. Name the folder of one", ErrNoRecovery)
+		return fmt.Errorf("%w from the snapshots of several clusters. Pass the snapshot directory of one cluster", ErrNoRecovery)
 	}
 	if fingerprintsDiffer(first, s.Fingerprint()) {
-		return fmt.Errorf("%w with the snapshots of another cluster that is called %s, too. Copy the repository of this one", ErrNoRecovery, s.ClusterName().Quoted())
+		return fmt.Errorf("%w with the snapshots of another cluster that is also named %s. "+
+			"Copy this cluster's snapshot repository", ErrNoRecovery, s.ClusterName().Quoted())
 	}
 	return nil
 }
@@ -53,23 +54,24 @@ func (r *Plan) missingInputs(fsys fs.FS) (missing []message.Message) {
 		missing = append(missing, newMessage(template, values...))
 	}
 	if !pathExists(fsys, snapshotRepositoryDir) && !s.IsFullyCaptured(documents.SnapshotRepository) {
-		request("Copy the snapshot repository into a folder {} beside the data directories, or make that folder if the cluster had no snapshots.", snapshotRepositoryDir)
+		request("Copy the snapshot repository into a directory named {} next to the data directories. "+
+			"If the cluster had no snapshots, create that directory and leave it empty.", snapshotRepositoryDir)
 	}
 	for _, id := range r.unaccountedNodes() {
-		request("Copy the data directory of {}. If its disk is gone for good, name it with --lost.", s.Nodes.Get(id))
+		request("Copy the data directory of {}. If its disk is permanently lost, add the node to --lost instead.", s.Nodes.Get(id))
 	}
 	for _, c := range r.usedDirs {
 		if !pathExists(fsys, c.Path, logStoreDir) && c.node.HasRole(cluster.RoleLogServer) {
-			request("Copy the folder {} of {}, or make an empty one if its disk has none.", logStoreDir, c.node)
+			request("Copy the {} directory of {}. If its disk has no such directory, create an empty one in the copy.", logStoreDir, c.node)
 		}
 	}
 	metadataServers := r.survivorIDs(func(c *DataDir) bool { return c.Index > 0 })
 	switch reason := metadataDefect(s); {
 	case reason == "":
 	case len(metadataServers) > 0:
-		request("Copy the whole folder {} of {}: {}.", metadataServerDir, wording.JoinOr(metadataServers), reason)
+		request("Copy the complete {} directory of {}: {}.", metadataServerDir, wording.JoinOr(metadataServers), reason)
 	default:
-		request("Copy the whole metadata again: {}.", reason)
+		request("Copy the complete metadata again: {}.", reason)
 	}
 	return missing
 }
@@ -90,12 +92,12 @@ func metadataDefect(s *snapshots.Snapshot) string {
 		}
 	}
 	if s.Partitions == nil {
-		return "it has no partition table"
+		return "the partition table is missing"
 	}
 	for p := range s.Partitions.All() {
 		log := s.Logs.Get(p.Log)
 		if log == nil {
-			return fmt.Sprintf("it has no log %d", p.Log)
+			return fmt.Sprintf("log %d is missing", p.Log)
 		}
 		for i := range log.Segments {
 			if log.Segments[i].IsUndecodable() || i > 0 && log.Segments[i].BaseLSN < log.Segments[i-1].BaseLSN {
@@ -139,11 +141,11 @@ func (r *Plan) partitionTable() (partitions []snapshots.Partition, err error) {
 		}
 		if id >= uint64(len(partitions)) || partitions[id].Start != stored.Start || partitions[id].End != stored.End ||
 			partitions[id].Log != stored.Log {
-			return nil, fmt.Errorf("%w from snapshots that do not belong together: see those of partition %d", ErrNoRecovery, id)
+			return nil, fmt.Errorf("%w from snapshots that do not belong together: check the snapshots of partition %d", ErrNoRecovery, id)
 		}
 	}
 	if len(partitions) == 0 {
-		return nil, fmt.Errorf("%w from snapshots without their metadata.json. Copy the whole repository", ErrNoRecovery)
+		return nil, fmt.Errorf("%w from snapshots without their metadata.json. Copy the complete snapshot repository", ErrNoRecovery)
 	}
 	return partitions, nil
 }
@@ -219,7 +221,8 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 	}
 	logs, err := readSurvivingLogs(fsys, r.usedDirs, partitions, s.Logs)
 	if err != nil {
-		return []message.Message{newMessage("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the error begins with what to copy
+		return []message.Message{newMessage("Copy {}. If no better copy exists, replace the copied directory with "+
+			"an empty one.", err)}, nil //nolint:nilerr // the error begins with what to copy
 	}
 	r.Partitions, r.trims = nil, make(map[ActionKind][]logTrim)
 	for _, p := range partitions {
@@ -248,9 +251,11 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 		case s.Repository != nil && slices.ContainsFunc(s.Repository.Stored, func(stored *repository.StoredSnapshot) bool {
 			return stored.Partition == p.ID
 		}):
-			missing = append(missing, newMessage("Copy latest.json of partition {}: Restate does not find its snapshots without it. If it is lost, too, leave them out.", p.ID))
+			missing = append(missing, newMessage("Copy latest.json of partition {}: Restate needs this file to find the partition's "+
+				"snapshots. If the file is also lost, remove the partition's snapshots from the copy.", p.ID))
 		case recoverable.IsEmpty() && logs.wasTrimmed(log) && !pathExists(fsys, snapshotRepositoryDir, fmt.Sprint(p.ID)):
-			missing = append(missing, newMessage("Copy the snapshots of partition {} into {}/{}: its log was trimmed, so that there are some. If they are lost, too, make that folder.", p.ID, snapshotRepositoryDir, p.ID))
+			missing = append(missing, newMessage("Copy the snapshots of partition {} into {}/{}: its log was trimmed, so snapshots must "+
+				"have existed. If they are also lost, create that directory and leave it empty.", p.ID, snapshotRepositoryDir, p.ID))
 		}
 		if e := s.Epoch(p.ID); e != nil {
 			known := &recoverable.initial.State
@@ -267,7 +272,8 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 			// there is no better copy of a corrupt backup to ask for
 			if c.partitionsErr != nil && c.node.HasRole(cluster.RoleWorker) && !(c.hasCorruptPartitions() && c.isBackup) {
 				missing = append(missing,
-					newMessage("Copy the whole folder {} of {}: {}. If its disk has no better one, move that away there, and leave an empty folder here.", partitionStoreDir, c.node, c.partitionsErr))
+					newMessage("Copy the complete {} directory of {}: {}. If the original is no better, move it out of the node's data "+
+						"directory, and leave an empty directory in the copy.", partitionStoreDir, c.node, c.partitionsErr))
 			}
 		}
 	}
@@ -373,10 +379,12 @@ func (r *Plan) describeDataLoss() (sentences []message.Message) {
 		}
 		return wording.DateTime(t) + more
 	}
-	addSentence(complete, "{Partition} {keeps|keep} everything up to {}. If the cluster answered after that, the rest is lost.", upTo(last, ", the last record", "the last record"))
-	addSentence(knownLoss, "{Partition} {loses|lose} at least {its|their} last {}: an earlier one is missing.",
+	addSentence(complete, "{Partition} {keeps|keep} all data up to {}. "+
+		"Any writes that the cluster accepted later are lost.", upTo(last, " (the last surviving record)", "the last surviving record"))
+	addSentence(knownLoss, "{Partition} {loses|lose} at least {its|their} last {}, because an earlier record is missing.",
 		wording.Count(int(min(lostRecords, math.MaxInt32)), "record"))
-	addSentence(unknownLoss, "{Partition} {keeps|keep} everything up to {}. What came later is lost, and nobody knows how much.", upTo(oldest, "", "what is stored"))
-	addSentence(empty, "{Partition} {begins|begin} empty: there is no snapshot.")
+	addSentence(unknownLoss, "{Partition} {keeps|keep} all data up to {}. "+
+		"Later writes are lost, and their number is unknown.", upTo(oldest, "", "the last stored state"))
+	addSentence(empty, "{Partition} {loses|lose} all data: there is no snapshot.")
 	return sentences
 }

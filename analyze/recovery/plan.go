@@ -26,8 +26,9 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 	if s.Nodes != nil {
 		r.DataDirs = classifyDataDirs(s, fsys)
 	} else if len(s.Stores)+len(s.Markers) > 0 {
-		return nil, fmt.Errorf(`%w disks without their metadata. Add the folder %s of a node, a copy of the bucket, or what "etcdctl snapshot save" writes. `+
-			"If the metadata is lost, too, name the snapshots alone", ErrNoRecovery, metadataServerDir)
+		return nil, fmt.Errorf("%w data directories without their metadata. Add the %s directory of a node, "+
+			`a copy of the metadata bucket, or the file that "etcdctl snapshot save" writes. `+
+			"If the metadata is also lost, pass only the snapshot repository", ErrNoRecovery, metadataServerDir)
 	}
 	if s.Nodes != nil || s.HasOnlyRepository() {
 		if err := r.identifyCluster(); err != nil {
@@ -42,7 +43,7 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 		r.classifyNodes(declaredLost)
 		reason := r.recoveryReason(request.NewStore)
 		if reason == nil && len(r.Lost) > 0 && metadataDefect(s) != "" {
-			reason = newMessage("Nobody can tell yet whether a recovery is needed.")
+			reason = newMessage("It is not yet known whether a recovery is needed.")
 		} else if reason == nil {
 			r.planRestartOnly()
 			return r, nil
@@ -59,8 +60,8 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 	}
 	if len(missing) > 0 {
 		r.Partitions = []RecoverablePartition{}
-		r.Headline = r.Headline.Append(newMessage("The plan depends on what is left: more copies are needed."))
-		for _, what := range append(missing, newMessage("Ask again.")) {
+		r.Headline = r.Headline.Append(newMessage("More of the surviving data must be copied before a plan can be made."))
+		for _, what := range append(missing, newMessage("Run restate-lint recover again.")) {
 			r.Steps = append(r.Steps, remediation.Step{Do: what})
 		}
 		return r, nil

@@ -19,7 +19,7 @@ import (
 
 // ErrNoRecovery is wrapped by the errors of NewPlan when no recovery is known for the surviving
 // data.
-var ErrNoRecovery = errors.New("no way is known to recover")
+var ErrNoRecovery = errors.New("cannot recover")
 
 // A RecoverablePartition describes how much of a partition a recovery preserves.
 type RecoverablePartition struct {
@@ -93,7 +93,7 @@ func readSurvivingLogs(fsys fs.FS, dirs []*DataDir, partitions []seed.Partition,
 		}
 		records, err := datadir.ReadRecords(fsys, c.logServer.Name, from)
 		if err != nil {
-			return nil, fmt.Errorf("the whole folder %s of %v: %w", logStoreDir, c.node, err)
+			return nil, fmt.Errorf("the complete %s directory of %v: %w", logStoreDir, c.node, err)
 		}
 		for id, more := range records {
 			l.records[id] = datadir.SortAndDedupRecords(append(l.records[id], more...))
@@ -184,7 +184,8 @@ func (l *survivingLogs) wasTrimmed(log *snapshots.Log) bool {
 // Errors wrap ErrNoRecovery.
 func readLatestSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.LatestSnapshot) (p datadir.PartitionState, err error) {
 	fail := func(what string) (datadir.PartitionState, error) {
-		return p, fmt.Errorf("%w without the whole newest snapshot of partition %d: %s. Copy the snapshot repository, and ask again", ErrNoRecovery, latest.Partition, what)
+		return p, fmt.Errorf("%w without a complete copy of the latest snapshot of partition %d: %s. "+
+			"Copy the snapshot repository, and run this command again", ErrNoRecovery, latest.Partition, what)
 	}
 	at := slices.IndexFunc(s.Repository.Stored, func(stored *repository.StoredSnapshot) bool {
 		return stored.Partition == latest.Partition && stored.Path == latest.Path
@@ -196,7 +197,7 @@ func readLatestSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.La
 	folder := path.Dir(string(stored.Document.Source.Name))
 	for _, file := range stored.Files {
 		if info, err := fs.Stat(fsys, path.Join(folder, path.Base(file.Name))); err != nil || uint64(info.Size()) != file.Size {
-			return fail(path.Base(file.Name) + " is missing, or was cut off")
+			return fail(path.Base(file.Name) + " is missing or truncated")
 		}
 	}
 	p, err = datadir.ReadPartitionSnapshot(fsys, folder, latest.Partition)
@@ -204,10 +205,10 @@ func readLatestSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.La
 	case err != nil:
 		return fail(err.Error())
 	case len(stored.Files) == 0, p.AppliedLSN < max(latest.MinAppliedLSN, stored.MinAppliedLSN), p.AppliedLSN == cluster.MaxLSN:
-		return fail(fmt.Sprintf("its tables end at LSN %d, and metadata.json describes %d tables up to LSN %d",
+		return fail(fmt.Sprintf("its SST files end at LSN %d, but metadata.json describes %d files up to LSN %d",
 			p.AppliedLSN, len(stored.Files), stored.MinAppliedLSN))
 	case stored.Fingerprint != latest.Fingerprint:
-		return fail("latest.json and metadata.json are of different clusters")
+		return fail("latest.json and metadata.json belong to different clusters")
 	}
 	return p, nil
 }

@@ -115,33 +115,38 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 	script := newMessage("sh {}/{}", request.Dir, a.Kind.scriptName())
 	switch a.Kind {
 	case WriteFiles:
-		step = remediation.Step{Do: newMessage("Write the files that the steps need."), Command: newMessage("{}", request.WriteCommand)}
-	case ConfirmDisksLost:
-		step.Do = r.nodesMessage(a.Nodes, "If the disk of {any} can come back after all, stop here.")
-		if len(a.Nodes) == 0 {
-			step.Do = newMessage("If the disk of any node can come back after all, stop here.")
+		step = remediation.Step{
+			Do:      newMessage("Write the files that the following steps need."),
+			Command: newMessage("{}", request.WriteCommand),
 		}
-		step.Do = step.Do.Append(newMessage("Copy it as well, and ask again."))
+	case ConfirmDisksLost:
+		step.Do = r.nodesMessage(a.Nodes, "If the disk of {any} can still be recovered, do not continue with this plan.")
+		if len(a.Nodes) == 0 {
+			step.Do = newMessage("If the disk of any node can still be recovered, do not continue with this plan.")
+		}
+		step.Do = step.Do.Append(newMessage("Instead, copy that disk too, and run restate-lint recover again."))
 	case StopReplacementServers:
 		step.Do = dirsMessage(r.dirPaths(DirOtherCluster, DirEmpty),
-			"Stop the {server|servers} of {}, and move {its data directory|their data directories} away.")
+			"Stop the {server that uses|servers that use} {}, and move {its data directory|their data directories} aside.")
 	case StopSurvivors:
 		step = r.stopSurvivorsStep(a)
 	case SecureBackups:
 		step = remediation.Step{
-			Do:      newMessage("Put all copies into a safe place, and keep them."),
-			Warning: newMessage("Do not go on without them."),
+			Do:      newMessage("Back up all copied data to a safe place, and keep the backup."),
+			Warning: newMessage("Do not continue without this backup."),
 		}
 	case RestoreBackups:
 		for _, id := range a.Nodes {
-			step.Do = step.Do.Append(newMessage("Copy the folder {} to {}, as its data directory.", r.dirOf(id).Path, s.Nodes.Get(id)))
+			step.Do = step.Do.Append(newMessage("Restore the backup {} as the data directory of {}.", r.dirOf(id).Path, s.Nodes.Get(id)))
 		}
 		if slices.ContainsFunc(r.lostMetadataMembers(), func(id cluster.NodeID) bool { return slices.Contains(a.Nodes, id) }) {
-			step.Do = step.Do.Append(newMessage("Leave out {}: it has forgotten what the node voted for.", metadataServerDir))
+			step.Do = step.Do.Append(newMessage("Do not restore the {} subdirectory: it lacks the node's "+
+				"latest Raft votes.", metadataServerDir))
 		}
 	case DiscardCorruptPartitionStores:
 		step.Do = r.nodesMessage(a.Nodes,
-			"Move the folder db out of the data directory of {nodes}, and any such as db-0: it is damaged. The partitions read their logs again.")
+			"Move the corrupt db directory, and any db-0, db-1 and so on, out of the data directory of {nodes}. "+
+				"The partitions will replay their logs.")
 	case ChangeSettings, StartFirst, FillStore, StartSurvivors:
 		if r.reuseStore {
 			step = r.reusedStoreStep(a, request.Dir)
@@ -149,61 +154,65 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 			step = r.newStoreStep(a, request.Dir)
 		}
 		if a.Kind == ChangeSettings && s.Repository == nil {
-			step.Do = step.Do.Append(newMessage("Also set worker.snapshots.destination: new nodes begin with snapshots."))
+			step.Do = step.Do.Append(newMessage("Also set worker.snapshots.destination: new nodes start from snapshots."))
 		}
 	case CreateSnapshots:
 		step = remediation.Step{
-			Do: newMessage("Save all partitions: new nodes begin with that."), Command: newMessage("restatectl snapshots create"),
-			Verification: newMessage(`It prints "Snapshot created" for each partition, and no ERROR.`),
+			Do:           newMessage("Create a snapshot of every partition, for new nodes to start from."),
+			Command:      newMessage("restatectl snapshots create"),
+			Verification: newMessage(`The command prints "Snapshot created" for each partition, and no ERROR.`),
 		}
 	case SkipGaps:
 		step = remediation.Step{
-			Do:      newMessage("Some partitions wait for records that only their snapshots have. Let them go on with these, and repeat that while one is Catching Up."),
+			Do: newMessage("Trim the logs, so that partitions that wait for lost records load their snapshots instead. " +
+				"Repeat the command while any partition is Catching Up."),
 			Command: script,
 		}
 	case TrimLogs:
 		step = remediation.Step{
-			Do: newMessage("Let the nodes that are behind go on with the new snapshots."), Command: script,
-			Warning: newMessage("Not before all partitions are saved: it trims the logs."), Risk: remediation.RiskCommand,
+			Do: newMessage("Trim the logs, so that lagging nodes load the new snapshots."), Command: script,
+			Warning: newMessage("Do not run this script until every partition has a new snapshot: it deletes " +
+				"log records."), Risk: remediation.RiskCommand,
 		}
 	case StartReplacements:
-		step.Do = newMessage("Start the other servers, with empty data directories and the same settings.")
-		step.Verification = newMessage("restatectl nodes list --extra shows all of them as Alive and read-write.")
+		step.Do = newMessage("Start the other servers with empty data directories and the same settings.")
+		step.Verification = newMessage("restatectl nodes list --extra shows all nodes as Alive and read-write.")
 		var names []string
 		for _, id := range a.Nodes {
 			names = append(names, s.Nodes.Get(id).Name.TOMLString())
 		}
 		if len(names) > 0 {
-			step.Do = newMessage("Start an empty server in the place of each lost node, with the same node-name: {}.",
+			step.Do = newMessage("Replace each lost node: start a server with an empty data directory and the same node-name ({}).",
 				wording.JoinAnd(names))
 		}
 	case AddMetadataMembers:
 		step = remediation.Step{
-			Do:           r.nodesMessage(a.Nodes, "Let {nodes} keep the metadata again."),
+			Do:           r.nodesMessage(a.Nodes, "Add {nodes} back to the metadata cluster."),
 			Command:      remediation.JoinMetadataAfterTrim.Command(message.Nodes(a.Nodes...)),
-			Verification: newMessage("restatectl status shows all of them as Member."),
+			Verification: newMessage("restatectl status shows all nodes as Member."),
 		}
 	case RegisterServices:
 		step = remediation.Step{
-			Do:      newMessage("Register all services again. Nothing here has them, and invocations that were running do not go on."),
+			Do: newMessage("Register all deployments again: the copies contain no schema registry. " +
+				"Invocations that were running will not resume."),
 			Command: newMessage("restate deployments register URL"),
 		}
 	case RestoreRules:
 		step = remediation.Step{
-			Do:           newMessage("Make the rules again."),
+			Do:           newMessage("Restore the rules in Restate's rule book."),
 			Command:      newMessage("sh {}/rules.sh", request.Dir),
-			Verification: newMessage(`It prints "done".`),
+			Verification: newMessage(`The command prints "done".`),
 		}
 	case RestoreReplication:
 		step = r.restoreReplicationStep()
 	case VerifyRecovery:
 		step = remediation.Step{
-			Do:      newMessage("See whether all that was promised is there, and what to tell whom."),
+			Do:      newMessage("Compare the recovered cluster with this plan. The report also lists the data loss to announce to users."),
 			Command: newMessage("restate-lint capture | sh | restate-lint recover --verify {} -", request.Dir),
 		}
 	}
 	if a.RestoresAvailability {
-		step.Do = step.Do.Append(newMessage("The cluster answers again then."))
+		step.Do = step.Do.Append(newMessage("After this step, the cluster is available again."))
 		step.Verification = newMessage("restatectl partitions list shows a leader for each partition.")
 	}
 	return step
@@ -218,30 +227,36 @@ func (r *Plan) newStoreStep(a Action, dir string) (step remediation.Step) {
 	}
 	switch {
 	case a.Kind == ChangeSettings:
-		step.Do = newMessage("Change the restate.toml of all servers as {}/restate.toml says: the metadata gets a new place.", dir)
+		step.Do = newMessage("Edit restate.toml on all servers as described in {}/restate.toml. "+
+			"This moves the metadata to a new store.", dir)
 		if r.startsFromScratch() {
 			step.Do = step.Do.Append(newMessage("Keep cluster-name = {} and worker.snapshots.destination.",
 				r.capture.ClusterName().TOMLString()))
 		}
 	case a.Kind == FillStore:
-		step = fillStoreStep(dir, first, "Then make the new metadata store, and fill it.")
-		step.Warning, step.Risk = newMessage("Type this only on {}. Anywhere else it makes a second, empty cluster.", first), remediation.RiskCommand
+		step = fillStoreStep(dir, first, "Then create and fill the new metadata store.")
+		step.Warning, step.Risk = newMessage("Run this command only on {}. On any other server, it creates a second, "+
+			"empty cluster.", first), remediation.RiskCommand
 		if r.startsFromScratch() {
-			step.Do = step.Do.Append(newMessage("If the old cluster was made with a release before 1.7, add --disable-feature controlled-idempotent-sharding."))
+			step.Do = step.Do.Append(newMessage("If the old cluster was provisioned by a release before 1.7, append --disable-feature " +
+				"controlled-idempotent-sharding to the command."))
 		}
 	case a.Kind == StartFirst && r.startsFromScratch():
-		step.Do = newMessage("Start the first server alone, with an empty data directory and --metadata-migration-mode. It must be N1, a worker and a log server.")
+		step.Do = newMessage("Start only the first server, with an empty data directory and --metadata-migration-mode. " +
+			"This server must be N1 and have the worker and log-server roles.")
 	case a.Kind == StartFirst:
 		// a later recovery would mistake the old Raft database for current metadata
 		if metadataServers := r.survivorIDs(func(c *DataDir) bool { return c.Index > 0 }); len(metadataServers) > 0 {
 			step.Do = r.nodesMessage(metadataServers, "Move {} out of the data directory of {nodes}.", metadataServerDir)
 		}
-		step.Do = step.Do.Append(newMessage("Move .cluster-marker out of the data directory of {}, and start it with --metadata-migration-mode.", first))
+		step.Do = step.Do.Append(newMessage("Move .cluster-marker out of the data directory of {}, and keep the file. "+
+			"Start that node with --metadata-migration-mode.", first))
 	case r.startsFromScratch():
-		step.Do = newMessage("Stop the first server, and start it as always.")
+		step.Do = newMessage("Stop the first server, and start it again without --metadata-migration-mode.")
 	default:
 		step.Do = r.nodesMessage(a.Nodes,
-			"Stop {}, unless it has ended by itself. Move the old .cluster-marker back, over the new one. Start {nodes} as always.", first)
+			"Stop {}, unless it has already exited. Move its old .cluster-marker back, replacing the new file. "+
+				"Then start {nodes} without --metadata-migration-mode.", first)
 	}
 	return step
 }
@@ -251,19 +266,22 @@ func (r *Plan) reusedStoreStep(a Action, dir string) (step remediation.Step) {
 	nodes, first := r.capture.Nodes, r.bootstrapNodes()
 	switch {
 	case a.Kind == ChangeSettings:
-		step.Do = newMessage("Set auto-provision = false in the restate.toml of all servers, also of new ones. The metadata stays where it is.")
+		step.Do = newMessage("Set auto-provision = false in restate.toml on all servers, including new ones. " +
+			"The existing metadata store is kept.")
 	case a.Kind == FillStore:
 		step = fillStoreStep(dir, nodes.Get(first[0]).String(),
-			"Then tell the metadata store what is left. If that store is gone, too, ask again with --new-store.")
+			"Then write the recovered metadata to the metadata store. "+
+				"If that store is also lost, run restate-lint recover again with --new-store instead.")
 	case a.Kind == StartFirst && len(r.usedDirs) == 0:
-		step.Do = newMessage("Start an empty server with the node-name {} and --metadata-migration-mode.",
+		step.Do = newMessage("Start a server with an empty data directory, the node-name {} and --metadata-migration-mode.",
 			nodes.Get(a.Nodes[0]).Name.TOMLString())
 	case a.Kind == StartFirst:
 		step.Do = r.nodesMessage(first, "Start {nodes} with --metadata-migration-mode.")
 	case len(r.usedDirs) == 0:
-		step.Do = newMessage("Stop that server.")
+		step.Do = newMessage("Stop the server that runs with --metadata-migration-mode.")
 	default:
-		step.Do = r.nodesMessage(first, "Stop {nodes}.").Append(r.nodesMessage(a.Nodes, "Then start {nodes} as always, without that flag."))
+		step.Do = r.nodesMessage(first, "Stop {nodes}.").Append(r.nodesMessage(a.Nodes, "Then start {nodes} without "+
+			"--metadata-migration-mode."))
 	}
 	return step
 }
@@ -272,8 +290,9 @@ func (r *Plan) reusedStoreStep(a Action, dir string) (step remediation.Step) {
 // is appended to the instruction.
 func fillStoreStep(dir, server string, purpose message.Template) remediation.Step {
 	return remediation.Step{
-		Do:      newMessage("Copy the folder {} to {}, and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS.", dir, server).Append(newMessage(purpose)),
-		Command: newMessage("sh {}/put.sh", dir), Verification: newMessage(`It prints "done".`),
+		Do: newMessage("Copy the plan's directory ({}) to {}, and run all remaining commands there. "+
+			"If that server does not listen on port 5122, set RESTATECTL_ADDRESS.", dir, server).Append(newMessage(purpose)),
+		Command: newMessage("sh {}/put.sh", dir), Verification: newMessage(`The command prints "done".`),
 	}
 }
 
@@ -289,14 +308,16 @@ func (r *Plan) restoreReplicationStep() remediation.Step {
 	}
 	slices.Sort(all.Logs)
 	step := remediation.Step{
-		Do: newMessage("Keep as many copies as before. Repeat that if it prints an ERROR."),
-		Command: all.Format(nil, "restatectl --yes config set --log-replication '{}' --partition-replication '{}' && restatectl logs reconfigure{logs} --provider replicated --replication '{}'",
+		Do: newMessage("Restore the original replication. Repeat the command if it prints an ERROR."),
+		Command: all.Format(nil, "restatectl --yes config set --log-replication '{}' --partition-replication '{}' && "+
+			"restatectl logs reconfigure{logs} --provider replicated --replication '{}'",
 			logs, partitions, logs),
 		Verification: newMessage("restatectl logs list shows {} for each log.", logs),
 	}
 	if r.capture.Nodes == nil { // the original replication is unknown
-		step.Do = newMessage("Keep two copies of everything. Repeat that if it prints an ERROR.")
-		step.Warning, step.Risk = newMessage("Leave this out if the cluster has only one node: all logs would stop."), remediation.RiskCommand
+		step.Do = newMessage("Set the log and partition replication to two nodes. Repeat the command if it prints an ERROR.")
+		step.Warning, step.Risk = newMessage("Skip this step if the cluster has only one node: no log would "+
+			"be writable."), remediation.RiskCommand
 	}
 	return step
 }
@@ -304,12 +325,14 @@ func (r *Plan) restoreReplicationStep() remediation.Step {
 // stopSurvivorsStep returns the step that stops the nodes that still have their disks. The plan is
 // valid only if these disks have not changed since they were copied.
 func (r *Plan) stopSurvivorsStep(a Action) remediation.Step {
-	step := remediation.Step{Do: r.nodesMessage(a.Nodes, "If {nodes} still {runs|run}, stop {it|them}.")}
+	step := remediation.Step{Do: r.nodesMessage(a.Nodes, "If {nodes} {is|are} still running, stop {it|them}.")}
 	if slices.ContainsFunc(r.usedDirs, func(c *DataDir) bool { return !c.isBackup && c.node.HasRole(cluster.RoleWorker) }) {
 		step.Do = r.nodesMessage(a.Nodes,
-			"If {nodes} still {runs|run}, make snapshots, and go on if some fail. Stop {it|them} as always, not with kill -9: all data is on disk then.")
+			"If {nodes} {is|are} still running, create snapshots, and continue even if some fail. "+
+				"Then stop {it|them} gracefully, not with kill -9, so that all data is written to disk.")
 		step.Command = newMessage("restatectl snapshots create")
 	}
-	step.Do = step.Do.Append(newMessage("If a node ran after its copy was made, copy everything again, and ask again. If its disk is gone, too, add it to --lost."))
+	step.Do = step.Do.Append(newMessage("If a node ran after it was copied, copy all data again and rerun restate-lint recover. " +
+		"If a node's disk is also lost, add the node to --lost."))
 	return step
 }

@@ -27,14 +27,15 @@ func (r *Plan) identifyCluster() error {
 	snapshotFingerprint := s.Repository.Latest[0].Fingerprint
 	switch {
 	case s.Nodes == nil && snapshotFingerprint == 0:
-		return fmt.Errorf("%w from snapshots that do not say which cluster they are of", ErrNoRecovery)
+		return fmt.Errorf("%w from snapshots that have no cluster fingerprint", ErrNoRecovery)
 	case s.Nodes == nil:
 	case slices.ContainsFunc(s.Repository.Latest, func(l *repository.LatestSnapshot) bool {
 		return !fingerprintsDiffer(l.Fingerprint, s.Fingerprint())
 	}):
 		return nil
 	case slices.ContainsFunc(r.DataDirs, func(c DataDir) bool { return c.fingerprint == snapshotFingerprint }):
-		return fmt.Errorf("%w two clusters at once. The snapshots are not of that of %s: take that out, and ask again",
+		return fmt.Errorf("%w two clusters at once. The snapshots belong to a different cluster than %s. "+
+			"Remove that data from the input, and run this command again",
 			ErrNoRecovery, wording.JoinAnd(r.dirPaths(DirUsed, DirSuperseded, DirEmpty)))
 	case !s.HasNoSchema():
 		return nil
@@ -45,7 +46,7 @@ func (r *Plan) identifyCluster() error {
 	r.capture = &snapshots.Snapshot{Name: s.Name, Repository: s.Repository}
 	r.Gaps = []analyze.Gap{} // the capture's gaps concern the new cluster
 	r.Fingerprint = snapshotFingerprint.String()
-	r.Headline = r.describeReplacementServers().Append(newMessage("Only snapshots are left."))
+	r.Headline = r.describeReplacementServers().Append(newMessage("Only snapshots survive."))
 	return nil
 }
 
@@ -53,12 +54,13 @@ func (r *Plan) identifyCluster() error {
 // place of lost nodes.
 func (r *Plan) describeReplacementServers() (text message.Message) {
 	if others := r.dirPaths(DirOtherCluster); slices.ContainsFunc(r.DataDirs, func(c DataDir) bool { return c.hasServices }) {
-		text = dirsMessage(others, "{} {is|are} another cluster, with services of its own. If you mean that one, ask without the other copies.")
+		text = dirsMessage(others, "{} {belongs|belong} to another cluster, which has its own services. "+
+			"To recover that cluster, run restate-lint recover without the other copies.")
 	} else if len(others) > 0 {
-		text = dirsMessage(others, "{} {is|are} a new, empty cluster.")
+		text = dirsMessage(others, "{} {belongs|belong} to a new, empty cluster.")
 	}
 	if empty := r.dirPaths(DirEmpty); len(empty) > 0 {
-		text = text.Append(dirsMessage(empty, "{} {is a new server|are new servers}, and {has|have} nothing of this cluster."))
+		text = text.Append(dirsMessage(empty, "{} {is a new server|are new servers} with no data of this cluster."))
 	}
 	return text
 }
@@ -114,10 +116,11 @@ func (r *Plan) recoveryReason(newStore bool) message.Message {
 	majority := allRunning.Without(r.Lost...).Unanimous((*sim.Scenario).HasMetadataQuorum)
 	if allRunning.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No && majority == sim.No {
 		members := r.nodeIDs(func(n *snapshots.Node) bool { return n.IsMetadataMember() && r.isLost(n) })
-		return r.nodesMessage(members, "{nodes} {is|are} gone for good, and with {it|them} the majority of the metadata servers. The cluster cannot work without a recovery.")
+		return r.nodesMessage(members, "{nodes} {is|are} permanently lost, so the metadata cluster has no quorum. "+
+			"The cluster is unavailable until it is recovered.")
 	}
 	if newStore {
-		return newMessage("The metadata store is gone for good. The cluster cannot work without a recovery.")
+		return newMessage("The metadata store is permanently lost. The cluster is unavailable until it is recovered.")
 	}
 	r.reuseStore = majority == sim.Yes
 	// A node with a wiped log store has lost its records, but may still vote. A node that is
@@ -139,7 +142,7 @@ func (r *Plan) recoveryReason(newStore bool) message.Message {
 		return nil
 	}
 	return message.Args{Nodes: lostData, Partitions: partitions}.Format(s.Nodes,
-		"{Partition} cannot go on: too much of {its log|their logs} was on {nodes}.")
+		"{Partition} {needs|need} a recovery: too much of {its log|their logs} was stored on {nodes}.")
 }
 
 // planRestartOnly sets the headline and steps for a cluster that needs no recovery, only a restart
@@ -147,17 +150,18 @@ func (r *Plan) recoveryReason(newStore bool) message.Message {
 func (r *Plan) planRestartOnly() {
 	s := r.capture
 	r.Survivors = r.nodeIDs(func(n *snapshots.Node) bool { return !r.isLost(n) })
-	works := r.nodesMessage(r.Survivors, "the cluster works again once {nodes} {runs|run}.")
+	works := r.nodesMessage(r.Survivors, "the cluster will be available again once {nodes} {is|are} running.")
 	r.Steps = remediation.ActionSet{remediation.StartNodes: message.Nodes(r.Survivors...), remediation.VerifyNodesOnline: {}}.Steps(s)
 	unaccounted := r.unaccountedNodes()
 	if len(unaccounted) == 0 || len(r.usedDirs) == 0 {
 		r.Headline = r.Headline.Append(newMessage("No recovery is needed:"), works)
-		r.Steps = append(r.Steps, remediation.Step{Do: newMessage("If more disks are gone for good, ask again, and name all their nodes with --lost.")})
+		r.Steps = append(r.Steps, remediation.Step{Do: newMessage("If more disks are permanently lost, run restate-lint recover again, " +
+			"and list all lost nodes with --lost.")})
 		return
 	}
 	r.Headline = r.Headline.Append(r.nodesMessage(unaccounted,
-		"There is no copy of {nodes} here. No recovery is needed if the {disk is|disks are} intact:"), works)
-	ask := r.nodesMessage(slices.Concat(r.Lost, unaccounted), "Then ask again with --lost {ids}, and leave out the other steps.")
+		"The input has no copy of {nodes}. No recovery is needed if {its disk is|their disks are} intact:"), works)
+	ask := r.nodesMessage(slices.Concat(r.Lost, unaccounted), "skip the other steps, and run restate-lint recover again with --lost {ids}.")
 	r.Steps = slices.Insert(r.Steps, 0,
-		remediation.Step{Do: r.nodesMessage(unaccounted, "{Is that disk|Are these disks} gone for good?").Append(ask)})
+		remediation.Step{Do: r.nodesMessage(unaccounted, "If the {disk|disks} of {nodes} {is|are} permanently lost,").Append(ask)})
 }

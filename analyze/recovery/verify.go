@@ -36,7 +36,7 @@ type Verification struct {
 }
 
 // ErrPlanMismatch is returned by Verify if the plan is malformed or belongs to another cluster.
-var ErrPlanMismatch = errors.New("is no plan for this cluster")
+var ErrPlanMismatch = errors.New("does not contain a recovery plan for this cluster")
 
 // Verify compares the capture s of a recovered cluster with planJSON, the JSON encoding of its
 // Plan. version is the version of restate-lint, for the report header. It returns ErrPlanMismatch
@@ -95,7 +95,7 @@ func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Verificati
 	r.UserNotices, r.Complete = plan.describeDataLoss(), len(r.Unavailable)+len(r.BehindPlan)+len(r.Unknown)+len(r.Steps) == 0
 	if len(truncated) > 0 {
 		r.UserNotices = append(r.UserNotices, message.Partitions(truncated...).Format(nil,
-			"Ask the users of {partition} to look at what they did last, and to do it again."))
+			"Ask the users of {partition} to check their most recent requests, and to repeat those that were lost."))
 	}
 	if len(r.Steps) == 0 {
 		r.Steps = status.Steps
@@ -110,18 +110,18 @@ func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Verificati
 func (r *Verification) headline(partitions int) message.Message {
 	switch {
 	case len(r.Unavailable) > 0:
-		return message.Partitions(r.Unavailable...).Format(nil, "Not yet: {partition} {does|do} not answer.")
+		return message.Partitions(r.Unavailable...).Format(nil, "The recovery is not complete: {partition} {is|are} unavailable.")
 	case len(r.BehindPlan) > 0:
 		return message.Partitions(r.BehindPlan...).Format(nil,
-			"{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
+			"{Partition} {has|have} less data than planned. Keep all copies, and contact Restate's developers.")
 	case len(r.Unknown) > 0:
-		return message.Partitions(r.Unknown...).Format(nil, "The capture does not show whether {partition} {answers|answer}.")
+		return message.Partitions(r.Unknown...).Format(nil, "The capture does not show whether {partition} {is|are} available.")
 	case len(r.Steps) > 0:
-		return newMessage("All partitions answer, but the recovery is not complete: {} left.",
+		return newMessage("All partitions are available, but the recovery is not complete: {} left.",
 			wording.CountWithVerb(len(r.Steps), "step", "is", "are"))
 	}
-	return newMessage("The recovery is complete: {}, with everything that the plan promised.",
-		wording.CountWithVerb(partitions, "partition", "answers", "answer"))
+	return newMessage("The recovery is complete: {} available, with all the data that the plan preserves.",
+		wording.CountWithVerb(partitions, "partition", "is", "are"))
 }
 
 // unfinishedSteps returns the steps of the plan that the capture s does not show as done.

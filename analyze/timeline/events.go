@@ -39,7 +39,7 @@ func (b *builder) collectEvents() []Event {
 	})
 	for _, group := range groupOutages(waited, Interval.end, timeTolerance) {
 		logs := partitionIDs(group)
-		e := new(nodeHistory).newEvent(group[0].To, kindLogWritable, "%s %s written again",
+		e := new(nodeHistory).newEvent(group[0].To, kindLogWritable, "%s %s writable again",
 			wording.NounWithIDs("log", logs), wording.Plural(len(logs), "is", "are"))
 		e.Partitions = logs
 		list = append(list, e)
@@ -55,7 +55,7 @@ func (b *builder) collectEvents() []Event {
 	for i := 1; i < len(changed); i++ {
 		for _, id := range changed[i-1].Nodes {
 			if !slices.Contains(changed[i].Nodes, id) {
-				list = append(list, b.node(id).newEvent(changed[i].Time, kindLeftMetadataStore, "left the metadata store"))
+				list = append(list, b.node(id).newEvent(changed[i].Time, kindLeftMetadataStore, "left the metadata cluster"))
 			}
 		}
 	}
@@ -68,16 +68,16 @@ func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
 		what, why := causePhrases[downtime.Cause], reasonSuffix(downtime.Reason)
 		switch {
 		case downtime.FailedStarts > 0:
-			e := n.newEvent(downtime.FirstFailedStart, kindStartFailed, "ended at %s start%s",
-				wording.Plural(downtime.FailedStarts, "its", "each"), why)
+			e := n.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
+				wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), why)
 			e.LastTime, e.Count = max(downtime.To, downtime.FirstFailedStart), downtime.FailedStarts
 			list, why = append(list, e), ""
 		case downtime.Cause.ProcessSurvives() && downtime.To != 0:
 			what += " for " + wording.Duration(downtime.length())
 		case downtime.AtLeast:
-			what = "started after a crash that nobody saw"
+			what = "started after an unobserved crash"
 		case downtime.To == 0 && b.To-downtime.From > minute:
-			what += ", and did not come back"
+			what += " and did not return"
 		case downtime.length() <= briefDowntime:
 			what += ", back after " + wording.Duration(downtime.length()) + n.releaseChangeSuffix(downtime.To)
 		}
@@ -88,7 +88,7 @@ func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
 	}
 	if side := map[bool]string{true: "ahead of", false: "behind"}[n.clockLead > 0]; n.HasLog && n.clockLead != 0 {
 		list = append(list, n.newEvent(n.processes[0].FirstTime, "clock-skew",
-			"had a clock %s %s the others: its times are corrected", wording.Duration(n.clockLead.Abs()), side))
+			"had a clock %s %s its peers (its timestamps are corrected here)", wording.Duration(n.clockLead.Abs()), side))
 	}
 	if n.logCoverageStart() == 0 && n.processes[0].FirstTime > b.From+minute {
 		list = append(list, n.newEvent(n.processes[0].FirstTime, kindJoined, "joined as a new node"))
@@ -114,22 +114,22 @@ func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
-	serverlog.TrimRequested:         {"log-trimmed", "log", "trimmed by hand beyond the newest snapshot", ""},
-	serverlog.SegmentSealed:         {kindLogReconfigured, "log", "reconfigured by hand", ""},
-	serverlog.SealRequested:         {"log-sealed", "log", "sealed by hand", ""},
-	serverlog.SnapshotRequested:     {kindManualSnapshot, "snapshot of partition", "made by hand", ""},
-	serverlog.ReconfigurationFailed: {"reconfiguration-failed", "log", "gets no new segment", "get no new segment"},
-	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "does not start", "do not start"},
-	serverlog.NoSpareLogServer:      {kindNoSpareLogServer, "log", "has no log server in reserve", "have no log server in reserve"},
-	serverlog.AppendWaveFailed:      {"append-failed", "log", "cannot be written: too few log servers answer", ""},
-	serverlog.LeaderElectionFailed: {"leader-election-failed", "partition", "gets no new leader: the metadata store does not answer",
-		"get no new leader: the metadata store does not answer"},
-	serverlog.PeerClockAhead:      {"clock-skew", "", "had a clock ahead of the others", ""},
-	serverlog.PeerDiskReplaced:    {"disk-lost", "", "came back without its disk", ""},
-	serverlog.LogStoreDisabled:    {"writes-rejected", "", "takes no records until somebody restarts it", ""},
+	serverlog.TrimRequested:         {"log-trimmed", "log", "trimmed manually beyond the latest snapshot", ""},
+	serverlog.SegmentSealed:         {kindLogReconfigured, "log", "reconfigured manually", ""},
+	serverlog.SealRequested:         {"log-sealed", "log", "sealed manually", ""},
+	serverlog.SnapshotRequested:     {kindManualSnapshot, "snapshot of partition", "created manually", ""},
+	serverlog.ReconfigurationFailed: {"reconfiguration-failed", "log", "cannot get a new segment", "cannot get a new segment"},
+	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "fails to start", "fail to start"},
+	serverlog.NoSpareLogServer:      {kindNoSpareLogServer, "log", "has no spare log server", "have no spare log server"},
+	serverlog.AppendWaveFailed:      {"append-failed", "log", "not writable: too few log servers respond", ""},
+	serverlog.LeaderElectionFailed: {"leader-election-failed", "partition", "cannot elect a leader: the metadata store is unresponsive",
+		"cannot elect a leader: the metadata store is unresponsive"},
+	serverlog.PeerClockAhead:      {"clock-skew", "", "had a clock ahead of its peers", ""},
+	serverlog.PeerDiskReplaced:    {"disk-lost", "", "restarted with an empty disk", ""},
+	serverlog.LogStoreDisabled:    {"writes-rejected", "", "rejects writes until it is restarted", ""},
 	serverlog.MemoryOvercommitted: {"memory-overcommitted", "", "may use more memory than it has", ""},
-	serverlog.FatalError:          {kindStartFailed, "", "ended at its start", "ended at each start"},
-	serverlog.ServiceUnreachable:  {kindServiceDown, "", "did not answer", ""},
+	serverlog.FatalError:          {kindStartFailed, "", "exited at startup", "exited at every startup"},
+	serverlog.ServiceUnreachable:  {kindServiceDown, "", "was unreachable", ""},
 }
 
 // episodeGap is the longest pause between two messages that belong to the same episode.
@@ -281,7 +281,7 @@ func (b *builder) brokenLinkEvents() (list []Event) {
 			mutual, failedAppend = mutual || report.reporter != period[0].reporter, failedAppend || report.failedAppend
 		}
 		if mutual && failedAppend {
-			e := new(nodeHistory).newEvent(span.From, kindBrokenLink, "%s and %s did not reach each other for %s",
+			e := new(nodeHistory).newEvent(span.From, kindBrokenLink, "%s and %s could not reach each other for %s",
 				b.node(nodes[0]).displayName, b.node(nodes[1]).displayName, wording.Duration(span.length()))
 			e.LastTime = span.To
 			list = append(list, e)

@@ -53,14 +53,14 @@ func TestCondensedEvents_NamesEachNodeOnce(t *testing.T) {
 
 // Merging events must not truncate text at a comma, whether in a node name or in a list of logs.
 func TestCondensedEvents_KeepsTextAfterCommas(t *testing.T) {
-	const what = "logs 0, 2 reconfigured by hand"
+	const what = "logs 0, 2 reconfigured manually"
 	got := timeline.Timeline{Events: []timeline.Event{
 		{Time: 1, LastTime: 1, Count: 1, Kind: "log-reconfigured", Description: what},
-		{Time: 2, LastTime: 2, Count: 1, Kind: "isolated", Name: "east, 1", Description: "was cut off from the others"},
+		{Time: 2, LastTime: 2, Count: 1, Kind: "isolated", Name: "east, 1", Description: "was isolated by a network partition"},
 		{Time: 5e9, LastTime: 5e9, Count: 1, Kind: "log-reconfigured", Description: what},
 	}}
 	if events := got.CondensedEvents(2); len(events) != 2 || events[0].Title != what ||
-		events[1].Title != "east, 1 was cut off from the others" {
+		events[1].Title != "east, 1 was isolated by a network partition" {
 		t.Errorf("%+v", events)
 	}
 }

@@ -67,11 +67,11 @@ func TestNew_RandomLogGaps(t *testing.T) {
 			got := buildTimeline(t, slices.DeleteFunc(slices.Clone(messages), func(m rawMessage) bool {
 				return (class.inAllLogs || m.server == server) && m.at > since && m.at < until
 			}), saveUnchanged)
-			if strings.HasPrefix(got.Headline, "Not known") {
+			if strings.HasPrefix(got.Headline, "Unknown") {
 				got.Caveats = append(got.Caveats, got.Headline)
 			}
 			diff := truth.Diff(got, false, minDetectableOutage(incident))
-			allClear := strings.HasPrefix(got.Headline, "All partitions answered")
+			allClear := strings.HasPrefix(got.Headline, "All partitions were available")
 			if class.namesLeaders && (len(diff.Invented) > 0 || !class.inAllLogs && allClear) {
 				t.Errorf("%+v, %s from %s to %s: %s %q", class, server, since, until, got.Headline, diff.All())
 			}

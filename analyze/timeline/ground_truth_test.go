@@ -203,7 +203,7 @@ func TestNew_ReportsWholeSecondTimestamps(t *testing.T) {
 		logs = append(logs, f.Parse(t)...)
 	}
 	got := timeline.New(logs)
-	if !strings.HasPrefix(got.Headline, "No partition answered from 07:22:2") ||
+	if !strings.HasPrefix(got.Headline, "All partitions were unavailable starting at 07:22:2") ||
 		!strings.Contains(strings.Join(got.Caveats, " "), "whole seconds") {
 		t.Errorf("%s %q", got.Headline, got.Caveats)
 	}

@@ -30,21 +30,22 @@ func (t *Timeline) summarize() {
 	t.Cause = ""
 	switch {
 	case t.To == 0:
-		t.Headline = "Without server logs, it is not known which partitions answered."
+		t.Headline = "Partition availability is unknown without server logs."
 	case t.totalPartitions == 0 && failedStart >= 0:
 		t.Headline = t.Events[failedStart].Title + "."
 	case t.totalPartitions == 0 && len(t.unjoinedServers) > 0:
 		t.Headline = wording.ListWithVerb(t.unjoinedServers, "has", "have") + " not joined a cluster."
-		t.Cause = "Does its cluster run elsewhere? Then set metadata-client.addresses to the metadata servers of the cluster. " +
-			"Never run restatectl provision then: it makes a second cluster. Only if there never was one, type: restatectl provision"
+		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, and do not run " +
+			"restatectl provision: that would create a second cluster. Only if the cluster has never existed, run: restatectl provision"
 	case len(all) > 0:
 		worst := slices.MaxFunc(all, func(a, b outage) int { return cmp.Compare(weight(a), weight(b)) })
 		t.Headline, t.Cause = t.describeOutage(worst), t.describeCause(worst)+t.otherOutagesSentence(all, worst)+t.recoverySentence()
 		return
 	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0:
-		t.Headline = map[bool]string{false: "All", true: "The chosen"}[len(t.Partitions) < t.totalPartitions] + " partitions answered."
+		t.Headline = map[bool]string{false: "All", true: "The selected"}[len(t.Partitions) < t.totalPartitions] +
+			" partitions were available."
 	default:
-		t.Headline = "Not known: these logs do not show whether all partitions answered."
+		t.Headline = "Unknown: these logs do not show whether all partitions were available."
 	}
 	t.headlineServiceOutage()
 }
@@ -59,11 +60,11 @@ func (t *Timeline) headlineServiceOutage() {
 		return
 	}
 	worst := slices.MaxFunc(down, func(a, b Event) int { return cmp.Compare(a.LastTime-a.Time, b.LastTime-b.Time) })
-	t.Cause = "That is not the cluster: start the service, or correct its address. " + t.Headline
-	t.Headline = fmt.Sprintf("The %s from %s on. The last error was at %s.", worst.Description,
+	t.Cause = "The fault is outside the cluster: start the service, or correct its address. " + t.Headline
+	t.Headline = fmt.Sprintf("The %s from %s. The last error was at %s.", worst.Description,
 		t.FormatTime(worst.Time), t.FormatTime(worst.LastTime))
 	if i := slices.IndexFunc(down, func(e Event) bool { return e.Description == worst.Description && e.Time > worst.LastTime }); i >= 0 {
-		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s on.", worst.Description, t.FormatTime(worst.Time),
+		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s.", worst.Description, t.FormatTime(worst.Time),
 			t.FormatTime(worst.LastTime), t.FormatTime(down[i].Time))
 	}
 }
@@ -78,8 +79,11 @@ func (t *Timeline) recoverySentence() string {
 	if since == 0 || unknown || !t.logsCoverStart || len(t.Caveats) > 0 {
 		return ""
 	}
-	return " Since " + t.FormatTime(since) +
-		map[bool]string{false: ", all", true: ", the chosen partitions"}[len(t.Partitions) < t.totalPartitions] + " answer."
+	subject := "all partitions"
+	if len(t.Partitions) < t.totalPartitions {
+		subject = "the selected partitions"
+	}
+	return " Since " + t.FormatTime(since) + ", " + subject + " have been available."
 }
 
 // minNotableOutage is the shortest additional outage that the summary mentions.
@@ -92,13 +96,13 @@ func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
 	span := worst.span()
 	for _, o := range all {
 		if _, longest := o.durationRange(t.To); o.span().To != 0 && !o.span().overlaps(span) && longest >= minNotableOutage {
-			more = append(more, "at "+t.FormatTime(o[0].From)+" for "+wording.Duration(longest))
+			more = append(more, "at "+t.FormatTime(o[0].From)+" ("+wording.Duration(longest)+")")
 		}
 	}
 	if len(more) == 0 {
 		return ""
 	}
-	return wording.Plural(len(more), " Another outage was ", " Other outages were ") + wording.JoinAnd(more) + "."
+	return wording.Plural(len(more), " Another outage began ", " Other outages began ") + wording.JoinAnd(more) + "."
 }
 
 // describeOutage returns a sentence that states which partitions were unavailable, from when and
@@ -106,9 +110,10 @@ func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
 func (t *Timeline) describeOutage(o outage) string {
 	at, span := t.FormatTime(o[0].From), o.span()
 	subject := wording.Capitalize(o.describePartitions(t.totalPartitions))
-	what, ongoing := subject+" did not answer", subject+wording.Plural(len(o), " has", " have")+" not answered"
+	what := subject + wording.Plural(len(o), " was", " were") + " unavailable"
+	ongoing := subject + wording.Plural(len(o), " has", " have") + " been unavailable"
 	if t.logsCoverStart && len(o) == t.totalPartitions && t.totalPartitions > 1 {
-		what, ongoing = "No partition answered", "No partition answers"
+		what, ongoing = "All partitions were unavailable", "All partitions have been unavailable"
 	}
 	atLeast := map[bool]string{true: "at least "}
 	shortest, longest := o.durationRange(t.To)
@@ -116,7 +121,7 @@ func (t *Timeline) describeOutage(o outage) string {
 	case !slices.ContainsFunc(o, func(s unavailability) bool { return s.To != 0 }):
 		return fmt.Sprintf("%s since %s.", ongoing, at)
 	case len(o) > 8 || span.To != 0 && (longest-shortest < 2*second || wording.Duration(shortest) == wording.Duration(longest)):
-		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], wording.DurationRange(shortest, longest), at)
+		return fmt.Sprintf("%s for %s%s, starting at %s.", what, atLeast[span.AtLeast], wording.DurationRange(shortest, longest), at)
 	}
 	var parts []string
 	all := groupOutages(o, Interval.length, second)
@@ -125,9 +130,9 @@ func (t *Timeline) describeOutage(o outage) string {
 		if group[0].To == 0 {
 			how = " until the end of the logs"
 		}
-		parts = append(parts, wording.JoinAnd(partitionIDs(group))+how)
+		parts = append(parts, group.describePartitions(t.totalPartitions)+how)
 	}
-	return fmt.Sprintf("%s from %s on: %s %s.", what, at, wording.Plural(len(all[0]), "partition", "partitions"), strings.Join(parts, ", "))
+	return fmt.Sprintf("%s starting at %s: %s.", what, at, strings.Join(parts, ", "))
 }
 
 // describeCause returns a sentence that states the cause of outage o.
@@ -151,12 +156,12 @@ func (t *Timeline) describeCause(o outage) string {
 	case cut >= 0:
 		text = t.Events[cut].Description
 	case len(o) > 1 && span.Explanation == whyAppendBackoff:
-		text = "One log after the other waited for its next attempt"
+		text = "One log after another was waiting to retry a failed append"
 	}
 	if len(startingBetween(t.MetadataQuorumLosses, span.From-timeTolerance, span.From+timeTolerance+1)) > 0 {
-		text += ", and the metadata store lost its majority"
+		text += ", and the metadata store lost its quorum"
 	} else if during(kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}, 0) >= 0 {
-		text += ", and no log server was in reserve"
+		text += ", and there was no spare log server"
 	}
 	return text + "."
 }
@@ -182,7 +187,7 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	verb := pluralizePhrase(causePhrases[cause])
 	if len(names) > 1 && !sequential {
 		slices.Sort(names)
-		return wording.JoinAnd(names) + " " + verb + " at the same moment"
+		return wording.JoinAnd(names) + " " + verb + " at the same time"
 	}
 	meanwhile := ""
 	// the operator may have restarted other nodes just before
@@ -207,7 +212,7 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	if cause == Stopped && last.To != 0 {
 		verb, until = "were restarted", last.To
 	}
-	return wording.JoinAnd(names) + " " + verb + " one after the other within " + wording.Duration(until-first.From)
+	return wording.JoinAnd(names) + " " + verb + " one after another within " + wording.Duration(until-first.From)
 }
 
 // An unavailability is an interval in which one partition did not serve requests.
@@ -296,17 +301,17 @@ func (t *Timeline) annotateEffects() {
 	}
 	for _, lost := range t.MetadataQuorumLosses {
 		if e := t.closestEvent(lost.From); e != nil && lost.length() > timeTolerance {
-			e.Effect = "no metadata majority"
+			e.Effect = "no metadata quorum"
 		}
 	}
 	for _, o := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
 		shortest, longest := o.durationRange(t.To)
 		recoveryAnnotated := longest > briefDowntime && t.annotateRecovery(o)
-		what := o.describePartitions(t.totalPartitions) + " did not answer for " + wording.DurationRange(shortest, longest)
+		what := o.describePartitions(t.totalPartitions) + " unavailable for " + wording.DurationRange(shortest, longest)
 		if ongoing := o.span().To == 0 || recoveryAnnotated; ongoing && t.logsCoverStart && len(o) == t.totalPartitions {
-			what = "no partition answers"
+			what = "all partitions unavailable"
 		} else if ongoing {
-			what = o.describePartitions(t.totalPartitions) + " " + wording.Plural(len(o), "stops", "stop")
+			what = o.describePartitions(t.totalPartitions) + " unavailable"
 		}
 		if e := t.closestEvent(o[0].From); e != nil {
 			e.Effect, e.CausedOutage = joinEffects(e.Effect, what), true
@@ -344,14 +349,14 @@ func (t *Timeline) annotateRecovery(o outage) bool {
 		var parts []string
 		all := groupOutages(ended, Interval.end, second)
 		for i, group := range all {
-			who := group.describePartitions(t.totalPartitions) + " " + wording.Plural(len(group), "answers", "answer")
+			who := group.describePartitions(t.totalPartitions) + " available again"
 			switch {
 			case len(all) > 3 && i == len(all)-1:
-				who = "the last"
+				who = "the rest"
 			case len(all) > 3 && i > 1:
 				continue
 			case i > 0 && len(group) <= 4:
-				who = wording.JoinAnd(partitionIDs(group))
+				who = group.describePartitions(t.totalPartitions)
 			}
 			parts = append(parts, who+" at "+group[0].To.UTC().Format(time.TimeOnly))
 			if group.span().AtLeast {

@@ -15,10 +15,10 @@ func TestCause_SimultaneousOrSequentialStops(t *testing.T) {
 		n1, n2 float64
 		want   string
 	}{
-		{36.5, 38, "n1, n2 and n3 were restarted one after the other within 4 s."},
-		{20, 38, "n2 and n3 were restarted one after the other within 2 s."},
-		{20, 39.2, "n2 and n3 stopped on purpose at the same moment."},
-		{20, 25, "n3 stopped on purpose."},
+		{36.5, 38, "n1, n2 and n3 were restarted one after another within 4 s."},
+		{20, 38, "n2 and n3 were restarted one after another within 2 s."},
+		{20, 39.2, "n2 and n3 shut down on request at the same time."},
+		{20, 25, "n3 shut down on request."},
 	} {
 		var logs []*serverlog.Log
 		for i, stopped := range []float64{test.n1, test.n2, 39.5} {
@@ -48,7 +48,7 @@ func TestCause_FailureDuringRestartOfPeer(t *testing.T) {
 		"20.9 INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n2",
 		"21 INFO restate_node: My Node ID is N2:2 node_name=n2 cluster_name=c",
 		"90 INFO restate_worker: Rebalancing the memory budget")...)
-	if got := timeline.New(logs); !strings.HasPrefix(got.Cause, "n1 froze while n2 restarted.") {
+	if got := timeline.New(logs); !strings.HasPrefix(got.Cause, "n1 stalled while n2 restarted.") {
 		t.Errorf("%s %s", got.Headline, got.Cause)
 	}
 }
@@ -60,8 +60,8 @@ func TestHeadline_NamesUnreachableService(t *testing.T) {
 		return fmt.Sprintf("%d WARN restate_invoker_impl: Invocation error, retrying in 1s. error=error when calling 'http://shop:9080/': Connection refused (os error 111)", seconds)
 	}
 	for want, last := range map[string]int{
-		"The service at shop:9080 did not answer from 07:00:20 on. The last error was at 07:00:29.":            29,
-		"The service at shop:9080 did not answer from 07:00:20 to about 07:00:29, and again from 07:01:40 on.": 100,
+		"The service at shop:9080 was unreachable from 07:00:20. The last error was at 07:00:29.":            29,
+		"The service at shop:9080 was unreachable from 07:00:20 to about 07:00:29, and again from 07:01:40.": 100,
 	} {
 		lines := []string{becameLeaderLine, fails(20), fails(24), fails(29), fails(last), fails(last + 5),
 			"200 INFO restate_worker: Rebalancing the memory budget"}

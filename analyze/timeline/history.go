@@ -127,7 +127,7 @@ func (b *builder) diffDocument(before, now *snapshots.Snapshot) (list []Event) {
 			case node.Removed:
 				add(was, kindRemoved, "was removed from the cluster")
 			case was.StorageState != node.StorageState:
-				add(node, "storage-state-changed", "has the storage state %v, before %v", node.StorageState, was.StorageState)
+				add(node, "storage-state-changed", "changed its storage state to %v (was %v)", node.StorageState, was.StorageState)
 			case was.Generation != node.Generation:
 				add(node, kindStarted, "started as %v", node.Generation)
 			}
@@ -137,12 +137,12 @@ func (b *builder) diffDocument(before, now *snapshots.Snapshot) (list []Event) {
 		logged = b.timeOfVersion(serverlog.BecameLeader, epoch.Partition, uint64(epoch.Epoch))
 		if epoch.Current != nil && was.Current != nil && !slices.Equal(was.Current.ReplicaSet, epoch.Current.ReplicaSet) {
 			at = epoch.Current.ModifiedAt
-			add(nil, "replicas-changed", "partition %d runs on %s, before on %s", epoch.Partition,
+			add(nil, "replicas-changed", "partition %d moved to %s (was on %s)", epoch.Partition,
 				wording.JoinAnd(epoch.Current.ReplicaSet), wording.JoinAnd(was.Current.ReplicaSet))
 			at = time.Time{}
 		}
 		if epoch.Leader != nil && was.Leader != nil && was.Leader.Node.ID != epoch.Leader.Node.ID {
-			add(nil, "leader-changed", "partition %d led by %v", epoch.Partition, epoch.Leader.Node.ID)
+			add(nil, "leader-changed", "partition %d is now led by %v", epoch.Partition, epoch.Leader.Node.ID)
 		}
 	case now.Logs != nil && before.Logs != nil:
 		logged = b.timeOfVersion(serverlog.LogReconfigured, 0, uint64(now.Documents[0].Version))

@@ -59,25 +59,25 @@ func TestNew_OutagesAccurateToThreeSeconds(t *testing.T) {
 func TestNew_NamesRootCause(t *testing.T) {
 	for path, words := range map[string]struct{ want, forbidden []string }{
 		storiesDir + "crash-while-restarting.tar.gz": {[]string{"restate-0 crashed while restate-1 restarted",
-			"restate-1 crashed"}, []string{"by hand"}},
-		storiesDir + "restart-in-a-hurry.tar.gz": {[]string{"a, b and c were restarted one after the other"},
-			[]string{"by hand", "crashed"}},
-		storiesDir + "one-server-1.6.2.tar.gz": {[]string{"No partition answered for 21 s", "solo stopped on purpose"}, nil},
-		storiesDir + "slow-start-1.6.2.tar.gz": {[]string{"No partition answered for 2 min",
-			"n1, n2 and n3 crashed at the same moment"}, []string{"by hand"}},
-		storiesDir + "endpoint-down.tar.gz": {[]string{"The service at 127.0.0.1:25239 did not answer",
-			"That is not the cluster"}, nil},
-		storiesDir + "links-cut.tar.gz": {[]string{"e1 and e2 did not reach each other",
-			"e2 and e3 did not reach each other"}, []string{"by hand", "crashed"}},
-		storiesDir + "disk-full.tar.gz": {[]string{"Not known",
-			"The server takes no records until somebody restarts it: the disk is full"}, nil},
-		incidentsDir + "cut-off-1.8.1/logs.tar.gz": {[]string{"n1 was cut off", "n2 was cut off"}, []string{"slow", "by hand"}},
-		incidentsDir + "cut-off-1.6.2/logs.tar.gz": {[]string{"n1 was cut off"}, []string{"slow", "by hand"}},
-		incidentsDir + "freezes-1.8.1/logs.tar.gz": {[]string{"n1 froze for 15 s", "n2 froze for 24 s"},
-			[]string{"crashed", "cut off", "by hand"}},
-		incidentsDir + "outages-1.7.12/logs.tar.gz": {[]string{"n1 froze for 7 s"}, []string{"cut off", "by hand"}},
-		incidentsDir + "faults/logs.tar.gz": {[]string{"was too slow for the others",
-			"ended at its start: its log server lost its data"}, []string{"cut off"}},
+			"restate-1 crashed"}, []string{"manually"}},
+		storiesDir + "restart-in-a-hurry.tar.gz": {[]string{"a, b and c were restarted one after another"},
+			[]string{"manually", "crashed"}},
+		storiesDir + "one-server-1.6.2.tar.gz": {[]string{"All partitions were unavailable for 21 s", "solo shut down on request"}, nil},
+		storiesDir + "slow-start-1.6.2.tar.gz": {[]string{"All partitions were unavailable for 2 min",
+			"n1, n2 and n3 crashed at the same time"}, []string{"manually"}},
+		storiesDir + "endpoint-down.tar.gz": {[]string{"The service at 127.0.0.1:25239 was unreachable",
+			"The fault is outside the cluster"}, nil},
+		storiesDir + "links-cut.tar.gz": {[]string{"e1 and e2 could not reach each other",
+			"e2 and e3 could not reach each other"}, []string{"manually", "crashed"}},
+		storiesDir + "disk-full.tar.gz": {[]string{"Unknown",
+			"The server rejects writes until it is restarted: the disk is full"}, nil},
+		incidentsDir + "cut-off-1.8.1/logs.tar.gz": {[]string{"n1 was isolated", "n2 was isolated"}, []string{"slow", "manually"}},
+		incidentsDir + "cut-off-1.6.2/logs.tar.gz": {[]string{"n1 was isolated"}, []string{"slow", "manually"}},
+		incidentsDir + "freezes-1.8.1/logs.tar.gz": {[]string{"n1 stalled for 15 s", "n2 stalled for 24 s"},
+			[]string{"crashed", "isolated", "manually"}},
+		incidentsDir + "outages-1.7.12/logs.tar.gz": {[]string{"n1 stalled for 7 s"}, []string{"isolated", "manually"}},
+		incidentsDir + "faults/logs.tar.gz": {[]string{"was too slow to gossip with its peers",
+			"exited at startup: its log server lost its data"}, []string{"isolated"}},
 	} {
 		got := renderTimeline(loadTimeline(t, path))
 		lacks := func(word string) bool { return !strings.Contains(got, word) }
@@ -98,8 +98,8 @@ func TestNew_ReportsDuplicateProcess(t *testing.T) {
 		"2026-12-22T07:00:35.0Z INFO restate_worker: Processor became leader of epoch e3 partition_id=0\n" +
 		"2026-12-22T07:05:00.0Z INFO restate_worker: Rebalancing the memory budget\n")}.Parse(t)
 	got := renderTimeline(timeline.New(append(first, second...)))
-	if !strings.Contains(got, "n1 ended: a second process was started as the same node") ||
-		strings.Contains(got, "crash") || strings.Contains(got, "did not come back") {
+	if !strings.Contains(got, "n1 exited: a second process was started as the same node") ||
+		strings.Contains(got, "crash") || strings.Contains(got, "did not return") {
 		t.Error(got)
 	}
 }
@@ -111,7 +111,7 @@ func TestHeadline_GivesReasonForFailedStarts(t *testing.T) {
 		log += at + ".1Z" + startLine + "\n" + at +
 			".2Z ERROR restate_server: Restate application failed error=building worker failed: Unsupported protocol: file:///secret\n"
 	}
-	if got := timeline.New(testincident.File{Name: "n1.log", Content: []byte(log)}.Parse(t)); got.Headline != "n1 ended at each start: Unsupported protocol: file://…." {
+	if got := timeline.New(testincident.File{Name: "n1.log", Content: []byte(log)}.Parse(t)); got.Headline != "n1 exited at every startup: Unsupported protocol: file://…." {
 		t.Error(renderTimeline(got))
 	}
 }
@@ -123,7 +123,7 @@ func TestNew_SeparatesRepeatedLinkFailures(t *testing.T) {
 		fails := fmt.Sprintf(" WARN restate_bifrost: Append wave failed, retrying with a new wave after 1s. Status is [N%d(ERROR(attempts=5))] log_id=%d", 3-node, node)
 		logs = append(logs, readLogOf(t, node, "20"+fails, "30"+fails, "3000"+fails, "3010"+fails)...)
 	}
-	if got := renderTimeline(timeline.New(logs)); strings.Count(got, "n1 and n2 did not reach each other for 14 s:") != 2 {
+	if got := renderTimeline(timeline.New(logs)); strings.Count(got, "n1 and n2 could not reach each other for 14 s:") != 2 {
 		t.Error(got)
 	}
 }

@@ -140,7 +140,7 @@ func TestNew_IndependentOfLogFormatAndOrder(t *testing.T) {
 
 func TestNew_ReportsInterleavedServers(t *testing.T) {
 	got := buildTimeline(t, readMessages(t, "orders"), wrapEachLine("%[1]s"))
-	if !strings.HasPrefix(got.Headline, "Not known") || !strings.Contains(renderTimeline(got), "Several servers wrote into one log") {
+	if !strings.HasPrefix(got.Headline, "Unknown") || !strings.Contains(renderTimeline(got), "Several servers wrote to one log") {
 		t.Error(renderTimeline(got))
 	}
 }
@@ -170,7 +170,7 @@ func TestNew_ReportsLogGapInsteadOfOutage(t *testing.T) {
 					return m.server == server && m.at[11:] > gap[0] && m.at[11:] < gap[1]
 				}), saveUnchanged)
 				truth.Check(t, got, false, minDetectableOutage("orders"))
-				if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "Lines are missing") ||
+				if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "Log lines are missing") ||
 					!strings.Contains(got.Caveats[0], server) {
 					t.Errorf("%q", got.Caveats)
 				}
@@ -187,7 +187,7 @@ func TestNew_ReportsMissingLogLevels(t *testing.T) {
 		return m.server + ".log", level.ReplaceAllString(m.text, "")
 	})
 	readGroundTruth(t, "orders").Check(t, got, true, minDetectableOutage("orders"))
-	if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "n1, n2 and n3 have no warning at all. The levels were lost") {
+	if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "n1, n2 and n3 have no warnings. The log levels were stripped") {
 		t.Error(renderTimeline(got))
 	}
 }
@@ -197,7 +197,7 @@ func TestNew_HealthyClusterHasNoEvents(t *testing.T) {
 	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "orders"), func(m rawMessage) bool {
 		return m.at[11:] > "07:20:27"
 	}), saveUnchanged)
-	if renderTimeline(got) != "All partitions answered.\n" {
+	if renderTimeline(got) != "All partitions were available.\n" {
 		t.Error(renderTimeline(got))
 	}
 }
@@ -219,7 +219,7 @@ func TestHeadline_NoAllClearFromIncompleteLogs(t *testing.T) {
 		"no node is named":       without(func(m rawMessage) bool { return strings.Contains(m.text, "My Node ID") }),
 		"only warnings":          without(func(m rawMessage) bool { return strings.Contains(m.text, "INFO") }),
 	} {
-		if !strings.HasPrefix(got.Headline, "Not known") {
+		if !strings.HasPrefix(got.Headline, "Unknown") {
 			t.Errorf("%s: %s", name, renderTimeline(got))
 		}
 	}
@@ -231,7 +231,7 @@ func TestNew_LateLogCausesNoGapInOthers(t *testing.T) {
 	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "orders"), func(m rawMessage) bool {
 		return m.server == "n1" && m.at[11:] < "07:20:00"
 	}), saveUnchanged)
-	if rendered := renderTimeline(got); strings.Contains(rendered, "Lines are missing") ||
+	if rendered := renderTimeline(got); strings.Contains(rendered, "Log lines are missing") ||
 		!strings.Contains(rendered, "0 for at least 74 s") {
 		t.Error(rendered)
 	}
@@ -248,7 +248,7 @@ func TestNew_OneLogWithoutWarningsIsNoCaveat(t *testing.T) {
 		at:     "2026-12-22T07:20:27",
 		text:   "2026-12-22T07:20:27.000001Z  INFO restate_node: Rebalancing the memory budget\n",
 	}
-	if got := buildTimeline(t, append(healthy, slices.Repeat([]rawMessage{chatter}, 100)...), saveUnchanged); renderTimeline(got) != "All partitions answered.\n" {
+	if got := buildTimeline(t, append(healthy, slices.Repeat([]rawMessage{chatter}, 100)...), saveUnchanged); renderTimeline(got) != "All partitions were available.\n" {
 		t.Error(renderTimeline(got))
 	}
 }
@@ -256,7 +256,7 @@ func TestNew_OneLogWithoutWarningsIsNoCaveat(t *testing.T) {
 func TestSelect_LimitsSummaryToSelectedPartitions(t *testing.T) {
 	got := buildTimeline(t, readMessages(t, "orders"), saveUnchanged)
 	got.Select(timeline.Selection{Partitions: []cluster.PartitionID{1}})
-	if !strings.HasSuffix(got.Cause, "Since 07:23:23, the chosen partitions answer.") {
+	if !strings.HasSuffix(got.Cause, "Since 07:23:23, the selected partitions have been available.") {
 		t.Error(renderTimeline(got))
 	}
 }

@@ -66,27 +66,30 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 	}
 	const mayMiss = ": outages may be missing."
 	mixed := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Interleaved })
-	addIf(len(gaps) > 0, "Lines are missing between ", wording.JoinAnd(gaps), mayMiss)
+	addIf(len(gaps) > 0, "Log lines are missing between ", wording.JoinAnd(gaps), mayMiss)
 	addIf(len(early) > 0, wording.Plural(len(early), "A log ends", "Logs end"), " early, at ", wording.JoinAnd(early), mayMiss)
 	addIf(len(late) > 0, wording.Plural(len(late), "A log begins", "Logs begin"), " late, at ", wording.JoinAnd(late), mayMiss)
-	addIf(mixed, "Several servers wrote into one log, and nothing tells their lines apart", mayMiss, " Save a file for each server.")
+	addIf(mixed, "Several servers wrote to one log, and their lines cannot be told apart", mayMiss, " Save a separate file for "+
+		"each server.")
 	addIf(b.unidentifiedLogs > 0 && !mixed,
-		wording.CountWithVerb(b.unidentifiedLogs, "log", "does not say which node wrote it",
-			"do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
+		wording.CountWithVerb(b.unidentifiedLogs, "log", "does not identify its node",
+			"do not identify their nodes"), mayMiss, " A longer excerpt may include the node id.")
 	addIf(b.unidentifiedLogs == 0 && len(missing) > 0,
-		wording.ListWithVerb(missing, "has no log here: what it led is not known.", "have no log here: what they led is not known."))
-	addIf(b.droppedBefore != 0, "There are too many events: those before ",
-		b.droppedBefore.UTC().Format(time.DateTime), " are left out. Cut the logs to see them.")
-	addIf(len(b.sortedNodes) == maxNodes, "The logs name ", wording.Count(maxNodes, "node"), " or more: any others are left out.")
+		wording.ListWithVerb(missing, "has no log in the input: the state of the partitions that it "+
+			"led is unknown.", "have no logs in the input: the state of the "+
+			"partitions that they led is unknown."))
+	addIf(b.droppedBefore != 0, "There are too many events. Events before ",
+		b.droppedBefore.UTC().Format(time.DateTime), " are omitted; pass a shorter excerpt of the logs to see them.")
+	addIf(len(b.sortedNodes) == maxNodes, "The logs mention ", wording.Count(maxNodes, "node"), " or more: further nodes are omitted.")
 	addIf(len(wholeSeconds) > 0, "The ", wording.Plural(len(wholeSeconds), "log of ", "logs of "),
-		wording.ListWithVerb(wholeSeconds, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
+		wording.ListWithVerb(wholeSeconds, "has", "have"), " timestamps in whole seconds: outages under 3 s may be missing.")
 	// without downtimes, a server may have had nothing to warn about
 	calm := len(b.downtimes) == 0 && slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
 	addIf(!calm && len(withoutWarnings) > 0, "The ", wording.Plural(len(withoutWarnings), "log", "logs"), " of ",
 		wording.ListWithVerb(withoutWarnings, "has", "have"),
-		" no warning at all. The levels were lost, or standard error is missing", mayMiss)
+		" no warnings. The log levels were stripped, or standard error was not saved", mayMiss)
 	if i := slices.IndexFunc(b.Partitions, func(p Partition) bool { return len(p.Unknown) > 0 }); i >= 0 {
-		addIf(len(caveats) == 0, "No line says who led partition ", fmt.Sprint(b.Partitions[i].ID), " after ",
+		addIf(len(caveats) == 0, "The logs do not show which node led partition ", fmt.Sprint(b.Partitions[i].ID), " after ",
 			clock(b.Partitions[i].Unknown[0].From), mayMiss)
 	}
 	return caveats
@@ -219,7 +222,7 @@ func mergeEvents(events []Event, kind string, causedOutage bool, window Time) (l
 		default:
 			first := &list[last]
 			first.Count, first.LastTime = first.Count+e.Count, e.LastTime
-			first.Effect = map[bool]string{true: "each time, partitions did not answer"}[causedOutage]
+			first.Effect = map[bool]string{true: "partitions were unavailable each time"}[causedOutage]
 			first.nodeNames = append(first.nodeNames,
 				slices.DeleteFunc(e.nodeNames, func(name string) bool { return slices.Contains(first.nodeNames, name) })...)
 			// the texts differ in the length of the downtime
@@ -253,9 +256,9 @@ func (t *Timeline) Select(s Selection) {
 	t.MetadataQuorumLosses = slices.DeleteFunc(t.MetadataQuorumLosses, isOutside)
 	covered := Interval{From: t.From, To: t.To}
 	if !isOutside(covered) && s.Since != 0 && s.Since < t.From {
-		t.Caveats = append(t.Caveats, "The logs begin at "+t.FormatTime(t.From)+": what happened before is missing.")
+		t.Caveats = append(t.Caveats, "The logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
 	}
-	notCoveredHeadline := "Not known. The logs have nothing from that time: they go from " + t.FormatTime(t.From) +
+	notCoveredHeadline := "Unknown: the logs do not cover that time. They run from " + t.FormatTime(t.From) +
 		" to " + t.FormatTime(t.To) + "."
 	t.From, t.To = max(t.From, s.Since), min(t.To, window.end())
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {

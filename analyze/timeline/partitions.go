@@ -11,7 +11,7 @@ import (
 
 // whyAppendBackoff is the explanation for a partition that is unavailable although its leader runs,
 // because its log has no write quorum.
-const whyAppendBackoff = "its log waited for its next attempt"
+const whyAppendBackoff = "its log was waiting to retry a failed append"
 
 const (
 	// minOutage is the shortest outage that is reported. In a shorter one, most requests are merely
@@ -54,7 +54,8 @@ func (b *builder) analyzePartition(id uint32) Partition {
 		p.Unknown = []Interval{{From: b.From, To: leaderships[0].From}}
 	case len(leaderships) > 0:
 	case failed >= 0 && b.logsCoverStart && len(b.logGaps) == 0 && !b.mayOmitLeaders:
-		p.Outages = []Interval{{From: messages[failed].Time, Explanation: "it does not start" + reasonSuffix(messages[failed].Reason)}}
+		p.Outages = []Interval{{From: messages[failed].Time, Explanation: "the partition processor " +
+			"fails to start" + reasonSuffix(messages[failed].Reason)}}
 		return p
 	default: // no leader is logged, as with releases up to 1.7.2
 		if !b.logsCoverStart {
@@ -89,7 +90,7 @@ func (b *builder) analyzePartition(id uint32) Partition {
 				add(s, (s.To != 0 || s.From >= b.allLogsSince) && !b.mayHideLeader(s, l.nodeHistory) &&
 					(!b.logsCoverStart || next.epoch <= l.epoch+2))
 			case (m.Kind == serverlog.LogReconfigured || m.Kind == serverlog.ReconfigurationFailed) && m.Duration > slowReconfiguration:
-				add(Interval{From: m.LastTime - m.Duration, To: m.LastTime, Explanation: "its log got no new segment"}, true)
+				add(Interval{From: m.LastTime - m.Duration, To: m.LastTime, Explanation: "its log could not get a new segment"}, true)
 			}
 		}
 	}
@@ -309,7 +310,11 @@ func (b *builder) leaderlessIntervals(l leadership, messages []message) (interva
 	// With an inferred leadership, the node may already have been a follower when its processor
 	// stopped.
 	if during := startingBetween(messages, l.From+1, cmp.Or(l.To, b.To-briefDowntime)); l.ID != 0 && l.epoch != 0 && stopped(during) >= 0 {
-		intervals = append(intervals, Interval{From: during[stopped(during)].Time, To: l.To, Explanation: l.displayName + " gave it up"})
+		intervals = append(intervals, Interval{
+			From:        during[stopped(during)].Time,
+			To:          l.To,
+			Explanation: l.displayName + " gave up leadership",
+		})
 	}
 	return intervals
 }

@@ -77,7 +77,7 @@ func TestNew_InfersLeaderFromReplicaOrder(t *testing.T) {
 func TestNew_OutageWhenOnlyServerStops(t *testing.T) {
 	got := timeline.New(readLog(t, "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
 		"20.1 INFO restate_worker: Partition processor stopped partition_id=0"))
-	if got.Headline != "Partition 0 has not answered since 07:00:20." {
+	if got.Headline != "Partition 0 has been unavailable since 07:00:20." {
 		t.Error(got.Headline)
 	}
 }

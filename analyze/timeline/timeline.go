@@ -248,8 +248,8 @@ const (
 
 // causePhrases maps each cause to the phrase that follows the node's name in an event.
 var causePhrases = map[Cause]string{
-	Stopped: "stopped on purpose", Crashed: "crashed", Exited: "ended", Paused: "froze",
-	Isolated: "was cut off from the others", Slow: "was too slow for the others", Unreachable: "could not be reached",
+	Stopped: "shut down on request", Crashed: "crashed", Exited: "exited", Paused: "stalled",
+	Isolated: "was isolated by a network partition", Slow: "was too slow to gossip with its peers", Unreachable: "was unreachable",
 }
 
 // pluralizePhrase adapts a phrase about one node to several nodes.

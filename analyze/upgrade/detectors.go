@@ -207,7 +207,7 @@ func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
 	}
 	for _, d := range s.Registry.Deployments {
 		if d.MinProtocol > 0 && d.MinProtocol <= 3 {
-			a.add(d.ProtocolPos, "deployment %s speaks V%d to V%d", d.ID, d.MinProtocol, d.MaxProtocol)
+			a.add(d.ProtocolPos, "deployment %s supports service protocol V%d to V%d", d.ID, d.MinProtocol, d.MaxProtocol)
 		}
 	}
 	return a
@@ -222,7 +222,7 @@ func detectCustomInvocationLimit(s *snapshots.Snapshot) (a detection) {
 	}
 	for _, setting := range s.Live.EnabledSettings(limit) {
 		if setting.Value != "1000" && setting.Value != "24000" {
-			a.add(setting.Pos(), "%s of %v", setting.Value, setting.Node)
+			a.add(setting.Pos(), "%s on %v", setting.Value, setting.Node)
 		}
 	}
 	return a
@@ -231,7 +231,7 @@ func detectCustomInvocationLimit(s *snapshots.Snapshot) (a detection) {
 func detectCompactSchema(s *snapshots.Snapshot) (a detection) {
 	switch {
 	case s.CompactSchema:
-		a.add(text.Position{}, "schema_registry is in this encoding")
+		a.add(text.Position{}, "schema_registry uses this encoding")
 	case s.Registry == nil && !s.HasNoSchema():
 		a.missing = string(documents.SchemaRegistry)
 	}

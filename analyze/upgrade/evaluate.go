@@ -19,7 +19,8 @@ import (
 
 // ErrUnknownRelease is returned by Evaluate if neither the capture nor the request shows which
 // release the cluster runs.
-var ErrUnknownRelease = errors.New("nothing shows which release the cluster runs. Add nodes_config or a .cluster-marker to the capture, or use --from")
+var ErrUnknownRelease = errors.New("the capture does not show which release the cluster runs. " +
+	"Add nodes_config or a .cluster-marker to the capture, or use --from")
 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
@@ -130,13 +131,13 @@ func (e *evaluator) validateRequest() error {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
 	switch {
 	case to.IsZero() && rollbackTo.IsZero():
-		return errors.New("name a release to upgrade to, or to roll back to")
+		return errors.New("specify a release to upgrade to or to roll back to")
 	case !to.IsZero() && to.Compare(rollbackTo) < 0:
-		return fmt.Errorf("%v is newer than %v: one cannot roll back to it", rollbackTo, to)
+		return fmt.Errorf("cannot roll back to %v: it is newer than %v", rollbackTo, to)
 	case !to.IsZero() && to.Compare(e.newest) < 0:
-		return fmt.Errorf("the cluster runs %v already: ask with --rollback-to whether it can go back to %v", e.newest, to)
+		return fmt.Errorf("the cluster already runs %v: use --rollback-to to check a rollback to %v", e.newest, to)
 	case to.IsZero() && rollbackTo.Compare(e.newest) > 0:
-		return fmt.Errorf("%v is newer than %v, which the cluster runs: ask with --to", rollbackTo, e.newest)
+		return fmt.Errorf("%v is newer than %v, which the cluster runs: use --to to check an upgrade", rollbackTo, e.newest)
 	}
 	return nil
 }
@@ -178,7 +179,7 @@ func (e *evaluator) checkClusterStatus() {
 		item.Missing = "sql/nodes, sql/partition_state"
 		appendReason(&e.report.Undecided, item)
 	case len(e.nodes) == 1: // a rule reports other single points of failure
-		item.Message = fmt.Sprintf("%v is the only node. Nothing works while it restarts.", e.nodes[0].ID)
+		item.Message = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
 		appendReason(&e.report.Warnings, item)
 	case now.Service == health.Degraded && slices.ContainsFunc(e.nodes, func(n *snapshots.Node) bool { return now.IsCritical(n.ID) }):
 		// a cluster designed without redundancy is not degraded; a rule warns about its restarts
@@ -195,10 +196,10 @@ func (e *evaluator) checkClusterStatus() {
 	if len(partitions) > 0 {
 		e.reportGate(&gate{
 			id: "leadership-frozen", isBlocker: true,
-			message: "The leader of a partition is frozen. When it restarts, no other node takes over.",
+			message: "A partition's leadership is frozen. When its leader restarts, no other node takes over.",
 			steps: []remediation.Step{
 				remediation.ActionSet{remediation.UnfreezeLeadership: message.Partitions(partitions...)}.Steps(e.Snapshot)[0],
-				{Do: message.New("Wait until all have a leader."), Command: message.New("restatectl partitions list")},
+				{Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list")},
 			},
 			evidence: "Restate release notes 1.7.0; restatedev/restate #4576",
 		}, upgradeBlockedID, frozen)
@@ -249,7 +250,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		worse := p.Severity > before[f.Fingerprint]
 		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, Steps: f.Steps}
 		if more := len(p.Causes) - 1; more > 0 {
-			item.Message += fmt.Sprintf(" (check lists %d more)", more)
+			item.Message += fmt.Sprintf(" (restate-lint check lists %d more)", more)
 		}
 		switch {
 		// resolved by the restarts, or reported by a gate
@@ -334,7 +335,7 @@ func (e *evaluator) evaluateUpgrade() {
 	}
 	if next != e.request.To {
 		e.report.Steps = append(e.report.Steps, remediation.Step{
-			Do:      message.New("Capture again, and ask again."),
+			Do:      message.New("Capture the cluster again, and check the next upgrade."),
 			Command: message.New("restate-lint upgrade --to {} CAPTURE", e.request.To),
 		})
 	}
@@ -355,7 +356,8 @@ func (e *evaluator) nodesToRestart(target cluster.Release) (ids []cluster.NodeID
 }
 
 func (e *evaluator) addRestartStep(nodes []cluster.NodeID, target cluster.Release) {
-	nodeList, ordering := wording.JoinAnd(nodes), ", one after the other, in this order. Wait until each is back."
+	nodeList, ordering := wording.JoinAnd(nodes), ", one at a time and in this order. Wait until each node is up before you "+
+		"restart the next."
 	switch len(nodes) {
 	case 0:
 		nodeList = "all nodes"
@@ -403,8 +405,9 @@ func (e *evaluator) evaluateRollback() {
 	case lookupRelease(newest).latestPatch.IsZero():
 		e.reportUnknownRelease(noRollbackID, newest)
 	case target.Compare(oldest) < 0:
-		g.message = fmt.Sprintf("%v is too far back. The oldest release that still starts is %v.", target, oldest)
-		g.steps, g.oldestAllowed = []remediation.Step{{Do: message.New("Choose {} as the way back.",
+		g.message = fmt.Sprintf("Restate %v is too old for a rollback. "+
+			"The oldest release that can start on the data is %v.", target, oldest)
+		g.steps, g.oldestAllowed = []remediation.Step{{Do: message.New("Choose {} as the rollback target.",
 			lookupRelease(oldest).latestPatch)}}, oldest
 		e.reportGate(&g, noRollbackID, e.runningReleases())
 	}
@@ -448,13 +451,14 @@ func (e *evaluator) checkPartitionFeatures(check string, target cluster.Release)
 		}
 		g := gate{
 			id: "partition-feature", isBlocker: true, evidence: "enabled_features in sql/partition_state",
-			message: fmt.Sprintf("Partitions have the feature %s. Restate %v does not know it: it came with %v.", name,
+			message: fmt.Sprintf("Partitions use the feature %s, which Restate %v does not support. It was added in %v.", name,
 				target, feature.since),
 			steps: []remediation.Step{{Do: message.New("Use Restate {} or newer.", feature.since)}}, oldestAllowed: feature.since,
 		}
 		if !known {
-			g.message = fmt.Sprintf("Partitions have the feature %s. This version of restate-lint does not know which releases can open them.", name)
-			g.steps = []remediation.Step{{Do: message.New("Look for {} in the release notes of Restate, or ask a newer restate-lint.", name)}}
+			g.message = fmt.Sprintf("Partitions use the feature %s. This version of restate-lint does not know which "+
+				"releases support it.", name)
+			g.steps = []remediation.Step{{Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.", name)}}
 		}
 		e.reportGate(&g, check, detection{}.withProcessors(processors[name]))
 	}
@@ -476,7 +480,7 @@ func (e *evaluator) reportUnknownRelease(check string, release cluster.Release) 
 func (e *evaluator) detectOrDeclared(g *gate) detection {
 	a := g.detect(e.Snapshot)
 	if slices.Contains(e.request.UsedFeatures, g.id) {
-		a.add(text.Position{}, "you said that %s is in use", g.id)
+		a.add(text.Position{}, "--uses declares that %s is in use", g.id)
 	} else if slices.Contains(e.request.UsedFeatures, NoFeature) {
 		a.missing = ""
 	}
@@ -507,7 +511,7 @@ func (e *evaluator) rollbackOutlook(to minorRelease) string {
 	trial.request.RollbackTo, trial.report = target, &Report{Running: e.report.Running}
 	trial.evaluateRollback()
 	if len(trial.report.Blockers) > 0 {
-		return fmt.Sprintf("none to %d.%d. %s", target.Major, target.Minor, trial.report.Blockers[0].Message)
+		return fmt.Sprintf("not possible to %d.%d. %s", target.Major, target.Minor, trial.report.Blockers[0].Message)
 	}
-	return fmt.Sprintf("to %v%s", target, to.rollbackCondition)
+	return fmt.Sprintf("possible to %v%s", target, to.rollbackCondition)
 }

@@ -101,7 +101,7 @@ func summarizeReport(r *Report, now *remediation.Diagnosis) string {
 		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(reasonIDs(r.Undecided)), ", "))
 	}
 	if r.RollbackOutlook != "" {
-		fmt.Fprintf(&text, "  way back: %s\n", r.RollbackOutlook)
+		fmt.Fprintf(&text, "  rollback: %s\n", r.RollbackOutlook)
 	}
 	steps := r.Steps
 	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, remediation.Step.Equal) {

@@ -31,19 +31,20 @@ var knownReleases = []minorRelease{
 		latestPatch:       release1x(7, 14),
 		minUpgradeFrom:    release1x(6, 0),
 		minRollbackTo:     release1x(6, 0),
-		rollbackCondition: ", unless features of 1.7 are in use",
+		rollbackCondition: " unless features of 1.7 are in use",
 	},
 	{
 		latestPatch: release1x(8, 1), minUpgradeFrom: release1x(7, 3), minRollbackTo: release1x(7, 3),
-		rollbackCondition: ", with experimental-enable-vqueues = true on all nodes",
-		preparationSteps:  []remediation.Step{{Do: message.New("Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.")}},
+		rollbackCondition: " if all nodes set experimental-enable-vqueues = true",
+		preparationSteps: []remediation.Step{{Do: message.New("Point health probes at /health on the admin port. " +
+			"Restate 1.8 has no /cluster-health.")}},
 	},
 }
 
 // enableVqueuesStep is required before rolling back to Restate 1.7 after 1.8 has run.
 var enableVqueuesStep = remediation.Step{
-	Do: message.New("Set experimental-enable-vqueues = true in restate.toml of all nodes. Restate 1.8 has migrated partitions to vqueues. " +
-		"If your invocations have scopes, set experimental-enable-scoped-virtual-objects = true as well."),
+	Do: message.New("Set experimental-enable-vqueues = true in restate.toml on all nodes, because Restate 1.8 has migrated partitions to " +
+		"vqueues. If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."),
 	Warning: message.New("Do not start Restate 1.7 without this setting."),
 }
 
@@ -82,9 +83,10 @@ func ParseTarget(text string) (cluster.Release, error) {
 	case err != nil || target.IsZero():
 		return target, fmt.Errorf("%q is not a release such as 1.7 or 1.7.12", text)
 	case target.Compare(newest) > 0:
-		return target, fmt.Errorf("Restate %s is not out, as far as this version of restate-lint knows. The newest release is %v", strings.TrimPrefix(text, "v"), newest) //nolint:staticcheck // a name
+		return target, fmt.Errorf("this version of restate-lint does not know Restate %s. "+
+			"The newest known release is %v", strings.TrimPrefix(text, "v"), newest)
 	case known.IsZero():
-		return target, fmt.Errorf("this version of restate-lint knows releases from %d.%d on", oldest.Major, oldest.Minor)
+		return target, fmt.Errorf("this version of restate-lint supports only Restate %d.%d and newer", oldest.Major, oldest.Minor)
 	case short:
 		return known, nil
 	}
@@ -110,31 +112,35 @@ type gate struct {
 var upgradeGates = []gate{
 	{
 		id: "local-metadata-store", since: release1x(6, 0), isBlocker: true, detect: dataDirContains("local-metadata-store"),
-		message: "A data directory still has the old metadata store. Restate 1.6 does not start with it.",
+		message: "A data directory still contains the old local metadata store. Restate 1.6 does not start with that store.",
 		steps: []remediation.Step{
-			{Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". It takes the metadata over.")},
-			{Do: message.New("Move the directory local-metadata-store out of the data directory.")},
+			{Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
+				"This migrates the metadata.")},
+			{Do: message.New("Move the local-metadata-store directory out of the data directory.")},
 		},
 		evidence: "restatedev/restate #4040, #4041",
 	},
 	{
 		id: "snapshots-to-files", since: release1x(6, 0), isBlocker: true,
 		detect:   settingContains("worker.snapshots.destination", "file://"),
-		message:  "Snapshots can no longer be written to file://. Without them logs are not trimmed.",
+		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
 		steps:    []remediation.Step{{Do: message.New("Set worker.snapshots.destination to an object store in restate.toml.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
 		id: "vqueues-migration", since: release1x(8, 0), detect: detectUnmigratedPartitions,
-		message: "Each partition migrates once, when it gets its first leader on 1.8. Until then it answers no request. This takes long if it stores many invocations.",
+		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
+			"The partition is unavailable during the migration, which takes long if it stores many invocations.",
 		steps: []remediation.Step{
 			{
 				Do:      message.New("Count the invocations to migrate."),
 				Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
 			},
 			{
-				Do: message.New("More than 10 million for a partition? Then upgrade in two steps. First run 1.7.11 or newer with experimental-enable-vqueues = true and " +
-					"experimental-enable-vqueues-migration-skip-completed = true on all nodes. Go on when most of the completed invocations have expired."),
+				Do: message.New("If a partition has more than 10 million invocations, upgrade in two stages. " +
+					"First run 1.7.11 or newer with experimental-enable-vqueues = true and " +
+					"experimental-enable-vqueues-migration-skip-completed = true on all nodes. " +
+					"Continue to 1.8 when most completed invocations have expired."),
 				Command: message.New(`restate sql "SELECT count(*), max(completed_at + completion_retention) FROM sys_invocation_status WHERE vqueue_id IS NULL AND status = 'completed'"`),
 			},
 		},
@@ -142,23 +148,25 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "invocations-limit", since: release1x(8, 0), detect: detectCustomInvocationLimit,
-		message:  "worker.invoker.concurrent-invocations-limit counts for the whole node from 1.8 on, no longer for each partition.",
-		steps:    []remediation.Step{{Do: message.New("Multiply the value by the number of partitions on a node, or remove the setting. The default is 24000.")}},
+		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node instead of each partition.",
+		steps: []remediation.Step{{Do: message.New("Multiply the limit by the number of partitions on a node, or remove the setting. " +
+			"The default is 24000.")}},
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "old-protocols", since: release1x(8, 0), detect: detectOldProtocols,
 		message: "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
 		steps: []remediation.Step{{
-			Do:      message.New("Look for such invocations. Let them end, or cancel them."),
+			Do:      message.New("List the invocations that use service protocol 3 or older. Wait for them to complete, or cancel them."),
 			Command: message.New(`restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`),
 		}},
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "grace-period", since: release1x(8, 2), detect: detectReplicatedPartitions,
-		message:  "If a node dies, its partitions get new copies after 5 minutes, no longer within seconds.",
-		steps:    []remediation.Step{{Do: message.New("Do you need new copies at once? Then set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")}},
+		message: "When a node fails, its partitions get new replicas after 5 minutes instead of within seconds.",
+		steps: []remediation.Step{{Do: message.New("If you need new replicas immediately, set admin.reconfiguration-grace-period = " +
+			"\"0s\" in restate.toml.")}},
 		evidence: "restatedev/restate #5667",
 	},
 	{
@@ -175,7 +183,7 @@ var upgradeGates = []gate{
 	},
 }
 
-const journalV1Consequence = "every unfinished invocation that started with service protocol 3 or older ends for good."
+const journalV1Consequence = "every unfinished invocation that started with service protocol 3 or older is permanently terminated."
 
 var drainOldInvocationsSteps = drainInvocationsSteps(" AND pinned_service_protocol_version < 4")
 
@@ -183,7 +191,7 @@ var drainOldInvocationsSteps = drainInvocationsSteps(" AND pinned_service_protoc
 // or cancel. sqlFilter is appended to the query's WHERE clause.
 func drainInvocationsSteps(sqlFilter string) []remediation.Step {
 	return []remediation.Step{{
-		Do:      message.New("List the invocations that are in the way. Wait until they have ended, or cancel them."),
+		Do:      message.New("List the affected invocations. Wait for them to complete, or cancel them."),
 		Command: message.New(`restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation WHERE status != 'completed'{}"`, sqlFilter),
 	}}
 }
@@ -193,47 +201,48 @@ var rollbackGates = []gate{
 	{
 		id: "kafka-batch-ingestion", since: release1x(6, 0), isBlocker: true, detect: settingEnabled("experimental-kafka-batch-ingestion"),
 		message:  "Kafka records are ingested in batches. Older releases cannot read them.",
-		steps:    []remediation.Step{{Do: message.New("Switch batch ingestion off, and wait until all its records are processed.")}},
+		steps:    []remediation.Step{{Do: message.New("Disable batch ingestion, and wait until all batched records are processed.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
 		id: "latest-json-v2", since: release1x(6, 0), isBlocker: true, detect: detectV2SnapshotPointers,
-		message:  "The newest snapshots cannot be found by older releases.",
+		message:  "The snapshot repository uses the V2 format of latest.json. Older releases cannot find the latest snapshots.",
 		evidence: "Restate release notes 1.7.0",
 	},
 	{
 		id: "cluster-features", since: release1x(7, 0), isBlocker: true, detect: detectClusterFeatures,
-		message:  "The cluster was provisioned by 1.7 or newer. Older releases drop its features: requests with an idempotency key can run twice.",
+		message: "The cluster was provisioned by 1.7 or newer. " +
+			"Older releases drop its features: requests with an idempotency key can run twice.",
 		evidence: "Restate release notes 1.7.0; restatedev/restate #4776, #4785",
 	},
 	{
 		id: "multi-db-layout", since: release1x(7, 0), isBlocker: true, detect: detectMultiDBLayout,
-		message:  "Each partition has a database of its own. Older releases do not look there and start empty.",
+		message:  "Each partition has its own database. Older releases ignore these databases and start empty.",
 		evidence: "restatedev/restate #4789",
 	},
 	{
 		id: "protocol-7", since: release1x(7, 0), isBlocker: true, detect: settingEnabled("experimental-enable-protocol-v7"),
-		message:  "Invocations use service protocol 7. Older releases cannot continue them.",
+		message:  "Invocations use service protocol 7. Older releases cannot resume them.",
 		steps:    drainInvocationsSteps(" AND pinned_service_protocol_version >= 7"),
 		evidence: "Restate release notes 1.7.0; restatedev/restate #4601",
 	},
 	{
 		id: "vqueues", since: release1x(7, 0), isBlocker: true, detect: featureOrSettingEnabled("vqueues", "experimental-enable-vqueues"),
-		message:  "Partitions have migrated to vqueues. Older releases do not know them.",
+		message:  "Partitions have migrated to vqueues, which older releases do not support.",
 		evidence: "Restate release notes 1.7.0; restatedev/restate #4655",
 	},
 	{
 		id: "unique-random-seeds", since: release1x(7, 0), isBlocker: true,
 		detect:   featureOrSettingEnabled("unique_random_seeds", "experimental-enable-unique-random-seeds"),
-		message:  "Invocations have unique random seeds. Older releases do not know them.",
+		message:  "Invocations use unique random seeds, which older releases do not support.",
 		steps:    drainInvocationsSteps(""),
 		evidence: "restatedev/restate #4750",
 	},
 	{
 		id: "partition-policies", since: release1x(7, 3), detect: detectPartitionPolicies,
-		message: "Leaders or replicas of partitions are frozen or pinned. Older releases forget that.",
+		message: "Partition leaders or replicas are frozen or pinned. Older releases discard these policies.",
 		steps: []remediation.Step{{
-			Do:      message.New("Note the policies, and set them again after the next upgrade."),
+			Do:      message.New("Write down the partition policies, and set them again after the next upgrade."),
 			Command: message.New("restatectl partitions list"),
 		}},
 		evidence: "Restate release notes 1.7.0, 1.7.3; restatedev/restate #5137",
@@ -241,51 +250,51 @@ var rollbackGates = []gate{
 	{
 		id: "vqueues-skip-completed", since: release1x(7, 5), isBlocker: true,
 		detect:   featureOrSettingEnabled("vqueues_skip_completed", "experimental-enable-vqueues-migration-skip-completed"),
-		message:  "Only some invocations have migrated to vqueues. Older releases do not expect that.",
+		message:  "Only some invocations have migrated to vqueues. Older releases do not support a partial migration.",
 		evidence: "restatedev/restate #5210, #5211",
 	},
 	{
 		id: "vqueue-cleanup", since: release1x(7, 10), isBlocker: true,
 		detect:   settingEnabled("experimental-enable-vqueue-obsolete-cleanup"),
-		message:  "Old data of vqueues was cleaned up. Older releases cannot open the partitions any more.",
+		message:  "Obsolete vqueue data was cleaned up. Older releases can no longer open the partitions.",
 		evidence: "Restate release notes 1.7.10",
 	},
 	{
 		id: "schema-in-bilrost", since: release1x(8, 0), isBlocker: true, detect: detectCompactSchema,
-		message:  "The service registry is kept in the encoding of 1.8. Older releases cannot read it: no partition would start.",
+		message:  "The schema registry is stored in the encoding of 1.8. Older releases cannot read it, so no partition would start.",
 		evidence: "Restate 1.8.1 with this encoding, then all nodes on 1.7.12: no partition started until all ran 1.8.1 again",
 	},
 	{
 		id: "schema-in-bilrost-soon", since: release1x(8, 0), isBlocker: true, detect: detectPendingCompactSchema,
-		message: "The service registry gets the encoding of 1.8 when it changes next. Older releases cannot read it.",
+		message: "The next change to the schema registry will store it in the encoding of 1.8, which older releases cannot read.",
 		steps: []remediation.Step{
-			{Do: message.New("Take experimental-enable-schema-bilrost-encoding out of restate.toml on all nodes, and restart them.")},
-			{Do: message.New("Capture again, and ask again.")},
+			{Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes.")},
+			{Do: message.New("Capture the cluster again, and rerun restate-lint upgrade.")},
 		},
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "state-mutation-cleanup", since: release1x(8, 0), isBlocker: true,
 		detect:   featureOrSettingEnabled("inconsistent_state_mutation_cleanup", "experimental-enable-inconsistent-state-mutation-cleanup"),
-		message:  "Partitions have run the cleanup of state changes. Older releases cannot open them any more.",
+		message:  "Partitions have cleaned up inconsistent state mutations. Older releases can no longer open them.",
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "preflight-signals", since: release1x(8, 1), isBlocker: true,
 		detect:   featureOrSettingEnabled("preflight_signal_recording", "experimental-enable-preflight-signal-recording"),
-		message:  "Signals are recorded for invocations that have not started. Older releases cannot open the partitions any more.",
+		message:  "Signals are recorded for invocations that have not started. Older releases can no longer open the partitions.",
 		evidence: "Restate release notes 1.8.1",
 	},
 	{
 		id: "journal-v1-retired", since: release1x(8, 2), isBlocker: true,
 		detect:   featureOrSettingEnabled("journal_v1_retired", "experimental-enable-retire-journal-v1"),
-		message:  "Partitions have retired journal v1. Older releases cannot open them any more.",
+		message:  "Partitions have retired journal v1. Older releases can no longer open them.",
 		evidence: "restatedev/restate #3184",
 	},
 	{
 		id: "invocation-creation-seq", since: release1x(9, 0), isBlocker: true,
 		detect:   settingEnabled("experimental-enable-invocation-creation-seq"),
-		message:  "Invocations are numbered in their order. Older releases cannot open the partitions any more.",
+		message:  "Invocations have creation sequence numbers. Older releases can no longer open the partitions.",
 		evidence: "restatedev/restate, option experimental-enable-invocation-creation-seq",
 	},
 }

@@ -292,8 +292,8 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 		{"1.8.1", "unique_random_seeds", "", "1.7", ""},
 		{"1.8.1", "unique_random_seeds", "", "1.6", "unique random seeds"},
 		{"1.8.1", "journal_v1_retired", "", "1.7", "journal_v1_retired"},
-		{"1.8.1", "byte_offsets", "", "1.7.12", "byte_offsets. Restate 1.7.12 does not know it: it came with 1.8.2"},
-		{"1.7.12", "byte_offsets", "1.8.1", "", "byte_offsets. Restate 1.8.1 does not know it"},
+		{"1.8.1", "byte_offsets", "", "1.7.12", "byte_offsets, which Restate 1.7.12 does not support. It was added in 1.8.2"},
+		{"1.7.12", "byte_offsets", "1.8.1", "", "byte_offsets, which Restate 1.8.1 does not support"},
 		{"1.7.12", "tomorrow", "1.8.1", "", "tomorrow. This version of restate-lint does not know"},
 		{"1.8.1", "tomorrow", "", "1.7", "tomorrow"},
 		{"1.8.2", "journal_v1_retired", "", "1.8.1", "retired journal v1"},
@@ -313,11 +313,11 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 // partitions' features. A blocked upgrade has no outlook.
 func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 	for _, c := range []struct{ running, feature, to, want string }{
-		{"1.7.12", "journal_v2", "1.8", "to 1.7.14, with "},
+		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.14 if "},
 		// a feature that 1.7.3 does not support
-		{"1.7.12", "vqueues_skip_completed", "1.8", "to 1.7.14, with "},
-		{"1.8.1", "preflight_signal_recording", "1.8", "none to 1.7. Signals are recorded"},
-		{"1.6.0", "journal_v2", "1.6", "none to 1.5. Partitions have the feature journal_v2. Restate 1.5.3 does not know it"},
+		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.14 if "},
+		{"1.8.1", "preflight_signal_recording", "1.8", "not possible to 1.7. Signals are recorded"},
+		{"1.6.0", "journal_v2", "1.6", "not possible to 1.5. Partitions use the feature journal_v2, which Restate 1.5.3 does not support"},
 		{"1.8.1", "byte_offsets", "1.8", ""},
 		{"1.8.1", "tomorrow", "1.8", ""},
 	} {
@@ -340,7 +340,7 @@ func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 }
 
 func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
-	const probes = "Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.\n\n"
+	const probes = "Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.\n\n"
 	for _, c := range []struct {
 		running, to string
 		want        Verdict
@@ -348,20 +348,20 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 	}{
 		{"1.7.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14"},
 		{"1.7.3", "1.8", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.6.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14\nrestatectl status\nCapture again, and ask again."},
+		{"1.6.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14\nrestatectl status\nCapture the cluster again, and check the next upgrade."},
 		{"1.6.2", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
 		{"1.7.12", "1.7.13", VerdictGo, "Restart N1 with Restate 1.7.13"},
 		{"1.7.12", "1.7.12", VerdictGo, ""},
 		{"1.5.0", "1.6", VerdictGo, "Restart N1 with Restate 1.6.2"},
 		{"1.6.0", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
 		{"1.4.0", "1.6", VerdictNoGo, ""},
-		{"1.8.0", "back 1.7.3", VerdictGo, "Set experimental-enable-vqueues = true in restate.toml of all nodes."},
-		{"1.8.0", "back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the way back."},
+		{"1.8.0", "back 1.7.3", VerdictGo, "Set experimental-enable-vqueues = true in restate.toml on all nodes,"},
+		{"1.8.0", "back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
 		{"1.7.12", "back 1.7.3", VerdictGo, "Restart N1 with Restate 1.7.3"},
 		{"1.7.12", "1.8.1 back 1.7.3", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.7.12", "1.8.1 back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the way back."},
+		{"1.7.12", "1.8.1 back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
 		{"1.7.0", "back 1.6.0", VerdictGo, "Restart N1 with Restate 1.6.0"},
-		{"1.7.0", "back 1.5.3", VerdictNoGo, "Choose 1.6.2 as the way back."},
+		{"1.7.0", "back 1.5.3", VerdictNoGo, "Choose 1.6.2 as the rollback target."},
 		{"1.6.0", "back 1.5.0", VerdictGo, "Restart N1 with Restate 1.5.0"},
 	} {
 		to, back, _ := strings.Cut(c.to, "back ")
@@ -395,13 +395,13 @@ func TestEvaluate_UnknownReleaseIsUndecided(t *testing.T) {
 
 func TestEvaluate_RejectsInvalidRequests(t *testing.T) {
 	for want, request := range map[string]Request{
-		"name a release to upgrade to, or to roll back to": {},
-		"1.8.1 is newer than 1.7.13: one cannot roll back to it": {
+		"specify a release to upgrade to or to roll back to": {},
+		"cannot roll back to 1.8.1: it is newer than 1.7.13": {
 			To:         release1x(7, 13),
 			RollbackTo: release1x(8, 1),
 		},
-		"the cluster runs 1.7.12 already: ask with --rollback-to whether it can go back to 1.7.3": {To: release1x(7, 3)},
-		"1.8.1 is newer than 1.7.12, which the cluster runs: ask with --to":                       {RollbackTo: release1x(8, 1)},
+		"the cluster already runs 1.7.12: use --rollback-to to check a rollback to 1.7.3":  {To: release1x(7, 3)},
+		"1.8.1 is newer than 1.7.12, which the cluster runs: use --to to check an upgrade": {RollbackTo: release1x(8, 1)},
 	} {
 		if report, err := Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
 			t.Errorf("%+v, %v, want %s", report, err, want)
@@ -440,7 +440,7 @@ func TestEvaluate_FromOverridesInferredRelease(t *testing.T) {
 func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\n[worker.invoker]\nconcurrent-invocations-limit = 60\n"
-	for value, want := range map[string]string{"50": "50 of N1", "1000": "", "24000": ""} {
+	for value, want := range map[string]string{"50": "50 on N1", "1000": "", "24000": ""} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"worker.invoker.concurrent-invocations-limit","value":%q}]`, value)
 		observed := ""
 		for _, warning := range mustEvaluate(t, files, "1.8", "").Warnings {
@@ -456,7 +456,8 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 
 func TestParseTarget(t *testing.T) {
 	for text, want := range map[string]string{
-		"1.9": "is not out", "1.8.2": "is not out", "2.0": "is not out", "v1.9.0": "is not out", "1.4": "knows releases from 1.5 on",
+		"1.9": "does not know", "1.8.2": "does not know", "2.0": "does not know", "v1.9.0": "does not know",
+		"1.4": "only Restate 1.5 and newer",
 		"1.x": "is not a release such as", "": "is not a release such as", "1.8.1.1": "is not a release such as",
 	} {
 		if release, err := ParseTarget(text); err == nil || !strings.Contains(err.Error(), want) {
@@ -574,7 +575,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 	for capture, want := range map[string]string{
 		"faults-1.8.1-3-n2-removed":      "While N1 or N3 restarts, a part of the cluster stops: without N1: the metadata store; without N3: the metadata store and partition 2",
-		"single-node-default-1.5.3-idle": "N1 is the only node. Nothing works while it restarts.: ",
+		"single-node-default-1.5.3-idle": "N1 is the only node. The cluster is unavailable while it restarts.: ",
 		"healthy-3node-1.8.1-1-idle":     "",
 	} {
 		to, back := "", "1.7"
@@ -598,7 +599,7 @@ func TestUpgrade_MergesSimilarProblemsIntoOneBlocker(t *testing.T) {
 	files["partition_table.json"] = `{"version":1,"num_partitions":3,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":9}}],
 [1,{"log_id":1,"key_range":{"start":8,"end":20}}],[2,{"log_id":2,"key_range":{"start":19,"end":18446744073709551615}}]]}`
 	report := mustEvaluate(t, files, "1.8", "")
-	if len(report.Blockers) != 1 || !strings.HasSuffix(report.Blockers[0].Message, "(check lists 1 more)") {
+	if len(report.Blockers) != 1 || !strings.HasSuffix(report.Blockers[0].Message, "(restate-lint check lists 1 more)") {
 		t.Errorf("%+v", report.Blockers)
 	}
 }

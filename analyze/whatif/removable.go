@@ -96,7 +96,8 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 	r.scenarios = r.status.Evidence().Scenarios()
 	r.recordMissingEvidence()
 	if all && len(ids) > maxSimulatedRemovals {
-		r.undecided.Add("capacity", fmt.Sprintf("there are more than %d nodes. Name some to see whether enough nodes would remain", maxSimulatedRemovals))
+		r.undecided.Add("capacity", fmt.Sprintf("the cluster has more than %d nodes. Name the nodes to remove, to check whether enough "+
+			"nodes would remain", maxSimulatedRemovals))
 		r.canSimulate = false
 	}
 	answer := &RemovalReport{
@@ -133,16 +134,16 @@ func (r *removalChecker) recordMissingEvidence() {
 	unreadable, _ := s.Nodes.UnreadableIDs()
 	r.canSimulate = len(unreadable) == 0
 	if !r.canSimulate {
-		r.undecided.Add("nodes", "nobody can tell what would remain without a node: "+analyze.UnreadableNodesMessage(unreadable),
+		r.undecided.Add("nodes", "the remaining cluster cannot be simulated: "+analyze.UnreadableNodesMessage(unreadable),
 			documents.NodesConfig)
 	}
 	if s.ClusterMismatch() != nil {
 		r.canSimulate = false
-		r.undecided.Add("clusters", "the capture has documents of two clusters", documents.NodesConfig)
+		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
 	}
 	switch {
 	case s.Logs == nil:
-		r.undecided.Add("nodesets", "the capture does not show which nodesets name a node", documents.BifrostConfig)
+		r.undecided.Add("nodesets", "the capture does not show which nodesets reference a node", documents.BifrostConfig)
 	case !s.IsFullyCaptured(documents.BifrostConfig):
 		r.undecided.Add("nodesets", "some logs could not be read", documents.BifrostConfig)
 	case r.references.UndecodableSegments > 0:
@@ -151,12 +152,12 @@ func (r *removalChecker) recordMissingEvidence() {
 	}
 	if !s.IsFullyCaptured(documents.EpochMetadata) {
 		r.undecided.Add("replica sets",
-			"the capture does not show which replica sets and leadership policies name a node", documents.EpochMetadata)
+			"the capture does not show which replica sets and leadership policies reference a node", documents.EpochMetadata)
 	} else if slices.ContainsFunc(s.Epochs, func(e *snapshots.Epoch) bool { return e.Current == nil }) {
-		r.undecided.Add("replica sets", "the epoch metadata has no replica sets, as up to Restate 1.3")
+		r.undecided.Add("replica sets", "the epoch metadata has no replica sets, as in Restate 1.3 and older")
 	}
 	if !s.IsFullyCaptured(documents.PartitionTable) {
-		r.undecided.Add("capacity", "the capture does not show how many copies partitions need", documents.PartitionTable)
+		r.undecided.Add("capacity", "the capture does not show the partition replication", documents.PartitionTable)
 	}
 }
 
@@ -201,7 +202,10 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 		}
 		steps = append(steps, needs.Steps(r.snapshot)...)
 	case node != nil && node.Unreadable:
-		steps = []remediation.Step{{Do: message.New("See what it is."), Command: message.New("restatectl nodes list")}}
+		steps = []remediation.Step{{
+			Do:      message.New("Look up the node in the running cluster."),
+			Command: message.New("restatectl nodes list"),
+		}}
 	case refs.IsNeeded():
 		steps = remediation.RemovalActions(r.status, r.references, refs, true).Steps(r.snapshot)
 	}

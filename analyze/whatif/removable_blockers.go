@@ -99,36 +99,36 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 		} else if r.canSimulate {
 			without := remediation.DiagnoseEvidence(r.status.Evidence(), node.ID)
 			b.addIf(without.Service == health.Outage, BlockedByOutage,
-				"without it, the cluster would have an outage: "+without.Headline.String())
+				"removing the node would cause an outage: "+without.Headline.String())
 		}
 		b.addPartitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(refs.CurrentReplicaOf), func(id cluster.PartitionID) bool {
 			return !slices.Contains(r.status.SnapshotCoverage.Missing, id)
-		}), "data is at risk: no usable snapshot can replace its copy of")
+		}), "data is at risk: no usable snapshot can replace the node's replica of")
 		b.addIf(node.StorageState == cluster.StorageReadWrite, BlockedByStorageState,
-			"its storage state is read-write: it is still chosen for new segments")
+			"the storage state is read-write, so the node is still selected for new segments")
 		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState == cluster.WorkerActive && !r.status.IsUnresponsive(node.ID),
-			BlockedByWorkerState, "its worker state is active: it is still chosen for replica sets")
-		b.addIf(isMetadataServer(node), BlockedByMetadataMembership, "it is a member of the metadata store")
+			BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
+		b.addIf(isMetadataServer(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
 	}
-	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Filter(noderefs.Open), "it is in the nodeset of", "open segment")
-	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Filter(noderefs.Sealed), "it is in the nodeset of", "sealed segment")
-	b.addLoglets(BlockedBySequencer, refs.SequencerOf.Filter(noderefs.Open), "it is the sequencer of", "open segment")
-	b.addPartitions(BlockedByReplicaSet, refs.CurrentReplicaOf, "it is in the replica set of")
-	b.addPartitions(BlockedByNextReplicaSet, refs.NextReplicaOf, "it is in the pending replica set of")
-	b.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "it is pinned as the leader of")
-	b.addPartitions(BlockedByLeadershipFreeze, refs.FrozenLeaderOf, "a frozen election keeps it the leader of")
+	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Filter(noderefs.Open), "the node is in the nodeset of", "open segment")
+	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Filter(noderefs.Sealed), "the node is in the nodeset of", "sealed segment")
+	b.addLoglets(BlockedBySequencer, refs.SequencerOf.Filter(noderefs.Open), "the node is the sequencer of", "open segment")
+	b.addPartitions(BlockedByReplicaSet, refs.CurrentReplicaOf, "the node is in the replica set of")
+	b.addPartitions(BlockedByNextReplicaSet, refs.NextReplicaOf, "the node is in the pending replica set of")
+	b.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "the node is pinned as the leader of")
+	b.addPartitions(BlockedByLeadershipFreeze, refs.FrozenLeaderOf, "the node is the frozen leader of")
 	if !registered {
 		return b
 	}
 	// Trimmed segments hold no needed data, but restatectl refuses to remove a node in their
 	// nodesets.
 	b.addLoglets(BlockedByTrimmedNodeset, refs.Nodesets.Filter(noderefs.Trimmed),
-		"until the next trim it is in the nodeset of", "trimmed segment")
+		"until the next trim, the node is in the nodeset of", "trimmed segment")
 	if r.hasSingleNodeProvider() {
 		b.addIf(true, BlockedByDefaultProvider,
-			fmt.Sprintf("new segments are of kind %v: a single node holds them", r.snapshot.Logs.DefaultProvider.Kind))
+			fmt.Sprintf("new segments use the %v provider, which stores them on a single node", r.snapshot.Logs.DefaultProvider.Kind))
 	}
-	b.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments, "the metadata does not tell which node holds", "local segment")
+	b.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments, "the metadata does not show which node stores", "local segment")
 	return append(b, r.capacityBlockers(analyze.NodeList{node.ID})...)
 }
 
@@ -153,7 +153,7 @@ func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSu
 		}
 	}
 	roles := slices.DeleteFunc(slices.Sorted(maps.Keys(left)), func(role cluster.Role) bool { return left[role] || !role.Known() })
-	b.addIf(len(roles) > 0, BlockedByLastOfRole, "roles that no other node has: "+wording.Join(roles, ", "))
+	b.addIf(len(roles) > 0, BlockedByLastOfRole, "no other node has these roles: "+wording.Join(roles, ", "))
 	logs, partitions := r.logShortage(leaving), r.partitionShortage(leaving)
 	b.addIf(logs != "", BlockedByLogCapacity, logs)
 	b.addIf(partitions != "", BlockedByPartitionCapacity, partitions)
@@ -218,11 +218,11 @@ func describeShortage(
 	case answer.Possible:
 		return ""
 	case len(answer.Shortfalls) == 0:
-		return fmt.Sprintf("%s %v cannot be fulfilled while %s no location", property, replication,
+		return fmt.Sprintf("%s %v cannot be satisfied while %s no location", property, replication,
 			wording.ListWithVerb(answer.WithoutLocation, "has", "have"))
 	}
-	return fmt.Sprintf("without %s, the remaining %s have only %s for %s %v",
-		wording.Plural(len(leaving), "it", "them"), candidates, wording.JoinAnd(answer.Shortfalls), property, replication)
+	return fmt.Sprintf("without %s, the remaining %s provide only %s for %s %v",
+		wording.Plural(len(leaving), "this node", "these nodes"), candidates, wording.JoinAnd(answer.Shortfalls), property, replication)
 }
 
 // requiredActions returns the actions that clear the blockers of a registered node or, if there are
@@ -364,13 +364,13 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 	}
 	var warnings []string
 	if len(a.CriticalForWrites) > 0 {
-		warnings = append(warnings, "no log can get a new segment if "+wording.JoinOr(a.CriticalForWrites)+" stops")
+		warnings = append(warnings, "losing "+wording.JoinOr(a.CriticalForWrites)+" would prevent new log segments")
 	}
 	if len(a.CriticalForMetadata) > 0 {
-		warnings = append(warnings, "the metadata store has no majority if "+wording.JoinOr(a.CriticalForMetadata)+" stops")
+		warnings = append(warnings, "losing "+wording.JoinOr(a.CriticalForMetadata)+" would break the metadata quorum")
 	}
 	if len(warnings) > 0 {
-		a.Warning = "after this, " + strings.Join(warnings, ", and ") + ": consider adding a node first"
+		a.Warning = "After the removal, " + strings.Join(warnings, ", and ") + ". Consider adding a node first."
 	}
 	return a
 }
@@ -383,6 +383,7 @@ func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList) *JointRemova
 		return nil
 	}
 	b := r.capacityBlockers(leaving)
-	b.addIf(r.canSimulate && !r.keepsMetadataQuorum(leaving), BlockedByOutage, "without them, too few of the other metadata servers vote")
+	b.addIf(r.canSimulate && !r.keepsMetadataQuorum(leaving), BlockedByOutage, "without these nodes, the remaining metadata servers "+
+		"have no quorum")
 	return &JointRemoval{Nodes: leaving, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(leaving)}
 }

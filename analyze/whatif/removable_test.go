@@ -378,7 +378,7 @@ func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
 		t.Errorf("a tombstone in a replica set: %+v", removal)
 	}
 	if _, err := whatif.NewRemovalReport("", m.snapshot(t), []string{"N9"}); err == nil ||
-		err.Error() != "N9: neither the nodes configuration nor a nodeset names it; there are N1, N2, N3 and N4" {
+		err.Error() != "N9: not in the nodes configuration or in any nodeset; known nodes: N1, N2, N3 and N4" {
 		t.Errorf("a stranger: %v", err)
 	}
 	m.logs[0][0].nodeset = []uint32{1, 9}
@@ -415,7 +415,7 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 	}
 	want := &whatif.RemainingRisk{
 		CriticalForWrites: []cluster.NodeID{1, 3}, CriticalForMetadata: []cluster.NodeID{1, 3},
-		Warning: "after this, no log can get a new segment if N1 or N3 stops, and the metadata store has no majority if N1 or N3 stops: consider adding a node first",
+		Warning: "After the removal, losing N1 or N3 would prevent new log segments, and losing N1 or N3 would break the metadata quorum. Consider adding a node first.",
 	}
 	if got := answer.Nodes[0].RemainingRisk; !reflect.DeepEqual(got, want) || answer.JointRemoval != nil {
 		t.Errorf("got %+v", got)
@@ -533,9 +533,9 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 		{strings.Replace(config, `"name":"n4"`, `"name":"N3"`, 1), "N3", "N3"},
 		{strings.Replace(config, `"name":"n4"`, `"name":"1"`, 1), "1", "N1"},
 		{strings.Replace(config, `"name":"n4"`, `"name":"n3"`, 1), "n3",
-			`error: "n3" is the name of N3 and N4: give one of these; there are N1, N2, N3 and N4`},
+			`error: "n3" is the name of N3 and N4: use a node id instead; known nodes: N1, N2, N3 and N4`},
 		{config, "zone:eu.a", "N1 N2"},
-		{config, "n5", `error: "n5" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; there are N1, N2, N3 and N4`},
+		{config, "n5", `error: "n5" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; known nodes: N1, N2, N3 and N4`},
 	} {
 		answer, err := whatif.NewRemovalReport("", read(example.config), []string{example.word})
 		var names []string
@@ -617,7 +617,7 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 	m := drainedCluster()
 	m.nodes[3].unreadable = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if want := []string{"# See what it is.", "restatectl nodes list"}; removal.Verdict != whatif.RemovalUndecided ||
+	if want := []string{"# Look up the node in the running cluster.", "restatectl nodes list"}; removal.Verdict != whatif.RemovalUndecided ||
 		removal.Restatectl.Accepts != nil || !slices.Equal(stepLines(removal), want) {
 		t.Errorf("an entry: %+v", removal)
 	}
@@ -647,7 +647,7 @@ func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
 	m := drainedCluster()
 	m.logReplication = "{zone: 2}"
 	if got := removalOf(t, m.snapshot(t), 4).RemainingRisk; !slices.Equal(got.CriticalForWrites, []cluster.NodeID{3}) ||
-		got.Warning != "after this, no log can get a new segment if N3 stops: consider adding a node first" {
+		got.Warning != "After the removal, losing N3 would prevent new log segments. Consider adding a node first." {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -693,7 +693,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		if isUndecided := slices.ContainsFunc(answer.Undecided, func(u analyze.UndecidedPart) bool {
-			return strings.HasPrefix(u.Reason, "there are more than 1000 nodes")
+			return strings.HasPrefix(u.Reason, "the cluster has more than 1000 nodes")
 		}); isUndecided == known || len(answer.Nodes) != nodes {
 			t.Errorf("%d nodes: undecided %+v", nodes, answer.Undecided)
 		}

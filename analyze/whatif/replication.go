@@ -89,11 +89,11 @@ func NewReplicationReport(
 	undecided := analyze.UndecidedParts{}
 	partitions := selectReplicaSet(s, replication, down)
 	if s.Logs == nil {
-		undecided.Add("logs", "the capture does not show the configured nodeset size. It is assumed to be automatic",
+		undecided.Add("logs", "the capture does not show the configured nodeset size, so the automatic size is assumed",
 			documents.BifrostConfig)
 	}
 	if partitions == nil {
-		undecided.Add("partitions", "no node has the role worker")
+		undecided.Add("partitions", "no node has the worker role")
 	}
 	return &ReplicationReport{
 		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down), Replication: replication.String(),

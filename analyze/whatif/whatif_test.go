@@ -43,11 +43,11 @@ func TestWhatIf_ResolvesSelectors(t *testing.T) {
 		{"region:eu", "N1 N2 N3"},
 		{"zone:eu.b N1", "N1 N3"},
 		{"N7", "N7"}, // not registered, but referenced by a nodeset
-		{"N8 N9", `error: N8 and N9: neither the nodes configuration nor a nodeset names it; there are N1, N2 and N3`},
-		{"zone:a", "error: zone:a: no node is in that zone; there are eu.a and eu.b"},
-		{"region:us", "error: region:us: no node is in that region; there are eu"},
+		{"N8 N9", `error: N8 and N9: not in the nodes configuration or in any nodeset; known nodes: N1, N2 and N3`},
+		{"zone:a", "error: zone:a: no node is in that zone; known zones: eu.a and eu.b"},
+		{"region:us", "error: region:us: no node is in that region; known regions: eu"},
 		{"n3 n1", "N1 N3"},
-		{"n9 Nx", `error: "n9" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; "Nx" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; there are N1, N2 and N3`},
+		{"n9 Nx", `error: "n9" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; "Nx" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; known nodes: N1, N2 and N3`},
 	} {
 		w, err := whatif.NewWhatIf("", smallCluster().snapshot(t), rules.All(), strings.Fields(example.words))
 		got := ""

@@ -38,9 +38,9 @@ func recoverCommand() commandSpec {
 func runRecover(c *invocation) error {
 	dir := c.String("output")
 	if c.IsSet("verify") && (c.IsSet("lost") || c.IsSet("new-store") || c.IsSet("output")) {
-		return usageErrorf("--verify goes without --lost, --new-store and --output: the plan has them")
+		return usageErrorf("--verify cannot be combined with --lost, --new-store or --output: the saved plan already contains them")
 	} else if format.Sanitize(dir) != dir {
-		return usageErrorf("--output: commands will name this directory: leave out what a terminal cannot show")
+		return usageErrorf("--output: the directory name appears in commands, so it must not contain unprintable characters")
 	}
 	lost, err := parseNodeSelectors("--lost", c.StringSlice("lost"))
 	if err != nil {
@@ -104,9 +104,9 @@ func writePlan(capture load.Capture, dir string, plan *recovery.Plan) error {
 	}
 	plan.Files[recovery.PlanFile], plan.Files["plan.txt"] = saved.Bytes(), []byte(format.TextOptions{}.Render(format.RecoveryPlan(plan)))
 	if pathExists(filepath.Join(filepath.Dir(dir), "CURRENT")) {
-		return usageErrorf("--output: %s is in a database", displayName(dir))
+		return usageErrorf("--output: %s is inside a database directory", displayName(dir))
 	} else if err := os.Mkdir(dir, 0o700); errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%s: exists already. Remove it, or name another directory", displayName(dir))
+		return fmt.Errorf("%s: already exists. Remove it, or choose another directory", displayName(dir))
 	} else if err != nil {
 		return fileError(dir, err)
 	}

@@ -45,7 +45,7 @@ func runRemovable(c *invocation) error {
 	_, err = cluster.ParseNodeID(arguments[last])
 	onlyNodes := err == nil || last == 0 && !strings.ContainsAny(arguments[0], `-/\.`)
 	if onlyNodes && !slices.ContainsFunc(arguments, pathExists) {
-		return usageErrorf("the capture is missing. To make one now: %s capture | sh | %[1]s removable %s -", Name,
+		return usageErrorf("missing CAPTURE argument. To capture the cluster now: %s capture | sh | %[1]s removable %s -", Name,
 			strings.Join(arguments, " "))
 	}
 	nodes, paths := splitNodesAndPaths(arguments)

@@ -30,7 +30,7 @@ func timelineCommand() commandSpec {
 func runTimeline(c *invocation) error {
 	paths := c.Args().Slice()
 	if len(paths) == 0 {
-		return usageErrorf("timeline needs a PATH: logs, or directories and archives with logs")
+		return usageErrorf("timeline needs a PATH: server logs, or directories or archives that contain them")
 	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
@@ -45,7 +45,7 @@ func runTimeline(c *invocation) error {
 	timelines := timeline.NewPerCluster(logs, captures...)
 	if len(timelines) == 0 {
 		if c.exitCode == exitOK {
-			return errors.New("found no log of a Restate server, and no metadata that shows changes")
+			return errors.New("found no Restate server logs and no metadata history")
 		}
 		return nil
 	}
@@ -97,7 +97,7 @@ func parseTimelineSelection(c *cli.Context, timelines []*timeline.Timeline) (s t
 	for _, given := range c.StringSlice("partition") {
 		id, err := strconv.ParseUint(given, 10, 32)
 		if err != nil {
-			errs = multierror.Append(errs, usageErrorf("--partition: %q is not the number of a partition", given))
+			errs = multierror.Append(errs, usageErrorf("--partition: %q is not a partition id", given))
 		}
 		s.Partitions = append(s.Partitions, cluster.PartitionID(id))
 	}

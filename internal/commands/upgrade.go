@@ -39,7 +39,7 @@ func runUpgrade(c *invocation, request upgrade.Request) error {
 	var errs *multierror.Error
 	for _, feature := range request.UsedFeatures {
 		if !slices.Contains(known, feature) {
-			errs = multierror.Append(errs, usageErrorf("--uses: %q is not a feature%s", feature, spelling.DidYouMean(feature, known)))
+			errs = multierror.Append(errs, usageErrorf("--uses: unknown feature %q%s", feature, spelling.DidYouMean(feature, known)))
 		}
 	}
 	if err := errs.ErrorOrNil(); err != nil {

@@ -34,7 +34,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	case err != nil:
 		return err
 	case c.Bool("survey") && c.IsSet("replication"):
-		return usageErrorf("--survey and --replication are two questions: ask one at a time")
+		return usageErrorf("--survey and --replication cannot be combined")
 	case c.NArg() >= 2 && !isPathArgument(c.Args().First()) && !strings.ContainsAny(c.Args().First(), `/\`):
 		return usageErrorf("whatif takes 1 capture; did you mean --without %s?", displayName(c.Args().First()))
 	}

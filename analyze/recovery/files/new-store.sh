@@ -1,7 +1,7 @@
 
-# The store is a new one.
-if [ -z "$new" ] && [ -e filled ]; then # the server ended by itself afterwards
-  echo "To begin again with another store, remove the file $PWD/filled."
+# Creates and fills a new metadata store.
+if [ -z "$new" ] && [ -e filled ]; then # the server exited after the store was filled
+  echo "To start over with another store, remove the file $PWD/filled."
   new=$fingerprint
 fi
 if [ -z "$new" ]; then
@@ -11,27 +11,28 @@ if [ -z "$new" ]; then
     [ -z "$new" ] || break
     sleep 2
   done
-  [ -n "$new" ] || { echo "There is no metadata store. Does the server run?" >&2; exit 1; }
+  [ -n "$new" ] || { echo "No metadata store was found. Check that the server is running." >&2; exit 1; }
 fi
 if [ "$fingerprint" = "$new" ]; then
   [ -e store ] || {
-    echo "NOTHING WAS PUT: restatectl finds the old metadata. Does a server still run with its old restate.toml?" >&2
-    echo "If this script printed \"done\" in another folder, go on with the next step." >&2
+    echo "NOTHING WAS WRITTEN: restatectl is connected to the old metadata store. Check whether a server is still running with its old restate.toml." >&2
+    echo "If this script already printed \"done\" in another directory, continue with the next step." >&2
     exit 1
   }
-  echo "The store was filled before: go on with the next step."
+  echo "The metadata store is already filled. Continue with the next step."
   echo done
   exit 0
 fi
-# It fills nothing but an empty store. After a failure it goes on with the same one.
+# Only an empty store is filled. After a failure, the script resumes with the same store.
 if [ "$(cat store 2> /dev/null)" != "$new" ]; then
   restatectl metadata get --key partition_table | grep -q '"num_partitions": 0,' ||
-    { echo "NOTHING WAS PUT: restatectl finds another cluster, with partitions. See RESTATECTL_ADDRESS." >&2; exit 1; }
+    { echo "NOTHING WAS WRITTEN: restatectl is connected to another cluster, which has partitions. Check RESTATECTL_ADDRESS." >&2; exit 1; }
   echo "$new" > store
 fi
 
-# The old nodes and their fingerprint come with the last write: a server ends when it finds that it had a higher generation before.
-# Without them, the server stays that made the store.
+# The old nodes configuration, with its fingerprint, is written last: a server exits when it finds
+# that it had a higher generation before.
+# If the old nodes configuration is lost, the server that created the store stays registered.
 while read -r key old; do
   if [ "$key" = nodes_config ]; then
     restatectl metadata get --key nodes_config > nodes_config.new

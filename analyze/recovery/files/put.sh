@@ -1,22 +1,22 @@
 #!/bin/sh
-# Puts the documents beside this script into the metadata store. It needs restatectl.
+# Writes the documents next to this script to the metadata store. Requires restatectl.
 set -eu
 cd "$(dirname "$0")"
 version=0
-trap '[ $? = 0 ] || echo "FAILED. See what is above, and run this script again in some seconds." >&2' EXIT
+trap '[ $? = 0 ] || echo "FAILED. Check the messages above, then run this script again in a few seconds." >&2' EXIT
 
 # found prints the fingerprint of the cluster.
 found() {
   restatectl metadata get --key nodes_config 2> /dev/null | sed -n 's/.*"cluster_fingerprint": *\([0-9]*\).*/\1/p' | head -n 1
 }
 
-# once FILE KEY puts a document, and sets the version that it got.
+# once FILE KEY writes a document once, and sets $version to its new version.
 once() {
   version=$(restatectl --yes metadata put --key "$2" "$1" < /dev/null | sed -n 's/.*"version": *\([0-9]*\).*/\1/p' | head -n 1)
   [ -n "$version" ]
 }
 
-# put KEY VERSION puts a document until it has a newer version than the old one.
+# put KEY VERSION writes a document repeatedly until its version exceeds VERSION.
 put() {
   version=0
   while [ "$version" -le "$2" ]; do once "$1.json" "$1"; done

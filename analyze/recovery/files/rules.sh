@@ -1,5 +1,6 @@
 #!/bin/sh
-# Makes the rules beside this script again. It needs curl. If the admin port is not localhost:9070, set RESTATE_ADMIN_URL first.
+# Restores the rules next to this script through the admin API. Requires curl.
+# If the admin port is not localhost:9070, set RESTATE_ADMIN_URL first.
 set -eu
 cd "$(dirname "$0")"
 

@@ -492,7 +492,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 		if !r.prepare(a, step, plan) {
 			continue
 		}
-		shows := regexp.MustCompile(`^It prints "(.*?)"`).FindStringSubmatch(step.Verification)
+		shows := regexp.MustCompile(`^The command prints "(.*?)"`).FindStringSubmatch(step.Verification)
 		if step.Command != "" {
 			r.Eventually("do this: "+step.Do, func() error {
 				answer, err := r.runChecked("unset CI; " + step.Command)
@@ -507,7 +507,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 		}
 		if a.Kind == recovery.FillStore {
 			// N1 may be the last to join
-			r.repeat(fmt.Sprintf("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command))
+			r.repeat(fmt.Sprintf("RESTATECTL_ADDRESS=%s %s | grep 'already filled'", r.node(1).address(), step.Command))
 			// as put.sh does after a failure
 			r.repeat(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan))
 		} else if a.Kind == recovery.AddMetadataMembers || a.Kind == recovery.RestoreReplication {
@@ -579,14 +579,14 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 	case recovery.RestoreBackups:
 		for _, id := range a.Nodes {
 			r.shell("mkdir %s; cp -r %s/n%d %[1]s", r.Dir(int(id)), r.copies, int(id))
-			if strings.Contains(step.Do, "Leave out replicated-metadata-server") {
+			if strings.Contains(step.Do, "Do not restore the replicated-metadata-server") {
 				r.shell("rm -r %s/replicated-metadata-server", data(id))
 			}
 		}
 	case recovery.DiscardCorruptPartitionStores:
 		r.shell("mv %s/db* %s", data(a.Nodes[0]), r.aside)
 	case recovery.ChangeSettings:
-		if strings.Contains(step.Do, "a new place") {
+		if _, err := os.Stat(filepath.Join(r.plan, "restate.toml")); err == nil { // the plan creates a new store
 			r.applyPlanSettings()
 			break
 		}
@@ -614,7 +614,7 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 		if strings.Contains(step.Do, ".cluster-marker") {
 			r.shell("mv %s/.cluster-marker %s", r.aside, data(first[0]))
 		}
-		if strings.Contains(step.Do, "start it as always") {
+		if len(a.Nodes) == 0 && len(plan.Lost) == 0 { // only snapshots survive, so the nodes have no ids
 			r.Restart(1)
 		}
 		fallthrough

@@ -680,9 +680,9 @@ func (op *operator) verify(verification string, nodes []int) error {
 		seen = strings.Count(answer, " Leader ") == partitions
 	case "it as Alive and read-write":
 		seen = regexp.MustCompile(fmt.Sprintf(`\bN%d .* read-write .* Alive `, nodes[0])).MatchString(answer)
-	case "all of them as Alive and read-write":
+	case "all nodes as Alive and read-write":
 		seen = len(regexp.MustCompile(` read-write .* Alive `).FindAllString(answer, -1)) == len(op.nodes)
-	case "all of them as Member":
+	case "all nodes as Member":
 		seen = strings.Count(answer, " Member ") == len(op.nodes)
 	case "{node: 2} for each log", "{node: 2} for each log, after a while":
 		seen = strings.Count(answer, "{node: 2}") > partitions // and the default

@@ -50,14 +50,14 @@ func TestUpgradeAndBack(t *testing.T) {
 		assertAvailable(t, c, when)
 	}
 
-	assertGate(t, c, "on 1.7.12", "--to", "1.8.1", "go", "Restart N1, N2 and N3 with Restate 1.8.1", "Each partition migrates once")
+	assertGate(t, c, "on 1.7.12", "--to", "1.8.1", "go", "Restart N1, N2 and N3 with Restate 1.8.1", "Each partition migrates to vqueues once")
 	move(1, "1.8.1", "with N1 on 1.8.1")
-	assertGate(t, c, "with N1 on 1.8.1", "--to", "1.8", "go", "Restart N2 and N3 with Restate 1.8.1", "The other way out: go")
+	assertGate(t, c, "with N1 on 1.8.1", "--to", "1.8", "go", "Restart N2 and N3 with Restate 1.8.1", "Alternative: go")
 	assertGate(t, c, "with N1 on 1.8.1", "--rollback-to", "1.7.12", "go", "Restart N2, N3 and N1 with Restate 1.7.12",
 		"experimental-enable-vqueues = true")
 	move(2, "1.8.1", "with N1 and N2 on 1.8.1")
 	move(3, "1.8.1", "on 1.8.1")
-	assertGate(t, c, "on 1.8.1", "--to", "1.8", "go", "All nodes run 1.8.1 already")
+	assertGate(t, c, "on 1.8.1", "--to", "1.8", "go", "All nodes already run 1.8.1")
 	if report := runLint(c.Capture("sh"), "check", "--fail-on", "warning", "-"); !strings.Contains(report, "\nWORKING") {
 		t.Errorf("after the upgrade the cluster is judged as\n%s", report)
 	}
@@ -74,10 +74,10 @@ func TestUpgradeAndBack(t *testing.T) {
 		}
 		move(id+1, "1.7.12", when)
 		if id == 0 {
-			assertGate(t, c, when, "--rollback-to", "1.7.12", "go", "Restart N2 and N3 with Restate 1.7.12", "The other way out: go")
+			assertGate(t, c, when, "--rollback-to", "1.7.12", "go", "Restart N2 and N3 with Restate 1.7.12", "Alternative: go")
 		}
 	}
-	assertGate(t, c, "back on 1.7.12", "--rollback-to", "1.7.12", "go", "All nodes run 1.7.12 already")
+	assertGate(t, c, "back on 1.7.12", "--rollback-to", "1.7.12", "go", "All nodes already run 1.7.12")
 	assertGate(t, c, "back on 1.7.12", "--to", "1.8", "go", "Restart N1, N2 and N3 with Restate 1.8.1")
 }
 
@@ -86,9 +86,9 @@ func TestUpgradeAndBack(t *testing.T) {
 func TestRollbackWithUnreadableSchema(t *testing.T) {
 	c := Start(t, "1.8.1", 3, "experimental-enable-schema-bilrost-encoding = true\nexperimental-enable-vqueues = true")
 	assertGate(t, c, "before the first deployment", "--rollback-to", "1.7.12", "no-go",
-		"Take experimental-enable-schema-bilrost-encoding out")
+		"Remove experimental-enable-schema-bilrost-encoding from")
 	c.Serve()
-	assertGate(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "no-go", "kept in the encoding of 1.8", "Stay on 1.8 or newer")
+	assertGate(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "no-go", "stored in the encoding of 1.8", "Stay on 1.8 or newer")
 
 	all := func(release string) {
 		for id := range c.nodes {
