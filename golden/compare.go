@@ -11,7 +11,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/wording"
@@ -72,18 +71,22 @@ func (d *Difference) Summary() string {
 		}
 		return text
 	}
-	text := "the cluster is as accepted"
+	text := "the cluster is unchanged"
 	if d.IdentityWarning != "" {
-		text = "another cluster"
+		text = "a different cluster"
 	} else if len(d.Events) > 0 {
 		text = "the cluster changed"
 	} else if len(d.NoLongerCaptured) > 0 {
-		text = "less was captured"
+		text = "the capture is less complete"
 	}
+	var counts []string
 	for _, kind := range statediff.ChangeKinds {
 		if n := len(d.FindingsOfKind(kind)); n > 0 {
-			text += fmt.Sprintf(", %d %s", n, kind)
+			counts = append(counts, fmt.Sprintf("%d %s", n, kind.Label()))
 		}
+	}
+	if len(counts) > 0 {
+		text += "; findings: " + strings.Join(counts, ", ")
 	}
 	return text
 }
@@ -121,21 +124,14 @@ func (d *Difference) ApplyFilter(filter ChangeFilter) {
 // clusterGotWorse reports whether availability or data safety deteriorated. A different cluster, or
 // a less complete capture, also counts as worse, because deterioration cannot be ruled out.
 func (d *Difference) clusterGotWorse() bool {
-	badness := map[string]int{
-		string(health.Degraded): 1, string(health.Outage): 2,
-		string(health.AtRisk): 1, string(health.Lost): 2,
-	}
-	return d.IdentityWarning != "" || len(d.NoLongerCaptured) > 0 || slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
-		return e.Kind == "health" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
-	})
+	return d.IdentityWarning != "" || len(d.NoLongerCaptured) > 0 || d.HealthGotWorse()
 }
 
 // IsNewError reports whether c is an unsuppressed error finding that is new or was less severe in
 // the golden. The commands require such a change to be accepted explicitly. It returns false if
 // there is no golden.
 func (d *Difference) IsNewError(c statediff.FindingChange) bool {
-	return d.Accepted != nil && (c.Kind == statediff.FindingNew || c.Kind == statediff.FindingEscalated) && c.Severity == lint.Error &&
-		c.Finding.Suppressed == nil
+	return d.Accepted != nil && c.IsRegression() && c.Severity == lint.Error
 }
 
 // Accept returns a new golden: the accepted one with the changes applied for which isAccepted
@@ -145,7 +141,7 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	if d.Accepted == nil {
 		return d.Current
 	}
-	next := &Golden{d.Current.Capture, &statediff.State{Facts: d.Accepted.Facts}}
+	next := &Golden{Capture: d.Current.Capture, Source: d.Current.Source, State: &statediff.State{Facts: d.Accepted.Facts}}
 	if clusterChanged := len(d.Events)+len(d.NoLongerCaptured) > 0; clusterChanged && isAccepted(ClusterKey) ||
 		!clusterChanged && d.filter == "" {
 		next.Facts = d.Current.Facts
@@ -164,7 +160,7 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	for _, c := range d.Findings {
 		switch {
 		case !isAccepted(c.Fingerprint):
-		case c.Kind == statediff.FindingResolved || c.Kind == statediff.FindingUndecided:
+		case c.Kind.IsDisappearance():
 			delete(findings, c.Fingerprint)
 		default:
 			findings[c.Fingerprint] = *c.Finding
@@ -197,6 +193,8 @@ type Verdict struct {
 	*Difference
 	// Err is the error from reading the golden, or nil.
 	Err error `json:"-"`
+
+	source string // Source of the golden that the report was compared with
 }
 
 // UnreadableVerdict returns the verdict for a capture whose report could not be produced. problem
@@ -214,16 +212,17 @@ func (s Store) CompareWithBaseline(current *Golden, filter ChangeFilter) *Verdic
 	switch {
 	case err == nil:
 		v.Golden, v.Difference = RelativePath(accepted.Capture), Compare(accepted, current)
+		v.source = accepted.Source
 		v.ApplyFilter(filter)
 		if v.HasChanges() {
 			v.State = Different
 		}
 		return v
 	case errors.Is(err, fs.ErrNotExist):
-		v.State, v.Problem = Missing, "no golden"
+		v.State, v.Problem = Missing, "no golden file"
 	default:
 		// unwrap to omit the store's path
-		v.State, v.Problem = Unreadable, "the golden cannot be read: "+errors.Unwrap(err).Error()
+		v.State, v.Problem = Unreadable, "the golden file cannot be read: "+errors.Unwrap(err).Error()
 	}
 	if (v.State == Missing || errors.Is(err, ErrConflict)) && filter != OnlyGone {
 		v.Difference = Compare(nil, current)
@@ -243,14 +242,14 @@ func CountVerdicts(verdicts []*Verdict) VerdictCounts {
 	return s
 }
 
-// String formats the counts in one line, such as "3 captures: 1 as accepted, 2 different".
+// String formats the counts in one line, such as "3 captures: 1 matching, 2 different".
 func (s VerdictCounts) String() string {
 	var parts []string
 	total := 0
 	for _, part := range []struct {
 		state VerdictState
 		what  string
-	}{{Matching, "as accepted"}, {Different, "different"}, {Missing, "without a golden"}, {Unreadable, "not compared"}} {
+	}{{Matching, "matching"}, {Different, "different"}, {Missing, "without a golden file"}, {Unreadable, "not compared"}} {
 		if n := s[part.state]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, part.what))
 			total += n
@@ -258,6 +257,8 @@ func (s VerdictCounts) String() string {
 	}
 	if total == 0 {
 		return "nothing to compare"
+	} else if total == s[Matching] {
+		return wording.CountWithVerb(total, "capture", "matches its golden file", "match their golden files")
 	}
 	return wording.Count(total, "capture") + ": " + strings.Join(parts, ", ")
 }
@@ -272,4 +273,14 @@ func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []an
 		Remarks       []analyze.ConfigNotice `json:"config_notices,omitempty"`
 		Summary       VerdictCounts          `json:"summary"`
 	}{analyze.SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, CountVerdicts(verdicts)})
+}
+
+// CompareRedacted applies the store's redactions r to current and calls CompareWithBaseline.
+func (s Store) CompareRedacted(current *Golden, r Redactions, filter ChangeFilter) *Verdict {
+	verdict := s.CompareWithBaseline(r.Apply(current), filter)
+	if verdict.Difference != nil && verdict.Accepted != nil {
+		// marks the redactions whose placeholders the golden contains as used
+		r.Apply(verdict.Accepted)
+	}
+	return verdict
 }

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -28,7 +29,8 @@ func exampleGolden() *golden.Golden {
 		},
 		Findings: []lint.Finding{
 			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/10", Title: "log 10: bad"},
-			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/2", Title: "log 2: bad"},
+			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/2", Title: "log 2: bad",
+				Subject: lint.Subject{Log: new(cluster.LogID(2))}},
 		},
 	}}
 }
@@ -41,23 +43,39 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		summary   string
 		new, gone bool // whether the filters OnlyNew and OnlyGone keep the change
 	}{
-		{"nothing", func(*golden.Golden) {}, "the cluster is as accepted", false, false},
-		{"reworded title", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "the cluster is as accepted", false, false},
+		{"nothing", func(*golden.Golden) {}, "the cluster is unchanged", false, false},
+		{"reworded title", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "the cluster is unchanged", false, false},
 		{"a finding new", func(g *golden.Golden) {
 			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
-		}, "the cluster is as accepted, 1 new", true, false},
-		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] }, "the cluster is as accepted, 1 resolved", false, true},
+		}, "the cluster is unchanged; findings: 1 new", true, false},
+		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] },
+			"the cluster is unchanged; findings: 1 resolved", false, true},
+		{"a finding replaced by an error", func(g *golden.Golden) {
+			g.Findings[1] = lint.Finding{Rule: "worse", Fingerprint: "worse@cluster", Severity: lint.Error}
+		}, "the cluster is unchanged; findings: 1 new, 1 superseded", true, false},
+		{"a finding replaced by another about the same entity", func(g *golden.Golden) {
+			g.Findings[1] = lint.Finding{Rule: "other", Fingerprint: "other@log/2", Severity: lint.Warning}
+			g.Findings[1].Subject.Log = new(cluster.LogID(2))
+		}, "the cluster is unchanged; findings: 1 new, 1 superseded", true, false},
+		{"a finding gone, and an unrelated warning new", func(g *golden.Golden) {
+			g.Findings[1] = lint.Finding{Rule: "other", Fingerprint: "other@node/N2", Severity: lint.Warning}
+			g.Findings[1].Subject.Node = new(cluster.NodeID(2))
+		}, "the cluster is unchanged; findings: 1 new, 1 resolved", true, true},
+		{"a finding gone during an outage", func(g *golden.Golden) {
+			g.Findings = g.Findings[:1]
+			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
+		}, "the cluster changed; findings: 1 superseded", true, false},
 		{"a finding more severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error },
-			"the cluster is as accepted, 1 escalated", true, false},
+			"the cluster is unchanged; findings: 1 more severe", true, false},
 		{"a finding less severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
-			"the cluster is as accepted, 1 downgraded", false, true},
+			"the cluster is unchanged; findings: 1 less severe", false, true},
 		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = suppressed },
-			"the cluster is as accepted, 1 downgraded", false, true},
+			"the cluster is unchanged; findings: 1 less severe", false, true},
 		{"a node gone", func(g *golden.Golden) { delete(g.Facts, parseEntity("node N2")) }, "the cluster changed", false, false},
 		{"a node changed", func(g *golden.Golden) {
 			g.Facts[parseEntity("node N2")]["storage"] = analyze.FactValue{Text: "gone"}
 		}, "the cluster changed", false, false},
-		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "less was captured", true, false},
+		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "the capture is less complete", true, false},
 		{"service worse", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
 		}, "the cluster changed", true, false},
@@ -80,7 +98,7 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 				t.Errorf("got %s, want %s", got, test.summary)
 			}
 			for part, want := range map[golden.ChangeFilter]bool{
-				"":              test.summary != "the cluster is as accepted",
+				"":              test.summary != "the cluster is unchanged",
 				golden.OnlyNew:  test.new,
 				golden.OnlyGone: test.gone,
 			} {
@@ -99,9 +117,9 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 		outcomes []analyze.Outcome
 		want     string
 	}{
-		{[]analyze.Outcome{{Rule: "finds", State: analyze.Undecided}}, "less was captured, 2 undecided"},
-		{[]analyze.Outcome{{Rule: "finds", State: analyze.Passed}}, "less was captured, 2 resolved"},
-		{[]analyze.Outcome{{Rule: "finds-better", State: analyze.Passed}}, "less was captured"},
+		{[]analyze.Outcome{{Rule: "finds", State: analyze.Undecided}}, "the capture is less complete; findings: 2 undecided"},
+		{[]analyze.Outcome{{Rule: "finds", State: analyze.Passed}}, "the capture is less complete; findings: 2 resolved"},
+		{[]analyze.Outcome{{Rule: "finds-better", State: analyze.Passed}}, "the capture is less complete"},
 	} {
 		if got := golden.Compare(exampleGolden(), golden.FromResult(&analyze.Result{Name: "dump", Outcomes: test.outcomes})).Summary(); got != test.want {
 			t.Errorf("got %s, want %s", got, test.want)

@@ -24,5 +24,5 @@ func ExampleCompare() {
 		fmt.Println(event.Entities[0].Entity, event.Description)
 	}
 	// Output:
-	// N4 left the cluster
+	// N4 removed from the cluster
 }

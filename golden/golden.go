@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
@@ -26,13 +28,16 @@ import (
 // report in the same form.
 type Golden struct {
 	Capture string
+	// Source is the base name of the directory in which the capture was found (see SourceOf), or
+	// empty if that is unknown. Only Store.Orphans uses it: a different source is not a change.
+	Source string
 	*statediff.State
 }
 
 // FromResult reduces a check result to a Golden. Suppressed findings are kept, marked as
 // suppressed.
 func FromResult(result *analyze.Result) *Golden {
-	g := &Golden{toValidUTF8(string(result.Name)), statediff.StateOf(result).DurableState()}
+	g := &Golden{Capture: toValidUTF8(string(result.Name)), State: statediff.StateOf(result).DurableState()}
 	g.Findings = slices.Clone(g.Findings)
 	for i := range g.Findings {
 		f := &g.Findings[i]
@@ -72,11 +77,16 @@ func (g *Golden) Encode() []byte {
 		findings = append(findings, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity,
 			suppressed, quoteJSON(f.Fingerprint), quoteJSON(f.Title)))
 	}
-	return fmt.Appendf(nil, goldenFileFormat, analyze.SchemaVersion, quoteJSON(g.Capture), joinJSONLines(entities), joinJSONLines(findings))
+	source := ""
+	if g.Source != "" {
+		source = ` "source": ` + quoteJSON(g.Source) + ","
+	}
+	return fmt.Appendf(nil, goldenFileFormat, analyze.SchemaVersion, quoteJSON(g.Capture), source,
+		joinJSONLines(entities), joinJSONLines(findings))
 }
 
 const goldenFileFormat = `{"schema_version": %d, "captures": [{
-  "name": %s,
+  "name": %s,%s
   "facts": {%s},
   "findings": [%s]
 }]}
@@ -118,13 +128,14 @@ func Decode(text []byte) (*Golden, error) {
 		return nil, err
 	}
 	if len(report.Captures) != 1 {
-		return nil, fmt.Errorf("a report on %d captures, where a golden is about one", len(report.Captures))
+		return nil, fmt.Errorf("the report covers %d captures, but a golden file must cover exactly one", len(report.Captures))
 	}
 	saved := report.Captures[0]
 	for _, f := range saved.Findings {
 		if f.Suppressed != nil {
-			f.Suppressed.Reason = cmp.Or(f.Suppressed.Reason, "which says why")
+			f.Suppressed.Reason = cmp.Or(f.Suppressed.Reason, "see the configuration file for the reason")
 		}
 	}
-	return &Golden{string(saved.Name), &statediff.State{Facts: saved.Facts, Findings: saved.Findings}}, nil
+	state := &statediff.State{Facts: saved.Facts, Findings: saved.Findings}
+	return &Golden{Capture: string(saved.Name), Source: gjson.GetBytes(text, "captures.0.source").Str, State: state}, nil
 }

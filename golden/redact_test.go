@@ -78,16 +78,16 @@ func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
 
 func TestDecodeRedactions_RejectsInvalidEntries(t *testing.T) {
 	for text, want := range map[string]string{
-		`[{match: x, placeholder: "[x]"}]`:                    `redaction 1: it has no reason`,
-		`[{match: x, placeholder: "[x]", reason: " "}]`:       `it has no reason`,
-		`[{placeholder: "[x]", reason: r}]`:                   `matches the empty text`,
-		`[{match: x, reason: r}]`:                             `it has no placeholder`,
+		`[{match: x, placeholder: "[x]"}]`:                    `redaction 1: "reason" is missing`,
+		`[{match: x, placeholder: "[x]", reason: " "}]`:       `"reason" is missing`,
+		`[{placeholder: "[x]", reason: r}]`:                   `matches the empty string`,
+		`[{match: x, reason: r}]`:                             `"placeholder" is missing`,
 		`[{match: x, placeholder: [x], reason: r}]`:           `[1:`,
 		`[{match: "(", placeholder: "[x]", reason: r}]`:       `match: error parsing regexp`,
-		`[{match: "x*", placeholder: "[x]", reason: r}]`:      `matches the empty text`,
+		`[{match: "x*", placeholder: "[x]", reason: r}]`:      `matches the empty string`,
 		`[{match: x, placeholder: "[x]", reasn: x}]`:          `unknown field "reasn"`,
 		"\n- {match: x, placeholder: '[x]', reason: r}\n- {}": `redaction 2: `,
-		`[null]`:                        `redaction 1: it is empty`,
+		`[null]`:                        `redaction 1: the entry is empty`,
 		`{}`:                            `[1:13] `,
 		"[]\nredactions: []":            "already defined",
 		"\n<<<<<<< HEAD\n- {}\n=======": "[3:1] ",
@@ -118,7 +118,8 @@ func TestStoreReadRedactions_ReportsAllMistakes(t *testing.T) {
 	}
 	_, err := store.ReadRedactions()
 	all, ok := errors.AsType[*multierror.Error](err)
-	want := []string{`1: [2:4] unknown field "mach"`, "3: match: error parsing", "3: it has no reason", "3: it has no placeholder"}
+	want := []string{`1: [2:4] unknown field "mach"`, "3: match: error parsing", "3: \"reason\" is missing",
+		"3: \"placeholder\" is missing"}
 	if !ok || len(all.Errors) != len(want) {
 		t.Fatalf("got %v", err)
 	}
@@ -148,7 +149,7 @@ func TestStoreReadRedactions(t *testing.T) {
 	if err := os.WriteFile(path, bytes.Repeat([]byte("["), 1<<16), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := store.ReadRedactions(); err == nil || !strings.Contains(err.Error(), path+": is too large") {
+	if _, err := store.ReadRedactions(); err == nil || !strings.Contains(err.Error(), path+": is larger than 8 KiB") {
 		t.Error(err)
 	}
 }

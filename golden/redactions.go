@@ -16,6 +16,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/golden/safefile"
+	"restate-lint/snapshots/load"
 )
 
 // RedactionsFile is the name of the file in a store that lists its redactions. Goldens are
@@ -60,7 +61,8 @@ func (r Redactions) Apply(g *Golden) *Golden {
 	if len(r) == 0 {
 		return g
 	}
-	redacted := &Golden{g.Capture, g.WithContents(make(map[analyze.Entity]analyze.Facts), slices.Clone(g.Findings))}
+	redacted := &Golden{Capture: g.Capture, Source: r.replace(g.Source)}
+	redacted.State = g.WithContents(make(map[analyze.Entity]analyze.Facts), slices.Clone(g.Findings))
 	for name, facts := range g.Facts {
 		redacted.Facts[name] = make(analyze.Facts)
 		for fact, value := range facts {
@@ -106,6 +108,21 @@ func (r Redactions) Unused() Redactions {
 	return slices.DeleteFunc(slices.Clone(r), func(redaction *Redaction) bool { return redaction.used.Load() })
 }
 
+// CheckRedactionsUsed returns a *multierror.Error with one error for each of the store's redactions
+// r that has matched nothing, or nil. Such a redaction is probably mistyped, so the text that it
+// should hide may end up in the goldens. Call it after applying r to the reports of captures. It
+// returns nil if the store has goldens of other captures, which the redactions may be meant for.
+func (s Store) CheckRedactionsUsed(r Redactions, captures []load.Capture) error {
+	var errs []error
+	for _, redaction := range r.Unused() {
+		errs = append(errs, fmt.Errorf("the pattern %q matches nothing in these reports; correct or remove the redaction", redaction.Match))
+	}
+	if len(errs) == 0 || len(s.namesWithoutCapture(captures, s.BaselineNames())) > 0 {
+		return nil
+	}
+	return prefixErrors(s.fullPath(RedactionsFile), errs...)
+}
+
 // ReadRedactions reads the store's RedactionsFile. It returns nil if the file does not exist.
 // Errors begin with the file's path.
 func (s Store) ReadRedactions() (Redactions, error) {
@@ -142,7 +159,7 @@ func newErrorList() *multierror.Error {
 func DecodeRedactions(text []byte) (r Redactions, err error) {
 	defer func() {
 		if recover() != nil { // the YAML library panics on some malformed input
-			err = errors.New("cannot be read as YAML")
+			err = errors.New("not valid YAML")
 		}
 	}()
 	var file struct{ Redactions Redactions }
@@ -170,20 +187,20 @@ func DecodeRedactions(text []byte) (r Redactions, err error) {
 // validate returns all mistakes in a decoded redaction. r is nil for an empty list entry.
 func (r *Redaction) validate() (errs []error) {
 	if r == nil {
-		return []error{errors.New("it is empty")}
+		return []error{errors.New("the entry is empty")}
 	} else if r.decodeErr != nil {
 		return []error{r.decodeErr}
 	}
 	if pattern, err := regexp.Compile(r.Match); err != nil {
 		errs = append(errs, fmt.Errorf("match: %w", err))
 	} else if pattern.MatchString("") {
-		errs = append(errs, fmt.Errorf("match: %q matches the empty text", r.Match))
+		errs = append(errs, fmt.Errorf("match: %q matches the empty string", r.Match))
 	}
 	if strings.TrimSpace(r.Reason) == "" {
-		errs = append(errs, errors.New("it has no reason: say why the text must not be committed"))
+		errs = append(errs, errors.New(`"reason" is missing; explain why the text must not be committed`))
 	}
 	if strings.TrimSpace(r.Placeholder) == "" {
-		errs = append(errs, errors.New("it has no placeholder, such as \"[node name]\""))
+		errs = append(errs, errors.New(`"placeholder" is missing; use a text such as "[node name]"`))
 	}
 	return errs
 }

@@ -27,6 +27,16 @@ type Store struct {
 	Pending bool
 }
 
+// DefaultDir is the directory of the goldens, relative to the working directory, unless the user
+// chooses another. The commands and package goldentest share it.
+const DefaultDir = "goldens"
+
+// IsCI reports whether the environment variable CI, as returned by getenv, marks a CI job. A job
+// that accepts its own output verifies nothing, so callers refuse to write goldens there.
+func IsCI(getenv func(string) string) bool {
+	return !slices.Contains([]string{"", "0", "false"}, getenv("CI"))
+}
+
 // File name suffixes of goldens and of pending reports.
 const (
 	FileSuffix        = ".golden.json"
@@ -85,7 +95,8 @@ func (s Store) captureNameOf(file string) (name string, ok bool) {
 func (s Store) Read(name string) (*Golden, error) {
 	text, err := s.readFile(s.relativePath(name), 1<<30)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: no golden %s; accept its report with: restate-lint golden accept --dir %s CAPTURE: %w", name, s.Path(name), wording.ShellQuotePath(s.Dir), err)
+		return nil, fmt.Errorf("%s: no golden file %s; to create it, run: restate-lint golden accept --dir %s CAPTURE: %w",
+			name, s.Path(name), wording.ShellQuotePath(s.Dir), err)
 	}
 	var g *Golden
 	if err == nil {

@@ -45,9 +45,9 @@ func (p *page) addDiff(d *statediff.Diff) {
 	if !different {
 		conclusion := "No difference."
 		if len(d.Events) > 0 {
-			conclusion = "No difference that counts: healthy clusters do this by themselves."
+			conclusion = "No significant difference: these changes are routine in a healthy cluster."
 		} else if len(d.NoLongerCaptured) > 0 {
-			conclusion = "No difference in what both captures show."
+			conclusion = "No difference in the data that both captures contain."
 		}
 		p.addParagraph(conclusion).IsHeadline = true
 	}
@@ -71,7 +71,7 @@ func (p *page) addOlderDeployments(services []analyze.ServiceDescription) {
 		for _, entry := range p.truncateList(lines, maxNamesShown) {
 			p.addIndented(2, entry).noWrap = true
 		}
-		p.addIndented(2, "To go back to an older one: ", codeStyle.span("restate deployments register --force URI")).noWrap = true
+		p.addIndented(2, "To roll back to an older deployment, run: ", codeStyle.span("restate deployments register --force URI")).noWrap = true
 	}
 }
 
@@ -102,12 +102,13 @@ func (p *page) addAlignedStatus(label string, c *remediation.Diagnosis) *block {
 }
 
 var changeKindTitles = map[statediff.ChangeKind]string{
-	statediff.FindingNew:          "New problems",
-	statediff.FindingEscalated:    "Worse than before",
-	statediff.FindingNewlyVisible: "Found now, but the evidence was not captured before",
-	statediff.FindingDowngraded:   "Better than before",
-	statediff.FindingUndecided:    "Not found any more, but the evidence was not captured",
-	statediff.FindingResolved:     "Solved",
+	statediff.FindingNew:          "New findings",
+	statediff.FindingEscalated:    "More severe than before",
+	statediff.FindingNewlyVisible: "Newly visible: the earlier capture lacked the evidence",
+	statediff.FindingDowngraded:   "Less severe than before, or now suppressed",
+	statediff.FindingUndecided:    "Undecided: the evidence is no longer captured",
+	statediff.FindingSuperseded:   "No longer reported, but possibly hidden by a worse problem",
+	statediff.FindingResolved:     "Resolved",
 }
 
 func (p *page) addDifference(d *statediff.Difference) {
@@ -118,25 +119,25 @@ func (p *page) addDifference(d *statediff.Difference) {
 			rows = append(rows, [2]string{who, what})
 		}
 	}
-	p.addPairsSection("What happened", rows)
+	p.addPairsSection("Cluster changes", rows)
 	for _, kind := range statediff.ChangeKinds {
 		p.addChangedFindings(kind, d.FindingsOfKind(kind))
 	}
 	if len(d.NoLongerCaptured) > 0 {
 		p.addBlankLine()
-		p.addLabelled(0, "Not captured any more:", strings.Join(p.truncateList(d.NoLongerCaptured, maxGapsShown), ", "))
+		p.addLabelled(0, "No longer captured:", strings.Join(p.truncateList(d.NoLongerCaptured, maxGapsShown), ", "))
 	}
 }
 
-// addChangedFindings adds a section for the findings with one kind of change. Resolved findings are
-// listed without positions and steps.
+// addChangedFindings adds a section for the findings with one kind of change. Resolved and
+// superseded findings are listed without positions and steps.
 func (p *page) addChangedFindings(kind statediff.ChangeKind, findings []lint.Finding) {
 	if len(findings) == 0 {
 		return
 	}
 	p.addSection(changeKindTitles[kind])
 	r := &analyze.Result{Findings: findings}
-	if kind != statediff.FindingResolved {
+	if kind != statediff.FindingResolved && kind != statediff.FindingSuperseded {
 		p.addProblems(r.Problems(), TextOptions{ShowSuppressed: true}.visibleSuppressed(r))
 		return
 	}

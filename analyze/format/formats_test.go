@@ -88,7 +88,7 @@ func comprehensiveReport(t testing.TB) *analyze.Report {
 	report := analyze.NewReport("1.2.3", captured, small)
 	report.Failures = []analyze.CaptureFailure{{Capture: "nowhere", Reason: "no such file or directory"}}
 	unused := analyze.NewConfigNotice(analyze.UnusedEntry, "/home/me/.restate-lint.yaml")
-	unused.Line, unused.Entry, unused.Message = 7, "trim-gap@log/*", "the suppression of trim-gap at log/* matches nothing in what was checked"
+	unused.Line, unused.Entry, unused.Message = 7, "trim-gap@log/*", "the suppression of trim-gap for log/* matches no finding in the checked captures"
 	expired := analyze.NewConfigNotice(analyze.ExpiredEntry, `C:\b.yaml`)
 	expired.Entry, expired.Message = "one@log/0", "one@log/0 was accepted until 2026-01-31: it counts again"
 	report.ConfigNotices = analyze.SortConfigNotices([]analyze.ConfigNotice{unused, expired})

@@ -53,8 +53,11 @@ func writeGoldenGitHub(t TextOptions, w io.Writer, verdicts []GoldenResult) erro
 				strings.TrimSpace(Sanitize(v.Capture+": "+v.Problem)+"\n"+t.plainDifference(v))))
 		}
 	}
-	_, err := fmt.Fprintf(w, "%s%s: %s not as accepted\n", strings.Join(lines, ""),
-		wording.Count(len(verdicts), "capture"), wording.GroupDigits(len(lines)))
+	summary := wording.CountWithVerb(len(verdicts), "capture", "matches its golden file", "match their golden files")
+	if len(lines) > 0 {
+		summary = wording.GroupDigits(len(lines)) + " of " + wording.Count(len(verdicts), "golden file comparison") + " failed"
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "")+summary)
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
@@ -37,11 +38,33 @@ const (
 	FindingDowngraded   ChangeKind = "downgraded" // less severe than before, or newly suppressed
 	// no longer found, but the rule is undecided now, so the problem may persist
 	FindingUndecided ChangeKind = "undecided"
-	FindingResolved  ChangeKind = "resolved"
+	// no longer found, but the cluster got worse, so a more severe problem may have replaced it
+	FindingSuperseded ChangeKind = "superseded"
+	FindingResolved   ChangeKind = "resolved"
 )
 
 // ChangeKinds lists every ChangeKind in display order.
-var ChangeKinds = []ChangeKind{FindingNew, FindingEscalated, FindingNewlyVisible, FindingDowngraded, FindingUndecided, FindingResolved}
+var ChangeKinds = []ChangeKind{
+	FindingNew, FindingEscalated, FindingNewlyVisible, FindingDowngraded, FindingUndecided, FindingSuperseded, FindingResolved,
+}
+
+var changeKindLabels = map[ChangeKind]string{
+	FindingNew:          "new",
+	FindingEscalated:    "more severe",
+	FindingNewlyVisible: "newly visible",
+	FindingDowngraded:   "less severe",
+	FindingUndecided:    "undecided",
+	FindingSuperseded:   "superseded",
+	FindingResolved:     "resolved",
+}
+
+// Label returns the kind as it appears in text output, such as "more severe".
+func (k ChangeKind) Label() string { return changeKindLabels[k] }
+
+// IsDisappearance reports whether the kind describes a finding that only the earlier state has.
+func (k ChangeKind) IsDisappearance() bool {
+	return k == FindingUndecided || k == FindingSuperseded || k == FindingResolved
+}
 
 // A FindingChange is a finding that occurs in only one of two states, or in both with different
 // severity or suppression.
@@ -53,6 +76,11 @@ type FindingChange struct {
 	// Finding is the finding from the later state, or from the earlier state if the later one lacks
 	// it.
 	Finding *lint.Finding `json:"-"`
+}
+
+// IsRegression reports whether the finding is unsuppressed, and is new or more severe than before.
+func (c FindingChange) IsRegression() bool {
+	return (c.Kind == FindingNew || c.Kind == FindingEscalated) && c.Finding.Suppressed == nil
 }
 
 // Compare returns the changes from before to after, the most significant events first. A fact that
@@ -144,13 +172,13 @@ func identityWarning(before, after analyze.Facts) string {
 	name, newName := before["name"].Text, after["name"].Text
 	switch {
 	case (oldFingerprint == "" || newFingerprint == "") && name != "" && newName != "" && name != newName:
-		return "This is another cluster: its name differs."
+		return "This is a different cluster: the cluster name differs."
 	case oldFingerprint == "" || newFingerprint == "" || oldFingerprint == newFingerprint:
 		return ""
 	case after["services"].Text == "0" && before["services"].Text != "0":
-		return "This is a new, empty cluster. The old data is on the old volume: do not delete it."
+		return "This is a new, empty cluster. Do not delete the old volume: it holds the data of the old cluster."
 	}
-	return "This is another cluster: its fingerprint differs."
+	return "This is a different cluster: the cluster fingerprint differs."
 }
 
 // comparableNodes returns the nodes that reported their settings in both states and ran the same
@@ -219,18 +247,23 @@ func (d *Difference) FindingsOfKind(kind ChangeKind) (findings []lint.Finding) {
 // isUndecidedFor reports whether the rule of f is undecided in this state while the subject of f
 // may still exist.
 func (state *State) isUndecidedFor(f *lint.Finding) bool {
-	entity := analyze.WholeCluster
+	return state.outcomes[f.Rule].State == analyze.Undecided && !state.IsKnownAbsent(outermostEntity(f))
+}
+
+// outermostEntity returns the log, partition, deployment or node that f is about, or else the whole
+// cluster.
+func outermostEntity(f *lint.Finding) analyze.Entity {
 	switch s := &f.Subject; {
 	case s.Log != nil:
-		entity = analyze.NumberedEntity("log", *s.Log)
+		return analyze.NumberedEntity("log", *s.Log)
 	case s.Partition != nil:
-		entity = analyze.NumberedEntity("partition", *s.Partition)
+		return analyze.NumberedEntity("partition", *s.Partition)
 	case s.Deployment != "":
-		entity = analyze.NamedEntity("deployment", s.Deployment)
+		return analyze.NamedEntity("deployment", s.Deployment)
 	case s.Node != nil && s.Document == "":
-		entity = analyze.NumberedEntity("node", *s.Node)
+		return analyze.NumberedEntity("node", *s.Node)
 	}
-	return state.outcomes[f.Rule].State == analyze.Undecided && !state.IsKnownAbsent(entity)
+	return analyze.WholeCluster
 }
 
 func (d *Difference) addFindings(before, after *State) {
@@ -256,6 +289,7 @@ func (d *Difference) addFindings(before, after *State) {
 			add(FindingDowngraded, f)
 		}
 	}
+	isSuperseded := d.supersededTest()
 	for i := range before.Findings {
 		f := &before.Findings[i]
 		switch _, ran := after.outcomes[f.Rule]; {
@@ -263,12 +297,45 @@ func (d *Difference) addFindings(before, after *State) {
 		// an undecided rule does not prove that the problem is resolved
 		case after.isUndecidedFor(f):
 			add(FindingUndecided, f)
-		case ran || after.outcomes == nil: // a rule that did not run resolves nothing
+		case !ran && after.outcomes != nil: // a rule that did not run resolves nothing
+		case isSuperseded(f):
+			add(FindingSuperseded, f)
+		default:
 			add(FindingResolved, f)
 		}
 	}
 	slices.SortStableFunc(d.Findings, func(a, b FindingChange) int {
 		return cmp.Or(slices.Index(ChangeKinds, a.Kind)-slices.Index(ChangeKinds, b.Kind), -cmp.Compare(a.Severity, b.Severity))
+	})
+}
+
+// supersededTest returns a function that reports whether a finding may have disappeared only
+// because of the regressions in d. Many rules report nothing once a worse fault is present: a node
+// that lost its log data is no longer reported after it was removed too early. Worse health or a
+// new error can hide any finding. Another regression can replace only a finding that is not more
+// severe, about the same node, log, partition or deployment.
+func (d *Difference) supersededTest() func(*lint.Finding) bool {
+	hidesAny, worstByEntity := d.HealthGotWorse(), make(map[analyze.Entity]lint.Severity)
+	for _, c := range d.Findings {
+		if c.IsRegression() {
+			entity := outermostEntity(c.Finding)
+			worstByEntity[entity] = max(worstByEntity[entity], c.Severity)
+			hidesAny = hidesAny || c.Severity == lint.Error
+		}
+	}
+	delete(worstByEntity, analyze.WholeCluster)
+	return func(f *lint.Finding) bool { return hidesAny || worstByEntity[outermostEntity(f)] >= f.Severity }
+}
+
+// HealthGotWorse reports whether the availability of the cluster or the safety of its data
+// deteriorated.
+func (d *Difference) HealthGotWorse() bool {
+	badness := map[string]int{
+		string(health.Degraded): 1, string(health.Outage): 2,
+		string(health.AtRisk): 1, string(health.Lost): 2,
+	}
+	return slices.ContainsFunc(d.Events, func(e Event) bool {
+		return e.Kind == "health" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
 	})
 }
 

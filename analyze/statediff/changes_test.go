@@ -128,6 +128,12 @@ var increaseOnlyFacts = []string{"trim point", "snapshot lsn", "applied lsn"}
 
 // Comparing in the reverse direction must yield the inverse changes.
 func TestCompare_IsSymmetric(t *testing.T) {
+	count := func(d *statediff.Difference, kind statediff.ChangeKind) int {
+		if kind == statediff.FindingResolved { // both kinds are the inverse of a new finding
+			return len(d.FindingsOfKind(kind)) + len(d.FindingsOfKind(statediff.FindingSuperseded))
+		}
+		return len(d.FindingsOfKind(kind))
+	}
 	for series, steps := range loadSeries(t) {
 		for _, a := range steps {
 			for _, b := range steps {
@@ -148,8 +154,7 @@ func TestCompare_IsSymmetric(t *testing.T) {
 					statediff.FindingEscalated:    statediff.FindingDowngraded,
 					statediff.FindingNewlyVisible: statediff.FindingUndecided,
 				} {
-					if len(there.FindingsOfKind(kind)) != len(back.FindingsOfKind(opposite)) ||
-						len(there.FindingsOfKind(opposite)) != len(back.FindingsOfKind(kind)) {
+					if count(there, kind) != count(back, opposite) || count(there, opposite) != count(back, kind) {
 						t.Errorf("%s, %s to %s: findings are %s, and not %s on the way back", series, a.name, b.name, kind, opposite)
 					}
 				}
@@ -284,8 +289,9 @@ func TestCompare_DetectsDifferentCluster(t *testing.T) {
 		before, after *statediff.State
 		want          string
 	}{
-		{newState("a", "2"), newState("b", "0"), "This is a new, empty cluster. The old data is on the old volume: do not delete it."},
-		{newState("a", "2"), newState("b", "2"), "This is another cluster: its fingerprint differs."},
+		{newState("a", "2"), newState("b", "0"),
+			"This is a new, empty cluster. Do not delete the old volume: it holds the data of the old cluster."},
+		{newState("a", "2"), newState("b", "2"), "This is a different cluster: the cluster fingerprint differs."},
 		{newState("a", "2"), newState("a", "0"), ""},
 		{&statediff.State{}, newState("a", "0"), ""},
 	} {

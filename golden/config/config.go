@@ -56,7 +56,20 @@ type File struct {
 	// Suppressions are tried in order; the first unexpired entry that matches a finding suppresses
 	// it.
 	Suppressions []Located[Suppression]
+
+	customRules []*lint.Rule // passed to Parse
 }
+
+// CustomRulePrefix starts the id of every rule that a user defines in Go. The restate-lint program
+// does not have such rules, so it ignores their entries in a configuration file. One file can
+// therefore serve both the program and the user's Go code.
+const CustomRulePrefix = "custom-"
+
+// Default returns the configuration that applies without a file. customRules are as for Parse.
+func Default(customRules ...*lint.Rule) *File { return &File{customRules: customRules} }
+
+// knownRules returns the built-in rules, sorted by id, followed by the custom rules.
+func (f *File) knownRules() []*lint.Rule { return append(rules.All(), f.customRules...) }
 
 // A RuleConfig overrides the severity and options of one rule.
 type RuleConfig struct {
@@ -93,11 +106,13 @@ type Suppression struct {
 }
 
 // Parse decodes and validates a configuration file. name identifies the file in messages.
+// customRules are the caller's own rules, which the file may configure like built-in rules. Without
+// any, entries for ids that start with CustomRulePrefix are accepted and have no effect.
 //
 // The error is a *multierror.Error with one *Problem per mistake, sorted by position and printed
 // one per line. Unknown keys and values of the wrong type do not hide other mistakes; a YAML syntax
 // error does.
-func Parse(name string, text []byte) (*File, error) {
+func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
 	f := &File{Name: name}
 	c := &validator{file: f}
 	usable, errs := decode(text, f)
@@ -107,8 +122,9 @@ func Parse(name string, text []byte) (*File, error) {
 	if !usable {
 		return nil, c.err()
 	}
+	f.customRules = customRules
 	if f.Version != FormatVersion {
-		c.addProblem(Position{}, "the file must say \"version: %d\"", FormatVersion)
+		c.addProblem(Position{}, "the file must contain \"version: %d\"", FormatVersion)
 	}
 	for id, rule := range f.Rules {
 		c.checkRule(id, rule)
@@ -161,14 +177,14 @@ func (c *validator) checkOneOf(pos Position, value, kind string, allowed []strin
 	}
 	hint := spelling.DidYouMean(value, allowed)
 	if hint == "" && len(allowed) > 0 && len(allowed) <= 12 {
-		hint = "; there are " + strings.Join(allowed, ", ")
+		hint = "; choose one of " + strings.Join(allowed, ", ")
 	}
 	c.addProblem(pos, "%q is not %s%s", value, kind, hint)
 }
 
 func (c *validator) checkRequired(pos Position, key, text string) {
 	if strings.TrimSpace(text) == "" {
-		c.addProblem(pos, "missing: %s", key)
+		c.addProblem(pos, "%q is missing", key)
 	}
 }
 
@@ -177,14 +193,16 @@ const severityOff = "off"
 var severityNames = []string{"error", "warning", "note", severityOff}
 
 func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
-	rule := rules.Find(id)
-	if rule == nil {
-		c.checkRulePattern(entry.Position, id)
-		return
-	}
 	if entry.Value.Severity != "" {
 		c.checkOneOf(entry.Position, entry.Value.Severity, "a severity", severityNames)
 	}
+	known := c.file.knownRules()
+	i := slices.IndexFunc(known, func(rule *lint.Rule) bool { return rule.ID == id })
+	if i < 0 {
+		c.checkRulePattern(entry.Position, id)
+		return
+	}
+	rule := known[i]
 	for name, value := range entry.Value.Options {
 		if option := rule.Option(name); option == nil {
 			var names []string
@@ -193,14 +211,17 @@ func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
 			}
 			c.checkOneOf(entry.Position, name, "an option of "+id, names)
 		} else if value < option.Min || value > option.Max {
-			c.addProblem(entry.Position, "%s must be from %d to %d", name, option.Min, option.Max)
+			c.addProblem(entry.Position, "%s must be between %d and %d", name, option.Min, option.Max)
 		}
 	}
 }
 
 // checkRulePattern adds a problem if pattern is malformed or matches no rule id.
 func (c *validator) checkRulePattern(pos Position, pattern string) {
-	if _, err := rules.Matching(rules.All(), pattern); err != nil {
+	if len(c.file.customRules) == 0 && strings.HasPrefix(pattern, CustomRulePrefix) {
+		return
+	}
+	if _, err := rules.Matching(c.file.knownRules(), pattern); err != nil {
 		c.addProblem(pos, "%v", err)
 	}
 }
@@ -222,7 +243,7 @@ func (c *validator) checkProfile(i int) {
 		c.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
 	}
 	if slices.Index(c.file.ProfileNames(), p.Name) < len(analyze.Profiles())+i {
-		c.addProblem(pos, "there is a profile %q already", p.Name)
+		c.addProblem(pos, "the profile %q is already defined", p.Name)
 	}
 }
 
@@ -252,11 +273,11 @@ func (c *validator) checkSuppression(entry *Located[Suppression]) {
 	}
 	for _, pattern := range []string{s.Entity, s.Capture} {
 		if err := validatePattern(pattern); err != nil {
-			c.addProblem(pos, "%q is not a pattern: %v", pattern, err)
+			c.addProblem(pos, "%q is not a valid pattern: %v", pattern, err)
 		}
 	}
 	if _, err := time.Parse(time.DateOnly, s.Expires); s.Expires != "" && err != nil {
-		c.addProblem(pos, "%q is not a day such as 2027-01-31", s.Expires)
+		c.addProblem(pos, "%q is not a date such as 2027-01-31", s.Expires)
 	}
 }
 
@@ -270,11 +291,11 @@ const (
 func validatePattern(pattern string) error {
 	switch {
 	case len(pattern) > maxPatternBytes:
-		return fmt.Errorf("it has more than %d bytes", maxPatternBytes)
+		return fmt.Errorf("it is longer than %d bytes", maxPatternBytes)
 	case strings.Count(pattern, "{") > maxPatternBracePairs:
 		return fmt.Errorf("it has more than %d pairs of braces", maxPatternBracePairs)
 	case !doublestar.ValidatePattern(pattern):
-		return errors.New("a bracket or brace is not closed, or a backslash is at the end")
+		return errors.New("a bracket or brace is not closed, or the pattern ends with a backslash")
 	}
 	return nil
 }
@@ -313,10 +334,10 @@ func (f *File) RuleSettings() map[string]lint.Settings {
 // IsRuleDisabled reports whether the file sets the severity of the rule with this id to "off".
 func (f *File) IsRuleDisabled(id string) bool { return f.Rules[id].Value.Severity == severityOff }
 
-// EnabledRules returns the rules that profile selects and the file does not disable, sorted by id.
-// A nil profile selects all rules.
+// EnabledRules returns the rules that profile selects and the file does not disable: the
+// built-in rules sorted by id, followed by the custom rules. A nil profile selects all rules.
 func (f *File) EnabledRules(profile *analyze.Profile) []*lint.Rule {
-	return slices.DeleteFunc(rules.All(), func(rule *lint.Rule) bool {
+	return slices.DeleteFunc(f.knownRules(), func(rule *lint.Rule) bool {
 		return f.IsRuleDisabled(rule.ID) || profile != nil && !profile.Selects(rule)
 	})
 }
@@ -346,14 +367,14 @@ func Find(dir string) (string, error) {
 		case err != nil:
 			return "", err
 		case info.Mode()&fs.ModeSymlink != 0:
-			return "", fmt.Errorf("%s: is a link: name its target as the configuration, or remove it", file)
+			return "", fmt.Errorf("%s: is a symbolic link; pass its target to --config, or remove the link", file)
 		case !info.Mode().IsRegular():
 			return "", fmt.Errorf("%s: is not a regular file", file)
 		default:
 			return file, nil
 		}
 		if _, err := os.Lstat(filepath.Join(dir, misspelledFileName)); err == nil {
-			return "", fmt.Errorf("%s: has to be called %s", filepath.Join(dir, misspelledFileName), FileName)
+			return "", fmt.Errorf("%s: must be named %s", filepath.Join(dir, misspelledFileName), FileName)
 		}
 		parent := filepath.Dir(dir)
 		if parent == dir {
@@ -363,9 +384,26 @@ func Find(dir string) (string, error) {
 	}
 }
 
+// FindForCapture returns the absolute path of the configuration file that applies to the capture at
+// capturePath, or "" if there is none. That is the nearest file in or above the capture's
+// directory, in which case nearCapture is true, or else the nearest in or above the working
+// directory. capturePath is empty for a capture that is not on disk. Errors are as for Find.
+func FindForCapture(capturePath string) (path string, nearCapture bool, err error) {
+	if dir := capturePath; dir != "" {
+		if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+			dir = filepath.Dir(dir)
+		}
+		if path, err := Find(dir); path != "" || err != nil {
+			return path, true, err
+		}
+	}
+	path, err = Find(".")
+	return path, false, err
+}
+
 // Read reads and parses the configuration file at path. name identifies the file in messages.
-// Errors are as for Parse; an I/O error is returned as a *Problem too.
-func Read(path, name string) (*File, error) {
+// customRules and errors are as for Parse; an I/O error is returned as a *Problem too.
+func Read(path, name string, customRules ...*lint.Rule) (*File, error) {
 	var text []byte
 	file, err := os.Open(path)
 	if err == nil {
@@ -375,5 +413,5 @@ func Read(path, name string) (*File, error) {
 	if err != nil {
 		return nil, &Problem{File: name, Message: safefile.StripPath(err).Error()}
 	}
-	return Parse(name, text)
+	return Parse(name, text, customRules...)
 }

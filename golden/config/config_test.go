@@ -249,12 +249,12 @@ func TestParse_CountsProblemsBeyondTheLimit(t *testing.T) {
 
 func TestParse_RejectsMalformedFiles(t *testing.T) {
 	for want, text := range map[string][]byte{
-		"is not UTF-8":          []byte("version: 1 # \xff"),
+		"is not valid UTF-8":          []byte("version: 1 # \xff"),
 		"is larger than":        bytes.Repeat([]byte("#\n"), 200<<10),
 		"null was used":         []byte("null\n"),
 		"is empty":              {},
 		"nested too deeply":     bytes.Repeat([]byte("["), 50<<10),
-		"merge-conflict marker": []byte("version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n"),
+		"merge conflict marker": []byte("version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n"),
 	} {
 		if _, err := config.Parse("f", text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

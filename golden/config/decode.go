@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"slices"
 	"unicode/utf8"
 
@@ -55,9 +56,25 @@ func newDecodeProblem(file string, err error) *Problem {
 	}
 	p := &Problem{File: file, Position: positionOf(yamlErr.GetToken()), Message: yamlErr.GetMessage()}
 	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
-		p.Message = fmt.Sprintf("a value of type %v is expected here", typeErr.DstType.Kind())
+		p.Message = "expected " + describeKind(typeErr.DstType.Kind())
 	}
 	return p
+}
+
+// describeKind returns the YAML term for a value that decodes into a Go value of the given kind.
+func describeKind(kind reflect.Kind) string {
+	switch kind {
+	case reflect.Map, reflect.Struct:
+		return "a mapping"
+	case reflect.Slice:
+		return "a list"
+	case reflect.Bool:
+		return "true or false"
+	case reflect.String:
+		return "a string"
+	default:
+		return "an integer"
+	}
 }
 
 // decode strictly decodes the single YAML document in text into f, after checking the size and
@@ -68,14 +85,14 @@ func decode(text []byte, f *File) (usable bool, errs []error) {
 		return false, []error{fmt.Errorf("is larger than %d KiB", maxFileBytes>>10)}
 	}
 	if !utf8.Valid(text) {
-		return false, []error{errors.New("is not UTF-8")}
+		return false, []error{errors.New("is not valid UTF-8")}
 	}
 	if line := safefile.FindConflictMarker(text); line > 0 {
 		return false, []error{fmt.Errorf("line %d: %w", line, safefile.ErrConflict)}
 	}
 	defer func() {
 		if recover() != nil {
-			usable, errs = false, []error{errors.New("cannot be read as YAML")}
+			usable, errs = false, []error{errors.New("is not valid YAML")}
 		}
 	}()
 	// the YAML parser miscounts lines that end in CRLF
@@ -99,7 +116,7 @@ func decode(text []byte, f *File) (usable bool, errs []error) {
 	}
 	var another any
 	if !errors.Is(decoder.Decode(&another), io.EOF) && another != nil {
-		errs = append(errs, errors.New("has a second document; only one is allowed"))
+		errs = append(errs, errors.New("contains more than one YAML document"))
 	}
 	return true, errs
 }
@@ -168,7 +185,7 @@ func checkTokenLimits(tokens token.Tokens) (errs []error) {
 				continue // the second character of "**"
 			}
 			errs = append(errs, &yaml.SyntaxError{
-				Message: "put a text that starts with * into quotes; aliases are not supported",
+				Message: "YAML aliases are not supported; quote a value that starts with *",
 				Token:   t,
 			})
 		}

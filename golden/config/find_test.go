@@ -53,9 +53,9 @@ func TestFind_RejectsLookalikes(t *testing.T) {
 		t.Skip(err)
 	}
 	for dir, want := range map[string]string{
-		"yml":    "has to be called .restate-lint.yaml",
+		"yml":    "must be named .restate-lint.yaml",
 		"folder": "is not a regular file",
-		"link":   "is a link",
+		"link":   "is a symbolic link",
 	} {
 		if got, err := config.Find(filepath.Join(root, dir)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %q, %v", dir, got, err)

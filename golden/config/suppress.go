@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/bmatcuk/doublestar/v4"
 
@@ -13,6 +15,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -66,6 +69,21 @@ type trackedSuppression struct {
 	captureChecked, inconclusive bool
 }
 
+// Today returns the current UTC date, as YYYY-MM-DD, for NewSuppressor. As in reproducible builds,
+// the environment variable SOURCE_DATE_EPOCH, as returned by getenv, overrides the system clock. It
+// is an error if the variable is set to anything but a number of seconds.
+func Today(getenv func(string) string) (string, error) {
+	now := time.Now()
+	content := strings.TrimSpace(getenv("SOURCE_DATE_EPOCH"))
+	// 37 bits keep the year at four digits
+	if seconds, err := strconv.ParseUint(content, 10, 37); err == nil {
+		now = time.Unix(int64(seconds), 0)
+	} else if content != "" {
+		return "", fmt.Errorf("SOURCE_DATE_EPOCH: %q is not a number of seconds since 1970", text.Untrusted(content))
+	}
+	return now.UTC().Format(time.DateOnly), nil
+}
+
 // NewSuppressor returns a Suppressor for file. Entries whose expiry date is before today
 // (YYYY-MM-DD) suppress nothing.
 func NewSuppressor(file *File, today string) *Suppressor {
@@ -107,7 +125,8 @@ func (a *Suppressor) Apply(result *analyze.Result) {
 		return nil
 	})
 	for _, e := range a.entries {
-		covered, _ := rules.Matching(rules.All(), e.Rule) // Parse has validated the pattern
+		// empty for an unknown custom rule
+		covered, _ := rules.Matching(a.file.knownRules(), e.Rule)
 		for _, rule := range covered {
 			if e.coversRuleAndCapture(rule.ID, string(result.Name)) {
 				e.captureChecked = true
@@ -137,13 +156,16 @@ func (a *Suppressor) MarkUnreadable(capture string) {
 // although all rules that it covers were decided. Call it after the last Apply.
 func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, e := range a.entries {
-		kind, what := analyze.ExpiredEntry, "matches nothing in what was checked"
+		if strings.HasPrefix(e.Rule, CustomRulePrefix) && len(a.file.customRules) == 0 {
+			continue // the rule did not run
+		}
+		kind, what := analyze.ExpiredEntry, "matches no finding in the checked captures"
 		switch {
 		case e.expired && e.reactivatedFindings == 0:
-			what = fmt.Sprintf("expired on %s, and matches nothing any more", e.Expires)
+			what = fmt.Sprintf("expired on %s and can be removed", e.Expires)
 		case e.expired:
-			what = fmt.Sprintf("expired on %s, and %s again", e.Expires,
-				wording.CountWithVerb(e.reactivatedFindings, "finding", "counts", "count"))
+			what = fmt.Sprintf("expired on %s, so %s no longer suppressed", e.Expires,
+				wording.CountWithVerb(e.reactivatedFindings, "finding", "is", "are"))
 		case e.matchedFindings > 0 || !e.captureChecked || e.inconclusive:
 			continue
 		default:
@@ -151,7 +173,7 @@ func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 		}
 		remark := analyze.NewConfigNotice(kind, a.file.Name)
 		remark.Line, remark.Entry = e.line, e.Rule+"@"+e.Entity
-		remark.Message = fmt.Sprintf("the suppression of %s at %s %s", e.Rule, e.Entity, what)
+		remark.Message = fmt.Sprintf("the suppression of %s for %s %s", e.Rule, e.Entity, what)
 		remarks = append(remarks, remark)
 	}
 	return remarks

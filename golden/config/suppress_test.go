@@ -153,9 +153,11 @@ func suppressionTranscript(file *config.File, today string, results ...*analyze.
 	for _, remark := range a.Remarks() {
 		i := slices.IndexFunc(file.Suppressions, func(s config.Located[config.Suppression]) bool { return s.Line == remark.Line })
 		line := fmt.Sprintf("%s %s", remark.Kind, file.Suppressions[i].Value.Reason)
-		if _, counted, ok := strings.Cut(remark.Message, ", and "); ok {
-			n, _, _ := strings.Cut(strings.Replace(counted, "matches", "0", 1), " ")
+		if _, counted, ok := strings.Cut(remark.Message, ", so "); ok {
+			n, _, _ := strings.Cut(counted, " ")
 			line += ": " + n
+		} else if strings.HasSuffix(remark.Message, "can be removed") {
+			line += ": 0"
 		}
 		lines = append(lines, line)
 	}

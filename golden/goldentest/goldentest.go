@@ -1,10 +1,18 @@
 // Package goldentest compares the reports of captures with golden files in Go tests, as
-// "restate-lint golden check" does on the command line.
+// "restate-lint golden check" does on the command line. Both use the same golden files,
+// configuration file and redactions, so a test passes exactly when the command does.
+//
+// "go test -update" writes the golden files and passes. The flag is defined by goldie, which this
+// package imports, so a test package must not define its own -update.
 package goldentest
 
 import (
+	"cmp"
+	"errors"
 	"flag"
+	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -12,63 +20,227 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/golden"
-	"restate-lint/rules"
+	"restate-lint/golden/config"
 	"restate-lint/snapshots/load"
 )
 
-// Run checks each capture with all rules in a subtest, and compares the report with its golden in
-// the directory testdata. captures are paths as on the command line: "captures/..." means every
-// capture below that directory.
-//
-// A subtest also fails if the report has facts that the golden lacks, as may happen after upgrading
-// restate-lint. "go test -update" rewrites the goldens; it fails if the environment variable CI is
-// set.
-func Run(t *testing.T, captures ...string) {
+// Options configure a comparison. The zero value behaves like "restate-lint golden check" without
+// flags, run in the directory of the test.
+type Options struct {
+	// Dir is the directory of the golden files, as with --dir. Empty means golden.DefaultDir.
+	Dir string
+	// ConfigFile is the configuration file for all captures, as with --config. If it is empty, each
+	// capture uses the file that config.FindForCapture returns.
+	ConfigFile string
+	// Rules are custom rules that run in addition to the built-in rules. Their ids must be unique
+	// and start with config.CustomRulePrefix. The command line leaves their findings in a golden
+	// file unchanged.
+	Rules []*lint.Rule
+	// FailOnAddedFacts fails a capture whose report has facts that its golden file lacks, as may
+	// happen after upgrading restate-lint. By default they are only logged.
+	FailOnAddedFacts bool
+}
+
+// Run compares the captures at paths with their golden files, using the default Options.
+func Run(t *testing.T, paths ...string) {
 	t.Helper()
-	updates := flag.Lookup("update").Value.String() == "true"
-	if updates && os.Getenv("CI") != "" {
-		t.Fatal("goldens are not updated where CI is set")
+	Options{}.Run(t, paths...)
+}
+
+// Run checks the captures at paths and compares each report with its golden file, in a subtest
+// named after the capture. paths are as on the command line: "captures/..." means every capture
+// below that directory. The test also fails for a golden file whose capture has vanished from such
+// a directory.
+//
+// With -update, Run instead writes the golden files, new errors included, and deletes those whose
+// captures have vanished. It refuses to do so in CI (see golden.IsCI).
+func (o Options) Run(t *testing.T, paths ...string) {
+	t.Helper()
+	update := flag.Lookup("update").Value.String() == "true"
+	if update && golden.IsCI(os.Getenv) {
+		t.Fatal("-update does not write golden files in CI; unset the environment variable CI to write them anyway")
 	}
-	found, err := load.Find(captures...)
+	if len(paths) == 0 {
+		t.Fatal(`no captures given; pass a path such as "captures/..."`)
+	}
+	captures, err := load.Find(paths...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	store := golden.Store{Dir: "testdata"}
-	for _, capture := range found {
-		t.Run(capture.Name, func(t *testing.T) {
-			snapshot, err := capture.Read()
-			if err != nil {
-				t.Fatal(err)
-			}
-			result := analyze.Check(snapshot, rules.All(), analyze.Options{})
-			for _, o := range result.Outcomes {
-				if o.State == analyze.Crashed {
-					t.Fatalf("the rule %s crashed: %s", o.Rule, o.Crash)
+	c, err := newComparer(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	verdicts, err := c.compareAll(captures)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range c.plans {
+		for _, remark := range p.suppressor.Remarks() {
+			t.Log(format.Sanitize(remark.String()))
+		}
+	}
+	for i, verdict := range verdicts {
+		t.Run(verdict.Capture, func(t *testing.T) {
+			switch current := c.reports[i]; {
+			case current == nil:
+				t.Fatal(format.Sanitize(verdict.Problem))
+			case update:
+				if err := c.store.Write(current); err != nil {
+					t.Fatal(err)
 				}
+				// an older dated golden is no longer the baseline
+				verdict.Golden = golden.RelativePath(current.Capture)
+			default:
+				c.assertMatches(t, verdict)
 			}
-			current := golden.FromResult(result)
-			verdict := store.CompareWithBaseline(current, "")
-			file := verdict.Golden
-			if updates {
-				file = golden.RelativePath(capture.Name)
-			}
-			goldie.New(t, goldie.WithFixtureDir(store.Dir), goldie.WithNameSuffix(golden.FileSuffix),
-				goldie.WithEqualFn(func(_, _ []byte) bool { return verdict.State == golden.Matching && len(verdict.AddedFacts) == 0 }),
-				goldie.WithDiffFn(func(_, _ string) string { return describeMismatch(verdict) }),
-			).Assert(t, strings.TrimSuffix(file, golden.FileSuffix), current.Encode())
 		})
+	}
+	for _, name := range c.store.Orphans(paths, captures, verdicts) {
+		if !update {
+			t.Errorf("%s: the capture of this golden file no longer exists; to delete the file, run: go test -update", c.store.Path(name))
+		} else if err := c.store.Remove(name); err != nil {
+			t.Error(err)
+		} else {
+			t.Logf("deleted %s", c.store.Path(name))
+		}
 	}
 }
 
-// describeMismatch returns the failure message for a report that does not match its golden.
-func describeMismatch(v *golden.Verdict) string {
+// A comparer checks captures and compares their reports with the goldens of one store.
+type comparer struct {
+	Options
+	store      golden.Store
+	redactions golden.Redactions
+	today      string
+	plans      map[string]*plan // keyed by the path of the configuration file; "" for none
+	// reports holds the redacted report of each capture passed to compareAll, or nil for a capture
+	// that could not be checked.
+	reports []*golden.Golden
+}
+
+// A plan is a parsed configuration file with the state of its suppressions.
+type plan struct {
+	file       *config.File
+	suppressor *config.Suppressor
+}
+
+func newComparer(o Options) (*comparer, error) {
+	if err := validateCustomRules(o.Rules); err != nil {
+		return nil, err
+	}
+	c := &comparer{Options: o, store: golden.Store{Dir: cmp.Or(o.Dir, golden.DefaultDir)}, plans: make(map[string]*plan)}
+	var errRedactions, errToday error
+	c.redactions, errRedactions = c.store.ReadRedactions()
+	c.today, errToday = config.Today(os.Getenv)
+	return c, errors.Join(errRedactions, errToday)
+}
+
+var customRuleIDPattern = regexp.MustCompile(`^` + config.CustomRulePrefix + `[a-z0-9]+(-[a-z0-9]+)*$`)
+
+// validateCustomRules returns an error for a rule whose findings could not be read back from a
+// golden file, or be told apart from those of another rule.
+func validateCustomRules(rules []*lint.Rule) error {
+	seen := make(map[string]bool)
+	for _, rule := range rules {
+		switch {
+		case !customRuleIDPattern.MatchString(rule.ID):
+			return fmt.Errorf("the id of the custom rule %q must be in kebab case and start with %q", rule.ID, config.CustomRulePrefix)
+		case rule.Severity == 0:
+			return fmt.Errorf("the custom rule %s has no severity", rule.ID)
+		case seen[rule.ID]:
+			return fmt.Errorf("two custom rules have the id %s", rule.ID)
+		}
+		seen[rule.ID] = true
+	}
+	return nil
+}
+
+// planFor returns the plan for the configuration file that applies to the capture.
+func (c *comparer) planFor(capture load.Capture) (_ *plan, err error) {
+	path := c.ConfigFile
+	if path == "" {
+		if path, _, err = config.FindForCapture(capture.Path); err != nil {
+			return nil, err
+		}
+	}
+	if c.plans[path] == nil {
+		file := config.Default(c.Rules...)
+		if path != "" {
+			if file, err = config.Read(path, path, c.Rules...); err != nil {
+				return nil, err
+			}
+		}
+		c.plans[path] = &plan{file, config.NewSuppressor(file, c.today)}
+	}
+	return c.plans[path], nil
+}
+
+// compareAll returns the verdict for each capture, and fills in c.reports. It returns an error for
+// an invalid configuration file, and for a redaction that matches nothing.
+func (c *comparer) compareAll(captures []load.Capture) (verdicts []*golden.Verdict, err error) {
+	allChecked := true
+	for _, capture := range captures {
+		p, err := c.planFor(capture)
+		if err != nil {
+			return nil, err
+		}
+		current, err := p.check(capture)
+		if err != nil {
+			p.suppressor.MarkUnreadable(capture.Name)
+			verdicts, c.reports = append(verdicts, golden.UnreadableVerdict(capture.Name, err.Error())), append(c.reports, nil)
+			allChecked = false
+			continue
+		}
+		verdicts = append(verdicts, c.store.CompareRedacted(current, c.redactions, ""))
+		c.reports = append(c.reports, c.redactions.Apply(current))
+	}
+	if !allChecked { // a redaction may be meant for a capture that could not be checked
+		return verdicts, nil
+	}
+	return verdicts, c.store.CheckRedactionsUsed(c.redactions, captures)
+}
+
+// check returns the report of a capture. It fails if the capture is unreadable or a rule crashes.
+func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
+	snapshot, err := capture.Read()
+	if err != nil {
+		return nil, err
+	}
+	result := analyze.Check(snapshot, p.file.EnabledRules(nil), analyze.Options{Settings: p.file.RuleSettings()})
+	p.suppressor.Apply(result)
+	for _, outcome := range result.Outcomes {
+		if outcome.State == analyze.Crashed {
+			return nil, fmt.Errorf("the rule %s crashed: %s", outcome.Rule, outcome.Crash)
+		}
+	}
+	if err := result.ResolvePositions(); err != nil {
+		return nil, err
+	}
+	current := golden.FromResult(result)
+	current.Source = golden.SourceOf(capture)
+	return current, nil
+}
+
+const updateHint = "to accept the report, run: go test -update"
+
+// assertMatches fails t unless the verdict is that the report matches its golden.
+func (c *comparer) assertMatches(t *testing.T, v *golden.Verdict) {
+	t.Helper()
 	if v.Problem != "" {
-		return v.Problem
+		t.Fatalf("%s: %s; %s", c.store.Path(v.Capture), format.Sanitize(v.Problem), updateHint)
 	}
-	text := format.TextOptions{}.Render(format.Difference(v.Difference.Difference))
 	for _, fact := range v.AddedFacts {
-		text += "not in the golden: " + fact + "\n"
+		t.Logf("the golden file lacks the fact %q", fact)
 	}
-	return text
+	// The comparison is semantic, not by bytes: a reworded finding, for example, still matches.
+	matches := v.State == golden.Matching && !(c.FailOnAddedFacts && len(v.AddedFacts) > 0)
+	goldie.New(t, goldie.WithFixtureDir(c.store.Dir), goldie.WithNameSuffix(golden.FileSuffix),
+		goldie.WithEqualFn(func(_, _ []byte) bool { return matches }),
+		goldie.WithDiffFn(func(_, _ string) string {
+			return v.Summary() + "\n" + format.TextOptions{}.Render(format.Difference(v.Difference.Difference)) + "\n" + updateHint
+		}),
+	).Assert(t, strings.TrimSuffix(v.Golden, golden.FileSuffix), v.Current.Encode())
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // ErrConflict indicates that a file contains git merge conflict markers.
-var ErrConflict = errors.New("holds merge-conflict markers")
+var ErrConflict = errors.New("contains merge conflict markers")
 
 // conflictMarkerPattern matches git merge conflict markers. No line of a valid golden or
 // configuration file starts with such a marker.
@@ -46,7 +46,7 @@ func Read(root *os.Root, file string, maxBytes int64) ([]byte, error) {
 	case !info.Mode().IsRegular(): // opening a named pipe would block
 		return nil, errors.New("is not a regular file")
 	case info.Size() > maxBytes:
-		return nil, fmt.Errorf("is too large: it has more than %d KiB", maxBytes>>10)
+		return nil, fmt.Errorf("is larger than %d KiB", maxBytes>>10)
 	}
 	return root.ReadFile(file)
 }
@@ -109,7 +109,7 @@ func StripPath(err error) error {
 	}
 	// package os does not export this error
 	if err != nil && err.Error() == "path escapes from parent" {
-		return errors.New("is, or lies below, a link that leads elsewhere")
+		return errors.New("is reached through a symbolic link that leads outside the directory")
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func runConfigInit(c *invocation) error {
 	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666) //nolint:gosec // not secret; the umask applies
 	if errors.Is(err, fs.ErrExist) {
-		return usageErrorf("%s exists already; \"%s config show\" says what it changes", displayName(name), Name)
+		return usageErrorf("%s already exists; \"%s config show\" lists its overrides", displayName(name), Name)
 	}
 	if err == nil {
 		_, err = file.Write(config.StarterFile)

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
-	"time"
 
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
@@ -14,7 +11,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/golden/config"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/text"
 )
 
 // withConfigFlags appends --config and --no-config to flags.
@@ -70,30 +66,29 @@ func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedCon
 			path == filepath.Join(capture.Path, config.FileName)
 		all = append(all, &resolvedConfig{files[path], profile, origin, bundled})
 	}
-	today, err = c.currentDate()
-	return all, today, multierror.Append(errs, err).ErrorOrNil()
+	if today, err = config.Today(c.Getenv); err != nil {
+		errs = multierror.Append(errs, usageErrorf("%v", err))
+	}
+	return all, today, errs.ErrorOrNil()
 }
 
 // findConfigFile returns the path of the configuration file for a capture, or "" if there is none,
 // and a description of how the file was selected.
 func (c *invocation) findConfigFile(capture load.Capture) (path, origin string, err error) {
-	switch dir := capture.Path; {
+	switch {
 	case c.Bool("no-config"):
 		return "", "--no-config", nil
 	case c.IsSet("config"):
 		return c.String("config"), "--config", nil
-	case dir != "":
-		if !isDir(dir) {
-			dir = filepath.Dir(dir)
-		}
-		if path, err := config.Find(dir); path != "" || err != nil {
-			return path, "found from the capture upwards", err
-		}
 	}
-	if path, err = config.Find("."); path == "" {
+	switch path, nearCapture, err := config.FindForCapture(capture.Path); {
+	case path == "":
 		return "", "none found", err
+	case nearCapture:
+		return path, "nearest to the capture", nil
+	default:
+		return path, "nearest to the working directory", nil
 	}
-	return path, "found from the working directory upwards", nil
 }
 
 // relativeToWorkingDir returns path relative to the working directory if it is below that
@@ -104,18 +99,4 @@ func relativeToWorkingDir(path string) string {
 		return short
 	}
 	return path
-}
-
-// currentDate returns the UTC date, as YYYY-MM-DD, against which suppressions expire. As in
-// reproducible builds, SOURCE_DATE_EPOCH overrides the system clock.
-func (c *invocation) currentDate() (string, error) {
-	now := time.Now()
-	content := strings.TrimSpace(c.Getenv("SOURCE_DATE_EPOCH"))
-	// 37 bits keep the year at four digits
-	if seconds, err := strconv.ParseUint(content, 10, 37); err == nil {
-		now = time.Unix(int64(seconds), 0)
-	} else if content != "" {
-		return "", usageErrorf("SOURCE_DATE_EPOCH: %q is not a number of seconds since 1970", text.Untrusted(content))
-	}
-	return now.UTC().Format(time.DateOnly), nil
 }

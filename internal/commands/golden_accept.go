@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,11 +13,14 @@ import (
 	"restate-lint/golden"
 	"restate-lint/rules/spelling"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 func goldenAcceptCommand() commandSpec {
 	flags := goldenFlags("accept", "accept the pending reports in `DIR`: all, or those that you name",
 		newListFlag("key", "accept only the differences `KEY,...`, including new errors: rule ids, fingerprints, or \"cluster\""),
+		boolFlag("allow-new-errors", "accept all differences, including new errors"),
+		boolFlag("prune", "with DIR/..., delete the golden files whose captures no longer exist"),
 		boolFlag("force", "write in CI, too"),
 		allFlag(), quietFlag(), colorFlag(),
 	)
@@ -29,32 +33,92 @@ func goldenAcceptCommand() commandSpec {
 }
 
 // runGoldenAccept writes the changes selected by --key to the goldens. Without --key it accepts all
-// changes, but leaves a golden untouched if its report has a new error finding.
+// changes, but leaves a golden untouched if its report has a new error finding, unless
+// --allow-new-errors is set. It reports every change that it leaves unaccepted.
 func runGoldenAccept(run *goldenRun) error {
 	keys := run.StringSlice("key")
-	if err := validateKeys(keys, run.verdicts); err != nil {
+	if len(keys) > 0 && run.Bool("allow-new-errors") {
+		return usageErrorf("--key and --allow-new-errors cannot be combined")
+	} else if err := validateKeys(keys, run.verdicts); err != nil {
 		return err
 	}
+	var unaccepted []*golden.Verdict
 	for _, verdict := range run.verdicts {
 		if verdict.Difference == nil {
 			run.reportVerdict(verdict)
-			continue
-		}
-		if errorRules := rulesWithNewErrors(verdict); len(keys) == 0 && len(errorRules) > 0 {
-			run.print(formatChanges(run.textStyle(), verdict))
-			run.raiseExitCode(exitFindings)
-			run.printError("%s: nothing written: a new error is accepted only if you name its rule: --key %s",
-				displayName(verdict.Capture), strings.Join(errorRules, " --key "))
-			continue
-		}
-		wrote := run.updateGolden(verdict, func(key string) bool { return len(keys) == 0 || isSelectedByKeys(keys, key, verdict) })
-		if verdict.State == golden.Matching && wrote == "" {
-			run.print(displayName(verdict.Capture) + ": as accepted, nothing written\n")
-		} else {
-			run.print(formatChanges(run.textStyle(), verdict) + wrote)
+		} else if rest := acceptReport(run, verdict, keys); rest != nil {
+			unaccepted = append(unaccepted, rest)
 		}
 	}
+	if len(unaccepted) > 0 {
+		command := suggestedGoldenCommand(run, acceptCommandFor(unaccepted...), "pending")
+		run.printError("to accept all remaining differences, run: %s", command)
+	}
+	pruneOrphans(run)
 	return nil
+}
+
+// acceptReport updates the golden of one capture with the changes that keys select, or with all if
+// keys is empty. It returns a verdict with the changes that remain unaccepted, or nil if none do.
+func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golden.Verdict {
+	name := displayName(verdict.Capture)
+	if errorRules := rulesWithNewErrors(verdict); len(errorRules) > 0 && len(keys) == 0 && !run.Bool("allow-new-errors") {
+		run.print(formatChanges(run.textStyle(), verdict))
+		run.raiseExitCode(exitFindings)
+		run.printError("%s: not accepted, because the report has new errors: %s", name, strings.Join(errorRules, ", "))
+		return verdict
+	}
+	isAccepted := func(key string) bool { return len(keys) == 0 || isSelectedByKeys(keys, key, verdict) }
+	rest := &golden.Verdict{Capture: verdict.Capture, Difference: golden.Compare(verdict.Accept(isAccepted), verdict.Current)}
+	switch wrote := run.updateGolden(verdict, isAccepted); {
+	case verdict.State != golden.Matching || wrote != "":
+		run.print(formatChanges(run.textStyle(), verdict) + wrote)
+	case !rest.HasChanges():
+		run.print(name + ": matches its golden file, nothing written\n")
+	}
+	if !rest.HasChanges() {
+		return nil
+	}
+	run.raiseExitCodeIf(slices.ContainsFunc(verdict.Findings, func(c statediff.FindingChange) bool {
+		return verdict.IsNewError(c) && !isAccepted(c.Fingerprint)
+	}), exitFindings)
+	run.printError("%s: left unaccepted: %s", name, describeUnaccepted(rest.Difference))
+	return rest
+}
+
+// describeUnaccepted lists the changes in d with the values of --key that select them, as in "the
+// cluster changes (--key cluster), 2 changed findings (--key node-dead)".
+func describeUnaccepted(d *golden.Difference) string {
+	var parts []string
+	if d.IdentityWarning != "" || len(d.Events)+len(d.NoLongerCaptured) > 0 {
+		parts = append(parts, "the cluster changes (--key "+golden.ClusterKey+")")
+	}
+	countByRule := make(map[string]int)
+	for _, c := range d.Findings {
+		countByRule[c.Finding.Rule]++
+	}
+	for _, rule := range slices.Sorted(maps.Keys(countByRule)) {
+		parts = append(parts, wording.Count(countByRule[rule], "changed finding")+" (--key "+rule+")")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// pruneOrphans deletes the orphaned goldens if --prune is set, and reports them otherwise.
+func pruneOrphans(run *goldenRun) {
+	orphaned := run.orphanedGoldens()
+	if !run.Bool("prune") {
+		run.reportOrphans(orphaned)
+		return
+	}
+	for _, name := range orphaned {
+		_, err := run.store.Read(name) // a file that is not a golden is kept
+		if err == nil {
+			err = run.store.Remove(name)
+		}
+		if run.reportIOError(err); err == nil {
+			run.print("deleted " + displayName(run.store.Path(name)) + "\n")
+		}
+	}
 }
 
 // rulesWithNewErrors returns the sorted rule ids of the problems (root causes with their effects)
@@ -63,7 +127,7 @@ func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
 	var current analyze.Result
 	isNew := make(map[string]bool)
 	for _, c := range verdict.Findings {
-		if c.Kind != statediff.FindingResolved && c.Kind != statediff.FindingUndecided {
+		if !c.Kind.IsDisappearance() {
 			current.Findings = append(current.Findings, *c.Finding)
 			isNew[c.Fingerprint] = verdict.IsNewError(c)
 		}
@@ -108,7 +172,7 @@ func validateKeys(keys []string, verdicts []*golden.Verdict) error {
 	var errs *multierror.Error
 	for _, key := range keys {
 		if !slices.Contains(validKeys, key) {
-			errs = multierror.Append(errs, usageErrorf("--key: no difference is called %q%s",
+			errs = multierror.Append(errs, usageErrorf("--key: %q matches no difference%s",
 				text.Untrusted(key), spelling.DidYouMean(key, validKeys)))
 		}
 	}

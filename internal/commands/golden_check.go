@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -41,23 +40,26 @@ func runGoldenCheck(run *goldenRun) error {
 		}
 		listed = append(listed, entry)
 	}
-	// A golden without a capture counts as orphaned only if a DIR/... argument was given and every
-	// argument was searched without errors.
-	var orphaned []string
-	if run.allCapturesFound && slices.ContainsFunc(run.Args().Slice(), isRecursivePattern) {
-		orphaned = run.orphanedGoldens()
+	orphaned := run.orphanedGoldens()
+	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
+	for _, name := range orphaned {
+		listed = append(listed, format.GoldenResult{Capture: name, Problem: orphanProblem})
 	}
 	counts := golden.CountVerdicts(run.verdicts)
-	run.printSummaryIfRedirected(counts.String)
+	summary := counts.String()
+	if len(orphaned) > 0 {
+		summary += "; " + wording.CountWithVerb(len(orphaned), "golden file", "has no capture", "have no capture")
+	}
+	run.printSummaryIfRedirected(func() string { return summary })
 	for _, o := range run.outputs {
 		if write := format.GoldenResultFormats[o.format.Name]; write != nil {
 			run.reportIOError(write(o.options.Text, o.writer, listed))
 		} else if o.format.Name == "json" {
 			run.reportIOError(golden.WriteJSON(o.writer, run.verdicts, orphaned, run.remarks))
 		} else if len(differing) == 0 {
-			o.writer.print(counts.String() + "\n")
+			o.writer.print(summary + "\n")
 		} else {
-			o.writer.print(formatChanges(o.options.Text, differing...) + "\n" + counts.String() + "\n")
+			o.writer.print(formatChanges(o.options.Text, differing...) + "\n" + summary + "\n")
 		}
 	}
 	// no hints if the only output is JSON
@@ -67,57 +69,44 @@ func runGoldenCheck(run *goldenRun) error {
 	return nil
 }
 
-func isRecursivePattern(argument string) bool {
-	return argument == "..." || strings.HasSuffix(filepath.ToSlash(argument), "/...")
-}
-
 // printNextSteps lists orphaned goldens on standard error, and suggests the command that resolves
 // the remaining mismatches.
 func printNextSteps(run *goldenRun, counts golden.VerdictCounts, differing []*golden.Verdict, orphaned []string) {
-	for _, name := range orphaned {
-		run.printError("%s: its capture was not found. If the capture is gone for good, delete the golden",
-			displayName(run.store.Path(name)))
-	}
+	run.reportOrphans(orphaned)
 	outdated := slices.DeleteFunc(slices.Clone(run.verdicts), func(v *golden.Verdict) bool {
 		return v.Difference == nil || len(v.AddedFacts) == 0
 	})
 	switch {
-	// golden review needs standard input for its prompts
-	case counts[golden.Different] > 0 && run.pending == nil && countStdinArguments(run.Args().Slice()) > 0:
-		run.printError("to accept the differences: %s%s", suggestedGoldenCommand(run, "accept", "only"), suggestedKeyFlags(differing))
 	case counts[golden.Different] > 0:
-		run.printError("to decide about the differences: %s", suggestedGoldenCommand(run, "review", "pending", "only"))
+		// golden review needs standard input for its prompts
+		if run.pending != nil || countStdinArguments(run.Args().Slice()) == 0 {
+			run.printError("to review the differences, run: %s", suggestedGoldenCommand(run, "review", "pending", "only"))
+		}
+		run.printError("to accept all differences, run: %s", suggestedGoldenCommand(run, acceptCommandFor(differing...), "pending", "only"))
 	// also covers goldens with merge conflict markers
 	case counts[golden.Missing]+len(differing) > 0:
-		run.printError("accept it first: %s", suggestedGoldenCommand(run, "accept", "pending"))
+		run.printError("to accept the current reports, run: %s", suggestedGoldenCommand(run, "accept", "pending"))
 	case len(outdated) > 0:
-		run.printError("%s what this version reports, such as %s. To add it: %s",
-			wording.CountWithVerb(len(outdated), "golden", "lacks", "lack"),
+		run.printError("%s facts that are now reported, such as %q. To add the facts, run: %s",
+			wording.CountWithVerb(len(outdated), "golden file", "lacks", "lack"),
 			format.Sanitize(outdated[len(outdated)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
 	}
 }
 
-// suggestedKeyFlags returns the --key flags that accept all changes in verdicts. It returns "" if
-// there is no new error finding, because only new errors require --key.
-func suggestedKeyFlags(verdicts []*golden.Verdict) string {
-	keys, hasNewError := []string{golden.ClusterKey}, false
-	for _, v := range verdicts {
-		for _, c := range v.Findings {
-			keys, hasNewError = append(keys, c.Finding.Rule), hasNewError || v.IsNewError(c)
-		}
+// acceptCommandFor returns the golden subcommand, with its flags, that accepts all changes in
+// verdicts.
+func acceptCommandFor(verdicts ...*golden.Verdict) string {
+	if slices.ContainsFunc(verdicts, func(v *golden.Verdict) bool { return slices.ContainsFunc(v.Findings, v.IsNewError) }) {
+		return "accept --allow-new-errors"
 	}
-	if !hasNewError {
-		return ""
-	}
-	slices.Sort(keys)
-	return " --key " + strings.Join(slices.Compact(keys), " --key ")
+	return "accept"
 }
 
 // suggestedGoldenCommand returns a shell command line that runs another golden subcommand on the
 // same reports. It repeats --dir, --config, --no-config and the named flags if they are set.
 func suggestedGoldenCommand(run *goldenRun, command string, flags ...string) string {
 	arguments := run.Args().Slice()
-	if run.pending != nil && slices.Contains(flags, "pending") {
+	if run.pending != nil && !run.fromPending && slices.Contains(flags, "pending") {
 		arguments = nil
 	}
 	words := []string{Name, "golden", command}

@@ -19,7 +19,7 @@ func goldenReviewCommand() commandSpec {
 		boolFlag("force", "write in CI, too"), colorFlag())
 	return commandSpec{name: "review", argsUsage: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: func(c *invocation) error {
 		if !c.IsSet("pending") && countStdinArguments(c.Args().Slice()) > 0 {
-			return usageErrorf("standard input cannot hold the capture and the answers: decide with golden accept")
+			return usageErrorf("golden review reads your answers from standard input, so the capture cannot be -. Use golden accept")
 		}
 		return goldenAction(true, runGoldenReview)(c)
 	}}
@@ -44,9 +44,9 @@ func runGoldenReview(run *goldenRun) error {
 		} else if run.stdout.err != nil {
 			return nil //nolint:nilerr // the prompts were not shown; finish reports the write error
 		}
-		text := fmt.Sprintf("%s: %d accepted, %d left\n", displayName(verdict.Capture), len(accepted), len(questions)-len(accepted))
+		text := fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(verdict.Capture), len(accepted), len(questions)-len(accepted))
 		if len(questions) == 0 {
-			text = displayName(verdict.Capture) + ": nothing to decide\n"
+			text = displayName(verdict.Capture) + ": no differences to review\n"
 		}
 		run.raiseExitCodeIf(len(accepted) < len(questions), exitFindings)
 		if len(accepted) > 0 {
@@ -78,12 +78,12 @@ func reviewQuestions(verdict *golden.Verdict) (questions []reviewQuestion) {
 	case len(verdict.Events)+len(verdict.NoLongerCaptured) > 0:
 		questions = []reviewQuestion{{
 			key:     golden.ClusterKey,
-			title:   "the cluster",
+			title:   "cluster changes",
 			details: format.Difference(&statediff.Difference{Events: verdict.Events, NoLongerCaptured: verdict.NoLongerCaptured}),
 		}}
 	}
 	for _, c := range verdict.Findings {
-		questions = append(questions, reviewQuestion{c.Fingerprint, string(c.Kind), format.Finding(c.Finding),
+		questions = append(questions, reviewQuestion{c.Fingerprint, "finding: " + c.Kind.Label(), format.Finding(c.Finding),
 			c.Finding.Rule, verdict.IsNewError(c)})
 	}
 	return questions
@@ -94,7 +94,7 @@ func reviewQuestions(verdict *golden.Verdict) (questions []reviewQuestion) {
 //go:embed help/review-keys
 var reviewHelp string
 
-const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  all of this rule: [ar]  all: [A]  [q]uit  [?]: "
+const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  [ar] accept rule  [A]ccept all  [q]uit  [?]: "
 
 // A reviewPrompter shows changes one at a time and prompts the user to accept or skip each.
 type reviewPrompter struct {
@@ -152,17 +152,17 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 		}
 		switch rule := rules.Find(q.rule); {
 		case (answer == "ar" || answer == "e") && q.rule == "":
-			a.print("\nthis comes from no rule\n")
+			a.print("\nthis difference does not belong to a rule\n")
 		case slices.Contains([]string{"a", "A", "ar", "s", "q", "b"}, answer):
 			return answer
 		case answer == "e" && rule == nil:
-			a.print("\nthis version has no rule " + displayName(q.rule) + "\n")
+			a.print("\nthis version of restate-lint has no rule " + displayName(q.rule) + "\n")
 		case answer == "e":
 			a.print("\n" + a.style.Render(format.Explain(rule)))
 		case answer == "?":
 			a.print("\n" + reviewHelp)
 		default:
-			a.print("type one of these letters, then Enter. ? explains them\n")
+			a.print("type one of these keys and press Enter, or ? for help\n")
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -27,7 +26,7 @@ func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
 	return withConfigFlags(append(own,
 		&cli.StringFlag{
 			Name:  "dir",
-			Value: "goldens",
+			Value: golden.DefaultDir,
 			Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
 		},
 		&cli.StringFlag{Name: "pending", Usage: pending},
@@ -39,10 +38,9 @@ func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
 // A goldenRun holds the state of a golden subcommand: the stores, and the verdict for each report.
 type goldenRun struct {
 	*invocation
-	store       golden.Store
-	goldenNames []string // names of the captures that have a golden
-	redactions  golden.Redactions
-	pending     *golden.Store // nil without --pending
+	store      golden.Store
+	redactions golden.Redactions
+	pending    *golden.Store // nil without --pending
 	// fromPending is true if reports are read from the pending store instead of being computed from
 	// captures.
 	fromPending      bool
@@ -60,9 +58,8 @@ func goldenAction(writesGoldens bool, step func(*goldenRun) error) func(*invocat
 		err := run.openStores()
 		switch {
 		case err != nil:
-		// a CI job that accepts its own output verifies nothing
-		case writesGoldens && !slices.Contains([]string{"", "0", "false"}, c.Getenv("CI")) && !c.Bool("force"):
-			err = usageErrorf("golden %s does not write in CI. Use --force to write anyway", c.Command.Name)
+		case writesGoldens && golden.IsCI(c.Getenv) && !c.Bool("force"):
+			err = usageErrorf("golden %s does not write golden files in CI. Use --force to write them anyway", c.Command.Name)
 		case run.fromPending:
 			err = run.comparePending()
 		case writesGoldens:
@@ -84,13 +81,13 @@ func (run *goldenRun) openStores() (err error) {
 	if run.IsSet("pending") {
 		run.pending = &golden.Store{Dir: run.String("pending"), Pending: true}
 		if run.pending.Dir == "" {
-			return usageErrorf("--pending: the name of the directory is empty")
+			return usageErrorf("--pending: the directory name is empty")
 		}
 	}
 	if run.redactions, err = run.store.ReadRedactions(); err != nil {
 		return usageErrorf("%s", err.Error()) // the error may quote several lines of the file
 	}
-	run.goldenNames, err = run.store.List()
+	_, err = run.store.List() // report an unreadable directory once, not for each capture
 	return err
 }
 
@@ -153,13 +150,15 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		crash   *analyze.Outcome // set instead of verdict if a rule panicked
 	}
 	var errs *multierror.Error
-	for capture, outcome := range processCaptures(run.invocation, func(_ load.Capture, s *snapshots.Snapshot) (comparison, error) {
+	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *snapshots.Snapshot) (comparison, error) {
 		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return comparison{crash: &result.Outcomes[i]}, nil
 		}
 		err := result.ResolvePositions()
-		return comparison{verdict: run.compareWithGolden(golden.FromResult(result))}, err
+		current := golden.FromResult(result)
+		current.Source = golden.SourceOf(capture)
+		return comparison{verdict: run.compareWithGolden(current)}, err
 	}) {
 		verdict, crash := outcome.value.verdict, outcome.value.crash
 		switch {
@@ -182,42 +181,44 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		return err
 	}
 	run.allCapturesFound, run.remarks = len(failures) == 0, checker.reportRemarks()
-	// A redaction that matches nothing in any capture of the store is probably mistyped, and the
-	// text that it should hide may end up in the goldens.
-	if unused := run.redactions.Unused(); len(unused) > 0 && run.exitCode == exitOK && len(run.orphanedGoldens()) == 0 {
-		for _, redaction := range unused {
-			errs = multierror.Append(errs, usageErrorf("%s: match %q: matches nothing in these reports: correct it, or remove it",
-				displayName(filepath.Join(run.store.Dir, golden.RedactionsFile)), redaction.Match))
-		}
+	if run.exitCode != exitOK { // a redaction may be meant for a capture that could not be checked
+		return nil
 	}
-	return errs.ErrorOrNil()
+	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.inputs))
 }
 
 func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Verdict {
-	verdict := run.store.CompareWithBaseline(run.redactions.Apply(current), golden.ChangeFilter(run.String("only")))
-	if verdict.Difference != nil && verdict.Accepted != nil {
-		// marks the redactions whose placeholders the golden contains as used
-		run.redactions.Apply(verdict.Accepted)
-	}
-	return verdict
+	return run.store.CompareRedacted(current, run.redactions, golden.ChangeFilter(run.String("only")))
 }
 
-// orphanedGoldens returns the names of the goldens that belong to no input capture and are not the
-// baseline for dated captures.
+// orphanedGoldens returns the names of the goldens whose captures have vanished from a directory
+// that was given as DIR/.... It returns nil unless every argument was searched without errors.
 func (run *goldenRun) orphanedGoldens() []string {
-	kept := run.store.BaselineNames()
-	for _, capture := range run.inputs {
-		kept = append(kept, capture.Name)
+	if !run.allCapturesFound {
+		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(run.goldenNames), func(name string) bool { return slices.Contains(kept, name) })
+	return run.store.Orphans(run.Args().Slice(), run.inputs, run.verdicts)
 }
+
+// reportOrphans prints an error for each of the named orphaned goldens, followed by the command
+// that deletes them.
+func (run *goldenRun) reportOrphans(names []string) {
+	for _, name := range names {
+		run.printError("%s: %s", displayName(run.store.Path(name)), orphanProblem)
+	}
+	if len(names) > 0 {
+		run.printError("to delete golden files without a capture, run: %s", suggestedGoldenCommand(run, "accept --prune"))
+	}
+}
+
+const orphanProblem = "the capture of this golden file no longer exists"
 
 // reportVerdict raises the exit code if a checked capture does not match its golden, and prints an
 // error if the golden is missing or unreadable.
 func (run *goldenRun) reportVerdict(verdict *golden.Verdict) {
 	run.raiseExitCodeIf(!run.fromPending && verdict.State != golden.Matching, exitFindings)
 	if !run.fromPending && verdict.State == golden.Missing {
-		run.printError("%s: no golden %s", displayName(verdict.Capture), displayName(run.store.Path(verdict.Capture)))
+		run.printError("%s: no golden file %s", displayName(verdict.Capture), displayName(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {
 		run.reportIOError(verdict.Err)
 	}
@@ -247,6 +248,8 @@ func (run *goldenRun) updateGolden(verdict *golden.Verdict, isAccepted func(key 
 			run.reportIOError(err)
 			return ""
 		}
+		// an older dated golden is no longer the baseline
+		verdict.Golden = golden.RelativePath(next.Capture)
 		text = "wrote " + displayName(run.store.Path(next.Capture)) + "\n"
 	}
 	if run.fromPending && !golden.Compare(next, verdict.Current).HasChanges() {

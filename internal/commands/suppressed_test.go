@@ -48,7 +48,7 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 		return report, suppressedInSARIF(t, saved+".sarif"), code
 	}
 	plain, _, _ := check("--no-config")
-	for _, test := range []struct{ rule, entity, snapshot string }{
+	for _, test := range []struct{ rule, entity, capture string }{
 		{"*", "**", "**"},
 		{"nodeset-*", "log/*/segment/*/node/N4", "**"},
 		{"*", "log/**", "4-*"},
@@ -56,8 +56,8 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 		{"*-node", "log/[13]/segment/?/**", "**"},
 	} {
 		config := filepath.Join(dir, "config.yaml")
-		text := fmt.Sprintf("version: 1\nsuppressions:\n- {rule: %q, entity: %q, snapshot: %q, reason: known}\n",
-			test.rule, test.entity, test.snapshot)
+		text := fmt.Sprintf("version: 1\nsuppressions:\n- {rule: %q, entity: %q, capture: %q, reason: known}\n",
+			test.rule, test.entity, test.capture)
 		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +75,7 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 						len(result.Findings), len(plain.Captures[i].Findings))
 				}
 				for k, f := range result.Findings {
-					matches := doublestar.MatchUnvalidated(test.snapshot, string(result.Name)) &&
+					matches := doublestar.MatchUnvalidated(test.capture, string(result.Name)) &&
 						doublestar.MatchUnvalidated(test.rule, f.Rule) &&
 						doublestar.MatchUnvalidated(test.entity, f.Subject.Key())
 					switch {
@@ -111,7 +111,7 @@ func suppressedInSARIF(t *testing.T, name string) []string {
 		Runs []struct {
 			Results []struct {
 				Suppressions []any
-				Properties   struct{ Snapshot, Fingerprint string }
+				Properties   struct{ Capture, Fingerprint string }
 			}
 		}
 	}
@@ -126,7 +126,7 @@ func suppressedInSARIF(t *testing.T, name string) []string {
 	for _, run := range sarif.Runs {
 		for _, result := range run.Results {
 			if len(result.Suppressions) > 0 {
-				marked[result.Properties.Snapshot+" "+result.Properties.Fingerprint] = true
+				marked[result.Properties.Capture+" "+result.Properties.Fingerprint] = true
 			}
 		}
 	}

@@ -215,7 +215,7 @@ func TestGoldenCheck_OutputFilesHaveNoColor(t *testing.T) {
 	run := runOnTerminal(t, setUpDifferingGoldens(t), nil, "golden", "check", "dumps/...", "--format=text", "--format=text=copy.txt")
 	run.waitForExit()
 	copied, err := os.ReadFile(filepath.Join(run.dir, "copy.txt"))
-	if !strings.Contains(run.fullOutput(), "\x1b[") || !strings.Contains(string(copied), "New problems") ||
+	if !strings.Contains(run.fullOutput(), "\x1b[") || !strings.Contains(string(copied), "New findings") ||
 		strings.Contains(string(copied), "\x1b") {
 		t.Errorf("the terminal has %q, the file %q, %v", run.fullOutput(), copied, err)
 	}
@@ -224,10 +224,10 @@ func TestGoldenCheck_OutputFilesHaveNoColor(t *testing.T) {
 func TestGoldenReview_OnTerminal(t *testing.T) {
 	term := runOnTerminal(t, setUpDifferingGoldens(t), []string{"TERM=dumb"}, "golden", "review", "dumps/...")
 	term.waitFor("== a ==")
-	term.waitFor("1 of 5: the cluster")
+	term.waitFor("1 of 5: cluster changes")
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
-	term.waitFor("2 of 5: new")
+	term.waitFor("2 of 5: finding: new")
 	term.waitFor(promptSuffix)
 	term.sendKeys("e\n")
 	term.waitFor("What it checks")
@@ -237,24 +237,24 @@ func TestGoldenReview_OnTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	term.sendKeys("a\n")
-	term.waitFor("3 of 5: new")
+	term.waitFor("3 of 5: finding: new")
 	term.waitFor(promptSuffix)
 	term.sendKeys("ar\n")
-	term.waitFor("4 of 5: resolved")
+	term.waitFor("4 of 5: finding: superseded")
 	term.waitFor(promptSuffix)
 	term.sendKeys("b\n")
-	term.waitFor("3 of 5: new")
+	term.waitFor("3 of 5: finding: new")
 	term.waitFor(promptSuffix)
 	term.sendKeys("s\ns\ns\n") // type ahead of the prompts
-	term.waitFor("5 of 5: resolved")
-	term.waitFor("a: 2 accepted, 3 left")
+	term.waitFor("5 of 5: finding: superseded")
+	term.waitFor("a: 2 accepted, 3 skipped")
 	term.waitFor("== b ==")
 	term.waitFor(promptSuffix)
 	term.sendKeys("A\n")
-	term.waitFor("2 of 5: new") // "A" does not accept a new error
+	term.waitFor("2 of 5: finding: new") // "A" does not accept a new error
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
-	term.waitFor("b: 5 accepted, 0 left")
+	term.waitFor("b: 5 accepted, 0 skipped")
 	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
@@ -281,8 +281,8 @@ func TestGoldenReview_QuitsOnEOF(t *testing.T) {
 	term.waitFor("3 of 5")
 	term.waitFor(promptSuffix)
 	term.sendKeys("\x04")
-	term.waitFor("a: 2 accepted, 3 left")
-	term.waitFor("b: 0 accepted, 5 left")
+	term.waitFor("a: 2 accepted, 3 skipped")
+	term.waitFor("b: 0 accepted, 5 skipped")
 	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}

@@ -145,7 +145,7 @@ func TestDiff_IsEmptyUnderLoad(t *testing.T) {
 		t.Errorf("between two captures under load happened\n%s", difference)
 	}
 	accepted := runLint(nil, "golden", "accept", "--force", "2026-12-20.tar")
-	if checked := runLint(nil, "golden", "check", "2026-12-21.tar"); checked != "1 capture: 1 as accepted\n" {
+	if checked := runLint(nil, "golden", "check", "2026-12-21.tar"); checked != "1 capture matches its golden file\n" {
 		t.Errorf("%s\nand then\n%s", accepted, checked)
 	}
 }

@@ -1,0 +1,100 @@
+package goldentest_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/commands"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// The scripts in testdata/script run the tests of a user's module, which imports this module
+// through a replace directive, and compare their outcome with that of the command line.
+func TestRun_FromSeparateModule(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles a test binary")
+	}
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	binary := buildUserTests(t, root)
+	testscript.Run(t, testscript.Params{
+		Dir: "testdata/script",
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("TESTS", binary)
+			env.Setenv("CAPTURES", filepath.Join(root, "snapshots", "testdata", "captures"))
+			return nil
+		},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"restate-lint": runProgram, "copy-metadata": copyMetadata},
+	})
+}
+
+// buildUserTests compiles testdata/module/user_test.go in a new module that requires the module at
+// root, and returns the path of the test binary. It uses no network: the module gets the
+// requirements and checksums of this module, whose dependencies are in the module cache.
+func buildUserTests(t *testing.T, root string) string {
+	t.Helper()
+	read := func(path string) string {
+		content, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(content)
+	}
+	dir := t.TempDir()
+	goMod := strings.Replace(read(filepath.Join(root, "go.mod")), "module restate-lint", "module example.com/clusters", 1) +
+		fmt.Sprintf("\nrequire restate-lint v0.0.0\n\nreplace restate-lint => %q\n", root)
+	for name, content := range map[string]string{
+		"go.mod":       goMod,
+		"go.sum":       read(filepath.Join(root, "go.sum")),
+		"user_test.go": read("testdata/module/user_test.go"),
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	binary := filepath.Join(dir, "user.test.exe")
+	build := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-c", "-o", binary)
+	build.Dir, build.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
+	if output, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	return binary
+}
+
+// runProgram implements the script command "restate-lint ARGUMENT...". It runs the program as a
+// child process, so that the working directory of the script applies.
+func runProgram(ts *testscript.TestScript, wantFailure bool, arguments []string) {
+	self, err := os.Executable()
+	ts.Check(err)
+	if err := ts.Exec(self, append([]string{runProgramArgument}, arguments...)...); (err != nil) != wantFailure {
+		ts.Fatalf("unexpected outcome: %v", err)
+	}
+}
+
+// runProgramArgument, as the first argument, makes the test binary act as restate-lint.
+const runProgramArgument = "run-restate-lint"
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == runProgramArgument {
+		os.Exit(commands.Run(os.Args[2:], commands.Environment{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}))
+	}
+	os.Exit(m.Run())
+}
+
+// copyMetadata implements the script command "copy-metadata CAPTURE DIR". It copies the nodes
+// configuration and the log metadata of a test capture to DIR.
+func copyMetadata(ts *testscript.TestScript, _ bool, arguments []string) {
+	dir := ts.MkAbs(arguments[1])
+	ts.Check(os.MkdirAll(dir, 0o700))
+	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
+		content := ts.ReadFile(filepath.Join(ts.Getenv("CAPTURES"), arguments[0], "metadata", name))
+		ts.Check(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+	}
+}

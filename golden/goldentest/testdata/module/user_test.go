@@ -1,0 +1,23 @@
+package clusters_test
+
+import (
+	"testing"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/golden/goldentest"
+)
+
+func TestCaptures(t *testing.T) {
+	goldentest.Run(t, "captures/...")
+}
+
+func TestCustomRule(t *testing.T) {
+	rule := &lint.Rule{ID: "custom-always", Severity: lint.Warning, Run: func(pass *lint.Pass) {
+		pass.Report(lint.Finding{Title: "A custom finding"})
+	}}
+	goldentest.Options{Rules: []*lint.Rule{rule}}.Run(t, "captures/...")
+}
+
+func TestInvalidRuleID(t *testing.T) {
+	goldentest.Options{Rules: []*lint.Rule{{ID: "node-dead", Severity: lint.Note}}}.Run(t, "captures/...")
+}
