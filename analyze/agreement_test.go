@@ -56,7 +56,7 @@ func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation
 	}
 }
 
-var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) dead`)
+var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) down`)
 
 // checkStepsAgree fails if a finding or a removal plan calls a possibly running node dead, starts
 // or kills such a node, or restarts nodes during a suspected network partition.
@@ -170,7 +170,7 @@ func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 	cause := r.Problems()[0].Causes[0]
 	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
-		!strings.Contains(output, "send requests to N3") {
+		!strings.Contains(output, "send client requests only to N3") {
 		t.Error(output)
 	}
 }

@@ -23,10 +23,11 @@ var _ = register(lint.Rule{
 			return
 		}
 		first := pass.Snapshot.Logs.Get(logs[0])
+		isDown, areDown := pass.Health.DownPhrases(nodeIDs(down)...)
 		pass.Report(lint.Finding{
 			Subject: lint.DocumentSubject(documents.BifrostConfig, "trim"),
 			Title: fmt.Sprintf("%s cannot be trimmed while %s", wording.Capitalize(wording.NounWithIDs("log", logs)),
-				wording.ListWithVerb(down, "is down", "are down")),
+				wording.ListWithVerb(down, isDown, areDown)),
 			Observed: "old segments with too few live log servers",
 			Expected: "enough log servers to confirm a trim",
 			Why:      "The logs grow. A trim fails without an error.",

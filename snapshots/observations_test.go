@@ -88,7 +88,7 @@ func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
  NODE  STATUS  LEADER
  N1    Member  N1
 `
-	const down, unclear = "restatectl says that N3 is offline", "a part of what restatectl prints"
+	const down, unclear = "restatectl reports that N3 is offline", "a part of what restatectl prints"
 	lines := func(mark string) string { return mark + strings.ReplaceAll(status, "\n", "\n"+mark) }
 	for pasted, want := range map[string]string{
 		status: down,
@@ -101,7 +101,7 @@ func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
 		"```\n" + status + "```\n":                                                                                                          down,
 		strings.ReplaceAll(status, "offline", "*offline*"):                                                                                  unclear,
 		strings.Join(strings.Fields(status), " "):                                                                                           unclear,
-		strings.ReplaceAll(status, "offline", "now"):                                                                                        "restatectl says that N1 and N3 answered",
+		strings.ReplaceAll(status, "offline", "now"):                                                                                        "restatectl reports that N1 and N3 responded",
 		"Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n": down,
 	} {
 		s, err := load.Read("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")

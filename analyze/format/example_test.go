@@ -33,8 +33,8 @@ func Example() {
 	}
 	// Output:
 	// cap-zone-aware-1-7-12 · Restate 1.7.12 · 6 nodes, 3 logs, 3 partitions
-	// CONFIGURATION IS FINE. This capture cannot tell which nodes are up. Any one node can be lost while all others
-	// live, but not the whole zone eu.a.
+	// CONFIGURATION IS FINE. The capture has no liveness data. The cluster tolerates the loss of any one node if all
+	// others are up, but not of the whole zone eu.a.
 	// nothing found
 }
 

@@ -41,10 +41,10 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 	case e.Snapshot.Nodes == nil:
 		st.assessWithoutNodes(e.Snapshot)
 	case e.Snapshot.ClusterMismatch() != nil:
-		st.Headline = message.New("The capture has documents of two clusters. It does not show how either of them is.")
+		st.Headline = message.New("The capture mixes documents of two clusters, so neither cluster can be assessed.")
 		st.details.MixedClusters = true
 	case !listed:
-		st.Headline = message.New("Only a part of the list of nodes can be read. Capture the cluster again.")
+		st.Headline = message.New("The nodes configuration is only partly readable. Capture the cluster again.")
 	default:
 		st.assessCluster(e, assumedDown)
 	}
@@ -60,12 +60,12 @@ func (st *Status) assessWithoutNodes(s *snapshots.Snapshot) {
 	} else if reason := s.NoResponseReason(); reason != "" {
 		st.assessFailedCapture(s, reason)
 	} else if s.HasOnlyRepository() {
-		st.Headline = message.New("These are snapshots of partitions. They do not show how the cluster is.")
+		st.Headline = message.New("The capture contains only partition snapshots, which do not show the state of the cluster.")
 		st.details.OnlyRepository = true
 	} else if s.HasOnlySettings() {
 		st.Basis, st.Headline = Settings, settingsHeadline(s)
 	} else {
-		st.Headline = message.New("The capture does not show which nodes the cluster has.")
+		st.Headline = message.New("The capture has no nodes configuration.")
 	}
 }
 
@@ -110,7 +110,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	a.recordDetails()
 	a.writeHeadline()
 	if st.Service == Working && e.Snapshot.HasDamagedFiles() {
-		st.Service, st.Headline = UndecidedService, message.New("A part of the capture cannot be read. What is left shows no outage.")
+		st.Service, st.Headline = UndecidedService, message.New("Part of the capture is unreadable. The rest shows no outage.")
 	}
 }
 
@@ -125,8 +125,8 @@ func settingsHeadline(s *snapshots.Snapshot) message.Message {
 		}
 	}
 	if servers == 0 {
-		return message.New("Nothing here starts a Restate server.")
+		return message.New("These files do not start any Restate server.")
 	}
-	return message.New("This is the configuration of {}. How the cluster is, only a capture shows.",
+	return message.New("This is the configuration of {}. Checking the state of the cluster requires a capture.",
 		wording.Plural(servers, "a server", wording.Count(servers, "server")))
 }

@@ -149,7 +149,7 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 		!slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
-	want := "Start N3 or N5 (n2) with the existing data directory. One node is enough to end the outage."
+	want := "Start N3 or N5 (n2) with its existing data directory. One node is enough to end the outage."
 	if len(c.Steps) == 0 || c.Steps[0].Do.String() != want || c.Steps[0].Warning.String() == "" {
 		t.Errorf("got steps %+v", c.Steps)
 	}
@@ -253,8 +253,8 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 // Without a nodes configuration, the headline describes what the capture contains instead.
 func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 	for file, want := range map[string]string{
-		"restate.toml":        "This is the configuration of a server. How the cluster is, only a capture shows.",
-		"bifrost_config.json": "The capture does not show which nodes the cluster has.",
+		"restate.toml":        "This is the configuration of a server. Checking the state of the cluster requires a capture.",
+		"bifrost_config.json": "The capture has no nodes configuration.",
 	} {
 		text := map[string]string{
 			"restate.toml":        "cluster-name = \"c\"\nauto-provision = true\n",

@@ -73,20 +73,20 @@ func bootstrapSource(
 	case covered == sim.No && known && !e.Snapshot.Repository.HasPartition(partition.ID):
 		return FromNothing, message.New("the log was trimmed, and there is no snapshot")
 	case covered == sim.No:
-		return FromNothing, message.New("the log was trimmed further than the newest snapshot reaches")
+		return FromNothing, message.New("the log was trimmed beyond the newest snapshot")
 	case overdue != nil:
-		return FromNothing, message.New("new snapshots are overdue: the repository may not answer")
+		return FromNothing, message.New("new snapshots are overdue: the snapshot repository may be unreachable")
 	case state.CannotStart || len(state.OverdueReplicas) > 0:
-		return FromNothing, message.New("a copy tries to start, and does not get ready")
+		return FromNothing, message.New("a replica is trying to start, but does not become ready")
 	case scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
-		return FromNothing, message.New("nodes that are down have the only copies of some records")
+		return FromNothing, message.New("the only copies of some records are on nodes that are down")
 	case covered == sim.Unknown:
-		return FromUndecided, message.New("the capture does not show the newest snapshot (restate-lint capture --snapshots BUCKET does)")
+		return FromUndecided, message.New("the capture does not show the newest snapshot (use restate-lint capture --snapshots BUCKET)")
 	case e.TrimPoint(partition.Log) > 0 || e.Snapshot.Repository.HasPartition(partition.ID) ||
 		!known && leader != nil && leader.ArchivedLSN > 0:
 		return FromSnapshot, nil
 	case log == nil || e.Snapshot.Live.TrimPoint(log).Worker == nil:
-		return FromUndecided, message.New("the capture does not show how far the log was trimmed")
+		return FromUndecided, message.New("the capture does not show the trim point of the log")
 	}
 	return FromLog, nil
 }

@@ -13,17 +13,17 @@ var captureFailures = map[snapshots.FailureReason]struct {
 	service  Service
 	headline message.Template
 }{
-	snapshots.ConnectionRefused: {Outage, "No server answers at {}."},
-	snapshots.TimedOut:          {Outage, "A server takes connections at {}, and does not answer."},
-	snapshots.Unprovisioned:     {Outage, "The server at {} runs, and belongs to no cluster yet."},
-	snapshots.Joining:           {Outage, "The server at {} runs, and waits for its cluster: too few metadata servers answer."},
-	snapshots.NotReady:          {Outage, "The server at {} runs, and has not found its cluster."},
-	snapshots.TLSMismatch:       {UndecidedService, "The cluster speaks TLS, and this restatectl does not. So nothing is known of it."},
-	snapshots.WrongPort:         {UndecidedService, "What listens at {} is no node. It may be the ingress or the admin API of one."},
-	snapshots.UnknownHost:       {UndecidedService, "Nobody here knows the host in {}. So nothing is known of the cluster."},
+	snapshots.ConnectionRefused: {Outage, "No server responds at {}."},
+	snapshots.TimedOut:          {Outage, "The server at {} accepts connections, but does not respond."},
+	snapshots.Unprovisioned:     {Outage, "The server at {} is running, but does not belong to a cluster yet."},
+	snapshots.Joining:           {Outage, "The server at {} is waiting to join its cluster: too few metadata servers respond."},
+	snapshots.NotReady:          {Outage, "The server at {} is running, but has not found its cluster."},
+	snapshots.TLSMismatch:       {UndecidedService, "Nothing was captured: the cluster uses TLS, and this restatectl does not."},
+	snapshots.WrongPort:         {UndecidedService, "Nothing was captured: {} is not a node port. It may be the ingress or the admin API."},
+	snapshots.UnknownHost:       {UndecidedService, "Nothing was captured: the host name in {} cannot be resolved."},
 	snapshots.ConnectionClosed: {UndecidedService,
-		"The connection to {} ended before an answer came. So nothing is known of the cluster."},
-	snapshots.UnknownReason: {UndecidedService, "restatectl got no answer at {}. What it said stands in capture.json."},
+		"Nothing was captured: the connection to {} was closed without a response."},
+	snapshots.UnknownReason: {UndecidedService, "restatectl got no response from {}. Its error message is in capture.json."},
 }
 
 // assessFailedCapture handles a capture in which no node returned metadata. An unlisted reason is
@@ -56,7 +56,7 @@ func (st *Status) assessWithoutControlPlane(s *snapshots.Snapshot) {
 		}
 	}
 	offline = sortedUnique(offline)
-	st.addHeadline("The metadata store does not answer, nor does a node with the role admin.", message.Args{})
-	st.addNodesHeadline(offline, "{nodes} {is|are} down, or the network is cut.")
+	st.addHeadline("Neither the metadata store nor any node with the admin role responds.", message.Args{})
+	st.addNodesHeadline(offline, "{nodes} {is|are} down or behind a network partition.")
 	st.details.OfflineNodes = offline
 }

@@ -55,18 +55,18 @@ type faultText struct {
 
 // faultTexts lists the wording of all faults, in the order in which the headline mentions them.
 var faultTexts = []faultText{
-	{FaultCrashLoop, "{does|do} not stay up", "restarts"},
-	{FaultClockSkew, "{runs|run}, but the others take {it|them} for dead: {its clock is|their clocks are} wrong", "wrong clock"},
-	{FaultPartitioned, "{runs|run}, and {is|are} cut off from other nodes", "cut off"},
-	{FaultUnreachable, "{runs|run}, but other nodes cannot reach {it|them}", "not reached"},
-	{FaultWritesRejected, "{takes|take} no log records: {its disk was|their disks were} full or failed", "disk full"},
-	{FaultNoLogServerRole, "{runs|run} no log server, and logs write to {it|them}", "no log server"},
-	{FaultMetadataStandby, "{does|do} not vote in the metadata store", "no metadata vote"},
-	{FaultStoreUnreachable, "{does|do} not reach the metadata store, and others do", "no metadata"},
-	{FaultHanging, "{hangs|hang}: {it takes|they take} connections, and {does|do} not answer in time", "hangs"},
-	{FaultFlaky, "{answers|answer} only now and then", "answers at times"},
-	{FaultUnreachableFromClient, "{answers|answer} other nodes, and did not answer restatectl", "hidden"},
-	{FaultUnexplained, "failed to answer {a request|requests}, for an unknown reason", "failed a request"},
+	{FaultCrashLoop, "{is|are} crash-looping", "crash loop"},
+	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew", "clock skew"},
+	{FaultPartitioned, "{is|are} running, but isolated by a network partition", "network partition"},
+	{FaultUnreachable, "{is|are} running, but unreachable from other nodes", "unreachable"},
+	{FaultWritesRejected, "{rejects|reject} log writes because {its disk|their disks} filled up or failed", "disk full"},
+	{FaultNoLogServerRole, "{lacks|lack} the log-server role, but logs still write to {it|them}", "no log server"},
+	{FaultMetadataStandby, "{is|are} on standby and {does|do} not vote in the metadata store", "metadata standby"},
+	{FaultStoreUnreachable, "cannot reach the metadata store, although other nodes can", "no metadata access"},
+	{FaultHanging, "{accepts|accept} connections, but requests to {it|them} time out", "timing out"},
+	{FaultFlaky, "{responds|respond} only intermittently", "flaky"},
+	{FaultUnreachableFromClient, "{responds|respond} to other nodes, but did not respond to restatectl", "client cannot connect"},
+	{FaultUnexplained, "failed to respond to {a request|requests} for an unknown reason", "request failed"},
 }
 
 func (f Fault) text() faultText {

@@ -14,6 +14,8 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -114,6 +116,55 @@ func (s *sample) checkText(t *testing.T, c *remediation.Diagnosis) {
 			t.Errorf("%s %q: %s", kind, want, text)
 		}
 	}
+}
+
+// A "never" pattern that no longer fits the wording would pass without checking anything. Each
+// alternative of each pattern must match the diagnosis of some capture, with any node ids.
+func TestSamples_NeverPatternsCanMatch(t *testing.T) {
+	var printed strings.Builder
+	for _, name := range []string{"captures", "gray", "network", "trials"} {
+		golden, err := os.ReadFile("testdata/golden/" + name + ".txt") // TestDiagnosis_Golden keeps these current
+		if err != nil {
+			t.Fatal(err)
+		}
+		printed.Write(golden)
+	}
+	refused := &snapshots.Snapshot{Observations: snapshots.Observations{{Reason: snapshots.ConnectionRefused}}}
+	others := testcapture.FindAll(t, "../../snapshots/testdata/outage.tar.gz", "../../rules/testdata/replication-unsatisfiable/*.txtar")
+	for _, s := range append(others, refused) {
+		fmt.Fprintln(&printed, renderDiagnosis(remediation.Diagnose(s)))
+	}
+	// a list of nodes in a pattern stands for any list of two or more
+	nodeID, commaList, checked := regexp.MustCompile(`N\d+`), regexp.MustCompile(`N\d+, `), 0
+	for _, s := range slices.Concat(loadSamples(t, "gray"), loadSamples(t, "network")) {
+		for fact, pattern := range s.facts {
+			if !strings.HasPrefix(fact, "never") {
+				continue
+			}
+			for _, alternative := range splitAlternatives(nodeID.ReplaceAllLiteralString(commaList.ReplaceAllString(pattern, ""), `N\d+`)) {
+				checked++
+				if !regexp.MustCompile("(?i)" + alternative).MatchString(printed.String()) {
+					t.Errorf("%s: %s: no diagnosis matches %q", s.name, fact, alternative)
+				}
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error(`no sample has a "never" pattern`)
+	}
+}
+
+// splitAlternatives splits a regular expression at each "|" outside parentheses.
+func splitAlternatives(pattern string) (alternatives []string) {
+	pending := ""
+	for part := range strings.SplitSeq(pattern, "|") {
+		if pending += part; strings.Count(pending, "(") == strings.Count(pending, ")") {
+			alternatives, pending = append(alternatives, pending), ""
+		} else {
+			pending += "|"
+		}
+	}
+	return alternatives
 }
 
 // These patterns match the node, partition and loglet ids in the files of a sample. A log has the

@@ -27,36 +27,38 @@ func (st *Status) addNodesHeadline(nodes []cluster.NodeID, template message.Temp
 // which nodes have problems, the effect of another failure, and risks to the data.
 func (a *assessor) writeHeadline() {
 	if a.status.SelfProvisioned() {
-		a.status.addHeadline("{nodes} made a cluster of its own: no other node joined it.", message.Nodes(a.evidence.NodeStates[0].ID))
+		a.status.addHeadline("{nodes} provisioned its own cluster, which no other node has joined.",
+			message.Nodes(a.evidence.NodeStates[0].ID))
 	}
 	a.status.addHeadline(a.mainProblem())
 	for _, kind := range a.unreadableDocuments() {
-		a.status.addHeadline("No server can read the {document} in the metadata store. All use the older one in their memory.", message.Args{Document: kind})
+		a.status.addHeadline("The {document} in the metadata store is unreadable. All servers use an older cached copy.",
+			message.Args{Document: kind})
 	}
 	a.describeUnresponsiveNodes()
 	if nodes, partitions := a.unreadyReplicas(); len(nodes) > 0 {
-		a.status.addHeadline("{Partition} {has|have} no copy on {nodes} yet.", message.Args{Nodes: nodes, Partitions: partitions})
+		a.status.addHeadline("{Partition} {has|have} no ready replica on {nodes}.", message.Args{Nodes: nodes, Partitions: partitions})
 	}
 	a.describeImpairedNodes()
 	a.status.addNodesHeadline(a.startingNodes(), "{nodes} {is|are} still starting.")
 	a.status.addNodesHeadline(slices.DeleteFunc(sortedUnique(a.snapshot.Observations.MetadataMembers()), func(id cluster.NodeID) bool {
 		return a.evidence.EffectiveNodes.Class(id) != cluster.Removed
 	}),
-		"{nodes} {was|were} removed, and still {counts|count} in the metadata store.")
-	a.status.addNodesHeadline(a.isolatedSequencers(), "{nodes} {does|do} not reach enough log servers.")
+		"{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")
+	a.status.addNodesHeadline(a.isolatedSequencers(), "{nodes} cannot reach enough log servers.")
 	if a.status.Service == Degraded || a.status.Service == Working && !a.hasOnlyDataDirs() {
 		a.describeRedundancy()
 	}
 	switch {
 	case a.status.Data == Lost:
-		a.status.addHeadline("Records are lost.", message.Args{})
+		a.status.addHeadline("Log records are lost.", message.Args{})
 	case len(a.status.details.DataLoss.Nodes) > 0:
 		a.status.addNodesHeadline(a.status.details.DataLoss.Nodes,
-			"Some records have fewer copies than configured: {nodes} {has|have} none.")
+			"Some records are under-replicated: their copies on {nodes} are missing.")
 	case len(a.status.SnapshotCoverage.Missing) > 0:
 		a.status.addHeadline("{Partition} {has|have} no usable snapshot.", message.Partitions(a.status.SnapshotCoverage.Missing...))
 	case len(a.status.Headline) == 0:
-		a.status.addHeadline("Every log and partition works.", message.Args{})
+		a.status.addHeadline("All logs are writable and all partitions are available.", message.Args{})
 	}
 	switch {
 	case a.status.Service != Working || a.status.Basis != Observed || a.status.Topic != "":
@@ -70,8 +72,8 @@ func (a *assessor) writeHeadline() {
 // downPhrases describe unresponsive nodes. They are indexed by the constants in
 // describeUnresponsiveNodes, and appear in the headline in this order.
 var downPhrases = [...]message.Template{
-	"{is|are} dead.", "{is|are} silent.", "{is|are} without {its|their} log data.", "{does|do} not answer.",
-	"{does|do} not answer: {it is|they are} down, or the network to {it|them} is cut.",
+	"{is|are} down.", "{is|are} assumed down.", "{has|have} lost {its|their} log data.", "{is|are} unresponsive.",
+	"{is|are} unresponsive: either down or behind a network partition.",
 }
 
 // describeUnresponsiveNodes adds the missing nodes to the headline, grouped by what is known about
@@ -103,7 +105,7 @@ func (a *assessor) describeUnresponsiveNodes() {
 	}
 	for kind, template := range downPhrases {
 		if zone := a.wholeZoneName(nodes[kind]); zone != "" {
-			a.status.addHeadline("All nodes of zone {} "+template, message.Args{Nodes: nodes[kind], Text: zone})
+			a.status.addHeadline("All nodes in zone {} "+template, message.Args{Nodes: nodes[kind], Text: zone})
 		} else {
 			a.status.addNodesHeadline(nodes[kind], "{nodes} "+template)
 		}
@@ -121,14 +123,14 @@ func (a *assessor) describeImpairedNodes() {
 		link := known.fault == FaultUnreachable && len(ends) == 1
 		switch {
 		case known.fault == FaultPartitioned:
-			a.status.addHeadline("{cut} All of them run.", message.Args{Groups: a.status.details.Components})
+			a.status.addHeadline("{network partition} All of these nodes are running.", message.Args{Groups: a.status.details.Components})
 		case known.fault == FaultClockSkew && len(nodes) == 1 && first.ClockLead > 0:
-			a.status.addHeadline("The clock of {nodes} is at least {count} s ahead: the others take it for dead.",
+			a.status.addHeadline("The clock of {nodes} is at least {count} s ahead, so its peers consider the node dead.",
 				message.Args{Nodes: nodes, Count: int(first.ClockLead / time.Second)})
 		case link && len(nodes) == 2 && slices.Contains(nodes, ends[0]):
 			a.status.addNodesHeadline(nodes, "{nodes} cannot connect to each other.")
 		case link && len(nodes) == 1 && nodes[0] != ends[0]:
-			a.status.addHeadline("{nodes alone} runs, but {then} does not reach it.", message.Args{Nodes: nodes, OtherNodes: ends})
+			a.status.addHeadline("{nodes} is running, but unreachable from {other nodes}.", message.Args{Nodes: nodes, OtherNodes: ends})
 		default:
 			a.status.addNodesHeadline(nodes, "{nodes} "+known.description+".")
 		}
@@ -143,27 +145,27 @@ func (a *assessor) describeRedundancy() {
 		a.status.addNodesHeadline(members, "{nodes} is the only metadata server.")
 	}
 	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && a.status.IsCritical(ingress[0]) {
-		a.status.addNodesHeadline(ingress, "Only {nodes} accepts requests.")
+		a.status.addNodesHeadline(ingress, "Only {nodes} accepts ingress requests.")
 	}
 	switch {
 	case len(critical) == 0:
 		a.describeFaultTolerance()
 	case len(critical) != len(a.upNodes(anyNode)) &&
 		slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !a.status.impacts[id].certain }):
-		a.status.addNodesHeadline(critical, "If {any} stops, a part of the cluster may stop.")
+		a.status.addNodesHeadline(critical, "Losing {any} could cause a partial outage.")
 	case len(critical) != len(a.upNodes(anyNode)):
-		a.status.addNodesHeadline(critical, "If {any} stops, a part of the cluster stops.")
+		a.status.addNodesHeadline(critical, "Losing {any} would cause a partial outage.")
 	case len(a.status.Impaired) > 0:
 		a.status.addNodesHeadline(critical, "{nodes} must keep running.")
 	case single:
 		if len(a.status.Headline) == 0 {
 			a.status.Topic = TopicSingleNode
 		}
-		a.status.addHeadline("It is a single node.", message.Args{})
+		a.status.addHeadline("The cluster has only one node.", message.Args{})
 	case a.status.Basis == Configuration:
-		a.status.addHeadline("Every node is needed.", message.Args{})
+		a.status.addHeadline("Losing any node would cause an outage.", message.Args{})
 	default:
-		a.status.addHeadline("Every living node is needed.", message.Args{})
+		a.status.addHeadline("Losing any running node would cause an outage.", message.Args{})
 	}
 }
 
@@ -181,15 +183,15 @@ func (a *assessor) describeFaultTolerance() {
 		a.status.addNodesHeadline(sortedIDs(a.status.details.DataLoss.PossiblyWiped), "{nodes} may have lost records.")
 		return
 	}
-	template := message.Template("Any one node can be lost")
+	template := message.Template("The cluster tolerates the loss of any one node")
 	if a.status.IsStoreAccessUnverified() {
-		template += " while all others reach the metadata store"
+		template += " if all others can reach the metadata store"
 	} else if a.status.Basis == Configuration {
-		template += " while all others live"
+		template += " if all others are up"
 	}
 	zone := a.criticalZone()
 	if zone != "" {
-		template += ", but not the whole zone {}"
+		template += ", but not of the whole zone {}"
 	}
 	a.status.toleratesFailure = true
 	if len(a.status.Headline) == 0 {
@@ -198,7 +200,7 @@ func (a *assessor) describeFaultTolerance() {
 	a.status.addHeadline(template+".", message.Args{Text: zone})
 }
 
-const partitionsUnobservedText = "The capture does not show how the partitions are."
+const partitionsUnobservedText = "The capture does not show the state of the partitions."
 
 // criticalZone returns the first zone whose loss would cause an outage. It returns "" if there is
 // none, if the cluster has only one zone or too many, or if the caller assumed failures.
@@ -241,41 +243,43 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		a.describeStoppedLogs()
 	case stopped.Count > 0 && !a.snapshot.CanReadSchema(a.evidence.Release()):
 		stopped.Text = a.evidence.Release().String()
-		return "{count} of {total} partitions cannot answer: Restate {} cannot read the service registry.", stopped
+		return "{count} of {total} partitions {is|are} unavailable: Restate {} cannot read the schema registry.", stopped
 	case stopped.Count > 0 && a.isRuledOut((*sim.Scenario).HasIngress) && len(a.upNodes(anyNode)) > 0:
-		template = "No request comes in: no node that accepts them is up."
+		template = "The cluster accepts no requests: no node with the http-ingress role is up."
 	case allStopped(a.status.IsBlockedByFreeze):
-		return "{count} of {total} partitions cannot answer: leader election is frozen.", stopped
+		return "{count} of {total} partitions {is|are} unavailable: leader election is frozen.", stopped
 	case a.hasForeignSnapshots() && allStopped(func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }):
-		return "{count} of {total} partitions cannot answer: the snapshots belong to another cluster.", stopped
+		return "{count} of {total} partitions {is|are} unavailable: the snapshots belong to another cluster.", stopped
 	case stopped.Count > 0:
-		return "{count} of {total} partitions cannot answer.", stopped
+		return "{count} of {total} partitions {is|are} unavailable.", stopped
 	case storeUnresponsive && a.externalStoreName() != "":
-		return "All partitions answer. But the metadata store ({}) does not: no node can restart, and nothing can be changed.", message.Args{Text: a.externalStoreName()}
+		return "All partitions are available, but the metadata store ({}) is unresponsive: " +
+			"no node can restart, and the cluster cannot be reconfigured.", message.Args{Text: a.externalStoreName()}
 	case storeUnresponsive:
-		template = "The metadata store did not answer: nothing in the cluster can be changed. Nodes may be down that the others still take for alive."
+		template = "The metadata store is unresponsive, so the cluster cannot be reconfigured. " +
+			"Some nodes may be down although their peers still consider them alive."
 	case a.status.Metadata.State == Stopped:
-		template = "The metadata store has no majority: nothing in the cluster can be changed."
+		template = "The metadata store has no quorum, so the cluster cannot be reconfigured."
 	case a.status.Metadata.State == Undecided:
-		template = "The capture does not show whether the metadata store has a majority."
+		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
-		return "The log data of {nodes} is missing here. Nobody can tell whether it is intact.", message.Nodes(a.missingDataDirs()...)
+		return "The log data of {nodes} is missing from the capture, so it cannot be checked.", message.Nodes(a.missingDataDirs()...)
 	case a.status.Service == UndecidedService && a.status.PartitionsUnobserved && len(logs.Undecided)+len(partitions.Undecided) == 0:
 		template = partitionsUnobservedText
 	case a.status.Service == UndecidedService:
-		template = "The capture does not show whether every log and partition works."
+		template = "The capture does not show whether all logs and partitions are available."
 	case a.isRuledOut((*sim.Scenario).CanPlaceSegment):
-		template = "There are too few log servers for the log replication. Logs can stop at any time."
+		template = "There are too few log servers for the log replication. Logs can become unwritable at any time."
 	case len(a.sealedLogs()) > 0:
-		return "{count} of {total} logs are sealed. The next write reopens them.", message.Args{
+		return "{count} of {total} logs {is|are} sealed. The next write reopens {it|them}.", message.Args{
 			Count: len(a.sealedLogs()),
 			Total: logs.Total,
 		}
 	case a.hasOnlyDataDirs():
 		a.status.Topic = TopicDataDirs
-		template = "These are data directories. If the cluster is down, start all its nodes."
+		template = "The capture contains only data directories. If the cluster is down, start all its nodes."
 	case a.status.Basis == Configuration:
-		template = "This capture cannot tell which nodes are up."
+		template = "The capture has no liveness data."
 	}
 	return template, message.Args{}
 }
@@ -286,26 +290,28 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions cannot answer here.", message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
+		return "{count} of {total} partitions {is|are} unavailable through the responsive nodes.",
+			message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs cannot be written from here.", message.Args{Count: len(logs), Total: a.status.Logs.Total}
+		return "{count} of {total} logs {is|are} not writable through the responsive nodes.",
+			message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
-	return "The metadata store has no majority here.", message.Args{}
+	return "The responsive nodes have no metadata quorum.", message.Args{}
 }
 
 // describeStoppedLogs adds the number of unwritable logs to the headline. If no node is missing, it
 // also explains an unsatisfiable replication property.
 func (a *assessor) describeStoppedLogs() {
 	if logs := a.status.Logs; len(logs.Stopped) == logs.Total && logs.Total > 1 {
-		a.status.addHeadline("No log can be written.", message.Args{})
+		a.status.addHeadline("No log is writable.", message.Args{})
 	} else {
-		a.status.addHeadline("{count} of {total} logs cannot be written.", message.Args{Count: len(logs.Stopped), Total: logs.Total})
+		a.status.addHeadline("{count} of {total} logs {is|are} not writable.", message.Args{Count: len(logs.Stopped), Total: logs.Total})
 	}
 	if a.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(a.missingNodes()) == 0 {
 		servers, copies := a.upNodes((*snapshots.Node).IsNodesetCandidate), a.snapshot.Logs.DefaultProvider.Replication.Copies()
 		if copies > len(servers) {
-			a.status.addHeadline("Replication needs {total} nodes, there {is|are} {count}.",
-				message.Args{Nodes: servers, Count: len(servers), Total: copies})
+			a.status.addHeadline("The log replication requires {total} log servers, but the cluster has {count}.",
+				message.Args{Count: len(servers), Total: copies})
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 		t.Errorf("the metadata store is %+v", now)
 	}
 	if headline := remediation.Diagnose(s).Headline.String(); !strings.Contains(headline,
-		"N4 was removed, and still counts in the metadata store.") {
+		"N4 was removed, but still counts toward the metadata quorum.") {
 		t.Errorf("the headline is %q", headline)
 	}
 	if then := remediation.Diagnose(s, 3).Metadata; then.State != health.Stopped {
@@ -83,7 +83,7 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 				[]byte(`"asked":[`+answers.String()), 1)
 		})
 	}
-	if reached := remediation.Diagnose(answeredAfter("0")); reached.Headline.String() != "Any one node can be lost." {
+	if reached := remediation.Diagnose(answeredAfter("0")); reached.Headline.String() != toleratesFailureHeadline {
 		t.Errorf("all nodes reach etcd: %s", reached.Headline)
 	}
 	s := answeredAfter("13")

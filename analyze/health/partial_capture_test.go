@@ -12,6 +12,8 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
+const toleratesFailureHeadline = "The cluster tolerates the loss of any one node."
+
 // Operators who capture by hand omit files, and collect the others at different times. That may
 // leave more undecided, but must not lead to different conclusions.
 func TestAssess_PartialCaptures(t *testing.T) {
@@ -29,19 +31,19 @@ func TestAssess_PartialCaptures(t *testing.T) {
 		want    string   // prefix of the headline
 		silent  string
 	}{
-		{"faults-1.8.1-1-n2-killed", whole, nil, "N2 is dead.", "N2"},
+		{"faults-1.8.1-1-n2-killed", whole, nil, "N2 is down.", "N2"},
 		{"faults-1.8.1-1-n2-killed", func(name string) bool { return strings.HasPrefix(name, "metadata/") }, nil,
-			"N2 does not answer.", "N2"},
-		{"removed-node-1.7.12-0-before", whole, nil, "Any one node can be lost.", ""},
+			"N2 is unresponsive.", "N2"},
+		{"removed-node-1.7.12-0-before", whole, nil, toleratesFailureHeadline, ""},
 		{"removed-node-1.7.12-0-before", func(name string) bool {
 			return whole(name) && !strings.Contains(name, "pp_epoch") && !strings.Contains(name, "sql-partition")
-		}, nil, "The capture does not show how the partitions are.", ""},
+		}, nil, "The capture does not show the state of the partitions.", ""},
 		// the nodes configuration was captured before N4 joined
 		{"removed-node-1.7.12-0-before", whole, []string{
 			`\[4,\{"Node".*?"worker_state":"active"\}\}\}\],`, "", `,"n4":4`, "", `"version":17,"cluster`, `"version":13,"cluster`,
-		}, "Any one node can be lost.", ""},
+		}, toleratesFailureHeadline, ""},
 		{"removed-node-1.7.12-0-before", whole, []string{`("name":"n[2-9]","roles":\[)"http-ingress",`, "$1"},
-			"Only N1 accepts requests.", ""},
+			"Only N1 accepts ingress requests.", ""},
 	} {
 		files := make(fstest.MapFS)
 		capture := archiveFS(t, "testdata/captures/"+test.capture+".txtar")

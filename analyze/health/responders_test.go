@@ -1,12 +1,10 @@
 package health_test
 
 import (
-	"fmt"
 	"io/fs"
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"restate-lint/analyze/remediation"
@@ -24,6 +22,11 @@ var responderPatterns = map[string]*regexp.Regexp{
 
 // deadVerdictPattern matches an observer and a node that the observer considers dead.
 var deadVerdictPattern = regexp.MustCompile(`"seen_by":"(N\d+)","plain_node_id":"(N\d+)","gen_node_id":"[^"]*","state":"dead"`)
+
+// killOrStartActions must never apply to a node that is known to be running.
+var killOrStartActions = []remediation.ActionID{
+	remediation.KillHungProcess, remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited,
+}
 
 // A node's own response takes precedence over the verdicts of its peers: the node is running, and
 // no step kills or starts it.
@@ -61,8 +64,7 @@ func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 					t.Errorf("%s responded, but is reported as dead: %s", node, c.Headline)
 				}
 				for _, step := range c.Steps {
-					if named := regexp.MustCompile(fmt.Sprintf(`\b%s\b`, node)).MatchString(step.Do.String()); named &&
-						(strings.Contains(step.Do.String(), "hangs") || strings.HasPrefix(step.Do.String(), "Start ")) {
+					if slices.Contains(killOrStartActions, step.Action) && slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id) {
 						t.Errorf("%s responded, but a step is: %s", node, step.Do)
 					}
 				}

@@ -129,12 +129,12 @@ const (
 func (st *Status) IsUnresponsive(id cluster.NodeID) bool { return slices.Contains(st.Unresponsive, id) }
 
 // DownPhrases returns the singular and plural verb phrase for the given unresponsive nodes. It
-// calls them dead only if none of them may still be running.
+// calls them down only if none of them may still be running.
 func (st *Status) DownPhrases(ids ...cluster.NodeID) (singular, plural string) {
 	if slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return slices.Contains(st.PossiblyRunning, id) }) {
-		return "does not answer", "do not answer"
+		return "is unresponsive", "are unresponsive"
 	}
-	return "is dead", "are dead"
+	return "is down", "are down"
 }
 
 // IsImpaired reports whether a node is running or crash-looping, but is not dependable.

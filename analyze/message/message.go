@@ -50,25 +50,24 @@ func Partitions(ids ...cluster.PartitionID) Args { return Args{Partitions: ids} 
 // A Template is a constant sentence or command with placeholders. {} stands for the next positional
 // value. The named placeholders are filled in from Args:
 //
-//	{nodes}        "N1 and N2", followed by " first, then N3" if there are OtherNodes
-//	{nodes alone}  "N1 and N2", without OtherNodes
-//	{any}          "N1 or N2"
-//	{then}         OtherNodes, as "N3 and N4"
-//	{one end}      the first of OtherNodes
-//	{other end}    the second of OtherNodes
-//	{ids}          Nodes as a command argument: "N1,N2"
-//	{cut}          a sentence that describes the network partition between Groups
-//	{logs}         Logs as --log-id options (see RangeArgs)
-//	{log ids}      Logs as positional arguments (see RangeArgs)
-//	{log names}    "logs 1, 3"
-//	{partitions}   Partitions as positional arguments (see RangeArgs)
-//	{exactly}      like {partitions}, but a long list is truncated instead of widened
-//	{partition}    "partitions 1, 3"; {Partition} is the capitalized form
-//	{count}        Count
-//	{total}        Total
-//	{document}     the name of Document
-//	{table}        the SQL table that shows the cached copy of Document
-//	{is|are}       the singular or plural, by the first nonempty of Partitions, Nodes and Count
+//	{nodes}                 "N1 and N2"
+//	{any}                   "N1 or N2"
+//	{ids}                   Nodes as a command argument: "N1,N2"
+//	{other nodes}           OtherNodes, as "N3 and N4"
+//	{link start}            the first of OtherNodes
+//	{link end}              the second of OtherNodes
+//	{network partition}     a sentence that names the components in Groups
+//	{log names}             "logs 1, 3"
+//	{logs}                  Logs as --log-id options (see RangeArgs)
+//	{log args}              Logs as positional arguments (see RangeArgs)
+//	{partition}             "partitions 1, 3"; {Partition} is the capitalized form
+//	{partition args}        Partitions as positional arguments (see RangeArgs)
+//	{exact partition args}  the same, but a long list is truncated instead of widened
+//	{count}                 Count
+//	{total}                 Total
+//	{document}              the name of Document
+//	{table}                 the SQL table that shows the cached copy of Document
+//	{is|are}                singular or plural, by the first nonempty of Partitions, Nodes, Count
 type Template string
 
 // A Message is a sequence of templates with their arguments. String renders it as text. A nil
@@ -192,33 +191,28 @@ func (m *Message) UnmarshalText(rendered []byte) error {
 func (a *boundArgs) expand(placeholder string) string {
 	switch placeholder {
 	case "{nodes}":
-		if len(a.OtherNodes) > 0 {
-			return wording.JoinAnd(a.nodeNames(a.Nodes)) + " first, then " + wording.JoinAnd(a.nodeNames(a.OtherNodes))
-		}
-		return wording.JoinAnd(a.nodeNames(a.Nodes))
-	case "{nodes alone}":
 		return wording.JoinAnd(a.nodeNames(a.Nodes))
 	case "{any}":
 		return wording.JoinOr(a.nodeNames(a.Nodes))
-	case "{then}":
+	case "{other nodes}":
 		return wording.JoinAnd(a.nodeNames(a.OtherNodes))
-	case "{one end}":
+	case "{link start}":
 		return a.OtherNodes[0].String()
-	case "{other end}":
+	case "{link end}":
 		return a.OtherNodes[1].String()
 	case "{ids}":
 		return wording.Join(a.Nodes, ",")
-	case "{cut}":
+	case "{network partition}":
 		return a.describeNetworkPartition()
 	case "{logs}":
 		return RangeArgs(" --log-id ", a.Logs)
-	case "{log ids}":
+	case "{log args}":
 		return RangeArgs(" ", a.Logs)
 	case "{log names}":
 		return wording.NounWithIDs("log", a.Logs)
-	case "{partitions}":
+	case "{partition args}":
 		return RangeArgs(" ", a.Partitions)
-	case "{exactly}": // never widen the range: other partitions may be frozen on purpose
+	case "{exact partition args}": // never widen the range: other partitions may be frozen on purpose
 		ranges := cluster.FormatRanges(a.Partitions)
 		return " " + strings.Join(ranges[:min(len(ranges), maxRanges)], " ")
 	case "{partition}":
@@ -245,15 +239,19 @@ func (a *boundArgs) nodeNames(ids []cluster.NodeID) (names []string) {
 }
 
 // chooseForm returns the singular or the plural of a choice such as "{is|are}", depending on count.
+// It returns any other placeholder unchanged, so that a misspelled name shows in the output.
 func chooseForm(count int, forms string) string {
-	singular, plural, _ := strings.Cut(strings.Trim(forms, "{}"), "|")
+	singular, plural, isChoice := strings.Cut(strings.Trim(forms, "{}"), "|")
+	if !isChoice {
+		return forms
+	}
 	return wording.Plural(count, singular, plural)
 }
 
 // cachedDocuments maps the metadata documents that servers cache in memory to their display names,
 // and to the SQL tables that show the cached copies.
 var cachedDocuments = map[documents.Kind]struct{ name, table string }{
-	documents.NodesConfig:    {"list of nodes", "nodes"},
+	documents.NodesConfig:    {"nodes configuration", "nodes"},
 	documents.BifrostConfig:  {"log metadata", "logs"},
 	documents.PartitionTable: {"partition table", "partitions"},
 }
@@ -265,9 +263,9 @@ func (a *boundArgs) describeNetworkPartition() string {
 		names = append(names, wording.JoinAnd(a.nodeNames(group)))
 	}
 	if len(a.Groups) == 2 {
-		return wording.ListWithVerb(a.nodeNames(a.Groups[1]), "is", "are") + " cut off from " + names[0] + "."
+		return "A network partition separates " + names[1] + " from " + names[0] + "."
 	}
-	return "These groups are cut off from each other: " + strings.Join(names, "; ") + "."
+	return "A network partition separates these groups of nodes: " + strings.Join(names, "; ") + "."
 }
 
 // safeAddressPattern matches the node addresses that need no quoting in a shell.

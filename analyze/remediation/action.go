@@ -114,16 +114,20 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions
 		}
 	case FixNodeReachability:
 		if len(args.OtherNodes) > 0 {
-			a.do = "See why the connection between {then} fails: the network may be cut there, or an advertised-address wrong."
+			a.do = brokenLinkInstruction
+		} else if len(args.Nodes) == 1 && safeAddress(nodes, args.Nodes[0]) != "" {
+			args.Text = " (" + safeAddress(nodes, args.Nodes[0]) + ")"
 		}
-	case redirectRequests:
+	case StartNodes:
+		if len(args.OtherNodes) > 0 {
+			a.do = startInOrderInstruction
+		}
+	case RedirectRequests:
 		if len(args.Nodes) == 0 {
-			a.do = "Until then some requests hang: at {one end} those for partitions that {other end} leads, and the other way round."
+			a.do = noRedirectInstruction
 		}
 	case ProbeNodes:
-		if node := nodes.Get(args.Nodes[0]); node != nil && message.IsShellSafeAddress(string(node.Address)) {
-			args.Text = string(node.Address)
-		} else {
+		if args.Text = safeAddress(nodes, args.Nodes[0]); args.Text == "" {
 			a.command = ""
 		}
 	case UnpinLeader, UnfreezeLeadership:
@@ -148,6 +152,15 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions
 		step.Warning = step.Warning.Append(c.restartImpact.Expand(restartImpactWarning, nodes))
 	}
 	return step
+}
+
+// safeAddress returns the advertised address of a node, or "" if the node is not in nodes or its
+// address would need quoting in a shell.
+func safeAddress(nodes *snapshots.NodesConfiguration, id cluster.NodeID) string {
+	if node := nodes.Get(id); node != nil && message.IsShellSafeAddress(string(node.Address)) {
+		return string(node.Address)
+	}
+	return ""
 }
 
 // Command returns only the command of the action, for a step with its own instruction. id must be

@@ -23,9 +23,9 @@ const (
 	joinExistingCluster ActionID = "join-existing-cluster"
 	// startRemainingNodes applies to a server that waits for a metadata quorum.
 	startRemainingNodes ActionID = "start-remaining-nodes"
-	// connectRemainingNodes applies to a server that waits for a metadata quorum whose other
+	// ConnectRemainingNodes applies to a server that waits for a metadata quorum whose other
 	// members may be running.
-	connectRemainingNodes ActionID = "connect-remaining-nodes"
+	ConnectRemainingNodes ActionID = "connect-remaining-nodes"
 	// startPossiblePeers applies to a server that has not found its cluster.
 	startPossiblePeers ActionID = "start-possible-peers"
 	// configurePeerAddresses applies to a server that has not found its cluster, although the
@@ -68,8 +68,8 @@ const (
 	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
 	// intact.
 	EnableLogServerReads ActionID = "enable-log-server-reads"
-	// fixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
-	fixClock ActionID = "fix-clock"
+	// FixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
+	FixClock ActionID = "fix-clock"
 	// probeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
 	// is the address of one of them.
 	probeOtherServers ActionID = "probe-other-servers"
@@ -80,8 +80,8 @@ const (
 	// placeholder Args.Text.
 	FixAddressPlaceholder ActionID = "fix-address-placeholder"
 
-	// connectLogServers applies to Args.Nodes, whose sequencers cannot reach their log servers.
-	connectLogServers ActionID = "connect-log-servers"
+	// ConnectLogServers applies to Args.Nodes, whose sequencers cannot reach their log servers.
+	ConnectLogServers ActionID = "connect-log-servers"
 	// FixNodeReachability applies to Args.Nodes, to which peers cannot connect. If exactly one link
 	// is broken, Args.OtherNodes are its ends.
 	FixNodeReachability ActionID = "fix-node-reachability"
@@ -90,18 +90,18 @@ const (
 	diagnoseHangingNode ActionID = "diagnose-hanging-node"
 	// DiagnoseFlakyNode applies to Args.Nodes, which respond intermittently.
 	DiagnoseFlakyNode ActionID = "diagnose-flaky-node"
-	// connectMetadataStore applies to Args.Nodes, which cannot reach the external metadata store.
-	connectMetadataStore ActionID = "connect-metadata-store"
+	// ConnectMetadataStore applies to Args.Nodes, which cannot reach the external metadata store.
+	ConnectMetadataStore ActionID = "connect-metadata-store"
 	// captureOnNode applies to Args.Nodes, which only the machine that ran restatectl cannot reach.
 	captureOnNode ActionID = "capture-on-node"
 	// readCaptureError applies to Args.Nodes, to which a request failed for an unknown reason.
 	readCaptureError ActionID = "read-capture-error"
 
-	// stopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
-	stopRequests ActionID = "stop-requests"
-	// redirectRequests routes client requests around a broken link. Args.OtherNodes are the two
+	// StopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
+	StopRequests ActionID = "stop-requests"
+	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
 	// ends of the link, and Args.Nodes is a third node with an ingress, or empty.
-	redirectRequests ActionID = "redirect-requests"
+	RedirectRequests ActionID = "redirect-requests"
 	// UnfreezeLeadership applies to Args.Partitions, whose leader election is frozen.
 	UnfreezeLeadership ActionID = "unfreeze-leadership"
 	// KillInvocation applies to Args.Partitions, whose processors an invocation crashes repeatedly.
@@ -124,9 +124,9 @@ const (
 	StartIfExited ActionID = "start-if-exited"
 	// StartOtherNodes follows StartAnyNode and starts the remaining nodes.
 	StartOtherNodes ActionID = "start-other-nodes"
-	// addMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
+	// AddMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
 	// metadata server that is down.
-	addMetadataAddresses ActionID = "add-metadata-addresses"
+	AddMetadataAddresses ActionID = "add-metadata-addresses"
 	// VerifyNodesOnline checks that the started nodes stay up. Args.Nodes, which may be empty, must
 	// not be stopped in the meantime.
 	VerifyNodesOnline ActionID = "verify-nodes-online"
@@ -149,8 +149,8 @@ const (
 	// EndSequencerBackoff applies to Args.Logs, whose sequencers are waiting to retry a write.
 	EndSequencerBackoff ActionID = "end-sequencer-backoff"
 
-	// copyDataDirs applies when the nodes that are down may fail to start.
-	copyDataDirs ActionID = "copy-data-dirs"
+	// CopyDataDirs applies when the nodes that are down may fail to start.
+	CopyDataDirs ActionID = "copy-data-dirs"
 	// PreserveRemainingData applies when a majority of the metadata servers may be permanently
 	// lost. It warns against provisioning.
 	PreserveRemainingData ActionID = "preserve-remaining-data"
@@ -166,7 +166,7 @@ const (
 	// LowerLogReplication sets the log replication to Args.Text, which the log servers can satisfy.
 	LowerLogReplication ActionID = "lower-log-replication"
 	// RepairLogMetadata applies to Args.Logs, which cannot be sealed because too many members of
-	// their nodesets never existed.
+	// their nodesets are not in the nodes configuration.
 	RepairLogMetadata ActionID = "repair-log-metadata"
 	// ReopenLogs applies to Args.Logs, which are sealed and can get a new segment.
 	ReopenLogs ActionID = "reopen-logs"
@@ -218,8 +218,8 @@ const (
 	// UnfreezePlacement applies to Args.Partitions, whose placement is frozen on nodes that are
 	// down or being removed.
 	UnfreezePlacement ActionID = "unfreeze-placement"
-	// awaitPartitionsMoved waits until no partition runs on Args.Nodes.
-	awaitPartitionsMoved ActionID = "await-partitions-moved"
+	// AwaitPartitionsMoved waits until no partition runs on Args.Nodes.
+	AwaitPartitionsMoved ActionID = "await-partitions-moved"
 
 	// AllowEmptyDiskBeforeTrim applies to the log servers Args.Nodes, which lost their data and
 	// without which some logs can be neither written nor trimmed.
@@ -234,7 +234,7 @@ const (
 	reconfigureLogsBeforeTrim ActionID = "reconfigure-logs-before-trim"
 
 	// MoveLogWrites applies to Args.Logs, which write to nodes that are being removed, lost their
-	// data, or never existed.
+	// data, or are not in the nodes configuration.
 	MoveLogWrites ActionID = "move-log-writes"
 
 	// ConfigureSnapshots applies when no snapshot repository is configured. Args.Nodes, which may
@@ -261,8 +261,8 @@ const (
 	allowEmptyDiskAfterTrim ActionID = "allow-empty-disk-after-trim"
 	// StartEmptyAfterTrim starts Args.Nodes with an empty data directory.
 	StartEmptyAfterTrim ActionID = "start-empty-after-trim"
-	// awaitWritableAfterTrim waits until the log servers Args.Nodes accept writes.
-	awaitWritableAfterTrim ActionID = "await-writable-after-trim"
+	// AwaitWritableAfterTrim waits until the log servers Args.Nodes accept writes.
+	AwaitWritableAfterTrim ActionID = "await-writable-after-trim"
 	// JoinMetadataAfterTrim adds Args.Nodes to the metadata store again.
 	JoinMetadataAfterTrim ActionID = "join-metadata-after-trim"
 	// reconfigureLogsAfterTrim lets Args.Logs write to the restarted log servers.

@@ -102,7 +102,7 @@ func (set ActionSet) AddEmptyDisk(d *Diagnosis, node *snapshots.Node) {
 
 // emptyDiskTasks returns the tasks of AddEmptyDisk for several nodes.
 func emptyDiskTasks(status *health.Status, nodes []*snapshots.Node) []task {
-	allow, start, await, join := allowEmptyDiskAfterTrim, StartEmptyAfterTrim, awaitWritableAfterTrim, JoinMetadataAfterTrim
+	allow, start, await, join := allowEmptyDiskAfterTrim, StartEmptyAfterTrim, AwaitWritableAfterTrim, JoinMetadataAfterTrim
 	if status.DependsOnLostNodes() {
 		allow, start, await, join = AllowEmptyDiskBeforeTrim, StartEmptyBeforeTrim, AwaitWritableBeforeTrim, joinMetadataBeforeTrim
 	}
@@ -144,7 +144,7 @@ func RemovalActions(d *Diagnosis, index *noderefs.Index, refs *noderefs.NodeRefs
 	set.Add(UnfreezePlacement, message.Partitions(frozenPlacements...))
 	set.Add(MoveLogWrites, message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...))
 	if len(replicas) > 0 {
-		set[awaitPartitionsMoved] = message.Nodes(refs.ID)
+		set[AwaitPartitionsMoved] = message.Nodes(refs.ID)
 	}
 	if logs := slices.Concat(refs.Nodesets, index.LocalSegments).Logs(); len(logs) > 0 {
 		trim := TrimLogs

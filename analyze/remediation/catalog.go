@@ -2,19 +2,32 @@ package remediation
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning    = "Never start a node with an empty data directory: its records would be lost."
-	onlyWithDataWarning  = "Type this only with the old data in place. Without it, records are lost."
-	keepRunningWarning   = "Until then {nodes} must keep running."
-	restartImpactWarning = "While {any} restarts, {partition} {does|do} not answer."
+	neverEmptyWarning     = "Never start a node with an empty data directory: its records would be lost."
+	onlyWithDataWarning   = "Run this command only if the old data is in place. Otherwise records are lost."
+	keepRunningWarning    = "Keep {nodes} running until this step is done."
+	restartImpactWarning  = "While {any} restarts, {partition} {is|are} unavailable."
+	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
+	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
+	noRestartWarning      = "Do not restart any node until then. During a network partition, a restart takes more Restate partitions down."
+)
+
+// Instructions that replace those in the catalog for some arguments. See action.instantiate.
+const (
+	brokenLinkInstruction = "Find out why the connection between {other nodes} fails. " +
+		"Check for a broken network link and for a wrong advertised-address."
+	noRedirectInstruction = "Until connectivity is restored, expect requests through {link start} to hang " +
+		"for partitions led by {link end}, and vice versa."
+	startInOrderInstruction = "Start {nodes} first, then {other nodes}, with their existing data directories."
 )
 
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
 // fail, so the operator has to read their output.
 const (
-	verifyReconfigured   = "It prints \"Log reconfiguration\" for each log, and no ERROR."
-	verifySnapshotted    = "It prints \"Snapshot created\" for each partition. If it prints an ERROR, try again: another snapshot may still run."
-	verifyNoneOffline    = "restatectl status shows no node as offline."
-	verifyAllHaveLeaders = "restatectl partitions list shows a leader for each partition."
+	verifyReconfigured = "The command prints \"Log reconfiguration\" for each log, and no ERROR."
+	verifySnapshotted  = "The command prints \"Snapshot created\" for each partition. If it prints an ERROR, retry: " +
+		"another snapshot may be in progress."
+	verifyNoneOffline    = "`restatectl status` shows no node as offline."
+	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
 )
 
 // Instructions and commands that are used more than once, mostly by actions that exist in two
@@ -22,35 +35,37 @@ const (
 const (
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	configureSnapshotsInstruction = "Set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX, on all nodes and restart them one by one. Logs cannot be trimmed without snapshots."
-	configureSnapshotsWarning     = "While {any} restarts, a part of the cluster stops."
-	trimInstruction               = "Create snapshots and trim the logs."
-	trimCommand                   = "restatectl snapshots create{partitions} --trim-log"
-	startEmptyInstruction         = "Remove the data directory of {nodes} and start the node."
-	awaitWritableInstruction      = "Wait until {nodes} is alive and read-write."
-	awaitWritableCommand          = "restatectl nodes list --extra"
-	useAllNodesInstruction        = "Let the logs write to all nodes again."
-	useAllNodesCommand            = "restatectl logs reconfigure{logs}"
-	joinMetadataInstruction       = "Let {nodes} keep the metadata again."
-	joinMetadataCommand           = "restatectl metadata-server add-node {ids}"
+	configureSnapshotsInstruction = "On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
+		"Then restart the nodes one at a time. Logs cannot be trimmed without snapshots."
+	configureSnapshotsWarning = "While {any} restarts, part of the cluster is unavailable."
+	trimInstruction           = "Create snapshots and trim the logs."
+	trimCommand               = "restatectl snapshots create{partition args} --trim-log"
+	startEmptyInstruction     = "Delete the data {directory|directories} of {nodes}, then start the {node|nodes}."
+	awaitWritableInstruction  = "Wait until {nodes} {is|are} listed as Alive and read-write."
+	awaitWritableCommand      = "restatectl nodes list --extra"
+	useAllNodesInstruction    = "Reconfigure the logs so that they use all log servers again."
+	useAllNodesCommand        = "restatectl logs reconfigure{logs}"
+	joinMetadataInstruction   = "Add {nodes} to the metadata store again."
+	joinMetadataCommand       = "restatectl metadata-server add-node {ids}"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
 var catalog = []action{
 	{
 		id: CaptureSeparately, phase: phasePreserve,
-		do: "Capture each cluster by itself, into an empty folder.",
+		do: "Capture each cluster separately, into its own empty directory.",
 	},
 	{
 		id: SaveCachedMetadata, phase: phasePreserve,
-		do:      "Save the good {document} now. Only the memory of the running servers has it.",
+		do:      "Save the cached {document} now. The only valid copy is in the memory of the running servers.",
 		command: "restatectl sql --json 'SELECT * FROM {table}' > {table}.json",
-		warning: "Do not restart the servers before the good {document} is saved: if all of them restart, it is lost.",
+		warning: "Do not restart any server until the cached {document} is saved. If all servers restart, the valid copy is lost.",
 		risk:    RiskRestart,
 	},
 	{
 		id: RepairStoredDocument, phase: phasePreserve,
-		do: "Ask Restate's developers how to repair the {document} in the metadata store. Send them the saved file and this capture.",
+		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
+			"Send them the saved file and this capture.",
 	},
 
 	{
@@ -60,242 +75,270 @@ var catalog = []action{
 	},
 	{
 		id: killHungServer, phase: phaseReachCluster,
-		do:      "Wait a minute, and capture again. If there is no answer, end the process, and start it with the existing data directory.",
+		do: "Wait a minute, then capture again. If the server still does not respond, " +
+			"kill its process and start it with its existing data directory.",
 		warning: neverEmptyWarning,
 	},
 	{
 		id: captureAtOtherAddress, phase: phaseReachCluster,
-		do:      "If the servers run, capture on one of them, or name the address where other nodes reach one. Its port is 5122, unless somebody changed it.",
+		do: "If the servers are running, capture on one of their machines, or pass the advertised address of a node. " +
+			"The default port is 5122.",
 		command: "restate-lint capture --address http://HOST:5122/ | sh > capture.tar",
 	},
 	{
 		id: captureThroughSocket, phase: phaseReachCluster,
-		do:      "Capture on a node, through the socket in its data directory.",
+		do:      "Capture on a node, through the Unix socket in its data directory.",
 		command: "restate-lint capture --address unix:DATA-DIRECTORY/fabric.sock | sh > capture.tar",
 	},
 	{
 		id: joinExistingCluster, phase: phaseReachCluster,
-		do:      "Does its cluster run elsewhere? Then set metadata-client.addresses of this server to all metadata servers of the cluster, and restart it.",
-		warning: "Do not provision then.",
+		do: "If this server belongs to a cluster that is running elsewhere, " +
+			"set its metadata-client.addresses to all metadata servers of that cluster. Then restart the server.",
+		warning: "Do not run `restatectl provision` if the cluster already exists.",
 	},
 	{
 		id: startRemainingNodes, phase: phaseReachCluster,
 		do:           "Start the other nodes of the cluster with their existing data directories.",
-		warning:      "Never run restatectl provision here, whatever an error suggests. " + neverEmptyWarning,
+		warning:      "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
 		verification: verifyNoneOffline,
 	},
 	{
-		id: connectRemainingNodes, phase: phaseReachCluster,
-		do: "If they run, mend the network to them, and see whether metadata-client.addresses of this server names all metadata servers.",
+		id: ConnectRemainingNodes, phase: phaseReachCluster,
+		do: "If the other nodes are running, restore network connectivity to them. " +
+			"Check that metadata-client.addresses of this server lists all metadata servers.",
 	},
 	{
 		id: startPossiblePeers, phase: phaseReachCluster,
-		do:      "If the cluster has other nodes, start those that are down, with their existing data directories.",
+		do:      "If the cluster has other nodes that are down, start them with their existing data directories.",
 		warning: neverEmptyWarning,
 	},
 	{
 		id: configurePeerAddresses, phase: phaseReachCluster,
-		do: "If they run, set metadata-client.addresses of this server to all metadata servers of the cluster, and restart it.",
+		do: "If the other nodes are running, " +
+			"set metadata-client.addresses of this server to all metadata servers of the cluster. Then restart this server.",
 	},
 	{
 		id: provisionCluster, phase: phaseReachCluster,
-		do:           "If there never was a cluster, create it now.",
+		do:           "If the cluster has never been provisioned, provision it now.",
 		command:      "restatectl provision{}",
-		warning:      "It makes a new, empty cluster. Never type it while there is another one, or what is left of one.",
-		verification: "restatectl status shows all nodes.",
+		warning:      "This command creates a new, empty cluster. Never run it if the cluster, or any of its data, already exists.",
+		verification: "`restatectl status` shows all nodes.",
 	},
 	{
 		id: joinCluster, phase: phaseReachCluster,
-		do:      "If the cluster runs elsewhere, set metadata-client.addresses of {} to all its metadata servers, not to itself alone, and restart it.",
-		warning: "restatectl provision makes a new, empty cluster. Run it only if there never was one, whatever an error suggests.",
+		do: "If the cluster is running elsewhere, " +
+			"set metadata-client.addresses of {} to all metadata servers of the cluster, not only to the server's own address. " +
+			"Then restart each server that you changed.",
+		warning: "`restatectl provision` creates a new, empty cluster. " +
+			"Run it only if the cluster has never existed, even if an error message suggests it.",
 	},
 
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
-		do:      "{Does|Do} {nodes} run? Ask {it|them}, also from another node. If you get an answer, the network is cut: mend that first.",
+		do: "Check whether {nodes} {is|are} running: query {it|each node} from here and from another node. " +
+			"If {it|a node} responds, there is a network partition: restore connectivity first.",
 		command: "restatectl --address {} status",
-		warning: "Restart nothing before. Behind a cut, a restart stops more partitions.",
+		warning: noRestartWarning,
 	},
 	{
 		id: recoverFromSnapshots, phase: phaseInvestigate,
-		do: "If no disk of the cluster is left, restate-lint recover plans a new one that begins with these snapshots.",
+		do: "If all disks of the cluster are lost, " +
+			"run `restate-lint recover` to plan a new cluster that starts from these snapshots.",
 	},
 	{
 		id: CollectDataDirs, phase: phaseInvestigate,
-		do: "Copy the data directories of {nodes} as well, and check all of them together. If these disks are gone for good, see restate-lint recover --help.",
+		do: "Copy the data {directory|directories} of {nodes} too, then check all directories together. " +
+			"If {that disk is|those disks are} permanently lost, see `restate-lint recover --help`.",
 	},
 
 	{
 		id: RestoreMetadataStore, phase: phaseRestoreConnectivity,
-		do:           "Bring back the metadata store ({}), or repair the way to it.",
-		warning:      "Restart no node before. It would not come back.",
-		verification: "restatectl metadata get --key nodes_config prints the nodes.",
+		do:           "Restore the metadata store ({}), or the network connection to it.",
+		warning:      "Do not restart any node until the metadata store responds: the node would fail to start.",
+		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
 	},
 	{
 		id: RestoreNetwork, phase: phaseRestoreConnectivity,
-		do:           "Mend the network. {cut}",
-		warning:      "Restart nothing before. Behind a cut, a restart stops more partitions.",
+		do:           "Restore network connectivity. {network partition}",
+		warning:      noRestartWarning,
 		verification: verifyNoneOffline,
 	},
 
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
-		do:           "Set node-name = {} for the server of {nodes} again, and restart it with the same base-dir. Its old data is still there.",
-		verification: "restatectl status shows that node with an UPTIME, and the new one as offline.",
+		do: "On the server that now runs as {nodes}, restore node-name = {}. " +
+			"Then restart the server with the same base-dir, which still holds its old data.",
+		verification: "`restatectl status` shows an UPTIME for the original node, and {nodes} as offline.",
 
 		warnRestartImpact: true,
 	},
 	{
 		id: RemoveLeftoverNode, phase: phaseFixConfiguration,
-		do:      "{nodes} was that server under its new name. Ask how to take it out.",
+		do:      "Get the steps to remove {nodes}, which {was|were} registered while a server ran under the wrong node-name.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
 		id: CheckSnapshotDestination, phase: phaseFixConfiguration,
-		do:           "See whether worker.snapshots.destination answers. If it does, and has snapshots of another cluster, give this one an empty destination of its own. Then restart its nodes.",
-		warning:      "Delete no snapshot: another cluster may need them.",
+		do: "Check that the snapshot repository (worker.snapshots.destination) is reachable. " +
+			"If it holds snapshots of another cluster, give this cluster its own empty destination, then restart the nodes.",
+		warning:      "Do not delete any snapshot: another cluster may need it.",
 		verification: verifyAllHaveLeaders,
 	},
 	{
 		id: ChangeSnapshotDestination, phase: phaseFixConfiguration,
-		do:           "Give this cluster an empty worker.snapshots.destination of its own, and restart its nodes.",
-		warning:      "Delete no snapshot: the other cluster needs them.",
+		do:           "Set worker.snapshots.destination to an empty location that only this cluster uses. Then restart the nodes.",
+		warning:      "Do not delete any snapshot: the other cluster needs it.",
 		verification: verifyAllHaveLeaders,
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do:      "Look for the old disk of {nodes}. If you find it, put it back, type this, and start the node. Nothing is lost then: leave out the other steps.",
+		do: "Look for the old {disk|disks} of {nodes}. " +
+			"If you find {it|them}, reattach {it|them}, run this command, and start the {node|nodes}. In that case no data is lost: " +
+			"skip the remaining steps.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
 	},
 	{
 		id: EnableLogServerReads, phase: phaseFixConfiguration,
-		do:      "If the data of {nodes} is intact, let Restate read it again: type this, then start with the existing data directory. Nodes can leave once the logs are trimmed.",
+		do: "If the data of {nodes} is intact, make it readable again: " +
+			"run this command, then start the {node with its|nodes with their} existing data {directory|directories}. " +
+			"You can remove the {node|nodes} after the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
 	},
 	{
-		id: fixClock, phase: phaseFixConfiguration,
-		do:           "Set the clock of {nodes}. The others reach it, and take it for dead.",
-		verification: "restatectl nodes list shows it as Alive.",
+		id: FixClock, phase: phaseFixConfiguration,
+		do: "Synchronize the {clock|clocks} of {nodes}. " +
+			"Peers can connect to the {node|nodes}, but consider {it|them} dead because of clock skew.",
+		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
 		warnKeepRunning: true,
 	},
 	{
 		id: probeOtherServers, phase: phaseFixConfiguration,
-		do:      "See whether the other servers have clusters of their own, too.",
+		do:      "Check whether the other servers also provisioned their own clusters.",
 		command: "restatectl --address {} status",
-		warning: "Change nothing in this cluster before. It may be the wrong one.",
+		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
 	},
 	{
 		id: keepOneCluster, phase: phaseFixConfiguration,
-		do:           "Keep the cluster that has your data. Set auto-provision = false on all other servers, and start these with empty data directories: they join it.",
-		warning:      "Keep a copy of each data directory that you empty.",
-		verification: "restatectl status shows all nodes.",
+		do: "Keep the cluster that has your data. " +
+			"On all other servers, set auto-provision = false and restart with an empty data directory, so that they join that cluster.",
+		warning:      "Back up each data directory before you empty it.",
+		verification: "`restatectl status` shows all nodes.",
 	},
 	{
 		id: FixAddressPlaceholder, phase: phaseFixConfiguration,
-		do:           "Set advertised-address of {nodes}, and restart it: nobody filled in the placeholder {}.",
+		do: "Correct the advertised-address of {nodes}, then restart the {node|nodes}. " +
+			"The {address contains an unexpanded placeholder|addresses contain unexpanded placeholders}: {}.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true,
 	},
 
 	{
-		id: connectLogServers, phase: phaseFixReachability,
-		do:           "Mend the network between {nodes} and the log servers. All of them run, and too few take the records.",
+		id: ConnectLogServers, phase: phaseFixReachability,
+		do: "Restore network connectivity between {nodes} and the log servers. " +
+			"All log servers are running, but too few receive the records.",
 		verification: verifyAllHaveLeaders,
 	},
 	{
 		id: FixNodeReachability, phase: phaseFixReachability,
-		do:           "See why other nodes cannot connect to {nodes}: the advertised-address may be wrong, or the network between them cut.",
+		do: "Find out why other nodes cannot connect to {nodes}. " +
+			"Check for a wrong advertised-address{} and for a broken network link.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true,
 	},
 	{
 		id: diagnoseHangingNode, phase: phaseFixReachability,
-		do: "Capture again. If {nodes} still answers late, see what keeps the process or its machine busy: disk, memory, or a debugger.",
+		do: "Capture again. If {nodes} still {responds|respond} slowly, check the {machine|machines} for a slow disk, " +
+			"low memory or an attached debugger.",
 
 		warnKeepRunning: true,
 	},
 	{
 		id: DiagnoseFlakyNode, phase: phaseFixReachability,
-		do: "See why requests to {nodes} fail now and then: the network may lose packets, perhaps only large ones, or the machine may be overloaded.",
+		do: "Find out why requests to {nodes} fail intermittently. " +
+			"Check for packet loss, which may affect only large packets, and for an overloaded machine.",
 
 		warnKeepRunning: true,
 	},
 	{
-		id: connectMetadataStore, phase: phaseFixReachability,
-		do:      "Mend the network between {nodes} and the metadata store.",
-		warning: "Do not restart a node that does not reach it: it would not come back.",
+		id: ConnectMetadataStore, phase: phaseFixReachability,
+		do:      "Restore network connectivity between {nodes} and the metadata store.",
+		warning: "Do not restart a node that cannot reach the metadata store: the node would fail to start.",
 
 		warnKeepRunning: true,
 	},
 	{
 		id: captureOnNode, phase: phaseFixReachability,
-		do:      "See whether only this machine does not reach {nodes}: capture on a node of the cluster, too.",
+		do:      "Capture again on a node of the cluster, to check whether {nodes} {is|are} unreachable only from this machine.",
 		command: "restate-lint capture | ssh NODE sh > capture.tar",
 	},
 	{
 		id: readCaptureError, phase: phaseFixReachability,
-		do: "Read what restatectl said of {nodes}: it stands in capture.json. Then capture again.",
+		do: "Read the error that restatectl reported for {nodes} in capture.json. Then capture again.",
 
 		warnKeepRunning: true,
 	},
 
 	{
-		id: stopRequests, phase: phaseMitigate,
-		do: "Until then send no requests to {nodes}: they hang.",
+		id: StopRequests, phase: phaseMitigate,
+		do: "Until connectivity is restored, send no client requests to {nodes}: the requests would hang.",
 	},
 	{
-		id: redirectRequests, phase: phaseMitigate,
-		do: "Until then send requests to {nodes alone}. At {one end}, those for partitions that {other end} leads hang, and the other way round.",
+		id: RedirectRequests, phase: phaseMitigate,
+		do: "Until connectivity is restored, send client requests only to {nodes}. " +
+			"Requests through {link start} hang for partitions led by {link end}, and vice versa.",
 	},
 	{
 		id: UnfreezeLeadership, phase: phaseMitigate,
-		do:      "Let other nodes lead {partition}.",
-		command: "restatectl partitions {} unfreeze{exactly}",
+		do:      "Unfreeze leader election for {partition}.",
+		command: "restatectl partitions {} unfreeze{exact partition args}",
 	},
 	{
 		id: KillInvocation, phase: phaseMitigate,
-		do: "An invocation ends {partition} again and again, as a server log says. Kill it. If the command gets no answer, stop its service, and try again. " +
-			"If that does not help, send the log to Restate's developers.",
+		do: "Kill the invocation that repeatedly crashes {partition}, according to a server log. " +
+			"If the command does not respond, stop the invocation's service and retry. " +
+			"If that does not help, send the server log to Restate's developers.",
 		command:      killInvocationCommand + "{}",
-		warning:      "Do not delete any data directory: it may have the only copy.",
+		warning:      keepDataDirsWarning,
 		verification: verifyAllHaveLeaders,
 	},
 
 	{
 		id: KillHungProcess, phase: phaseStartNodes,
-		do: "See whether the process of {any} still runs. If it does, and another node gets no answer either, it hangs: end it.",
+		do: "Check whether the process on {any} is still running. " +
+			"If it is, and it does not respond to other nodes either, it is hung: kill it.",
 	},
 	{
 		id: StartAnyNode, phase: phaseStartNodes,
-		do:      "Start {any} with the existing data directory. One node is enough to end the outage.",
+		do:      "Start {any} with its existing data directory. One node is enough to end the outage.",
 		warning: neverEmptyWarning,
 	},
 	{
 		id: StartNodes, phase: phaseStartNodes,
-		do:      "Start {nodes} with the existing data directory.",
+		do:      "Start {nodes} with {its|their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
 	},
 	{
 		id: AwaitStartup, phase: phaseStartNodes,
-		do:      "Capture again in a minute. If {nodes} {is|are} still starting then, read the server log: it says what is missing.",
+		do: "Capture again in a minute. If {nodes} {is|are} still starting, " +
+			"look for the cause in {its server log|their server logs}.",
 		warning: "Do not restart a node that is starting.",
 	},
 	{
 		id: FindOfflineNodes, phase: phaseStartNodes,
-		do:      "See which nodes are offline. Start them with the existing data directories. Then capture again.",
+		do:      "Find the nodes that are offline, and start them with their existing data directories. Then capture again.",
 		command: "restatectl status",
 		warning: neverEmptyWarning,
 	},
 	{
 		id: StartIfExited, phase: phaseStartNodes,
-		do:      "If the process of {any} has ended, start it with the existing data directory.",
+		do:      "If the process on {any} has exited, start it with its existing data directory.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -303,108 +346,119 @@ var catalog = []action{
 		do: "Start the other nodes that are down.",
 	},
 	{
-		id: addMetadataAddresses, phase: phaseStartNodes,
-		do: "Or set metadata-client.addresses of {then} to all metadata servers, and restart it: it may run, and wait for the one that is down.",
+		id: AddMetadataAddresses, phase: phaseStartNodes,
+		do: "Alternatively, set metadata-client.addresses of {other nodes} to all metadata servers, " +
+			"and restart each node that you changed. Such a node may be running, but waiting for a metadata server that is down.",
 	},
 	{
 		id: VerifyNodesOnline, phase: phaseStartNodes,
-		do:      "See whether a node is still offline. If one ended again, its log says why.",
+		do:      "Check that all nodes are online. If a node exited again, look for the cause in its log.",
 		command: "restatectl status",
 		warning: "Do not stop {any} while another node is down.",
 	},
 
 	{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
-		do:           "Create new snapshots of {partition}. Some records were trimmed, and no usable snapshot has them.",
-		command:      "restatectl snapshots create{partitions}",
-		warning:      "Do not stop the nodes that run {partition} before the snapshots exist. They have the only copies.",
+		do:      "Create {a new snapshot|new snapshots} of {partition}. No usable snapshot covers the records that were trimmed.",
+		command: "restatectl snapshots create{partition args}",
+		warning: "Do not stop the nodes that run {partition} until the {snapshot exists|snapshots exist}: " +
+			"those nodes have the only copies of the data.",
 		verification: verifySnapshotted,
 	},
 
 	{
 		id: DiagnoseCrashLoop, phase: phaseRepairNodes,
-		do:           "Read the log of {nodes}. It ends soon after each start, and says why there. If its log is fine, look for a second server with the same node id.",
-		verification: "Its UPTIME in restatectl status keeps growing.",
+		do: "Look for the cause of the crash loop in the server {log|logs} of {nodes}. " +
+			"If there is no error, look for a second server with the same node id.",
+		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
 
 		warnKeepRunning: true,
 	},
 	{
 		id: FreeDiskSpace, phase: phaseRepairNodes,
-		do:           "Free space on the disk of {nodes}, or move its data to a larger one. Then restart the server: its log server takes no writes before that.",
-		verification: "restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers' says true for it.",
+		do: "Free disk space on {nodes}, or move the data to a larger disk. Then restart the {node|nodes}: " +
+			"a log server rejects writes until it is restarted.",
+		verification: "`restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers'` shows true for {nodes}.",
 
 		warnKeepRunning: true, warnRestartImpact: true,
 	},
 	{
 		id: AddLogServerRole, phase: phaseRepairNodes,
-		do:           "Restart {nodes} with the role log-server. Logs write to it.",
-		verification: "restatectl status shows the role.",
+		do:           "Restart {nodes} with the log-server role. Logs still write to {this node|these nodes}.",
+		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
 		warnKeepRunning: true, warnRestartImpact: true,
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Take {nodes} out of the metadata store. It joins again by itself, and votes.",
+		do:           "Remove {nodes} from the metadata store. The node then rejoins automatically as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
-		warning:      "Take no other node out before: the rest may have no majority.",
-		verification: "restatectl status shows it as Member.",
+		warning:      "Do not remove any other member first: the metadata store could lose its quorum.",
+		verification: "`restatectl status` shows {nodes} as Member.",
 	},
 
 	{
 		id: EndSequencerBackoff, phase: phaseResumeWrites,
-		do:           "Give the waiting logs a new segment. Or wait: they try again by themselves within 75 seconds.",
+		do:           "Reconfigure {log names} to resume writes now, or wait up to 75 seconds for the automatic retry.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
 
 	{
-		id: copyDataDirs, phase: phaseHandlePermanentLoss,
-		do:      "If no node starts, copy all data directories. Then check the copies.",
-		warning: "Change nothing in a data directory before you have a copy.",
+		id: CopyDataDirs, phase: phaseHandlePermanentLoss,
+		do:      "If no node starts, copy all data directories and run `restate-lint check` on the copies.",
+		warning: "Do not change a data directory until you have a copy of it.",
 	},
 	{
 		id: PreserveRemainingData, phase: phaseHandlePermanentLoss,
-		do:      "If most disks are gone for good, keep all that is left: every data directory, and the snapshots. restate-lint recover plans with copies of them.",
-		warning: "Never run restatectl provision here, whatever an error suggests. It makes a new, empty cluster under the old name.",
+		do: "If most disks are permanently lost, copy every remaining data directory and the snapshots, " +
+			"and keep the originals. Run `restate-lint recover` on the copies.",
+		warning: "Do not run `restatectl provision`, even if an error message suggests it. " +
+			"It creates a new, empty cluster with the same name.",
 	},
 	{
 		id: RemoveDisabledNode, phase: phaseHandlePermanentLoss,
-		do:      "{nodes} cannot start again: the log server is disabled. Ask how to take it out.",
+		do: "Get the steps to remove {nodes}, " +
+			"which cannot start again because {its log server is|their log servers are} disabled.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
 		id: ReplaceLostNode, phase: phaseHandlePermanentLoss,
-		do:      "If a node is gone for good, or its data is damaged, start a new one in its place. Then ask how to take the old one out.",
+		do: "If a node is permanently lost or its data is corrupt, start a new node to replace it. " +
+			"Then get the steps to remove the old node.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
 		id: RecreateLostNode, phase: phaseHandlePermanentLoss,
-		do:           "If the disk of {nodes} is gone for good, let the node come back empty: type this, then start a server with the same node-name and an empty data directory.",
-		command:      allowEmptyDiskCommand,
-		warning:      "Type this only if the disk is gone, and once all other nodes run that can. Records that only the missing nodes had are lost.",
-		verification: "restatectl nodes list --extra shows it as Alive and read-write.",
+		do: "If the disk of {nodes} is permanently lost, recreate the node: " +
+			"run this command, then start a server with the same node-name and an empty data directory.",
+		command: allowEmptyDiskCommand,
+		warning: "Run this command only if the disk is permanently lost, " +
+			"and only after starting every other node that can start. Records that were stored only on the missing nodes are lost.",
+		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
 
 	{
 		id: LowerLogReplication, phase: phaseReopenLogs,
-		do:      "Lower the log replication to what the log servers can hold.",
+		do:      "Lower the log replication to a value that the log servers can satisfy.",
 		command: "restatectl config set --log-replication '{}'",
 	},
 	{
 		id: RepairLogMetadata, phase: phaseReopenLogs,
-		do: "Nothing here can reopen {log names}: the nodes that would have to confirm it never existed. Have the log metadata repaired together with Restate's developers.",
+		do: "Ask Restate's developers to help repair the log metadata. " +
+			"No command can reopen {log names}, because sealing requires nodes that are not in the nodes configuration.",
 	},
 	{
 		id: ReopenLogs, phase: phaseReopenLogs,
-		do:           "The next write reopens the sealed logs. If nobody writes, reopen them yourself.",
+		do:           "If no client is writing, reconfigure the sealed logs to reopen them. Otherwise the next write reopens them.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
 
 	{
 		id: StartNewerRelease, phase: phaseRecoverPartitions,
-		do: "Start all nodes with Restate 1.8.1 or newer again, with the existing data directories.",
+		do: "Restart all nodes on Restate 1.8.1 or later, with their existing data directories.",
 	},
 	{
 		id: VerifyPartitionsActive, phase: phaseRecoverPartitions,
@@ -413,23 +467,24 @@ var catalog = []action{
 	},
 	{
 		id: DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
-		do:           "See whether {nodes} can read the snapshots at worker.snapshots.destination: new copies of partitions start from them. The server log says what is wrong.",
-		verification: "restatectl partitions list shows these copies as Active.",
+		do: "Check that {nodes} can read the snapshot repository (worker.snapshots.destination), " +
+			"from which new replicas start. Look for the cause in the server log.",
+		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
 
 		warnKeepRunning: true,
 	},
 	{
 		id: UndoDowngrade, phase: phaseRecoverPartitions,
-		do: "If the servers were downgraded, start the newer release on all nodes again.",
+		do: "If the servers were downgraded, restart all nodes on the newer release.",
 	},
 	{
 		id: DiagnosePartitionStart, phase: phaseRecoverPartitions,
-		do:      "No node can start {partition}. Read the logs of the servers: they say why.",
-		warning: "Do not delete any data directory: it may have the only copy.",
+		do:      "Search the server logs for the reason why no node can start {partition}.",
+		warning: keepDataDirsWarning,
 	},
 	{
 		id: AwaitNewLeaders, phase: phaseRecoverPartitions,
-		do:      "Check again after a minute: a new leader may have taken over.",
+		do:      "Check the partitions again in a minute: a new leader may have taken over by then.",
 		command: "restatectl partitions list",
 	},
 	{
@@ -441,12 +496,13 @@ var catalog = []action{
 
 	{
 		id: ReactivateWorker, phase: phasePrepareRemoval,
-		do:      "Let {nodes} run partitions again: they need it. If it has to go, start another worker first, and capture again.",
+		do: "Reactivate {nodes} as {a worker|workers}: partitions still depend on {it|them}. " +
+			"If you need to remove the {node|nodes}, start another worker first, then capture again.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 	},
 	{
 		id: AddNode, phase: phasePrepareRemoval,
-		do: "Start another node that takes over: {}.",
+		do: "Add a replacement node: {}.",
 	},
 	{
 		id: ConfigureSnapshotsBeforeDrain, phase: phasePrepareRemoval,
@@ -455,56 +511,58 @@ var catalog = []action{
 	},
 	{
 		id: ReplicateLogs, phase: phasePrepareRemoval,
-		do:      "Replicate the logs. Use more copies if you have the log servers.",
+		do:      "Switch to replicated logs. Use a replication above 1 if there are enough log servers.",
 		command: "restatectl config set --log-provider replicated --log-replication 1",
 	},
 	{
 		id: AddMetadataMember, phase: phasePrepareRemoval,
-		do:      "Let another node keep the metadata.",
+		do:      "Add {nodes} to the metadata store as a replacement member.",
 		command: "restatectl metadata-server add-node {ids}",
 	},
 	{
 		id: AddMetadataServer, phase: phasePrepareRemoval,
-		do: "Start another node with the role metadata-server. The last one cannot leave.",
+		do: "Start another node with the metadata-server role. The last metadata server cannot be removed.",
 	},
 
 	{
 		id: RemoveMetadataMember, phase: phaseDrain,
-		do:      "Take {nodes} out of the metadata store.",
+		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
-		warning: "Look at restatectl status first: most of the other metadata servers must be Member. Otherwise the store stops for good.",
+		warning: "First check that `restatectl status` shows a majority of the other metadata servers as Member. " +
+			"Otherwise the metadata store permanently loses its quorum.",
 	},
 	{
 		id: DrainLogServer, phase: phaseDrain,
-		do:      "Put no new log segments on {nodes}.",
+		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
 	},
 	{
 		id: DrainWorker, phase: phaseDrain,
-		do:      "Move the partitions of {nodes} to other nodes.",
+		do:      "Drain {nodes}, so that {its|their} partitions move to other nodes.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 	},
 	{
 		id: UnpinLeader, phase: phaseDrain,
-		do:      "Let other nodes lead {partition}.",
-		command: "restatectl partitions {} unpin{exactly}",
+		do:      "Unpin the {leader|leaders} of {partition}.",
+		command: "restatectl partitions {} unpin{exact partition args}",
 	},
 	{
 		id: UnfreezePlacement, phase: phaseDrain,
-		do:      "Let {partition} move to other nodes.",
-		command: "restatectl partitions placement unfreeze{exactly}",
+		do:      "Unfreeze the placement of {partition}, so that the replicas can move to other nodes.",
+		command: "restatectl partitions placement unfreeze{exact partition args}",
 	},
 	{
-		id: awaitPartitionsMoved, phase: phaseDrain,
+		id: AwaitPartitionsMoved, phase: phaseDrain,
 		do:      "Wait until no partition runs on {nodes}.",
 		command: "restatectl partitions list",
 	},
 
 	{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do:      "If the old disk is gone for good, let {nodes} start with an empty one. Some logs cannot be written or trimmed without it.",
+		do: "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk. " +
+			"Some logs cannot be written or trimmed without {this node|these nodes}.",
 		command: allowEmptyDiskCommand,
-		warning: "Do not remove another log server before the logs are trimmed. It may have the only copies.",
+		warning: keepLogServersWarning,
 	},
 	{
 		id: StartEmptyBeforeTrim, phase: phaseRejoinBeforeTrim,
@@ -529,7 +587,7 @@ var catalog = []action{
 
 	{
 		id: MoveLogWrites, phase: phaseMoveWrites,
-		do:           "Let the logs write to other nodes.",
+		do:           "Reconfigure the logs, so that new records go to other nodes.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
@@ -541,14 +599,15 @@ var catalog = []action{
 	},
 	{
 		id: locateRecords, phase: phaseTrim,
-		do:      "{nodes} has no records of some older log segments. It was down while the others wrote them, or lost its disk. See who has them:",
+		do: "Check which nodes have the records of some older log segments that are missing on {nodes}. " +
+			"The node either was down while they were written, or lost its disk.",
 		command: "restatectl replicated-loglet digest {}",
 	},
 	{
 		id: TrimUnderReplicatedLogs, phase: phaseTrim,
 		do:           trimInstruction,
 		command:      trimCommand,
-		warning:      "Do not remove another log server before the logs are trimmed. It may have the only copies.",
+		warning:      keepLogServersWarning,
 		verification: verifySnapshotted,
 	},
 	{
@@ -559,25 +618,28 @@ var catalog = []action{
 	},
 	{
 		id: ConfigureSnapshotsIfMissing, phase: phaseTrim,
-		do: "If it says that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart them one by one, and trim again.",
+		do: "If restatectl reports that no snapshot repository is configured, " +
+			"set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.",
 	},
 	{
 		id: VerifyLogsTrimmed, phase: phaseTrim,
-		do:      "Check that each log has only one segment left. If not, send requests with different keys, and trim again: Restate trims a log up to the oldest snapshot that it keeps.",
-		command: "restatectl logs describe{log ids}",
+		do: "Check that each log has only one segment left. If not, send requests with different keys and trim again: " +
+			"Restate trims a log only up to its oldest retained snapshot.",
+		command: "restatectl logs describe{log args}",
 	},
 
 	{
 		id: ReplaceRestoredNode, phase: phaseRejoinAfterTrim,
-		do:      "Start a new node in the place of {nodes}, whose disk was restored from an older copy. Then ask how to take the old one out.",
+		do: "Start a new node to replace {nodes}, whose disk was restored from an older backup. " +
+			"Then get the steps to remove the old node.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
-		warning: "Once it is stopped, never start it again with this data directory.",
+		warning: "After you stop {nodes}, never start {it|them} again with the restored data directory.",
 	},
 	{
 		id: allowEmptyDiskAfterTrim, phase: phaseRejoinAfterTrim,
-		do:      "If the old disk is gone for good, let {nodes} start with an empty one.",
+		do:      "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk.",
 		command: allowEmptyDiskCommand,
-		warning: "Type this only after the logs were trimmed. Before that, records can be lost.",
+		warning: "Run this command only after the logs are trimmed. Running it earlier can lose records.",
 		risk:    RiskCommand,
 	},
 	{
@@ -585,7 +647,7 @@ var catalog = []action{
 		do: startEmptyInstruction,
 	},
 	{
-		id: awaitWritableAfterTrim, phase: phaseRejoinAfterTrim,
+		id: AwaitWritableAfterTrim, phase: phaseRejoinAfterTrim,
 		do:      awaitWritableInstruction,
 		command: awaitWritableCommand,
 	},
@@ -603,7 +665,8 @@ var catalog = []action{
 
 	{
 		id: RecheckRemovable, phase: phaseRemove,
-		do:      "Capture the cluster again, and ask again. When {nodes} can leave, the answer has the command that removes it.",
+		do: "Capture the cluster and check again. " +
+			"Once {nodes} can be removed safely, the report shows the command for the removal.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{

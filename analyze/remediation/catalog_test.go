@@ -1,6 +1,15 @@
 package remediation
 
-import "testing"
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
 
 // Every action has a unique id and a phase, and the catalog lists the actions in the order in which
 // they appear in a plan.
@@ -18,6 +27,32 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 	for fault, id := range actionByFault {
 		if _, listed := catalogIndex[id]; !listed {
 			t.Errorf("action %s for fault %s is not in the catalog", id, fault)
+		}
+	}
+}
+
+// Every text of every action renders as complete sentences, and leaves the labels to the printer.
+func TestCatalog_RendersSentences(t *testing.T) {
+	sentences := regexp.MustCompile("^[A-Z`][^{}?]*\\.$")
+	label := regexp.MustCompile(`\b(Warning|Run|Verify):`)
+	for _, a := range catalog {
+		for _, nodes := range [][]cluster.NodeID{{1}, {1, 2}} {
+			args := message.Args{
+				Nodes: nodes, Groups: [][]cluster.NodeID{{3, 4}, nodes}, Logs: []cluster.LogID{0},
+				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text",
+			}
+			if a.id == RedirectRequests || a.id == AddMetadataAddresses {
+				args.OtherNodes = []cluster.NodeID{3, 4}
+			}
+			step := a.instantiate(new(snapshots.Snapshot), args, cautions{nodes, args}).Text()
+			for _, text := range []string{step.Do, step.Warning, step.Verification} {
+				if text != "" && (!sentences.MatchString(text) || label.MatchString(text)) {
+					t.Errorf("action %s: %q is not a plain sentence", a.id, text)
+				}
+			}
+			if step.Do == "" || strings.ContainsAny(step.Command, "{}") {
+				t.Errorf("action %s has the instruction %q and the command %q", a.id, step.Do, step.Command)
+			}
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (d *Diagnosis) StepsFor(impaired *health.Impairment) []Step {
 // Few other changes can succeed before these are done.
 func (d *Diagnosis) ConnectivitySteps() []Step {
 	return filter(d.Steps, func(step Step) bool {
-		return slices.Contains([]ActionID{RestoreNetwork, connectLogServers, RestoreMetadataStore}, step.Action)
+		return slices.Contains([]ActionID{RestoreNetwork, ConnectLogServers, RestoreMetadataStore}, step.Action)
 	})
 }
 

@@ -24,7 +24,7 @@ func ExamplePlan() {
 		fmt.Println(step.Action)
 	}
 	// Output:
-	// start
-	// see-back
-	// replace
+	// start-nodes
+	// verify-nodes-online
+	// replace-lost-node
 }

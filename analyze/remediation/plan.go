@@ -152,7 +152,7 @@ func (p *planner) restoreMetadataStore() []task {
 
 // resumeLogs returns the tasks for logs that are sealed or whose sequencers are backing off.
 func (p *planner) resumeLogs() []task {
-	tasks := taskIfAny(connectLogServers, message.Nodes(p.details.IsolatedSequencers...))
+	tasks := taskIfAny(ConnectLogServers, message.Nodes(p.details.IsolatedSequencers...))
 	if len(tasks) == 0 {
 		tasks = taskIfAny(EndSequencerBackoff, message.Logs(p.details.BackoffLogs...))
 	}

@@ -10,10 +10,10 @@ import (
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
 // are alternatives, and are presented in the order given here: the most likely remedy first.
 var actionsByCaptureFailure = map[snapshots.FailureReason][]ActionID{
-	snapshots.ConnectionRefused: {startAllServers, captureAtOtherAddress, copyDataDirs},
+	snapshots.ConnectionRefused: {startAllServers, captureAtOtherAddress, CopyDataDirs},
 	snapshots.TimedOut:          {killHungServer, captureAtOtherAddress},
 	snapshots.Unprovisioned:     {joinExistingCluster, provisionCluster},
-	snapshots.Joining:           {startRemainingNodes, connectRemainingNodes},
+	snapshots.Joining:           {startRemainingNodes, ConnectRemainingNodes},
 	snapshots.NotReady:          {startPossiblePeers, configurePeerAddresses, provisionCluster},
 	snapshots.TLSMismatch:       {captureThroughSocket},
 	snapshots.WrongPort:         {captureAtOtherAddress},

@@ -15,13 +15,13 @@ import (
 // actionByFault maps each fault of an impaired node to the action that repairs it.
 var actionByFault = map[health.Fault]ActionID{
 	health.FaultCrashLoop:             DiagnoseCrashLoop,
-	health.FaultClockSkew:             fixClock,
+	health.FaultClockSkew:             FixClock,
 	health.FaultPartitioned:           RestoreNetwork,
 	health.FaultUnreachable:           FixNodeReachability,
 	health.FaultWritesRejected:        FreeDiskSpace,
 	health.FaultNoLogServerRole:       AddLogServerRole,
 	health.FaultMetadataStandby:       RejoinMetadataStore,
-	health.FaultStoreUnreachable:      connectMetadataStore,
+	health.FaultStoreUnreachable:      ConnectMetadataStore,
 	health.FaultHanging:               diagnoseHangingNode,
 	health.FaultFlaky:                 DiagnoseFlakyNode,
 	health.FaultUnreachableFromClient: captureOnNode,
@@ -91,7 +91,7 @@ func (p *planner) redirectRequests() (tasks []task) {
 	partitioned := p.status.NodesWithFault(health.FaultPartitioned)
 	if len(partitioned) > 0 && !p.status.HasOutageIn(p.details.Scenarios.Without(partitioned...)) {
 		// the others lead all partitions
-		tasks = append(tasks, task{stopRequests, message.Nodes(partitioned...)})
+		tasks = append(tasks, task{StopRequests, message.Nodes(partitioned...)})
 	}
 	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool {
 		return !p.evidence.Node(id).Flaky
@@ -101,11 +101,11 @@ func (p *planner) redirectRequests() (tasks []task) {
 	}
 	peers := p.status.UnreachablePeers(unreachable[0])
 	if len(peers) == 0 {
-		return append(tasks, task{stopRequests, message.Nodes(unreachable[0])})
+		return append(tasks, task{StopRequests, message.Nodes(unreachable[0])})
 	}
 	unaffected := filter(ingresses, func(id cluster.NodeID) bool { return !slices.Contains(peers, id) })
 	args := message.Args{Nodes: unaffected[:min(1, len(unaffected))], OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
-	return append(tasks, task{redirectRequests, args})
+	return append(tasks, task{RedirectRequests, args})
 }
 
 // handleUnstartableNodes returns the tasks for missing nodes that cannot simply be started: those
@@ -158,7 +158,7 @@ func (p *planner) startNodes() []task {
 	exited, tasks := prepareStart(p.evidence, startable)
 	startOrder := p.startOrder(exited)
 	if len(startOrder.OtherNodes) > 0 {
-		tasks = append(tasks, task{addMetadataAddresses, startOrder})
+		tasks = append(tasks, task{AddMetadataAddresses, startOrder})
 	}
 	if p.status.Service != health.Outage {
 		tasks = append(tasks, taskIfAny(StartNodes, startOrder)...)
@@ -167,7 +167,7 @@ func (p *planner) startNodes() []task {
 	}
 	tasks = append(tasks, task{id: VerifyNodesOnline})
 	if store := p.status.Metadata.State; store == health.Stopped || store == health.Undecided || len(p.status.Logs.Stopped) > 0 {
-		tasks = append(tasks, task{id: copyDataDirs})
+		tasks = append(tasks, task{id: CopyDataDirs})
 	}
 	if sufficient := filter(exited, p.endsOutageAlone); len(sufficient) > 0 {
 		tasks = append(tasks, task{StartAnyNode, message.Nodes(sufficient...)}, task{id: StartOtherNodes})

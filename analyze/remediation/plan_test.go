@@ -207,7 +207,7 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 	for _, step := range remediation.Diagnose(snapshot).Steps {
 		order = append(order, strings.Fields(step.Do.String())[0])
 		if step.Action == remediation.FreeDiskSpace &&
-			!strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1, 3 do not answer.") {
+			!strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1, 3 are unavailable.") {
 			t.Errorf("no warning states what stops while N1 restarts: %q", step.Warning)
 		}
 	}
@@ -251,7 +251,7 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
 		c := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse(others)))
 		asks := slices.ContainsFunc(c.Steps, func(s remediation.Step) bool {
-			return strings.HasPrefix(s.Do.String(), id.String()) &&
+			return slices.Equal(s.Args.Nodes, []cluster.NodeID{id}) &&
 				strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
 		})
 		if c.Data != health.UndecidedData || !asks {

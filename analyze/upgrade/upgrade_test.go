@@ -114,9 +114,9 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		{"healthy-3node-1.8.1-1-idle", "", "1.6", VerdictNoGo, "too-far-back", ""},
 		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", VerdictGo, "", ""},
 		{"compact-schema", "", "1.7", VerdictNoGo, "schema-in-bilrost", ""},
-		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "See whether N4 can read the snapshots"},
-		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Start all nodes with Restate 1.8.1"},
-		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Start all nodes with Restate 1.8.1"},
+		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "Check that N4 can read the snapshot repository"},
+		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Restart all nodes on Restate 1.8.1"},
+		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Restart all nodes on Restate 1.8.1"},
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
 		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)

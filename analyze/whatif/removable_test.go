@@ -555,7 +555,8 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 // Trimming requires snapshots, which require a repository. The setup step appears only if a node
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
-	const step = "# Set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX, on all nodes and restart them one by one. Logs cannot be trimmed without snapshots."
+	const step = "# On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
+		"Then restart the nodes one at a time. Logs cannot be trimmed without snapshots."
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)
 	}
@@ -728,7 +729,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 				return strings.Contains(s.Do.String()+s.Command.String(), part)
 			})
 		}
-		restart := place("restart them one by one")
+		restart := place("restart the nodes one at a time")
 		if len(answer.Status.Unresponsive) != dead || restart < place("logs reconfigure") ||
 			restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
 			t.Errorf("without %v: the steps are %+v", answer.Status.Unresponsive, answer.Nodes[0].Steps)

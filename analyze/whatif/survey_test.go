@@ -96,7 +96,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, loss.Status.Headline)
 			}
 		}
-		if strings.Contains(now.Headline.String(), "Any one node can be lost.") && !survives {
+		if strings.Contains(now.Headline.String(), "tolerates the loss of any one node.") && !survives {
 			t.Errorf("some node cannot be lost: %s", now.Headline)
 		}
 	})

@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK: Some records have fewer copies than configured: N4 has none. Create snapshots and trim the logs. Warning: Do not remove another log server before the logs are trimmed. It may have the only copies. Run: restatectl snapshots create --trim-log Verify: It prints "Snapshot created" for each partition. If it prints an ERROR, try again: another snapshot may still run.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK: Some records are under-replicated: their copies on N4 are missing. Create snapshots and trim the logs. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -96,11 +96,11 @@ error: N4 was removed too early: 6 log segments still need it
   related    metadata/bifrost_config.json:90:110: a sealed segment that lists it
   why        The copies on it are gone. Their records have fewer copies than configured.
   fix        Create snapshots and trim the logs.
-  fix        Warning: Do not remove another log server before the logs are trimmed. It may have the only copies.
+  fix        Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records.
   fix        Run: restatectl snapshots create 0-3 --trim-log
-  fix        Verify: It prints "Snapshot created" for each partition. If it prints an ERROR, try again: another snapshot may still run.
-  fix        If it says that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart them one by one, and trim again.
-  fix        Check that each log has only one segment left. If not, send requests with different keys, and trim again: Restate trims a log up to the oldest snapshot that it keeps.
+  fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
+  fix        If restatectl reports that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.
+  fix        Check that each log has only one segment left. If not, send requests with different keys and trim again: Restate trims a log only up to its oldest retained snapshot.
   fix        Run: restatectl logs describe 0-3
 
 causes nodeset-removed-node: Log 0, segment 0 still lists N4, which was removed, and 3 more: logs 0-2
@@ -117,7 +117,7 @@ causes nodeset-removed-node: Log 0, segment 0 still lists N4, which was removed,
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[CONFIGURATION IS FINE, DATA AT RISK: This capture cannot tell which nodes are up. Some records have fewer copies than configured: N4 has none. Let the logs write to other nodes. Warning: Do not remove another log server before the logs are trimmed. It may have the only copies. Run: restatectl logs reconfigure --log-id 0 Verify: It prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
+      <system-out><![CDATA[CONFIGURATION IS FINE, DATA AT RISK: The capture has no liveness data. Some records are under-replicated: their copies on N4 are missing. Reconfigure the logs, so that new records go to other nodes. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>
