@@ -227,5 +227,8 @@ func (p *planner) checkPossiblyWipedNodes() []task {
 		}
 	}
 	locate := task{locateRecords, message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()}}
-	return append(trimTasks(TrimLogs, p.snapshot, sortedUnique(logs), nil), locate)
+	if loss := &p.details.DataLoss; len(loss.Nodes) > 0 || loss.HasUnknownMembers {
+		return []task{locate} // restoreLostCopies already trims all logs
+	}
+	return append(trimTasks(TrimLogs, p.snapshot, sortedUnique(logs), p.status.CriticalNodes()), locate)
 }

@@ -10,6 +10,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/wording"
 )
 
 // actionByFault maps each fault of an impaired node to the action that repairs it.
@@ -65,16 +66,23 @@ func (p *planner) repairImpairedNodes() (tasks []task) {
 	return tasks
 }
 
-// repairUnreachableNodes returns the tasks for nodes to which peers cannot connect. The general
-// advice is omitted if an unexpanded placeholder in the address explains the last of the nodes.
+// repairUnreachableNodes returns the tasks for nodes to which peers cannot connect: one for all
+// nodes whose address contains an unexpanded placeholder, and the general advice for the others.
 func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) {
-	for i, id := range nodes {
-		if placeholder := serverconfig.PlaceholderPattern.FindString(string(p.node(id).Address)); placeholder != "" {
-			args := message.Args{Nodes: []cluster.NodeID{id}, Text: serverconfig.FormatPlaceholder(placeholder)}
-			tasks = append(tasks, task{FixAddressPlaceholder, args})
-		} else if i == len(nodes)-1 {
-			tasks = append(tasks, faultTask(p.status, health.FaultUnreachable, nodes...))
+	var unexpanded, unexplained []cluster.NodeID
+	var placeholders []string
+	for _, id := range nodes {
+		placeholder := serverconfig.PlaceholderPattern.FindString(string(p.node(id).Address))
+		if placeholder == "" {
+			unexplained = append(unexplained, id)
+			continue
 		}
+		unexpanded, placeholders = append(unexpanded, id), append(placeholders, serverconfig.FormatPlaceholder(placeholder))
+	}
+	slices.Sort(placeholders)
+	tasks = taskIfAny(FixAddressPlaceholder, message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
+	if len(unexplained) > 0 {
+		tasks = append(tasks, faultTask(p.status, health.FaultUnreachable, unexplained...))
 	}
 	return tasks
 }

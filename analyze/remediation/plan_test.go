@@ -20,6 +20,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // repairActions bring nodes back or remove their faults.
@@ -258,4 +259,66 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 			t.Errorf("data is %s: %+v", c.Data, c.Steps)
 		}
 	}
+}
+
+// The steps for a possibly wiped log server trim the logs, which needs a snapshot repository. To
+// configure one, the operator restarts all nodes.
+func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
+	s := testcapture.ReadFile(t, "../health/testdata/network/log-store-emptied.txtar")
+	s.Live.Settings = []snapshots.Setting{{Node: 2, Key: snapshots.SettingSnapshotDestination, Value: "null"}}
+	diagnosis := remediation.Diagnose(s, 1)
+	critical := diagnosis.CriticalNodes()
+	if len(diagnosis.Details().DataLoss.PossiblyWiped) == 0 || len(critical) == 0 {
+		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis.Headline)
+	}
+	if warning := findStep(diagnosis, remediation.ConfigureSnapshots).Warning.String(); !slices.Equal(parseNodeIDs(t, warning), critical) {
+		t.Errorf("%v are critical, but the warning is %q", critical, warning)
+	}
+}
+
+// An unknown member in a nodeset calls for trimming all logs. The steps for a possibly wiped log
+// server must not narrow that to its own logs.
+func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
+	status := health.Assess(testcapture.ReadFile(t, "../health/testdata/network/log-store-emptied.txtar"))
+	for _, hasUnknownMembers := range []bool{false, true} {
+		status.Details().DataLoss.HasUnknownMembers = hasUnknownMembers
+		trim := findStep(&remediation.Diagnosis{Steps: remediation.Plan(status)}, remediation.TrimLogs)
+		if trim.Command == nil || (len(trim.Args.Partitions) == 0) != hasUnknownMembers {
+			t.Errorf("unknown members: %t, command: %q", hasUnknownMembers, trim.Command)
+		}
+	}
+}
+
+// N1 and N3 cannot connect to each other. The test puts placeholders into their addresses.
+func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
+	for _, test := range []struct{ unexpanded, others []cluster.NodeID }{
+		{nil, []cluster.NodeID{1, 3}},
+		{[]cluster.NodeID{1}, []cluster.NodeID{3}},
+		{[]cluster.NodeID{3}, []cluster.NodeID{1}},
+		{[]cluster.NodeID{1, 3}, nil},
+	} {
+		s := testcapture.ReadFile(t, "../health/testdata/network/link-cut-1-from-outside.txtar")
+		status := health.Assess(s)
+		for _, id := range test.unexpanded {
+			s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
+		}
+		diagnosis := &remediation.Diagnosis{Steps: remediation.Plan(status)}
+		fix, general := findStep(diagnosis, remediation.FixAddressPlaceholder), findStep(diagnosis, remediation.FixNodeReachability)
+		if !slices.Equal(fix.Args.Nodes, test.unexpanded) || strings.Count(fix.Do.String(), "$HOST_") != len(test.unexpanded) {
+			t.Errorf("with placeholders on %v, the step for them is %q", test.unexpanded, fix.Do)
+		}
+		if !slices.Equal(general.Args.Nodes, test.others) {
+			t.Errorf("with placeholders on %v, the general step is for %v, want %v", test.unexpanded, general.Args.Nodes, test.others)
+		}
+	}
+}
+
+// findStep returns the step of the plan with the given action, or the zero Step if there is none.
+func findStep(diagnosis *remediation.Diagnosis, action remediation.ActionID) remediation.Step {
+	for _, step := range diagnosis.Steps {
+		if step.Action == action {
+			return step
+		}
+	}
+	return remediation.Step{}
 }
