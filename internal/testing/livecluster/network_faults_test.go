@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -191,7 +190,7 @@ func (b *networkTrial) run() {
 	} else if now.Service != health.Outage {
 		b.recordWrongAnswer("no control-plane node responded, but check reports %s", now.Service)
 	}
-	b.checkDeadClaims(now.Headline.String())
+	b.checkDownClaims(&now.Status)
 	if seen && len(b.running()) > 2 && b.oneIn(2) {
 		b.killOne(capture)
 		return
@@ -237,25 +236,13 @@ func (b *networkTrial) compareWithTruth(question string, status *remediation.Dia
 	}
 }
 
-var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) dead`)
-
-// checkDeadClaims fails the trial if headline reports a running node as dead.
-func (b *networkTrial) checkDeadClaims(headline string) {
-	for _, called := range deadNodesPattern.FindAllStringSubmatch(headline, -1) {
-		for _, id := range b.nodesIn(called[1]) {
-			if b.isRunning(id) {
-				b.recordWrongAnswer("check says that N%d is dead, and it runs", id)
-			}
+// checkDownClaims fails the trial if status reports a running node as certainly down.
+func (b *networkTrial) checkDownClaims(status *health.Status) {
+	for _, id := range status.Unresponsive {
+		if !slices.Contains(status.PossiblyRunning, id) && !status.IsImpaired(id) && b.isRunning(int(id)) {
+			b.recordWrongAnswer("check reports %s as down, but it is running", id)
 		}
 	}
-}
-
-func (b *networkTrial) nodesIn(text string) (ids []int) {
-	for _, match := range nodeIDPattern.FindAllStringSubmatch(text, -1) {
-		id, _ := strconv.Atoi(match[1])
-		ids = append(ids, id)
-	}
-	return ids
 }
 
 func (b *networkTrial) isRunning(id int) bool { return slices.Contains(b.running(), b.node(id)) }
@@ -332,7 +319,7 @@ func (b *networkTrial) follow(steps []remediation.Step) {
 	before := b.truth.Available
 	for i := range steps {
 		step := steps[i].Text()
-		if !b.execute(step) {
+		if !b.execute(steps[i]) {
 			continue
 		}
 		now, stopped := b.awaitRecovery(before)
@@ -345,40 +332,51 @@ func (b *networkTrial) follow(steps []remediation.Step) {
 	}
 }
 
-var (
-	onlyIf    = regexp.MustCompile(`^If (a node|the disk|no node|most disks)`)
-	repairs   = regexp.MustCompile(`(?i)\b(network|link)\b`)
-	setsClock = regexp.MustCompile(`(?i)\bclock`)
-	ends      = regexp.MustCompile(`(?i)\bend (it|N\d)`)
-	starts    = regexp.MustCompile(`(?i)\b(re)?start (N\d|it\b|them\b)`)
-	ifEnded   = regexp.MustCompile(`^If the process(es)? of .* (has|have) ended`)
-	changes   = regexp.MustCompile(`^restatectl (logs|partitions|nodes|config|snapshots) (reconfigure|set|create)`)
-)
+// mutatingCommandPattern matches the commands that change a cluster.
+var mutatingCommandPattern = regexp.MustCompile(`^restatectl (logs|partitions|nodes|config|snapshots) (reconfigure|set|create)`)
+
+// equivalentActions map words in the instruction of a step without an action, which a rule defined
+// itself, to an action that has the same effect.
+var equivalentActions = []struct {
+	words  *regexp.Regexp
+	action remediation.ActionID
+}{
+	{regexp.MustCompile(`(?i)\b(network|link)\b`), remediation.RestoreNetwork},
+	{regexp.MustCompile(`(?i)\bclock`), remediation.FixClock},
+	{regexp.MustCompile(`(?i)\b(re)?start (N\d|it\b|them\b|the nodes?\b)`), remediation.RestartNodes},
+}
 
 // execute carries out a step, and reports whether it changed the cluster.
-func (b *networkTrial) execute(step remediation.StepText) bool {
-	switch {
-	case onlyIf.MatchString(step.Do):
-		return false
-	case repairs.MatchString(step.Do):
+func (b *networkTrial) execute(step remediation.Step) bool {
+	for _, equivalent := range equivalentActions {
+		if step.Action == "" && equivalent.words.MatchString(step.Do.String()) {
+			step.Action = equivalent.action
+		}
+	}
+	switch step.Action {
+	case remediation.ReplaceLostNode, remediation.RecreateLostNode:
+		return false // no node is permanently lost in these trials
+	case remediation.RestoreNetwork, remediation.ProbeNodes, remediation.FixNodeReachability, remediation.DiagnoseFlakyNode,
+		remediation.ConnectLogServers, remediation.ConnectMetadataStore, remediation.ConnectRemainingNodes:
 		for one := range b.nodes {
 			for other := range one {
 				b.network.reconnect(one+1, other+1)
 			}
 		}
-	case setsClock.MatchString(step.Do):
+	case remediation.FixClock:
 		for i, n := range b.nodes {
 			if n.clockSkew = 0; b.isRunning(i + 1) {
 				_ = b.SetClockSkew(i+1, 0)
 			}
 		}
-	case ends.MatchString(step.Do):
-		for _, id := range b.nodesIn(step.Do) {
+	case remediation.KillHungProcess:
+		for _, id := range stepNodes(step) {
 			b.Kill(id)
 		}
-	case starts.MatchString(step.Do):
-		for _, id := range b.nodesIn(step.Do) {
-			if ifEnded.MatchString(step.Do) && b.isRunning(id) {
+	case remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.RestartNodes,
+		remediation.AddLogServerRole, remediation.AddMetadataAddresses:
+		for _, id := range stepNodes(step) {
+			if step.Action == remediation.StartIfExited && b.isRunning(id) {
 				continue
 			}
 			b.Kill(id)
@@ -387,14 +385,15 @@ func (b *networkTrial) execute(step remediation.StepText) bool {
 				_ = b.SetClockSkew(id, ahead)
 			}
 		}
-	case changes.MatchString(step.Command):
-		words := append(b.network.execPrefix(b.captureNode), "sh", "-c", step.Command)
+	default:
+		if !mutatingCommandPattern.MatchString(step.Command.String()) {
+			return false
+		}
+		words := append(b.network.execPrefix(b.captureNode), "sh", "-c", step.Command.String())
 		shell := exec.CommandContext(b.Context(), words[0], words[1:]...)
 		shell.Env = append(os.Environ(), "CI=true", "RESTATECTL_ADDRESS="+addresses(b.running()),
 			"PATH="+filepath.Dir(b.restatectl)+string(os.PathListSeparator)+os.Getenv("PATH"))
 		_ = shell.Run()
-	default:
-		return false
 	}
 	return true
 }

@@ -500,7 +500,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 					err = fmt.Errorf("it does not print %q:\n%s", shows[1], answer)
 				}
 				if err == nil && a.Kind == recovery.SkipGaps { // the step says to repeat it
-					err = r.verify(step.Verification, nil)
+					err = r.verify(step.Verification)
 				}
 				return err
 			})
@@ -514,7 +514,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 			r.repeat(step.Command)
 		}
 		if shows == nil {
-			r.Eventually("see this: "+step.Verification, func() error { return r.verify(step.Verification, nil) })
+			r.Eventually("see this: "+step.Verification, func() error { return r.verify(step.Verification) })
 		}
 	}
 	return plan

@@ -102,7 +102,7 @@ func TestRollbackWithUnreadableSchema(t *testing.T) {
 	all("1.7.12")
 	c.Eventually("see that no partition starts", func() error {
 		if report := runLint(c.Capture("sh"), "check", "-"); !strings.Contains(report, "OUTAGE: 4 of 4 partitions") ||
-			!strings.Contains(report, "cannot read the service registry") {
+			!strings.Contains(report, "cannot read the schema registry") {
 			return fmt.Errorf("the cluster is judged as\n%s", report)
 		}
 		return nil
@@ -110,7 +110,7 @@ func TestRollbackWithUnreadableSchema(t *testing.T) {
 	if failed := c.Load(8); len(failed) < 8 {
 		t.Errorf("only %v are not answered", failed)
 	}
-	assertGate(t, c, "on 1.7.12", "--to", "1.8", "go", "1. Start all nodes with Restate 1.8.1 or newer again")
+	assertGate(t, c, "on 1.7.12", "--to", "1.8", "go", "1. Restart all nodes on Restate 1.8.1 or later")
 	all("1.8.1")
 	c.WaitHealthy()
 	assertAvailable(t, c, "on 1.8.1 again")

@@ -1,0 +1,298 @@
+//go:build unix
+
+package livecluster
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"restate-lint/analyze/remediation"
+)
+
+var (
+	nodeIDPattern         = regexp.MustCompile(`\bN(\d+)\b`)
+	snapshotFailedPattern = regexp.MustCompile(`Failed to create snapshot for partition \d+`)
+	// printsPattern matches the output that a verification expects from the step's own command.
+	printsPattern = regexp.MustCompile(`prints "(.*?)" for each`)
+	// showsPattern matches the command of a verification, and what the command must show.
+	showsPattern = regexp.MustCompile("^`?(restatectl .+?)`? shows (.*)\\.$")
+)
+
+// stepNodes returns the ids of the nodes that the instruction of a step names. A step that was
+// decoded from a report has no Args.
+func stepNodes(step remediation.Step) (ids []int) {
+	for _, match := range nodeIDPattern.FindAllStringSubmatch(step.Do.String(), -1) {
+		id, _ := strconv.Atoi(match[1])
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+// follow executes and verifies steps in order. A step that runs restate-lint is the last one,
+// because the steps of the new report replace the rest.
+func (op *operator) follow(steps []remediation.Step) {
+	op.t.Helper()
+	for i, step := range steps {
+		op.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
+		nodes, command := stepNodes(step), step.Command.String()
+		if !op.applies(step.Action, nodes) {
+			continue
+		}
+		if step.Action == remediation.ReplaceLostNode {
+			op.Add(op.nodes[0].settings)
+			op.Eventually("see the new node", func() error { return op.checkAlive(len(op.nodes)) })
+		}
+		if strings.HasPrefix(command, "restate-lint ") {
+			op.removeNode(command)
+			return
+		}
+		if strings.Contains(command, "--trim-log") {
+			op.trim = command
+		}
+		began := time.Now()
+		op.Eventually("do this: "+step.Do.String(), func() error {
+			output, err := op.runCommand(step)
+			if err != nil && op.wiped > 1 && snapshotFailedPattern.MatchString(err.Error()) && time.Since(began) > time.Minute {
+				op.t.Skipf("a partition waits for a record that only the lost nodes had: %v", err)
+			}
+			if err == nil && !op.doManualPart(step, nodes, output) {
+				err = fmt.Errorf("not yet:\n%s", output)
+			}
+			return err
+		})
+		op.Eventually("see this: "+step.Verification.String(), func() error { return op.verifyStep(step, nodes) })
+	}
+}
+
+// applies reports whether the condition of a conditional step holds in this story.
+func (op *operator) applies(action remediation.ActionID, nodes []int) bool {
+	switch action {
+	case remediation.RestoreOldDisk, remediation.DiagnosePartitionStart, remediation.ProbeNodes, remediation.PreserveRemainingData,
+		remediation.CopyDataDirs, remediation.ConfigureSnapshotsIfMissing, remediation.StopRequests, remediation.RedirectRequests:
+		return false // no story needs these
+	case remediation.ReplaceLostNode:
+		return len(op.lost) > 0
+	case remediation.RecreateLostNode:
+		return op.lost[nodes[0]]
+	case remediation.EnableLogServerReads:
+		return !op.lost[nodes[0]]
+	}
+	return true
+}
+
+// runCommand runs the command of a step, if there is one, and returns its output. It returns an
+// error if the output lacks the text that the verification quotes.
+func (op *operator) runCommand(step remediation.Step) (string, error) {
+	if step.Command == nil {
+		return "", nil
+	}
+	output, err := op.runChecked(step.Command.String())
+	if want := printsPattern.FindStringSubmatch(step.Verification.String()); err == nil && want != nil &&
+		!strings.Contains(output, want[1]) {
+		err = fmt.Errorf("the command does not print %q:\n%s", want[1], output)
+	}
+	return output, err
+}
+
+// doManualPart carries out the part of a step that its command does not, which includes
+// interpreting the command's output. It reports whether the step is complete.
+func (op *operator) doManualPart(step remediation.Step, nodes []int, output string) (done bool) {
+	switch step.Action {
+	case remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited:
+		op.startIfDown(nodes...)
+	case remediation.StartOtherNodes:
+		for i := range op.nodes {
+			op.startIfDown(i + 1)
+		}
+	case remediation.StartEmptyBeforeTrim, remediation.StartEmptyAfterTrim, remediation.RecreateLostNode:
+		for _, id := range nodes {
+			delete(op.lost, id)
+			op.Wipe(id)
+			op.Restart(id)
+		}
+	case remediation.StopNodes, remediation.KillHungProcess:
+		for _, id := range nodes {
+			if id <= len(op.nodes) { // otherwise its server runs under its old id again
+				op.Kill(id)
+			}
+		}
+	case remediation.ConfigureSnapshots, remediation.ConfigureSnapshotsBeforeDrain:
+		op.restartAll(op.repository)
+	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination:
+		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
+		for i, n := range op.nodes {
+			n.settings = op.repository
+			op.reconfigure(i + 1)
+		}
+	case remediation.RestartNodes:
+		op.restartWhileStalled(nodes)
+	case remediation.FreeDiskSpace:
+		if err := os.Remove(op.filler(nodes[0])); err != nil {
+			op.t.Fatal(err)
+		}
+		op.reconfigure(nodes[0])
+	case remediation.RestoreNodeName:
+		op.restoreNodeNames()
+	case remediation.VerifyNodesOnline:
+		op.diagnoseExits()
+		return op.showsNoneOffline(output)
+	case remediation.AwaitWritableBeforeTrim, remediation.AwaitWritableAfterTrim:
+		return showsNode(nodes[0], ` .* read-write .* Alive `)(output)
+	case remediation.AwaitPartitionsMoved:
+		return !showsNode(nodes[0], `:`)(output)
+	case remediation.VerifyLogsTrimmed:
+		if strings.Count(output, "\n1/1 segments") != strings.Count(output, " segments shown") {
+			op.Load(10 * partitions)
+			_, _ = op.runChecked(op.trim)
+			return false
+		}
+	default:
+		if step.Command == nil {
+			op.t.Fatalf("the test cannot execute this step (action %q): %s", step.Action, step.Do)
+		}
+	}
+	return true
+}
+
+// startIfDown starts those of the nodes that have no process and are not permanently lost.
+func (op *operator) startIfDown(nodes ...int) {
+	for _, id := range nodes {
+		if !op.hasProcess(id) && !op.lost[id] {
+			op.Restart(id)
+		}
+	}
+}
+
+// restartWhileStalled waits up to a minute for new leaders, as the preceding step says. It then
+// restarts the nodes one at a time, for as long as a partition is unavailable.
+func (op *operator) restartWhileStalled(nodes []int) {
+	isStalled := func() bool { return len(op.check().Health.Partitions.Stopped) > 0 }
+	for end := time.Now().Add(time.Minute); time.Now().Before(end) && isStalled(); {
+		time.Sleep(time.Second)
+	}
+	for _, id := range nodes {
+		if isStalled() {
+			op.Kill(id)
+			op.Restart(id)
+			op.Eventually("see the node back", func() error { return op.checkAlive(id) })
+		}
+	}
+}
+
+// restoreNodeNames restarts each renamed server under its original name.
+func (op *operator) restoreNodeNames() {
+	for i, n := range op.nodes {
+		if n.renamed != "" {
+			n.renamed = ""
+			op.reconfigure(i + 1)
+			op.Eventually("see the old node", func() error { return op.checkAlive(i + 1) })
+		}
+	}
+}
+
+// diagnoseExits reads the log of each node that has exited. A node with corrupt data counts as
+// permanently lost, and a node with a full disk gets space and is started again.
+func (op *operator) diagnoseExits() {
+	for id := 1; id <= len(op.nodes); id++ {
+		log, err := os.ReadFile(op.Log(id))
+		switch {
+		case err != nil || op.hasProcess(id):
+		case bytes.Contains(log, []byte("Corruption")):
+			op.lost[id] = true
+		case bytes.Contains(log, []byte("No space left")) && os.Remove(op.filler(id)) == nil:
+			op.Restart(id)
+		}
+	}
+}
+
+// verifyStep runs the command that the verification of a step quotes, and returns an error until
+// the output shows the effect of the step's action.
+func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
+	verification := step.Verification.String()
+	if verification == "" || printsPattern.MatchString(verification) {
+		return nil // runCommand has checked the output
+	}
+	var holds func(output string) bool
+	switch step.Action {
+	case "":
+		return op.verify(verification)
+	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder:
+		holds = op.showsNoneOffline
+	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination, remediation.RestartNodes,
+		remediation.KillInvocation, remediation.ConnectLogServers:
+		holds = showsAllLeaders
+	case remediation.RejoinMetadataStore:
+		holds = showsNode(nodes[0], `:.* Member `)
+	case remediation.RecreateLostNode:
+		holds = showsNode(nodes[0], ` .* read-write .* Alive `)
+	case remediation.FreeDiskSpace:
+		holds = showsNode(nodes[0], ` +true\b`)
+	case remediation.RestoreNodeName:
+		holds = func(output string) bool { return strings.Count(output, " offline ") == 1 }
+	}
+	quoted := strings.Split(verification, "`")
+	if holds == nil || len(quoted) < 3 {
+		op.t.Fatalf("the test cannot verify action %q: %s", step.Action, verification)
+	}
+	return op.expect(quoted[1], holds)
+}
+
+// verify is like verifyStep for a step without an action, which only its text identifies. It
+// returns nil for a verification that runs no restatectl command.
+func (op *operator) verify(verification string) error {
+	match := showsPattern.FindStringSubmatch(verification)
+	if match == nil {
+		return nil
+	}
+	command, claim := match[1], match[2]
+	var holds func(output string) bool
+	switch {
+	case strings.Contains(claim, "offline"):
+		holds = op.showsNoneOffline
+	case strings.Contains(claim, "leader"):
+		holds = showsAllLeaders
+	case strings.Contains(claim, "read-write"):
+		holds = showsCount(` read-write .* Alive `, len(op.nodes))
+	case strings.Contains(claim, "Member"):
+		holds = showsCount(` Member `, len(op.nodes))
+	case strings.Contains(claim, "{node: 2}"):
+		holds = func(output string) bool { return strings.Count(output, "{node: 2}") > partitions } // and the default
+	default:
+		op.t.Fatalf("the test cannot verify this: %s", verification)
+	}
+	return op.expect(command, holds)
+}
+
+// expect runs command, and returns an error unless holds is true for its output.
+func (op *operator) expect(command string, holds func(output string) bool) error {
+	output, err := op.runChecked(command)
+	if err == nil && !holds(output) {
+		err = fmt.Errorf("%s shows:\n%s", command, output)
+	}
+	return err
+}
+
+// showsNoneOffline reports whether the output of restatectl status has no more offline nodes than
+// are permanently lost.
+func (op *operator) showsNoneOffline(output string) bool {
+	return strings.Count(output, " offline ") <= len(op.lost)
+}
+
+// showsAllLeaders reports whether the output of restatectl partitions list has a leader for each
+// partition.
+func showsAllLeaders(output string) bool { return strings.Count(output, " Leader ") == partitions }
+
+// showsNode returns a check that the output has the node's id, directly followed by pattern.
+func showsNode(id int, pattern string) func(output string) bool {
+	return regexp.MustCompile(fmt.Sprintf(`\bN%d%s`, id, pattern)).MatchString
+}
+
+// showsCount returns a check that pattern matches the output exactly count times.
+func showsCount(pattern string, count int) func(output string) bool {
+	return func(output string) bool { return len(regexp.MustCompile(pattern).FindAllString(output, -1)) == count }
+}
