@@ -559,7 +559,8 @@ func (r *recoveryOperator) waitForPlacement() {
 // prepare does the manual part of an action, and reports whether its command should be run.
 func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText, plan *recovery.Plan) bool {
 	first := plan.Actions[slices.IndexFunc(plan.Actions, func(a recovery.Action) bool { return a.Kind == recovery.StartFirst })].Nodes
-	if len(first) == 0 {
+	fromScratch := len(first) == 0 // the node ids are lost, and N1 starts alone
+	if fromScratch {
 		first = []cluster.NodeID{1}
 	}
 	data := func(id cluster.NodeID) string { return filepath.Join(r.Dir(int(id)), fmt.Sprint("n", int(id))) }
@@ -614,7 +615,7 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 		if strings.Contains(step.Do, ".cluster-marker") {
 			r.shell("mv %s/.cluster-marker %s", r.aside, data(first[0]))
 		}
-		if len(a.Nodes) == 0 && len(plan.Lost) == 0 { // only snapshots survive, so the nodes have no ids
+		if fromScratch {
 			r.Restart(1)
 		}
 		fallthrough

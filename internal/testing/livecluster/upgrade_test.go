@@ -50,7 +50,8 @@ func TestUpgradeAndBack(t *testing.T) {
 		assertAvailable(t, c, when)
 	}
 
-	assertGate(t, c, "on 1.7.12", "--to", "1.8.1", "go", "Restart N1, N2 and N3 with Restate 1.8.1", "Each partition migrates to vqueues once")
+	assertGate(t, c, "on 1.7.12", "--to", "1.8.1", "go", "Restart N1, N2 and N3 with Restate 1.8.1",
+		"Each partition migrates to vqueues once")
 	move(1, "1.8.1", "with N1 on 1.8.1")
 	assertGate(t, c, "with N1 on 1.8.1", "--to", "1.8", "go", "Restart N2 and N3 with Restate 1.8.1", "Alternative: go")
 	assertGate(t, c, "with N1 on 1.8.1", "--rollback-to", "1.7.12", "go", "Restart N2, N3 and N1 with Restate 1.7.12",
@@ -58,7 +59,7 @@ func TestUpgradeAndBack(t *testing.T) {
 	move(2, "1.8.1", "with N1 and N2 on 1.8.1")
 	move(3, "1.8.1", "on 1.8.1")
 	assertGate(t, c, "on 1.8.1", "--to", "1.8", "go", "All nodes already run 1.8.1")
-	if report := runLint(c.Capture("sh"), "check", "--fail-on", "warning", "-"); !strings.Contains(report, "\nWORKING") {
+	if report := runLint(c.Capture("sh"), "check", "--fail-on", "warning", "-"); !strings.Contains(report, "\nAVAILABLE") {
 		t.Errorf("after the upgrade the cluster is judged as\n%s", report)
 	}
 
