@@ -47,7 +47,7 @@ func TestOneNode(t *testing.T) {
 	cluster := Start(t, "1.8.1", 1, "")
 	cluster.Serve()
 	assertAvailable(t, cluster, "with one node")
-	if report := runLint(cluster.Capture("sh"), "check", "-"); !strings.Contains(report, "\nWORKING") {
+	if report := runLint(cluster.Capture("sh"), "check", "-"); !strings.Contains(report, "\nAVAILABLE") {
 		t.Errorf("a healthy node is judged as\n%s", report)
 	}
 }
