@@ -16,7 +16,10 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Explains: []lint.Explanation{explainsDeadNode, lint.Explain(lint.SameNode, "node-impaired")},
+	Explains: []lint.Explanation{
+		explainsDeadNode,
+		lint.Explain(lint.SameNode, "node-unreachable", "node-network-partition", "node-query-failed"),
+	},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if len(nodes) < 2 {

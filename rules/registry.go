@@ -1,9 +1,10 @@
 // Package rules contains the checks that restate-lint runs on a capture of a Restate cluster. They
 // are written against package lint, and callers pass them to analyze.Check.
 //
-// Each rule is a lint.Rule in its own file, and registers itself. The declaration includes the
-// findings of other rules that it explains, so adding a rule does not change the engine. A rule's
-// documentation is in docs/<rule id>.md, and its test cases are in testdata/<rule id>.
+// Each rule is a lint.Rule that registers itself, normally in its own file. The declaration
+// includes the findings of other rules that it explains, so adding a rule does not change the
+// engine. A rule's documentation is in docs/<rule id>.md, and its test cases are in testdata/<rule
+// id>.
 //
 // Findings take common remediation steps from the actions of package remediation. A step that only
 // one rule needs is written in that rule's file as a constant template with arguments:
@@ -16,6 +17,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/spelling"
@@ -27,7 +29,7 @@ var registry []*lint.Rule
 var docs embed.FS
 
 // register loads the rule's documentation and adds the rule to the list that All returns.
-func register(rule lint.Rule) *lint.Rule { //nolint:unparam // a declaration needs a value
+func register(rule lint.Rule) *lint.Rule {
 	registry = append(registry, lint.WithDocs(docs, rule))
 	return registry[len(registry)-1]
 }
@@ -44,12 +46,16 @@ func Find(id string) *lint.Rule {
 
 // Matching returns the rules in all whose ids match the glob pattern, in the syntax of path.Match.
 // It returns an error if the pattern is malformed or matches no rule. In the second case, the error
-// suggests a similar id if there is one.
+// suggests a similar id if there is one, or names the successors of a rule that was split.
 func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err error) {
 	if _, err := path.Match(pattern, ""); err != nil {
-		return nil, fmt.Errorf("%q is not a pattern", pattern)
+		return nil, fmt.Errorf("%q is not a valid glob pattern", pattern)
 	}
 	matching = filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
+	if len(matching) == 0 && pattern == "node-impaired" {
+		successors := mapSlice(impairmentRules, func(rule *lint.Rule) string { return rule.ID })
+		return nil, fmt.Errorf("the rule %q was split by cause: use one or more of %s", pattern, strings.Join(successors, ", "))
+	}
 	if len(matching) == 0 {
 		ids := mapSlice(all, func(rule *lint.Rule) string { return rule.ID })
 		return nil, fmt.Errorf("%q is not a rule%s", pattern, spelling.DidYouMean(pattern, ids))

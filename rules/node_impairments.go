@@ -1,0 +1,75 @@
+package rules
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/documents"
+)
+
+// These rules report the running nodes that the health assessment considers impaired. Each cause
+// has its own rule, so that suppressing one cause does not hide the others. role-state-mismatch
+// covers health.FaultNoLogServerRole.
+var impairmentRules = []*lint.Rule{
+	registerImpairment("node-clock-skew", "a clock that agrees with those of the other nodes", health.FaultClockSkew),
+	registerImpairment("node-crash-loop", "a process that keeps running", health.FaultCrashLoop),
+	registerImpairment("node-disk-full", "a log server that accepts writes", health.FaultWritesRejected),
+	registerImpairment("node-flaky", "a node that responds to every request", health.FaultFlaky),
+	registerImpairment("node-hanging", "a node that responds in time", health.FaultHanging),
+	registerImpairment("node-metadata-standby", "a metadata server that votes", health.FaultMetadataStandby),
+	registerImpairment("node-metadata-unreachable", "a node that reaches the metadata store", health.FaultStoreUnreachable),
+	registerImpairment("node-network-partition", "a node that reaches all other nodes", health.FaultPartitioned),
+	registerImpairment("node-query-failed", "a node that responds to restatectl",
+		health.FaultUnreachableFromClient, health.FaultUnexplained),
+	registerImpairment("node-unreachable", "a node that all other nodes can connect to", health.FaultUnreachable),
+}
+
+// registerImpairment registers the rule with the given id, which reports each node that has one of
+// the faults. expected describes a healthy node, for Finding.Expected.
+func registerImpairment(id, expected string, faults ...health.Fault) *lint.Rule {
+	return register(lint.Rule{
+		ID:       id,
+		Severity: lint.Warning,
+		Category: lint.Nodes,
+		Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
+		Urgency:  lint.Urgency{Priority: 10},
+		Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
+		Run: func(pass *lint.Pass) {
+			for i := range pass.Health.Impaired {
+				if impairment := &pass.Health.Impaired[i]; slices.Contains(faults, impairment.Fault) {
+					reportImpairment(pass, impairment, expected)
+				}
+			}
+		},
+	})
+}
+
+func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected string) {
+	node := pass.Snapshot.Nodes.Get(impairment.Node)
+	if node == nil {
+		return
+	}
+	f := lint.Finding{
+		Subject:      nodeSubject(node),
+		Phrase:       impairment.Fault.Describe(1),
+		PluralPhrase: impairment.Fault.Describe(2),
+		Observed:     "fault: " + impairment.Fault.Label(),
+		Expected:     expected,
+		Why:          nodeLossImpact(pass),
+		Pos:          node.Pos,
+		Steps:        pass.Health.StepsFor(impairment),
+	}
+	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
+		f.Pos = live.Pos()
+	}
+	if impairment.Fault == health.FaultUnreachable {
+		f.Observed = "address " + node.Address.String()
+		f.AddRelated(node.AddressPos, "the advertised address of %v", node.ID)
+		if pass.Health.HasSingleBrokenLink() {
+			f.Phrase, f.PluralPhrase = "is running, but not every node can reach it", "are running, but not every node can reach them"
+		}
+	}
+	addLogEvidence(pass, &f, node.ID, nil)
+	pass.Report(f)
+}
