@@ -70,7 +70,8 @@ var _ = register(lint.Rule{
 				Why:   "If this disk fails, the records are lost. No other node can read them or take over.",
 				Steps: []lint.Step{{Command: toReplicated}},
 			})
-		case len(local) > 0:
+		// an unreadable log may still write to a local segment
+		case len(local) > 0 && pass.IsComplete(documents.BifrostConfig):
 			report("history", local, false, lint.Finding{
 				Severity: lint.Warning,
 				Title:    "Old log segments are on the disk of one node only",
