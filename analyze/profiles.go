@@ -28,20 +28,20 @@ type Profile struct {
 var builtinProfiles = []Profile{
 	{
 		Name:    "post-mortem",
-		Summary: "for the dump of a dead cluster: everything that it can tell",
+		Summary: "analyze a failed cluster: show all findings, and never fail",
 		FailOn:  "never",
 		Show:    "note",
 	},
 	{
 		Name:    "pre-upgrade",
-		Summary: "before nodes are restarted: a warning is a reason to wait",
+		Summary: "validate a cluster before restarting its nodes: warnings fail the check",
 		Skip:    []string{"ghost-node", "node-keeps-restarting"},
 		FailOn:  "warning",
 		Show:    "warning",
 	},
 	{
 		Name:    "ci",
-		Summary: "for a CI job: only what the metadata itself shows; a missing document fails",
+		Summary: "check the metadata in a CI job: errors and missing documents fail the check",
 		Documents: []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,
 			documents.EpochMetadata, documents.SchemaRegistry},
 		Skip:            []string{"metadata-views-differ", "no-snapshot-repository"},

@@ -30,10 +30,10 @@ var _ = register(lint.Rule{
 		for _, node := range nodes {
 			address, ok := parseEndpoint(node.Address)
 			if strings.ContainsAny(string(node.Address), "$<>{}%") {
-				f := addressFinding(pass, node, 0, "A placeholder in the address was not filled in.")
+				f := addressFinding(pass, node, 0, "The address contains an unexpanded placeholder.")
 				if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
 					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
-						serverconfig.FormatPlaceholder(found) + " in its address was not filled in"
+						serverconfig.FormatPlaceholder(found) + " in its address was not expanded"
 				}
 				pass.Report(f)
 				continue
@@ -45,18 +45,20 @@ var _ = register(lint.Rule{
 			case address.isLoopback():
 				local = append(local, node)
 			case address.ip.IsUnspecified():
-				pass.Report(addressFinding(pass, node, 0, "Every other node connects to itself there, and considers this one dead."))
+				pass.Report(addressFinding(pass, node, 0, "With this address, each peer connects to itself and considers the node dead."))
 			case address.ip.IsLinkLocalUnicast():
 				pass.Report(addressFinding(pass, node, lint.Warning, "Only machines on the same link can reach a link-local address."))
 			case address.scheme == "http" && address.port == "80":
-				pass.Report(addressFinding(pass, node, lint.Warning, "The address has no port but 80. Nodes listen on 5122 by default."))
+				pass.Report(addressFinding(pass, node, lint.Warning,
+					"The address uses port 80, the default for http. Nodes listen on port 5122 by default."))
 			}
 		}
 		if len(local) == readable {
 			return // all nodes run on one machine
 		}
 		for _, node := range local {
-			pass.Report(addressFinding(pass, node, 0, "Every other machine connects to itself there, and considers this node dead."))
+			pass.Report(addressFinding(pass, node, 0,
+				"With this address, peers on other machines connect to themselves and consider the node dead."))
 		}
 	},
 })
@@ -64,16 +66,17 @@ var _ = register(lint.Rule{
 func addressFinding(pass *lint.Pass, node *snapshots.Node, severity lint.Severity, why string) lint.Finding {
 	verb := "cannot"
 	if severity == lint.Warning {
-		verb = "may not"
+		verb = "may be unable to"
 	}
 	return lint.Finding{
 		Severity: severity,
 		Subject:  nodeSubject(node),
 		Title:    fmt.Sprintf("Other nodes %s reach %v at %v", verb, node, node.Address),
 		Observed: "address " + node.Address.String(),
-		Expected: "an address that the other nodes reach, such as http://host:5122/",
+		Expected: "an address that the other nodes can reach, such as http://host:5122/",
 		Why:      why,
 		Pos:      node.AddressPos,
-		Steps:    []lint.Step{restartStep(pass, message.New("Set advertised-address of {} and restart it.", node), node)},
+		Steps: []lint.Step{restartStep(pass,
+			message.New("Set advertised-address of {} to an address that its peers can reach, and restart the node.", node), node)},
 	}
 }

@@ -26,10 +26,10 @@ var _ = register(lint.Rule{
 		reportUnreadableStores(pass)
 		reportOrphanedEpochs(pass)
 		titles := map[text.AnomalyKind]string{
-			text.DuplicateKey:     "the same key twice",
-			text.ControlCharacter: "a raw control character in a string",
-			text.InvalidUTF8:      "text that is not UTF-8",
-			text.ForeignText:      "other text before the document",
+			text.DuplicateKey:     "duplicate key",
+			text.ControlCharacter: "unescaped control character in a string",
+			text.InvalidUTF8:      "invalid UTF-8",
+			text.ForeignText:      "unexpected text before the document",
 		}
 		var rounded []snapshots.Anomaly
 		forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
@@ -45,17 +45,17 @@ var _ = register(lint.Rule{
 				Title:    subject.Document + ": " + title,
 				Observed: anomaly.Value,
 				Expected: anomaly.Expected,
-				Why:      "restatectl prints no such text. Somebody edited the file, or it is damaged.",
+				Why:      "restatectl does not print such text. The file was edited or is damaged.",
 				Pos:      anomaly.Pos,
 				Steps:    []lint.Step{{Command: recaptureCommand(anomaly.Document)}},
 			}
 			switch anomaly.Kind {
 			case text.ForeignText:
-				f.Expected = "the document alone"
+				f.Expected = "only the document"
 			case text.DuplicateKey:
 				f.Title += ": " + anomaly.Value
-				f.Expected = "every key once"
-				f.Why += " The first value is used here; other tools may use the last."
+				f.Expected = "unique keys"
+				f.Why += " restate-lint uses the first value; other tools may use the last."
 			}
 			pass.Report(f)
 		})
@@ -68,9 +68,10 @@ var _ = register(lint.Rule{
 				Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
 				Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
 				Expected: "exact 64-bit integers",
-				Why:      "The file went through jq 1.6 or older, or through JavaScript. Findings about keys and fingerprints may be wrong.",
-				Pos:      first.Pos,
-				Steps:    []lint.Step{{Command: recaptureCommand(document)}},
+				Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
+					"Findings about key ranges and fingerprints may be wrong.",
+				Pos:   first.Pos,
+				Steps: []lint.Step{{Command: recaptureCommand(document)}},
 			})
 		}
 	},
@@ -86,12 +87,12 @@ func reportOrphanedEpochs(pass *lint.Pass) {
 		if table.Get(epoch.Partition) == nil {
 			pass.Report(lint.Finding{
 				Subject:  lint.Subject{Document: epoch.Document.Key()},
-				Title:    fmt.Sprintf("%s belongs to no partition", epoch.Document.Key()),
-				Observed: "a partition that the partition table does not list",
-				Expected: "a partition of the table",
-				Why:      "It is of another cluster, or the partition table is older or was edited.",
+				Title:    fmt.Sprintf("%s belongs to a partition that is not in the partition table", epoch.Document.Key()),
+				Observed: "epoch metadata of an unknown partition",
+				Expected: "a partition that is in the partition table",
+				Why:      "The document comes from another cluster, or the partition table is older or was edited.",
 				Pos:      lint.DocumentPos(epoch.Document),
-				Steps:    manualStep("Capture everything again, into an empty folder."),
+				Steps:    manualStep("Capture the cluster again, into an empty directory."),
 			})
 		}
 	}
@@ -122,15 +123,15 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 			Subject:  lint.Subject{Document: kept.Key(), Part: "twice"},
 			Title:    fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
 			Observed: fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
-			Expected: "one document of each key",
+			Expected: "one document per key",
 			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
 			Pos:      lint.DocumentPos(kept),
-			Steps:    manualStep("Capture everything again, into an empty folder."),
+			Steps:    manualStep("Capture the cluster again, into an empty directory."),
 		}
 		for i, other := range others {
 			if i < maxListed {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
-				f.AddRelated(lint.DocumentPos(other), "another one, %v", other.Version)
+				f.AddRelated(lint.DocumentPos(other), "another copy, %v", other.Version)
 			}
 			if names[other] != names[kept] {
 				f.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q", kept.Key(), names[kept], names[other])
@@ -146,12 +147,12 @@ func reportClusterMismatch(pass *lint.Pass) {
 	if mixed := pass.Snapshot.ClusterMismatch(); mixed != nil {
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
-			Title:    "nodes_config and the answers of the nodes are of two clusters",
+			Title:    "nodes_config and the live state come from different clusters",
 			Observed: mixed.Description,
-			Expected: "documents of one cluster",
-			Why:      "What is concluded from both may be wrong.",
+			Expected: "documents from one cluster",
+			Why:      "Findings that combine the two sources may be wrong.",
 			Pos:      mixed.StoredPos,
-			Related:  lint.RelatedAt(mixed.ReportedPos, "what a node said"),
+			Related:  lint.RelatedAt(mixed.ReportedPos, "the value that a node reported"),
 			Steps:    stepsFor(pass, remediation.CaptureSeparately, message.Args{}),
 		})
 	}
@@ -175,10 +176,10 @@ func reportUnreadableStores(pass *lint.Pass) {
 				Subject:  subject,
 				Title:    what + ": " + reason,
 				Observed: reason,
-				Expected: "a store that can be read as a whole, as Restate writes it",
-				Why:      "What was read may be older than what the cluster had last, or incomplete.",
+				Expected: "a complete, readable store",
+				Why:      "The values read from the store may be outdated or incomplete.",
 				Pos:      pass.Snapshot.ProblemPos(store, problem),
-				Steps:    manualStep("Copy the store again, as a whole and while nothing writes to it."),
+				Steps:    manualStep("Copy the whole store again while no process writes to it."),
 			})
 		}
 	}

@@ -23,9 +23,9 @@ var _ = register(lint.Rule{
 			if config := findFirst(configs, provisionsSingleCopy); config != nil && nodes >= 3 {
 				pass.Report(lint.Finding{
 					Subject:  serverSubject(config, "default-replication"),
-					Title:    fmt.Sprintf("Each record is on one of %d nodes only", nodes),
-					Expected: "two copies",
-					Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
+					Title:    fmt.Sprintf("default-replication stores each record on only one of %d nodes", nodes),
+					Expected: "two copies of each record",
+					Why:      "If a node loses its disk, its records are lost. While a node is down, its partitions are unavailable.",
 					Pos:      config.Pos("default-replication"),
 					Steps:    manualStep("Set {} to 2 on all nodes.", config.Spelling("default-replication")),
 				})
@@ -38,22 +38,24 @@ var _ = register(lint.Rule{
 // node name changes when the container is recreated.
 func checkDataVolume(pass *lint.Pass, config *serverconfig.Server) {
 	c := config.Container
-	f := lint.Finding{Subject: serverSubject(config, "base-dir"), Expected: "a volume that stays, at the data directory"}
+	f := lint.Finding{Subject: serverSubject(config, "base-dir"), Expected: "a persistent volume at the data directory"}
 	switch {
 	case c == nil:
 		return
 	case c.EphemeralStorage != "":
-		f.Title, f.Why = serverName(config)+" keeps its data in "+c.EphemeralStorage, "It is deleted with the container."
+		f.Title, f.Why = serverName(config)+" keeps its data in "+c.EphemeralStorage, "The data is deleted with the container."
 		f.Pos = config.Pos("base-dir")
 		directory, _ := config.Get("base-dir").(string)
 		f.Steps = manualStep("Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
 	case c.DataVolume != "" && c.UnstableHostname && !c.HasExternalSettings && !config.Has("node-name"):
-		f.Title = serverName(config) + " does not find its data again in a new container"
-		f.Why = "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
-		f.Expected, f.Pos = "a name that stays", config.Pos("node-name")
-		f.Steps = manualStep("Set {}. If there is data already, use the name of its directory on the volume.", config.Spelling("node-name"))
+		f.Title = serverName(config) + " will not find its data after the container is recreated"
+		f.Why = "The node name defaults to the hostname, which changes with each container. " +
+			"The new node starts an empty cluster next to the old data."
+		f.Expected, f.Pos = "a stable node name", config.Pos("node-name")
+		f.Steps = manualStep("Set {}. If the volume already has data, use the name of the node's directory on the volume.",
+			config.Spelling("node-name"))
 		if c.Replicas > 1 {
-			f.Steps = manualStep("Give each node a service of its own, with its own {}.", config.Spelling("node-name"))
+			f.Steps = manualStep("Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
 		}
 	default:
 		return

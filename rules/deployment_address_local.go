@@ -29,14 +29,15 @@ var _ = register(lint.Rule{
 		ids := mapSlice(local, func(d schema.Deployment) text.Untrusted { return d.ID })
 		pass.Report(lint.Finding{
 			Subject: lint.Subject{Deployment: local[0].ID.String()},
-			Title:   fmt.Sprintf("%s means another machine on every node", local[0].Endpoint),
-			Observed: fmt.Sprintf("%s such an address: %s",
+			Title: fmt.Sprintf("Deployment %s has the local address %s, which is a different machine for each node",
+				local[0].ID, local[0].Endpoint),
+			Observed: fmt.Sprintf("%s a local address: %s",
 				wording.CountWithVerb(len(local), "deployment", "has", "have"), wording.JoinAnd(ids)),
-			Expected: "an address that leads to the same service from every node",
-			Why:      "A request works or fails with the node that leads its partition.",
+			Expected: "an address that reaches the same service from every node",
+			Why:      "Whether a request succeeds depends on which node leads its partition.",
 			Pos:      local[0].EndpointPos,
 			Steps: []lint.Step{{
-				Do:      message.New("Register the services again, with an address that all nodes reach."),
+				Do:      message.New("Register the services of {} again, at an address that all nodes can reach.", wording.JoinAnd(ids)),
 				Command: message.New("restate deployments register URI"),
 			}},
 		})

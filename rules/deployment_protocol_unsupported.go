@@ -50,10 +50,10 @@ var _ = register(lint.Rule{
 				Observed: fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 				Pos:      deployment.ProtocolPos,
 				Steps: []lint.Step{{
-					Do:      message.New("Register the services with a newer SDK."),
+					Do:      message.New("Rebuild the services of deployment {} with a newer SDK, and register them again.", deployment.ID),
 					Command: message.New("restate deployments register URI"),
 				}, {
-					Do:      message.New("Remove the old deployment once it is drained."),
+					Do:      message.New("Remove the old deployment after it has drained."),
 					Command: message.New("restate deployments remove {}", id),
 				}},
 			}
@@ -63,9 +63,10 @@ var _ = register(lint.Rule{
 			case highest > 0 && deployment.MinProtocol > highest:
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
 				f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
-				f.Why = "All its requests fail."
+				f.Why = "All requests to the deployment fail."
 				f.Steps = []lint.Step{{
-					Do:      message.New("Register the services with an older SDK."),
+					Do: message.New("Rebuild the services of deployment {} with an older SDK, and register them again.",
+						deployment.ID),
 					Command: message.New("restate deployments register URI"),
 				}}
 			case deployment.MaxProtocol >= minServiceProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
@@ -78,10 +79,10 @@ var _ = register(lint.Rule{
 				case !release.AtLeast(1, 6, 0):
 					f.Severity = lint.Warning
 					f.Title = fmt.Sprintf("The SDK of deployment %s is too old for Restate 1.6", deployment.ID)
-					f.Why = "It works, but cannot be registered again."
+					f.Why = "The deployment still works, but cannot be registered again."
 				case !public:
 					f.Severity = lint.Warning
-					f.Why = "It gets no new requests from outside, and finishes what it has begun."
+					f.Why = "The deployment receives no new external requests, and completes its running invocations."
 				default:
 					f.Why = "New requests to " +
 						wording.JoinAnd(mapSlice(services, func(s *schema.ServiceRevision) text.Untrusted {

@@ -50,9 +50,9 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 	f := lint.Finding{
 		Subject:  nodeSubject(node),
 		Title:    "Do not remove " + node.String() + " yet: " + formatDependents(pass, uses, "it"),
-		Observed: fmt.Sprintf("log server %s, worker %s; listed by %s", node.StorageState, node.WorkerState, listed),
-		Expected: "nothing that needs a node on its way out",
-		Why:      "Its copies would be lost.",
+		Observed: fmt.Sprintf("log server %s, worker %s; referenced by %s", node.StorageState, node.WorkerState, listed),
+		Expected: "no references to a node that is being drained",
+		Why:      "Removing the node would lose the data that it holds.",
 		Pos:      node.StorageStatePos,
 		Related:  related,
 	}
@@ -61,7 +61,8 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
 		f.Pos = node.WorkerStatePos
 		if table := pass.Snapshot.Partitions; table != nil && isPartitionReplicationUnsatisfiable(pass, table) {
-			f.Why += fmt.Sprintf(" They cannot move: the other workers cannot hold the partition replication %v.", table.Replication)
+			f.Why += fmt.Sprintf(" Its replicas cannot move: the other workers cannot satisfy the partition replication %v.",
+				table.Replication)
 			actions = remediation.ActionSet{remediation.ReactivateWorker: message.Nodes(node.ID)}
 		}
 	} else if len(uses.Nodesets.Filter(noderefs.Open)) == 0 {

@@ -32,28 +32,31 @@ var _ = register(lint.Rule{
 				Subject:  nodeSubject(same[0]),
 				Title:    fmt.Sprintf("%s have the same address, %s", wording.JoinAnd(same), same[0].Address),
 				Observed: wording.Count(len(same), "node") + " at one address",
-				Expected: "an address of its own for every node",
-				Why:      "Only one of them answers there.",
+				Expected: "a unique address for every node",
+				Why:      "Only one node can respond at this address.",
 				Pos:      same[0].AddressPos,
 				Steps: []lint.Step{
-					{Do: message.New("See which of them runs."), Command: message.New("restatectl status")},
-					restartStep(pass, message.New("Set advertised-address of {} to its own address and restart it.", same[1]), same[1]),
+					{Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+					restartStep(pass, message.New("Set advertised-address of {} to a unique address, and restart the node.",
+						same[1]), same[1]),
 				},
 			}
 			down := filter(same, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 			if newest := same[len(same)-1]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(newest.ID) &&
 				down[0].Name != newest.Name {
-				f.Title = fmt.Sprintf("The server of %s started as a new node, %s", down[0].String(), newest.String())
-				f.Why = "Its node-name has changed. The data of " + down[0].ID.String() + " lies beside the new data directory."
+				f.Title = fmt.Sprintf("The server of %s registered as a new node, %s", down[0].String(), newest.String())
+				f.Why = "The server's node-name changed. The data of " + down[0].ID.String() +
+					" is still on disk, next to the new data directory."
 				f.Steps = stepsFor(pass, remediation.RestoreNodeName, remediation.RestoreNodeNameArgs(down[0], newest))
 			} else if oldest := same[0]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(oldest.ID) &&
 				down[0].Name != oldest.Name {
-				f.Title = fmt.Sprintf("%s was the server of %s under another name", down[0].String(), oldest.String())
-				f.Why = "Nobody starts it again."
+				f.Title = fmt.Sprintf("%s is a leftover from running the server of %s under another name",
+					down[0].String(), oldest.String())
+				f.Why = "No server will start under that name again."
 				f.Steps = stepsFor(pass, remediation.RemoveLeftoverNode, message.Nodes(down[0].ID))
 			}
 			for _, other := range truncateList(same)[1:] {
-				f.AddRelated(other.AddressPos, "%s has it, too", other.String())
+				f.AddRelated(other.AddressPos, "%s has the same address", other.String())
 			}
 			pass.Report(f)
 		}

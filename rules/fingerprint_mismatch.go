@@ -57,17 +57,18 @@ var _ = register(lint.Rule{
 				Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
 				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
 					own.Document.Source.Name),
-				Why:     "Or the cluster was set up anew under its old name.",
+				Why:     "The data directory comes from another cluster, or from an earlier cluster with the same name.",
 				Pos:     first.FingerprintPos,
-				Related: lint.RelatedAt(own.FingerprintPos, "the cluster"),
+				Related: lint.RelatedAt(own.FingerprintPos, "the fingerprint of this cluster"),
 				Steps: []lint.Step{
-					{Do: message.New("Do not start a server with this data directory: give the node its own.")},
-					{Do: message.New("Find out whose it is, and keep it: it may be the only copy of its cluster.")},
+					{Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
+					{Do: message.New("Find out which cluster the directory belongs to. " +
+						"Do not delete it: it may be the only copy of that cluster's data.")},
 				},
 			}
 			if fingerprint == 0 {
 				f.Subject.Part = "cluster-name"
-				f.Why, f.Pos = "A server refuses to start with it.", first.ClusterNamePos
+				f.Why, f.Pos = "A server refuses to start with this data directory.", first.ClusterNamePos
 			}
 			pass.Report(f)
 		}

@@ -31,14 +31,14 @@ var _ = register(lint.Rule{
 			case why != "":
 				pass.Report(lint.Finding{
 					Subject:      nodeSubject(node),
-					Phrase:       "seems to be left over: nothing uses it",
-					PluralPhrase: "seem to be left over: nothing uses them",
-					Observed:     "it " + why,
-					Expected:     "a node that is in use, or none",
-					Why:          "Restate still picks it for logs and partitions. If it does not run, nobody answers there.",
+					Phrase:       "appears to be abandoned: no log or partition uses it",
+					PluralPhrase: "appear to be abandoned: no log or partition uses them",
+					Observed:     "the node " + why,
+					Expected:     "no unused nodes",
+					Why:          "Restate can still select the node for logs and partitions, even if it is not running.",
 					Pos:          node.Pos,
-					Steps: []lint.Step{{Do: message.New("See whether it runs."), Command: message.New("restatectl status")}, {
-						Do:      message.New("If it does not, remove it."),
+					Steps: []lint.Step{{Do: message.New("Check whether {} is running.", node), Command: message.New("restatectl status")}, {
+						Do:      message.New("If {} is not running, remove it.", node.ID),
 						Command: remediation.RemoveNodes.Command(message.Nodes(node.ID)),
 					}},
 				})
@@ -47,8 +47,8 @@ var _ = register(lint.Rule{
 					Subject:  nodeSubject(node),
 					Title:    fmt.Sprintf("%v is named after its container, %s", node.ID, node.Name),
 					Observed: fmt.Sprintf("name %q", node.Name),
-					Expected: "a name that survives the container",
-					Why:      "If the container is replaced, it registers as a new node, and this one is left behind.",
+					Expected: "a name that does not change with the container",
+					Why:      "A replacement container would register as a new node and leave this entry behind.",
 					Pos:      node.NamePos,
 					Steps:    manualStep("Set node-name = {} in the configuration of {}.", node.Name.TOMLString(), node.ID),
 				})
@@ -72,7 +72,7 @@ func findAbandonedNodes(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.No
 	evidence := findStaleNodes(nodes)
 	for _, node := range nodes {
 		if pass.Health.IsUnresponsive(node.ID) {
-			evidence[node.ID] = "does not run"
+			evidence[node.ID] = "is not running"
 		}
 	}
 	index := referencesTo(pass, filter(nodes, func(node *snapshots.Node) bool { return evidence[node.ID] != "" }))
@@ -101,14 +101,14 @@ func findStaleNodes(nodes []*snapshots.Node) map[cluster.NodeID]string {
 			continue
 		}
 		if i < len(nodes)-1 && starts < fewest {
-			evidence[nodes[i].ID] = fmt.Sprintf("was started %s, less often than all nodes that joined after it",
+			evidence[nodes[i].ID] = fmt.Sprintf("was started %s, less often than every node that joined later",
 				wording.Count(int(starts), "time"))
 		}
 		fewest = min(fewest, starts)
 	}
 	byRelease := slices.SortedFunc(slices.Values(nodes), func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) })
 	if len(nodes) > 1 && !byRelease[0].Release.IsZero() && byRelease[0].Release.Compare(byRelease[1].Release) < 0 {
-		evidence[byRelease[0].ID] = fmt.Sprintf("runs %v, which is older than all others", byRelease[0].Release)
+		evidence[byRelease[0].ID] = fmt.Sprintf("runs %v, an older release than all other nodes", byRelease[0].Release)
 	}
 	return evidence
 }

@@ -27,11 +27,11 @@ var _ = register(lint.Rule{
 		for partition := range table.All() {
 			switch {
 			case partition != table.Get(partition.ID):
-				reportWithTableRepair(pass, invalidPartitionFinding(partition, "twice", "is listed twice", "two entries of one id"))
+				reportWithTableRepair(pass, invalidPartitionFinding(partition, "twice", "is listed twice", "two entries with the same id"))
 			case partition.Start > partition.End:
 				f := invalidPartitionFinding(partition, "reversed", "owns no key",
 					fmt.Sprintf("its range starts at %d and ends at %d", partition.Start, partition.End))
-				f.Expected, f.Why = "a range of at least one key", "No request goes to this partition."
+				f.Expected, f.Why = "a range of at least one key", "No request is routed to this partition."
 				reportWithTableRepair(pass, f)
 			default:
 				ranges = append(ranges, partition)
@@ -74,12 +74,12 @@ func reportHolesAndOverlaps(pass *lint.Pass, ranges []*snapshots.Partition) {
 	}
 	switch {
 	case furthest == nil:
-		f := keyHoleFinding(0, math.MaxUint64, "anywhere")
+		f := keyHoleFinding(0, math.MaxUint64, "across the whole key space")
 		f.Title = "No partition owns any key"
 		f.Subject, f.Pos = lint.DocumentSubject(documents.PartitionTable, ""), lint.DocumentPos(pass.Snapshot.Partitions.Document)
 		holes = append(holes, f)
 	case furthest.End < math.MaxUint64:
-		f := keyHoleFinding(next, math.MaxUint64, fmt.Sprintf("behind partition %d", furthest.ID))
+		f := keyHoleFinding(next, math.MaxUint64, fmt.Sprintf("after partition %d", furthest.ID))
 		f.Subject, f.Pos = lint.Subject{Partition: &furthest.ID, Part: "behind"}, furthest.Pos
 		holes = append(holes, f)
 	}
@@ -108,7 +108,7 @@ func reportWithTableRepair(pass *lint.Pass, findings ...lint.Finding) {
 func keyHoleFinding(first, last uint64, where string) lint.Finding {
 	return lint.Finding{
 		Title:    "No partition owns " + formatKeyCount(first, last, "some of the keys"),
-		Observed: fmt.Sprintf("a hole %s, from %d to %d", where, first, last),
+		Observed: fmt.Sprintf("a gap %s, from %d to %d", where, first, last),
 		Expected: "a partition for every key",
 		Why:      "Requests for these keys fail.",
 	}
@@ -119,8 +119,8 @@ func invalidPartitionFinding(partition *snapshots.Partition, part, phrase, obser
 		Subject:  lint.Subject{Partition: &partition.ID, Part: part},
 		Phrase:   phrase,
 		Observed: observed,
-		Expected: "one partition for every key",
-		Why:      "No server can read this table. All use the older one in their memory.",
+		Expected: "exactly one partition for every key",
+		Why:      "No server can decode this partition table. Running servers keep using their cached older version.",
 		Pos:      partition.Pos,
 	}
 }

@@ -29,15 +29,16 @@ var _ = register(lint.Rule{
 		}
 		pass.Report(lint.Finding{
 			Subject: lint.DocumentSubject(documents.NodesConfig, "locations"),
-			Title: fmt.Sprintf("%s no zone, %s one", wording.CountWithVerb(len(without), "node", "has", "have"),
-				wording.CountWithVerb(len(with), "node", "has", "have")),
+			Title: fmt.Sprintf("%s no zone, while %s a zone", wording.ListWithVerb(without, "has", "have"),
+				wording.CountWithVerb(len(with), "other node", "has", "have")),
 			Observed: "without a zone: " + wording.JoinAnd(without),
 			Expected: "a zone for every node, or for none",
-			Why:      "Copies cannot be spread over zones before every node has one.",
+			Why:      "Data cannot be replicated across zones until every node has a zone.",
 			Pos:      without[0].LocationPos,
 			Related:  lint.RelatedAt(with[0].LocationPos, "%v has the location %q", with[0].ID, with[0].Location.String()),
 			Steps: []lint.Step{restartStep(pass,
-				message.New("Set the option `location` of {} and restart them.", wording.JoinAnd(without)), without...)},
+				message.New("Set `location` in the configuration of {}, and restart each changed node.",
+					wording.JoinAnd(without)), without...)},
 		})
 	},
 })

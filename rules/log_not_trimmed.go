@@ -20,8 +20,14 @@ var _ = register(lint.Rule{
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.BifrostConfig},
 	Options: []lint.Option{
-		{Name: "max-segments", Default: 50, Min: 1, Max: 1_000_000, Doc: "The largest number of segments that is not reported."},
-		{Name: "max-days", Default: 7, Min: 1, Max: 3650, Doc: "How many days a snapshot may be older than usual."},
+		{Name: "max-segments", Default: 50, Min: 1, Max: 1_000_000, Doc: "The largest number of segments that a log may have."},
+		{
+			Name:    "max-days",
+			Default: 7,
+			Min:     1,
+			Max:     3650,
+			Doc:     "How many days a partition's latest snapshot may be older than the median of all partitions.",
+		},
 	},
 	Explains: []lint.Explanation{delaysReplica},
 	Run: func(pass *lint.Pass) {
@@ -35,13 +41,13 @@ var _ = register(lint.Rule{
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
 		pass.Report(lint.Finding{
 			Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
-			Title: fmt.Sprintf("%s never trimmed: log %d has %d segments",
+			Title: fmt.Sprintf("%s not being trimmed: log %d has %d segments",
 				wording.CountWithVerb(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
 			Observed: wording.JoinAnd(mapSlice(long, func(log *snapshots.Log) string {
 				return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))
 			})),
 			Expected: fmt.Sprintf("at most %d segments", maxSegments),
-			Why:      "The disks fill up. Nodes that old segments list cannot be removed.",
+			Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
 			Pos:      long[0].Pos(),
 			Steps:    trimSteps(pass, long[0].ID),
 		})
@@ -58,14 +64,15 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 		}
 		pass.Report(lint.Finding{
 			Subject:      lint.Subject{Partition: &partition.ID},
-			Phrase:       "has no new snapshot, though one is due",
-			PluralPhrase: "have no new snapshots, though they are due",
+			Phrase:       "is overdue for a snapshot",
+			PluralPhrase: "are overdue for a snapshot",
 			Observed:     wording.Count(int(min(records, 1<<40)), "record") + " since the last snapshot",
 			Expected:     "a snapshot after the configured interval",
-			Why:          "Its log is not trimmed any further. If the snapshot repository does not answer, new copies cannot start either.",
+			Why:          "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
 			Pos:          leader.Pos(),
 			Steps: []lint.Step{
-				{Do: message.New("See whether {} can write to worker.snapshots.destination. Its log says what is wrong.", leader.Node.ID)},
+				{Do: message.New("Check that {} can write to worker.snapshots.destination. Look for the error in its server log.",
+					leader.Node.ID)},
 				{Command: createSnapshotCommand(partition.ID)},
 			},
 		})
@@ -97,11 +104,11 @@ func reportStaleSnapshots(pass *lint.Pass) {
 		}
 		pass.Report(lint.Finding{
 			Subject: lint.Subject{Partition: &latest.Partition},
-			Title: fmt.Sprintf("The newest snapshot of partition %d is %s older than usual", latest.Partition,
+			Title: fmt.Sprintf("The latest snapshot of partition %d is %s older than the median", latest.Partition,
 				wording.Count(int(median.Sub(latest.CreatedAt).Hours()/24), "day")),
 			Observed: latest.CreatedAt.UTC().Format(time.RFC3339),
 			Expected: "about " + median.UTC().Format(time.RFC3339),
-			Why:      "Its log is not trimmed any further, and a new copy has much to read.",
+			Why:      "The log cannot be trimmed further, and a new replica has many records to replay.",
 			Pos:      latest.Pos,
 			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
 		})

@@ -41,12 +41,12 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 	status := pass.Health
 	f := lint.Finding{
 		Subject:      lint.Subject{Log: &log.ID, Loglet: new(segmentLogletID(log, i))},
-		Phrase:       "cannot be written",
-		PluralPhrase: "cannot be written",
-		Expected:     "a log that takes records",
+		Phrase:       "is not writable",
+		PluralPhrase: "are not writable",
+		Expected:     "a log that accepts writes",
 		Pos:          log.SegmentPos(i),
-		Steps: []lint.Step{{Do: message.New("Give the log a new segment."), Command: reconfigureLogsCommand(log.ID)}, {
-			Do:      message.New("See whether it has an open one."),
+		Steps: []lint.Step{{Do: message.New("Reconfigure the log to open a new segment."), Command: reconfigureLogsCommand(log.ID)}, {
+			Do:      message.New("Check that the log has an open segment."),
 			Command: describeLogCommand(log.ID),
 		}},
 	}
@@ -55,7 +55,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		f.Steps[0] = lint.Step{Do: message.New("Restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))}
 	}
 	if tail.Kind == snapshots.SealMarker {
-		f.Observed = fmt.Sprintf("closed at LSN %d", tail.BaseLSN)
+		f.Observed = fmt.Sprintf("sealed at LSN %d", tail.BaseLSN)
 	}
 	switch {
 	case tail.Kind != snapshots.SealMarker:
@@ -67,34 +67,34 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
 		_, needed := formatShortfalls(missing)
 		f.Nodeset = cluster.FormatMembers(members)
-		f.Observed = "members that take writes: " + wording.JoinAnd(ids)
+		f.Observed = "writable members: " + wording.JoinAnd(ids)
 		if len(writable) == 0 {
-			f.Why = fmt.Sprintf("Each record needs %s. None is left.", needed)
+			f.Why = fmt.Sprintf("The write quorum is %s, but no member is writable.", needed)
 		} else if len(missing) > 0 {
-			f.Why = fmt.Sprintf("Each record needs %s. Only %s left.", needed, wording.ListWithVerb(ids, "is", "are"))
+			f.Why = fmt.Sprintf("The write quorum is %s, but only %s writable.", needed, wording.ListWithVerb(ids, "is", "are"))
 		}
 		f.Related = relatedMembers(pass, members, isUnwritable)
 		restartable := filter(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && status.IsUnresponsive(m.Node) })
 		if first := append(status.ConnectivitySteps(), startNodesSteps(pass, cluster.IDs(restartable))...); len(first) > 0 {
-			f.Steps[0].Do = message.New("If the log still takes no writes then, give it a new segment.")
+			f.Steps[0].Do = message.New("If the log is still not writable, reconfigure it to open a new segment.")
 			f.Steps = slices.Concat(first, f.Steps)
 		}
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
-		f.Phrase, f.PluralPhrase = "is closed for good", "are closed for good"
-		f.Why, f.Steps = "It can never get another segment. Its partition stays down.", nil
+		f.Phrase, f.PluralPhrase = "is permanently sealed", "are permanently sealed"
+		f.Why, f.Steps = "The log can never get another segment, so its partition stays unavailable.", nil
 	case !stopped:
 		f.Severity = lint.Warning
-		f.Phrase, f.PluralPhrase = "is closed for the moment", "are closed for the moment"
-		f.Why = "The next write opens it again."
-		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: message.New("Wait a minute. Go on if it stays closed.")})
+		f.Phrase, f.PluralPhrase = "is sealed", "are sealed"
+		f.Why = "The next write opens a new segment."
+		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: message.New("Wait a minute. Continue only if the log is still sealed.")})
 	case status.Metadata.State == health.Stopped:
-		f.Why = "It is closed. It gets no new segment while the metadata store has no majority."
+		f.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
 		f.Steps = append(status.ConnectivitySteps(), f.Steps...)
 	default:
-		f.Why = "It is closed. It gets no new segment, because the log servers cannot hold the default replication."
+		f.Why = "The log is sealed, and cannot get a new segment because the log servers cannot satisfy the default replication."
 	}
 	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), isAheadOfLog) {
-		f.Why += " Its partition has processed more than the log holds. Settle that before anything is written."
+		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
 		f.Steps = []lint.Step{{Command: message.New("restate-lint explain partition-not-working")}}
 	}
 	return f

@@ -33,14 +33,14 @@ var _ = register(lint.Rule{
 				PluralPhrase: "lost their log data",
 				Observed:     fmt.Sprintf("storage state %s; %s", node.StorageState, formatNodesetMembership(pass, named)),
 				Expected:     "a log server with its data",
-				Why:          "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
+				Why:          "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 				Pos:          node.StorageStatePos,
 			}
 			actions := replaceSegmentsActions(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
 			switch node.StorageState {
 			case cluster.StorageGone:
 				f.Severity = lint.Warning
-				f.Why = "Every log segment that lists it has one copy fewer."
+				f.Why = "Every segment with the node in its nodeset has lost a copy."
 				actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
 			case cluster.StorageDataLoss:
 				actions.AddEmptyDisk(pass.Health, node)
@@ -49,9 +49,10 @@ var _ = register(lint.Rule{
 				}
 			default:
 				segments := emptied[node.ID]
-				f.Phrase, f.PluralPhrase = "runs, but its older log data is gone", "run, but their older log data is gone"
-				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
-				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.",
+				f.Phrase, f.PluralPhrase = "is running, but has lost its older log data", "are running, but have lost their older log data"
+				f.Observed = fmt.Sprintf("no records of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
+				f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
+					"If another node fails now, records can be lost.",
 					wording.Count(len(segments), "log segment"))
 				actions = remediation.ActionSet{}
 				actions.AddTrim(remediation.TrimUnderReplicatedLogs, pass.Snapshot,

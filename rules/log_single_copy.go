@@ -56,8 +56,8 @@ var _ = register(lint.Rule{
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
 		toReplicated := message.New("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1)))
 		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
-			Title: "Logs are kept in the memory of one node",
-			Why:   "Every restart loses what they hold. This is for tests only.",
+			Title: "Logs are stored only in the memory of one node",
+			Why:   "Every restart loses all records. The in-memory provider is only for tests.",
 			Steps: []lint.Step{{Command: toReplicated}},
 		})
 		switch open := local.Filter(noderefs.Open); {
@@ -66,21 +66,21 @@ var _ = register(lint.Rule{
 				return // a single node has nowhere to replicate to
 			}
 			report("local", open, kind(snapshots.Local), lint.Finding{
-				Title: "New records go to the disk of one node only",
-				Why:   "If this disk fails, the records are lost. No other node can read them or take over.",
+				Title: "New records are stored on the disk of only one node",
+				Why:   "If that disk fails, the records are lost. No other node can read them or take over.",
 				Steps: []lint.Step{{Command: toReplicated}},
 			})
 		// an unreadable log may still write to a local segment
 		case len(local) > 0 && pass.IsComplete(documents.BifrostConfig):
 			report("history", local, false, lint.Finding{
 				Severity: lint.Warning,
-				Title:    "Old log segments are on the disk of one node only",
-				Why:      "No other node can read them. No node can be removed before they are trimmed.",
+				Title:    "Old log segments are stored on the disk of only one node",
+				Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
 				Steps:    trimSteps(pass, local.Logs()...),
 			})
 		}
 		if len(writers) > 1 {
-			f := lint.Finding{Title: "Every record is stored on one node only", Why: "If its disk fails, the records are lost."}
+			f := lint.Finding{Title: "Every record is stored on only one node", Why: "If that node's disk fails, the records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
 				f.Steps = []lint.Step{{
@@ -88,7 +88,8 @@ var _ = register(lint.Rule{
 					Verification: message.New("restatectl logs list shows {node: 2} for each log, after a while."),
 				}}
 				if len(writers) == 2 {
-					f.Steps[0].Warning = message.New("With two copies on two nodes, both are needed to write. Start a third node first.")
+					f.Steps[0].Warning = message.New("Start a third node first. " +
+						"With two copies on two nodes, every write needs both nodes.")
 				}
 			}
 			report("", single, byDefault, f)

@@ -29,7 +29,7 @@ var _ = register(lint.Rule{
 			for _, setting := range otherMemorySettings {
 				if bytes, given := serverconfig.ParseSize(config.FormatValue(setting)); given {
 					sum += min(bytes, 1<<50)
-					parts = append(parts, serverconfig.FormatSize(bytes)+" by "+setting)
+					parts = append(parts, serverconfig.FormatSize(bytes)+" for "+setting)
 					names = append(names, config.Spelling(setting))
 				}
 			}
@@ -38,18 +38,19 @@ var _ = register(lint.Rule{
 			}
 			f := lint.Finding{
 				Subject: serverSubject(config, rocksdbMemorySetting),
-				Title: fmt.Sprintf("%s may use %s of memory, and its container has %s", serverName(config),
+				Title: fmt.Sprintf("%s may use %s of memory, but its container is limited to %s", serverName(config),
 					serverconfig.FormatSize(sum), serverconfig.FormatSize(limit)),
 				Observed: wording.JoinAnd(parts),
 				Expected: "at most three quarters of the limit for RocksDB",
 				Why:      "The server is killed when it reaches the limit.",
 				Pos:      config.Pos(rocksdbMemorySetting),
-				Steps:    manualStep("Lower {}, or raise the limit.", wording.JoinAnd(names)),
+				Steps:    manualStep("Lower {}, or raise the container's memory limit.", wording.JoinAnd(names)),
 			}
 			// round down to whole MiB
 			rocksdbBudget := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20
 			if rocksdb > limit/10*9 && rocksdbBudget > limit/4 {
-				f.Steps = manualStep("Set {} to {} or less, or raise the limit.", names[0], serverconfig.FormatSize(rocksdbBudget))
+				f.Steps = manualStep("Set {} to {} or less, or raise the container's memory limit.", names[0],
+					serverconfig.FormatSize(rocksdbBudget))
 			}
 			pass.Report(f)
 		}

@@ -41,18 +41,18 @@ var _ = register(lint.Rule{
 			others := filter(members, func(n *snapshots.Node) bool { return n != only })
 			f := lint.Finding{
 				Subject:      nodeSubject(node),
-				Phrase:       "finds the cluster through " + only.String() + " only",
-				PluralPhrase: "find the cluster through " + only.String() + " only",
-				Observed:     "metadata-client.addresses names one metadata server",
+				Phrase:       "can join the cluster only through " + only.String(),
+				PluralPhrase: "can join the cluster only through " + only.String(),
+				Observed:     "metadata-client.addresses lists only one metadata server",
 				Expected:     "the addresses of all metadata servers",
-				Why:          "If it restarts while " + only.ID.String() + " is down, it does not come back.",
+				Why:          "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
 				Pos:          setting.Pos(),
 				Steps: []lint.Step{restartStep(pass,
-					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart it.",
+					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
 						wording.JoinAnd(others), node), node)},
 			}
 			if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
-				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."
+				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " + only.ID.String() + "."
 			}
 			pass.Report(f)
 		}

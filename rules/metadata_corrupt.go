@@ -43,16 +43,16 @@ func reportInvalidValues(pass *lint.Pass) {
 		what := subject.Document + ": " + anomaly.Subject
 		switch anomaly.Kind {
 		case text.InvalidValue:
-			f.Title = what + " is " + anomaly.Value + ", not " + anomaly.Expected
-			f.Why = "No server can read this document. All use the older version in their memory."
+			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
+			f.Why = "No server can decode this document. Running servers keep using their cached older version."
 			f.Steps = []lint.Step{{Command: recaptureCommand(anomaly.Document)},
 				metadataRepairStep(remediation.RiskRestart, "Do not restart any node")}
 		case text.UnknownValue:
 			f.Severity = lint.Warning
-			f.Title = what + " is " + anomaly.Value + ", which is not known"
-			f.Why = "A newer Restate may have written it. Releases that do not know it cannot read the document."
+			f.Title = what + " is " + anomaly.Value + ", which is an unknown value"
+			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
 			f.Steps = []lint.Step{
-				{Do: message.New("Check with a newer restate-lint, if the cluster runs a newer Restate.")},
+				{Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
 				{Command: recaptureCommand(anomaly.Document)},
 			}
 		default:
@@ -72,16 +72,16 @@ func reportNodeIDZero(pass *lint.Pass) {
 	}
 	f := lint.Finding{
 		Subject:  lint.Subject{Node: new(cluster.NodeID)},
-		Phrase:   "is registered as a node",
+		Phrase:   "is registered with the reserved node id 0",
 		Observed: "node id 0",
-		Expected: "node ids from 1 on",
-		Why:      "0 stands for no node: other nodes refuse to talk to it.",
+		Expected: "node ids of 1 or higher",
+		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
 		Pos:      nodes.Get(0).Pos,
 		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
 	}
 	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
-		f.Why = "Restate 1.0 and 1.1 counted nodes from 0. Restate 1.2 and 1.3 give the node another id."
+		f.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
 		f.Steps = manualStep("Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
 	pass.Report(f)
@@ -102,10 +102,10 @@ func reportCorruptChains(pass *lint.Pass) {
 			}
 			pass.Report(lint.Finding{
 				Subject: segmentSubject(log, i),
-				Phrase:  "is damaged: " + strings.Join(problems, "; "),
+				Phrase:  "is corrupt: " + strings.Join(problems, "; "),
 				Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", log.Segments[i].BaseLSN, log.Segments[i].Index,
 					log.Segments[i].Kind),
-				Expected: "a chain as Restate writes it",
+				Expected: "a valid log chain",
 				Why:      corruptSegmentImpact(log, i),
 				Pos:      at(i),
 				SortKey:  i,
@@ -118,10 +118,10 @@ func reportCorruptChains(pass *lint.Pass) {
 func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Log: &log.ID, Part: part},
-		Title:    fmt.Sprintf("The metadata of log %d is damaged: %s", log.ID, observed),
+		Title:    fmt.Sprintf("The metadata of log %d is corrupt: %s", log.ID, observed),
 		Observed: observed,
 		Expected: expected,
-		Why:      "Restate and restatectl panic on it.",
+		Why:      "Restate and restatectl panic when they read this log.",
 		Pos:      log.Pos(),
 		Steps:    chainRepairSteps(pass.Snapshot),
 	}
@@ -131,7 +131,7 @@ func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expe
 // servers have already loaded the corrupt version.
 func chainRepairSteps(s *snapshots.Snapshot) []lint.Step {
 	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
-		return manualStep("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
+		return manualStep("Ask Restate's developers to help repair the log metadata. The servers have already loaded the corrupt version.")
 	}
 	return remediation.RepairDocumentSteps(s, documents.BifrostConfig)
 }
@@ -142,15 +142,15 @@ func corruptSegmentImpact(log *snapshots.Log, i int) string {
 	segment := &log.Segments[i]
 	switch {
 	case log.DefectReason(i) != "":
-		return "No server can read it. All use the older version in their memory."
+		return "No server can decode the log metadata. Running servers keep using their cached older version."
 	case segment.Placement != nil && errors.Is(segment.Placement.ReplicationErr, cluster.ErrNoScope):
 		return "A server that uses this segment panics."
 	case segment.Placement != nil && segment.Placement.Replication.Copies() == 0:
-		return "It is not known what a server does with it."
+		return "The effect on a server is unknown."
 	case segment.Placement != nil && segment.Loglet != cluster.NewLogletID(log.ID, segment.Index):
-		return "The servers take it as it is, but `restatectl nodes remove` panics on it."
+		return "The servers accept the segment, but `restatectl nodes remove` panics on it."
 	}
-	return "The servers do not notice, and go on with wrong metadata."
+	return "The servers do not detect the corruption, and keep running with wrong metadata."
 }
 
 // validateSegment returns a description of each invariant that segment i of the log violates, and a
@@ -175,16 +175,16 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 		before := &log.Segments[i-1]
 		switch {
 		case segment.BaseLSN <= before.BaseLSN:
-			report(log.SegmentPos, "base LSN %d does not follow %d", segment.BaseLSN, before.BaseLSN)
+			report(log.SegmentPos, "base LSN %d is not above the previous base LSN %d", segment.BaseLSN, before.BaseLSN)
 		case segment.BaseLSN-before.BaseLSN > math.MaxUint32:
-			report(log.SegmentPos, "the segment before it would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
+			report(log.SegmentPos, "the previous segment would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
 		}
 		switch marker := segment.Kind == snapshots.SealMarker; {
 		// a marker that replaced an empty segment has a higher index
 		case marker && segment.Index < before.Index:
-			report(log.SegmentPos, "the seal marker has index %d, the segment before it has %d", segment.Index, before.Index)
+			report(log.SegmentPos, "the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
 		case !marker && segment.Index <= before.Index:
-			report(log.SegmentPos, "index %d does not follow %d", segment.Index, before.Index)
+			report(log.SegmentPos, "index %d is not above the previous index %d", segment.Index, before.Index)
 		}
 	}
 	if defect := log.DefectReason(i); defect != "" {
@@ -198,15 +198,15 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 		report(log.LogletPos, "its loglet id is %v, not %v", segment.Loglet, want)
 	}
 	if placement.ReplicationErr != nil {
-		report(log.ReplicationPos, "replication is not usable: %s", placement.ReplicationErr)
+		report(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)
 	}
 	switch wanted := placement.Replication.Copies(); {
 	case len(placement.Nodeset) == 0:
 		report(log.ReplicationPos, "its nodeset is empty")
 	case placement.MemberCounts.Distinct < len(placement.Nodeset):
-		report(log.ReplicationPos, "its nodeset names a node twice")
+		report(log.ReplicationPos, "its nodeset contains a node twice")
 	case placement.ReplicationErr == nil && wanted > placement.MemberCounts.Distinct:
-		report(log.ReplicationPos, "replication %v wants %d copies on %s", placement.Replication, wanted,
+		report(log.ReplicationPos, "replication %v needs %d copies, but the nodeset has %s", placement.Replication, wanted,
 			wording.Count(placement.MemberCounts.Distinct, "node"))
 	}
 	return at, problems

@@ -26,7 +26,7 @@ var _ = register(lint.Rule{
 	Category: lint.Metadata,
 	Options: []lint.Option{{
 		Name: "limit-mib", Default: 0, Min: 0, Max: 4095,
-		Doc: "The `networking.message-size-limit` of the nodes, in MiB; 0 stands for the default of the release.",
+		Doc: "The `networking.message-size-limit` of the nodes, in MiB. 0 means the default of the release.",
 	}},
 	Run: func(pass *lint.Pass) {
 		limit := int64(defaultMessageLimit)
@@ -51,10 +51,10 @@ var _ = register(lint.Rule{
 			}
 			f := lint.Finding{
 				Subject:  lint.Subject{Document: d.Key()},
-				Title:    fmt.Sprintf("%s has about %d %% of the largest size", d.Key(), percent),
+				Title:    fmt.Sprintf("%s is at about %d%% of the message size limit", d.Key(), percent),
 				Observed: fmt.Sprintf("%s of JSON, about %s as stored", formatMiB(bytes), formatMiB(estimate)),
 				Expected: fmt.Sprintf("well below %s", formatMiB(limit)),
-				Why:      "If it grows further, Restate can neither write it nor send it to the nodes.",
+				Why:      "Above the limit, Restate can neither write the document nor send it to the nodes.",
 				Pos:      lint.DocumentPos(d),
 			}
 			if percent < 95 {

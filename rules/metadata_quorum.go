@@ -34,10 +34,10 @@ var _ = register(lint.Rule{
 		members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
 		f := lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "metadata-servers"),
-			Title:    "The metadata store did not answer",
+			Title:    "The metadata store did not respond",
 			Observed: "members: " + wording.JoinAnd(members),
-			Expected: "a majority of members that answer",
-			Why:      "Nothing in the cluster can be changed. If a leader fails now, nobody replaces it.",
+			Expected: "a quorum of members that respond",
+			Why:      "No cluster metadata can be changed. If a partition leader fails now, it is not replaced.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
 			Steps:    []lint.Step{{Command: message.New("restatectl metadata-server list-servers")}},
 		}
@@ -47,12 +47,12 @@ var _ = register(lint.Rule{
 		unresponsive := filter(members, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 		switch {
 		case store.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
-			f.Steps = manualStep("Start the metadata store, or repair the way to it.")
+			f.Steps = manualStep("Start the metadata store, or restore network connectivity to it.")
 		case store.Members > 0 && store.Alive == 0:
-			f.Title = "No metadata server is alive"
+			f.Title = "The metadata store has no quorum: no member is up"
 		case store.Members > 0:
-			f.Title = fmt.Sprintf("Only %d of %s %s alive, and %d are needed", store.Alive,
-				wording.Count(store.Members, "metadata server"), wording.Plural(store.Alive, "is", "are"), store.Quorum)
+			f.Title = fmt.Sprintf("The metadata store has no quorum: %d of %s %s up, quorum is %d", store.Alive,
+				wording.Count(store.Members, "member"), wording.Plural(store.Alive, "is", "are"), store.Quorum)
 		case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Title = "No metadata server is a member of the metadata store"
 			f.Pos = nodes[0].MetadataServerStatePos
@@ -63,7 +63,7 @@ var _ = register(lint.Rule{
 		if len(unresponsive) > 0 {
 			f.Steps = startNodesSteps(pass, nodeIDs(unresponsive))
 		} else if slices.ContainsFunc(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
-			f.Steps = manualStep("Add metadata-server to the roles of the members and restart them.")
+			f.Steps = manualStep("Add metadata-server to the roles of each member that lacks it, and restart those members.")
 		}
 		pass.Report(f)
 	},

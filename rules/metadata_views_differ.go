@@ -55,16 +55,19 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedV
 		Subject:  lint.Subject{Document: key},
 		Title:    fmt.Sprintf("The nodes use an older %s than the metadata store holds: %v, not %v", key, view.Version, document.Version),
 		Observed: fmt.Sprintf("the node is %s behind the store", wording.Count(int(document.Version-view.Version), "version")),
-		Expected: "the same version, once the cluster is at rest",
-		Why:      "The cluster changed between the two captures, or the nodes cannot read the newer version.",
+		Expected: "the same version when no change is in progress",
+		Why:      "The metadata changed during the capture, or the nodes cannot decode the newer version.",
 		Pos:      lint.DocumentPos(document),
-		Related:  lint.RelatedAt(view.Pos(), "%v, as the node saw it", view.Version),
-		Steps:    []lint.Step{{Do: message.New("Capture the document again, and then the tables."), Command: recaptureCommand(document)}},
+		Related:  lint.RelatedAt(view.Pos(), "the node's cached version, %v", view.Version),
+		Steps: []lint.Step{{
+			Do:      message.New("Capture the document again, and then the SQL tables."),
+			Command: recaptureCommand(document),
+		}},
 	}
 	if unreadable {
 		f.Severity = lint.Error
-		f.Why = "No server can read what the store holds. All use the older version in their memory."
-		f.Steps = manualStep("Restart no server before the document in the store is repaired together with Restate's developers.")
+		f.Why = "No server can decode the stored version. Running servers keep using their cached older version."
+		f.Steps = manualStep("Do not restart any node. Ask Restate's developers to help repair the stored document first.")
 	}
 	return f
 }
@@ -91,13 +94,14 @@ func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
 		pass.Report(lint.Finding{
 			Severity: lint.Warning,
 			Subject:  metadataServerSubject(member, "torn"),
-			Title:    fmt.Sprintf("The log of metadata server %s ends within a record", uniqueMemberName(raft, member)),
-			Observed: fmt.Sprintf("%s is sound up to byte %d; the last entry before is %d",
+			Title:    fmt.Sprintf("The Raft log of metadata server %s ends with an incomplete record", uniqueMemberName(raft, member)),
+			Observed: fmt.Sprintf("%s is valid up to byte %d; the last complete entry is %d",
 				path.Base(member.TornWrite.Source), member.TornWrite.Offset, member.LastEntry.Index),
-			Expected: "a log that ends with a whole record",
-			Why:      "A killed server leaves it so. If the copy was cut off, later writes are missing as well.",
+			Expected: "a Raft log that ends with a complete record",
+			Why:      "This is normal after a server is killed. If the copied file was truncated instead, later writes are missing too.",
 			Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.TornWrite.Source}),
-			Steps:    manualStep("Compare the size of the file with that on the node, and copy it again if it differs."),
+			Steps: manualStep("Compare the size of the copied file with the original on the node. " +
+				"If the sizes differ, copy the file again."),
 		})
 	}
 }
@@ -109,33 +113,34 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 	used, member := &raft.Members[raft.SourceMember], &raft.Members[conflict.Member]
 	f := lint.Finding{
 		Subject: metadataServerSubject(member, "conflict"),
-		Title:   fmt.Sprintf("Metadata servers %s and %s disagree", memberDisplayName(member), memberDisplayName(used)),
-		Observed: fmt.Sprintf("entry %d is of term %d on %s and of term %d on %s, which is used",
+		Title:   fmt.Sprintf("Metadata servers %s and %s have conflicting Raft logs", memberDisplayName(member), memberDisplayName(used)),
+		Observed: fmt.Sprintf("entry %d has term %d on %s and term %d on %s, which this report uses",
 			conflict.Index, conflict.Terms[1], uniqueMemberName(raft, member), conflict.Terms[0], uniqueMemberName(raft, used)),
 		Expected: "the same entries on all members",
-		Why:      "That cannot happen by itself. One directory is of another cluster, an old copy, or damaged.",
+		Why:      "Raft does not produce such a conflict. One directory belongs to another cluster, is an old copy, or is damaged.",
 		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.Directory}),
 		Related: lint.RelatedAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
-			"%s is used, whose log is the most advanced", uniqueMemberName(raft, used)),
+			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
 		Steps: []lint.Step{{Do: message.New("Do not start these servers together.")},
-			{Do: message.New("Find out which of the directories is of another cluster or an old copy, and check without it.")}},
+			{Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
+				"and run the check again without that directory.")}},
 	}
 	if memberDisplayName(member) == memberDisplayName(used) {
-		f.Title = "Two directories of metadata server " + memberDisplayName(used) + " disagree"
+		f.Title = "Two directories of metadata server " + memberDisplayName(used) + " have conflicting Raft logs"
 	}
 	if conflict.Terms[0] == conflict.Terms[1] {
-		f.Observed = fmt.Sprintf("entry %d is of term %d on both, with other contents: %s, and %s, which is used",
+		f.Observed = fmt.Sprintf("entry %d has term %d but different contents on %s and on %s, which this report uses",
 			conflict.Index, conflict.Terms[0], uniqueMemberName(raft, member), uniqueMemberName(raft, used))
 	}
 	if conflict.OtherCluster {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = fmt.Sprintf("Metadata server %s is of another cluster", memberDisplayName(member))
-		f.Observed = fmt.Sprintf("%s is of %s, and %s, which is used, of %s", uniqueMemberName(raft, member),
+		f.Title = fmt.Sprintf("Metadata server %s belongs to another cluster", memberDisplayName(member))
+		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
-		f.Expected = "the directories of one cluster"
-		f.Why = "These are directories of two clusters. Nothing of the other one is taken into account."
+		f.Expected = "directories from one cluster"
+		f.Why = "The directories come from two clusters. This report ignores the other cluster."
 		f.Steps = []lint.Step{{Do: message.New("Do not start these servers together.")},
-			{Do: message.New("Check the directories of each cluster by themselves.")}}
+			{Do: message.New("Check the directories of each cluster separately.")}}
 	}
 	return f
 }
@@ -153,26 +158,27 @@ func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Findin
 	f := lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.Subject{Part: "uncommitted"},
-		Title:    fmt.Sprintf("No majority of the metadata servers has %s of the log", entries),
-		Observed: fmt.Sprintf("agreed on up to entry %d, the log of %s ends with %d", raft.CommitIndex, uniqueMemberName(raft, used), last),
+		Title:    fmt.Sprintf("A quorum of metadata servers did not commit %s of the Raft log", entries),
+		Observed: fmt.Sprintf("committed up to entry %d; the Raft log of %s ends at entry %d", raft.CommitIndex,
+			uniqueMemberName(raft, used), last),
 		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
-		Why:      "What was written there was never acknowledged. It may be dropped when the servers start again.",
+		Why:      "These writes were never acknowledged, and may be discarded when the servers restart.",
 		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
 		Steps: []lint.Step{
 			{Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
-			{Do: message.New("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.",
+			{Do: message.New("Start at least {} of {}, each with its own data directory. Raft then commits or discards the entries.",
 				cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
 		},
 	}
 	if keys := keysChangedAfter(store, raft.CommitIndex); len(keys) > 0 {
-		f.Observed += "; later: " + strings.Join(keys, ", ")
+		f.Observed += "; uncommitted: " + strings.Join(keys, ", ")
 	}
 	if !raft.CommitIndexExact {
 		f.Severity = lint.Note
-		f.Title = fmt.Sprintf("Too few disks were captured to tell whether the metadata servers agreed on %s", entries)
+		f.Title = fmt.Sprintf("Too few disks were captured to determine whether the metadata servers committed %s", entries)
 		f.Expected = "the directories of a majority of the metadata servers"
-		f.Why = "What was written last may not be what the cluster goes on with."
-		f.Steps = manualStep("Copy the directories replicated-metadata-server of the other nodes as well, and check them together.")
+		f.Why = "The cluster may discard the most recent writes."
+		f.Steps = manualStep("Also copy the replicated-metadata-server directories of the other nodes, and check all copies together.")
 	}
 	return f
 }
@@ -217,7 +223,7 @@ func metadataServerSubject(member *stores.Member, part string) lint.Subject {
 // formatMemberCluster returns the name and, if known, the fingerprint of the cluster that a
 // metadata server belongs to.
 func formatMemberCluster(member *stores.Member) string {
-	name := cmp.Or(member.ClusterName, "a cluster without a name")
+	name := cmp.Or(member.ClusterName, "an unnamed cluster")
 	if member.Fingerprint != 0 {
 		name += fmt.Sprintf(" (fingerprint %d)", member.Fingerprint)
 	}

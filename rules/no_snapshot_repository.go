@@ -42,26 +42,26 @@ var _ = register(lint.Rule{
 		f := lint.Finding{
 			Severity: lint.Warning,
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
-			Expected: "one destination on all workers",
+			Expected: "the same snapshot destination on all workers",
 			Pos:      slices.Concat(without, with)[0].Pos(),
 			Steps: []lint.Step{restartStep(pass,
-				message.New("Set destination in [worker.snapshots] of all workers and restart them one by one.")),
+				message.New("Set worker.snapshots.destination to the same value on all workers, and restart them one at a time.")),
 				{Command: message.New("restatectl snapshots create")}},
 		}
 		switch {
 		case len(without) > 0 && len(with) > 0:
-			f.Title = "Some workers have no place for snapshots: " + formatNodes(without)
+			f.Title = "No snapshot repository is configured on " + formatNodes(without)
 			f.Observed = fmt.Sprintf("a destination on %s, none on %s", formatNodes(with), formatNodes(without))
-			f.Why = "They can neither make a snapshot nor start from one."
+			f.Why = "A worker without a repository can neither create a snapshot nor start from one."
 		case len(without) > 0:
 			f.Severity = lint.Note
-			f.Title = "There is no place for snapshots"
+			f.Title = "No snapshot repository is configured"
 			f.Observed = "no destination on " + formatNodes(without)
 			f.Why = "Logs are never trimmed, and grow until the disks are full."
 		default:
-			f.Title = "The workers keep their snapshots in different places"
+			f.Title = "The workers use different snapshot repositories"
 			f.Observed = wording.Count(related, "destination")
-			f.Why = "A worker does not find the snapshots of another one."
+			f.Why = "A worker cannot find the snapshots that another worker created."
 		}
 		pass.Report(f)
 	},

@@ -56,7 +56,7 @@ var _ = register(lint.Rule{
 				Phrase:       phrase,
 				PluralPhrase: pluralPhrase,
 				Observed:     formatNodesetMembership(pass, index.Lookup(node.ID).Nodesets),
-				Expected:     "a node that lives",
+				Expected:     "a node that is up",
 				Why:          nodeLossImpact(pass),
 				Pos:          live.Node(node.ID).Pos(),
 				Related:      relatedNode(pass, node.ID),
@@ -66,7 +66,7 @@ var _ = register(lint.Rule{
 			}
 			switch {
 			case node.StorageState == cluster.StorageDataLoss:
-				f.Why = "Its log server lost its data and refuses to start."
+				f.Why = "The node's log server lost its data and refuses to start."
 				f.Steps = []lint.Step{{Command: message.New("restate-lint explain log-server-data-loss")}}
 			case node.StorageState == cluster.StorageDisabled:
 				f.Steps = stepsFor(pass, remediation.RemoveDisabledNode, message.Nodes(node.ID))
@@ -90,13 +90,13 @@ var _ = register(lint.Rule{
 func nodeLossImpact(pass *lint.Pass) string {
 	switch critical := criticalNodes(pass); {
 	case pass.Health.Service == health.Outage:
-		return "A part of the cluster does not work."
+		return "Part of the cluster is unavailable."
 	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Health.ImpactOfLosing(n.ID).IsCertain() }):
-		return "The cluster works without it. If " + wording.JoinOr(critical) + " stops too, a part of the cluster may stop."
+		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well may cause a partial outage."
 	case len(critical) > 0:
-		return "The cluster works without it. If " + wording.JoinOr(critical) + " stops too, a part of the cluster stops."
+		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well would cause a partial outage."
 	}
-	return "The cluster works without it."
+	return "The cluster is still available."
 }
 
 // failedZoneOf returns the name of the node's zone if that zone has several nodes and all are dead.

@@ -37,14 +37,14 @@ var _ = register(lint.Rule{
 				f := lint.Finding{
 					Subject:  serverSubject(config, snapshots.SettingMetadataAddresses),
 					Title:    name + " would not find the other nodes",
-					Observed: "no address in " + snapshots.SettingMetadataAddresses + " but its own",
+					Observed: snapshots.SettingMetadataAddresses + " lists no other node",
 					Expected: "the addresses of all metadata servers",
-					Why:      "It waits for a cluster, and looks for it only at itself.",
+					Why:      "The node looks for the cluster only at its own address, and waits indefinitely.",
 					Pos:      config.Pos(snapshots.SettingMetadataAddresses),
 					Steps:    manualStep("Set {} to the addresses of all metadata servers.", written),
 				}
 				if noSource {
-					f.Why = "It has no metadata of its own without the role metadata-server, and crashes at the start."
+					f.Why = "Without the metadata-server role, the node has no source of metadata and crashes on startup."
 				}
 				if config.Container != nil {
 					// the container definition is the complete configuration
@@ -52,7 +52,7 @@ var _ = register(lint.Rule{
 				}
 				if shared {
 					f.Title = name + " would not find each other"
-					f.Steps = manualStep("Set {} to the addresses of all metadata servers, or to one name that leads to all of them.",
+					f.Steps = manualStep("Set {} to the addresses of all metadata servers, or to a DNS name that resolves to all of them.",
 						written)
 				}
 				pass.Report(f)

@@ -37,7 +37,7 @@ var _ = register(lint.Rule{
 		}
 		for _, reported := range cmp.Or(pass.Snapshot.Live, new(snapshots.LiveState)).Nodes {
 			if generation := (cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}); isAhead(generation) {
-				ahead[generation.ID] = generationAheadFinding(nodes, generation, "node that the cluster knows", reported.Pos())
+				ahead[generation.ID] = generationAheadFinding(nodes, generation, "generation in the live state", reported.Pos())
 			}
 		}
 		reused := make(map[cluster.NodeID]bool)
@@ -75,18 +75,19 @@ func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *s
 	before, after := log.Segments[earlier].Sequencer, log.Segments[later].Sequencer
 	return lint.Finding{
 		Subject:  nodeSubject(node),
-		Phrase:   fmt.Sprintf("counts its starts anew: log %d knows %v, and %v after it", log.ID, before, after),
+		Phrase:   fmt.Sprintf("went back to a lower generation: log %d references %v, and later %v", log.ID, before, after),
 		Observed: fmt.Sprintf("%v, then %v as sequencers of one log", before, after),
-		Expected: "a number of starts that only grows",
-		Why:      "Two processes can pass for this node. Somebody restored an old nodes configuration, or gave the id to a second machine.",
-		Pos:      log.SequencerPos(later),
+		Expected: "a generation that only increases",
+		Why: "A stale process may not be fenced off. " +
+			"An old nodes configuration was restored, or the id was given to a second machine.",
+		Pos: log.SequencerPos(later),
 		Related: []lint.Related{
-			{Message: fmt.Sprintf("an earlier segment names %v", before), Pos: log.SequencerPos(earlier)},
+			{Message: fmt.Sprintf("an earlier segment references %v", before), Pos: log.SequencerPos(earlier)},
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), Pos: node.GenerationPos},
 		},
 		Steps: []lint.Step{
 			{Command: remediation.DrainLogServer.Command(message.Nodes(node.ID))},
-			{Do: message.New("Join again under a new node name once nothing names {}.", node.ID)},
+			{Do: message.New("When no log or partition references {} any more, add the server again under a new node name.", node.ID)},
 		},
 	}
 }
@@ -99,12 +100,13 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject:  nodeSubject(node),
-		Phrase:   fmt.Sprintf("was started more often than the nodes configuration knows: %v, not %v", generation, node.Generation),
+		Phrase:   fmt.Sprintf("is referenced as %v, but the nodes configuration only has %v", generation, node.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
-		Why:      "The node restarted while the capture was made. Or somebody restored an old nodes configuration, and two processes can pass for this node.",
-		Pos:      pos,
-		Related:  lint.RelatedAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
-		Steps:    []lint.Step{recaptureNodesStep},
+		Why: "Either the node restarted during the capture, " +
+			"or an old nodes configuration was restored and a stale process may not be fenced off.",
+		Pos:     pos,
+		Related: lint.RelatedAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
+		Steps:   []lint.Step{recaptureNodesStep},
 	}
 }

@@ -16,8 +16,14 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Options: []lint.Option{
-		{Name: "min-starts", Default: 20, Min: 2, Max: 1_000_000, Doc: "Nodes with fewer starts are not reported."},
-		{Name: "times-others", Default: 10, Min: 2, Max: 10_000, Doc: "How many times the median of the other nodes is too often."},
+		{Name: "min-starts", Default: 20, Min: 2, Max: 1_000_000, Doc: "The number of starts below which a node is not reported."},
+		{
+			Name:    "times-others",
+			Default: 10,
+			Min:     2,
+			Max:     10_000,
+			Doc:     "The multiple of the median number of starts at which a node is reported.",
+		},
 	},
 	Run: func(pass *lint.Pass) {
 		churnStarts, churnFactor := pass.Option("min-starts"), pass.Option("times-others")
@@ -36,16 +42,16 @@ var _ = register(lint.Rule{
 			}
 			f := lint.Finding{
 				Subject:  nodeSubject(node),
-				Phrase:   fmt.Sprintf("was started %d times, the others about %s", starts, wording.Count(int(median), "time")),
-				Observed: fmt.Sprintf("it is registered as %v", node.Generation),
-				Expected: "about as many starts as the others",
-				Why:      "It may crash again and again.",
+				Phrase:   fmt.Sprintf("was started %d times, the other nodes about %s", starts, wording.Count(int(median), "time")),
+				Observed: fmt.Sprintf("registered as %v", node.Generation),
+				Expected: "about as many starts as the other nodes",
+				Why:      "The node may be crashing repeatedly.",
 				Pos:      node.GenerationPos,
 				Steps:    []lint.Step{readLogStep(node, nil)},
 			}
 			if i < len(nodes)-1 {
 				f.Severity = lint.Note
-				f.Why += " Or it is just older than the others."
+				f.Why += " It may also just be older than the other nodes."
 			}
 			addLogEvidence(pass, &f, node.ID, nil)
 			pass.Report(f)

@@ -29,10 +29,10 @@ var _ = register(lint.Rule{
 		if len(nodes.NameLookup) == 0 && len(owners) > 0 {
 			pass.Report(lint.Finding{
 				Subject:  lint.DocumentSubject(documents.NodesConfig, "name_lookup"),
-				Title:    "No node name leads to a node",
-				Observed: "name_lookup is empty, without " + wording.Count(len(owners), "name"),
+				Title:    "The nodes configuration maps no name to a node",
+				Observed: "name_lookup is empty, and lacks " + wording.Count(len(owners), "name"),
 				Expected: "the names of all registered nodes",
-				Why:      "Every node registers as a new one when it starts again.",
+				Why:      "Every node will register as a new node when it restarts.",
 				Pos:      lint.DocumentPos(nodes.Document),
 				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
 			})
@@ -46,13 +46,13 @@ var _ = register(lint.Rule{
 			}
 			pass.Report(lint.Finding{
 				Subject:  lint.DocumentSubject(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
-				Title:    fmt.Sprintf("The name %q leads to %v, but no node has this name", entry.Name, entry.Node),
+				Title:    fmt.Sprintf("The name %q maps to %v, but no node has this name", entry.Name, entry.Node),
 				Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
 				Expected: "names of registered nodes only",
-				Why:      fmt.Sprintf("If a node of this name starts, it finds the entry of %v.", entry.Node),
+				Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
 				Pos:      entry.Pos,
 				Related:  relatedNode(pass, entry.Node),
-				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep("", fmt.Sprintf("Do not start a node called %q", entry.Name))},
+				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep("", fmt.Sprintf("Do not start a node named %q", entry.Name))},
 			})
 		}
 		for _, node := range nodes.Registered(func(node *snapshots.Node) bool { return node.Name != "" && node == owners[node.Name][0] }) {
@@ -70,12 +70,12 @@ func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 	f := lint.Finding{
 		Subject:  nodeSubject(nodes[0]),
 		Title:    fmt.Sprintf("%s have the same name, %q", wording.JoinAnd(nodeIDs(nodes)), nodes[0].Name),
-		Observed: wording.Count(len(nodes), "node") + " of one name",
-		Expected: "a name of its own for every node",
-		Why:      "A node finds its entry by its name, so only one of them can run.",
+		Observed: wording.Count(len(nodes), "node") + " with the same name",
+		Expected: "a unique name for every node",
+		Why:      "A node looks up its entry by name, so only one of these nodes can run.",
 		Pos:      nodes[0].NamePos,
-		Steps: []lint.Step{{Do: message.New("See which of them runs."), Command: message.New("restatectl status")},
-			{Do: message.New("Give every machine its own node-name.")}},
+		Steps: []lint.Step{{Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+			{Do: message.New("Give every server a unique node-name.")}},
 	}
 	for _, other := range truncateList(nodes)[1:] {
 		f.AddRelated(other.NamePos, "%v has the same name", other.ID)
@@ -88,17 +88,17 @@ func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapshots.NameLookup) lint.Finding {
 	f := lint.Finding{
 		Subject:  nodeSubject(node),
-		Title:    fmt.Sprintf("The name %q does not lead to %v", node.Name, node.ID),
+		Title:    fmt.Sprintf("The name %q does not map to %v", node.Name, node.ID),
 		Observed: "no entry in name_lookup",
-		Expected: fmt.Sprintf("%q leads to %v", node.Name, node.ID),
-		Why:      fmt.Sprintf("%v registers as a new node when it starts again, and this entry stays behind.", node.ID),
+		Expected: fmt.Sprintf("%q maps to %v", node.Name, node.ID),
+		Why:      fmt.Sprintf("%v will register as a new node when it restarts, and leave this entry behind.", node.ID),
 		Pos:      node.NamePos,
 		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart "+node.String())},
 	}
 	if entry != nil {
-		f.Title = fmt.Sprintf("The name %q leads to %v instead of %v", node.Name, entry.Node, node.ID)
-		f.Observed = fmt.Sprintf("%q leads to %v", node.Name, entry.Node)
-		f.Why = fmt.Sprintf("%v does not start again: it finds the entry of another node.", node.ID)
+		f.Title = fmt.Sprintf("The name %q maps to %v instead of %v", node.Name, entry.Node, node.ID)
+		f.Observed = fmt.Sprintf("%q maps to %v", node.Name, entry.Node)
+		f.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)
 		f.Pos = entry.Pos
 		f.AddRelated(node.NamePos, "%v has this name", node.ID)
 		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Active {

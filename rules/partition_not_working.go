@@ -30,7 +30,7 @@ var _ = register(lint.Rule{
 			})
 			f := lint.Finding{
 				Subject:  lint.Subject{Partition: &partition.ID},
-				Expected: "one leader that works",
+				Expected: "exactly one working leader",
 				Pos:      partition.Pos,
 				Steps:    []lint.Step{listPartitionsStep},
 			}
@@ -39,9 +39,9 @@ var _ = register(lint.Rule{
 			}
 			if leader, waiting := pass.Snapshot.Live.StalledLeader(partition.ID,
 				pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)); leader != nil {
-				f.Phrase, f.PluralPhrase = "has a leader that stopped working", "have leaders that stopped working"
+				f.Phrase, f.PluralPhrase = "has a stalled leader", "have stalled leaders"
 				f.Observed = fmt.Sprintf("applied up to LSN %d of %d", leader.LastAppliedLSN, leader.LastAppliedLSN+waiting)
-				f.Why = fmt.Sprintf("%v leads it, but %d records wait.", leader.Node.ID, waiting)
+				f.Why = fmt.Sprintf("%v is the leader, but has not applied %d pending records.", leader.Node.ID, waiting)
 				f.Pos = leader.Pos()
 				f.Steps = stalledPartitionSteps(pass, leader.Node.ID)
 			} else if isPartitionDown(pass, partition.ID) {
@@ -50,7 +50,7 @@ var _ = register(lint.Rule{
 			} else if len(leaders) > 1 {
 				f.Phrase = fmt.Sprintf("has %d leaders", len(leaders))
 				f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
-				f.Why = "Only the newest one can write. Requests that reach another one wait."
+				f.Why = "Only the newest leader can write. Requests that reach another leader hang."
 			} else {
 				continue
 			}
@@ -73,36 +73,37 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		}
 	}
 	f.Phrase, f.PluralPhrase = "has no working leader", "have no working leader"
-	f.Observed, f.Why = "copies: "+formatNodeIDs(processorNodeIDs(processors)), "All requests for its keys wait."
+	f.Observed, f.Why = "replicas: "+formatNodeIDs(processorNodeIDs(processors)), "All requests to the partition hang."
 	epoch := pass.Snapshot.Epoch(partition.ID)
 	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
-		f.Observed = "copies: " + formatNodeIDs(epoch.Current.ReplicaSet)
+		f.Observed = "replicas: " + formatNodeIDs(epoch.Current.ReplicaSet)
 	}
 	switch {
 	case slices.ContainsFunc(processors, isAheadOfLog):
-		f.Phrase, f.PluralPhrase = "is down: its log has lost records", "are down: their logs have lost records"
-		f.Why = fmt.Sprintf("The partition has processed more than log %d holds. Or somebody created the log anew.", partition.Log)
+		f.Phrase, f.PluralPhrase = "is unavailable: its log has lost records", "are unavailable: their logs have lost records"
+		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
+			partition.Log)
 		f.Steps = append([]lint.Step{
 			{
-				Do:      message.New("Copy the data directories of {}.", formatNodeIDs(processorNodeIDs(processors))),
-				Warning: message.New("Deleting data now can make the loss final."),
+				Do:      message.New("Back up the data directories of {}.", formatNodeIDs(processorNodeIDs(processors))),
+				Warning: message.New("Do not delete any data: that can make the loss permanent."),
 			},
-			{Do: message.New("See what the log has."), Command: describeLogCommand(partition.Log)},
+			{Do: message.New("Inspect the segments of the log."), Command: describeLogCommand(partition.Log)},
 		}, eitherOrSteps(
-			alternative{"the log lost records", manualStep("Bring back the log servers that had them.")},
-			alternative{"somebody created the log anew on purpose",
-				manualStep("Move the old partition store away, so that the copy starts from a snapshot.")},
+			alternative{"restore the lost records", manualStep("Bring back the log servers that stored them.")},
+			alternative{"discard the partition's state, but only if the log was recreated on purpose",
+				manualStep("Move the old partition store aside, so that the replica starts from a snapshot.")},
 		)...)
 	case len(reasons) > 0:
-		f.Why = "Its copies are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
+		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
 	case pass.Health.Logs.State(partition.Log) == health.Stopped:
-		f.Phrase, f.PluralPhrase = "is down", "are down"
-		f.Why = fmt.Sprintf("Log %d cannot be written. %s", partition.Log, f.Why)
+		f.Phrase, f.PluralPhrase = "is unavailable", "are unavailable"
+		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
 		f.Steps = []lint.Step{{Command: describeLogCommand(partition.Log)}}
 	case len(processors) == 0:
 	case allMatch(processors, isStarting):
-		f.Why += " All its copies are still starting."
-		f.Steps = []lint.Step{readLogStep(processors[0].Node.ID, message.New("It says why the partition does not start."))}
+		f.Why += " All its replicas are still starting."
+		f.Steps = []lint.Step{readLogStep(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
 	case epoch != nil && epoch.LeadershipFreeze != nil:
 		f.Steps = stepsFor(pass, remediation.UnfreezeLeadership, message.Partitions(partition.ID))
 	default:

@@ -32,10 +32,11 @@ var _ = register(lint.Rule{
 					PluralPhrase: "have no log",
 					Observed:     fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
 					Expected:     "a log for every partition",
-					Why:          "All requests for its keys wait.",
+					Why:          "All requests to the partition hang.",
 					Pos:          partition.Pos,
 					Steps: []lint.Step{{Command: metadataGetCommand(documents.BifrostConfig)},
-						{Do: message.New("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
+						{Do: message.New("Stop the workers before they write to an empty log. " +
+							"Then ask Restate's developers to help repair the metadata.")}},
 				})
 			}
 		}
@@ -44,10 +45,10 @@ var _ = register(lint.Rule{
 				ids := mapSlice(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
 				pass.Report(lint.Finding{
 					Subject:  lint.Subject{Partition: &ids[0], Part: "shared"},
-					Title:    fmt.Sprintf("Log %d belongs to %s", log, wording.NounWithIDs("partition", ids)),
+					Title:    fmt.Sprintf("Log %d is shared by %s", log, wording.NounWithIDs("partition", ids)),
 					Observed: fmt.Sprintf("log %d in %d entries", log, len(ids)),
 					Expected: "a log for every partition",
-					Why:      "Each of them would process the records of the others.",
+					Why:      "Each of these partitions would apply the records of the others.",
 					Pos:      table.Get(ids[0]).Pos,
 				})
 			}
@@ -79,7 +80,7 @@ func reportOrphanedLogs(pass *lint.Pass) {
 			wording.CountWithVerb(len(orphans), "log", "belongs", "belong"), wording.JoinAnd(orphans)),
 		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
 		Expected: "a partition for every log",
-		Why:      "Nobody trims them, and the nodes that they list cannot be removed.",
+		Why:      "A log without a partition is never trimmed, so the nodes in its nodesets cannot be removed.",
 		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
 		Steps:    []lint.Step{{Command: metadataGetCommand(documents.PartitionTable)}},
 	})

@@ -29,7 +29,7 @@ var _ = register(lint.Rule{
 			return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.DataVolume}
 		}
 		for _, all := range groupBy(withVolume, volumeOf) {
-			reportDuplicateSetting(pass, all, "node-name", "They are on one volume, and would use the same data directory.")
+			reportDuplicateSetting(pass, all, "node-name", "The servers share a volume, and would use the same data directory.")
 		}
 	},
 })
@@ -59,25 +59,25 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 		if nodes > 0 && len(hosts) <= nodes && allMatch(all, without) {
 			written := all[0].Spelling("roles")
 			reportSetting(pass, all[0], "roles", lint.Finding{
-				Title:    "No node has the role " + string(role),
+				Title:    "No node has the " + string(role) + " role",
 				Expected: written + " with " + string(role) + " on some nodes",
-				Why:      "The partitions do not start.",
-				Steps:    manualStep("Add {} to {}, or leave it out: nodes have all roles by default.", role, written),
+				Why:      "No partition can start.",
+				Steps:    manualStep("Add {} to {}, or remove the setting: nodes have all roles by default.", role, written),
 			})
 		}
 	}
-	reportDuplicateSetting(pass, all, "node-name", "A node finds its entry in the cluster by its name, so only one of them can run.")
-	reportDuplicateSetting(pass, all, "advertised-address", "The other nodes reach only one of them there.")
-	reportDuplicateSetting(pass, all, "force-node-id", "Only one of them can join with this id.")
+	reportDuplicateSetting(pass, all, "node-name", "A node looks up its entry by name, so only one of these nodes can run.")
+	reportDuplicateSetting(pass, all, "advertised-address", "Peers can reach only one node at this address.")
+	reportDuplicateSetting(pass, all, "force-node-id", "Only one node can join with this id.")
 	for _, config := range all {
 		name, several := describeServers(config)
 		for _, at := range settingEndpoints(config, "advertised-address") {
 			if at.isHostLocal() && len(hosts) > 1 {
 				reportSetting(pass, config, "advertised-address", lint.Finding{
 					Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.host).String(),
-					Expected: "an address that the other nodes reach",
-					Why:      "They connect to themselves there, and consider this node dead.",
-					Steps:    manualStep("Set {} to an address that the other nodes reach.", config.Spelling("advertised-address")),
+					Expected: "an address that the other nodes can reach",
+					Why:      "With this address, each peer connects to itself and considers the node dead.",
+					Steps:    manualStep("Set {} to an address that the other nodes can reach.", config.Spelling("advertised-address")),
 				})
 			}
 		}
@@ -85,19 +85,19 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 			if (at.port == "8080" || at.port == "9070") && !ports[at.port] {
 				written := config.Spelling(snapshots.SettingMetadataAddresses)
 				reportSetting(pass, config, snapshots.SettingMetadataAddresses, lint.Finding{
-					Title:    written + " has port " + at.port + ", which is not for nodes",
+					Title:    written + " uses port " + at.port + ", which is not the node-to-node port",
 					Expected: "the advertised addresses of the metadata servers",
-					Why:      "The node waits for the cluster, and does not find it there.",
-					Steps:    manualStep("Write the port of advertised-address in {}. It is 5122 by default.", written),
+					Why:      "The node cannot find the cluster at this port, and waits indefinitely.",
+					Steps:    manualStep("In {}, use the port of advertised-address, which is 5122 by default.", written),
 				})
 			}
 		}
 		if copies := configuredCopies(config); copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
 			written := config.Spelling("default-replication")
 			reportSetting(pass, config, "default-replication", lint.Finding{
-				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),
+				Title:    fmt.Sprintf("%s needs %d nodes, but only %d are defined", written, copies, nodes),
 				Expected: "no more copies than nodes",
-				Why:      "Nothing can be written without enough nodes.",
+				Why:      "No log is writable without enough nodes.",
 				Steps:    manualStep("Lower {}, or add nodes.", written),
 			})
 		}
@@ -107,19 +107,20 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 				setting = "advertised-host"
 			}
 			reportSetting(pass, config, setting, lint.Finding{
-				Title:    "Nothing is called " + c.UnresolvableHost.String() + ", where " + name + " shall be",
+				Title:    "The advertised host of " + name + ", " + c.UnresolvableHost.String() + ", matches no service",
 				Expected: "the name of a service",
-				Why:      "Nobody reaches the node there.",
-				Steps:    manualStep("Write the name of the node's service in {}.", config.Spelling(setting)),
+				Why:      "No peer can reach the node at this address.",
+				Steps:    manualStep("Use the name of the node's service in {}.", config.Spelling(setting)),
 			})
 		}
 		if c := config.Container; c != nil && c.OperatorProvisions && config.SyntaxErrorPos.Source == nil &&
 			(!config.IsDisabled(autoProvisionSetting) || !config.IsSetInFile(autoProvisionSetting)) {
 			reportSetting(pass, config, autoProvisionSetting, lint.Finding{
-				Title:    "The operator refuses " + name + ": its config needs auto-provision = false",
+				Title:    "The Kubernetes operator rejects " + name + ": its config needs auto-provision = false",
 				Expected: "auto-provision = false in spec.config",
-				Why:      "With autoProvision the operator makes the cluster. A node that does so as well makes another one.",
-				Steps:    manualStep("Write auto-provision = false in spec.config."),
+				Why: "With autoProvision, the Kubernetes operator provisions the cluster. " +
+					"A node that also provisions itself creates a second cluster.",
+				Steps: manualStep("Set auto-provision = false in spec.config."),
 			})
 		}
 	}
@@ -139,9 +140,9 @@ func reportDuplicateSetting(pass *lint.Pass, all []*serverconfig.Server, setting
 		}
 		reportSetting(pass, last, setting, lint.Finding{
 			Title:    wording.JoinAnd(mapSlice(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
-			Expected: "another one for each node",
+			Expected: "a unique value for each node",
 			Why:      why,
-			Steps:    manualStep("Give each node a {} of its own.", written),
+			Steps:    manualStep("Give each node a unique {}.", written),
 		})
 	}
 }

@@ -28,19 +28,20 @@ var _ = register(lint.Rule{
 			id := epoch.Partition
 			if freeze := epoch.PlacementFreeze; freeze != nil {
 				f := freezeFinding(pass, id, freeze, "placement-freeze", remediation.UnfreezePlacement)
-				f.Phrase, f.PluralPhrase = "is frozen on its nodes", "are frozen on their nodes"
-				f.Why = "Copies that are lost are not replaced."
+				f.Phrase, f.PluralPhrase = "has a frozen placement", "have a frozen placement"
+				f.Why = "Lost replicas are not replaced."
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
 					f.Phrase, f.PluralPhrase = "was stopped on purpose", "were stopped on purpose"
-					f.Why = "It is frozen without any node to run on."
+					f.Why = "The placement is frozen with an empty replica set."
 				} else if epoch.Current != nil && allMatch(epoch.Current.ReplicaSet, pass.Health.IsUnresponsive) {
 					on := epoch.Current.ReplicaSet
 					f.Severity = lint.Warning
 					one, several := pass.Health.DownPhrases(on...)
-					f.Phrase, f.PluralPhrase = fmt.Sprintf("is down: it is frozen on %s, and %s", formatNodeIDs(on),
+					f.Phrase, f.PluralPhrase = fmt.Sprintf("is unavailable: its placement is frozen on %s, and %s", formatNodeIDs(on),
 						wording.Plural(len(on), formatNodeIDs(on)+" "+one, "they "+several)), ""
-					f.Why = "No other node may take over."
-					f.Steps[0].Do = message.New("If that is not possible, let other nodes run the partition.")
+					f.Why = "The freeze keeps other nodes from taking over."
+					f.Steps[0].Do = message.New("If the nodes cannot be started, " +
+						"unfreeze the placement so that other nodes can run the partition.")
 					f.Steps = append(startNodesSteps(pass, on), f.Steps...)
 				}
 				pass.Report(f)
@@ -48,12 +49,12 @@ var _ = register(lint.Rule{
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
 				f := freezeFinding(pass, id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
 				f.Phrase, f.PluralPhrase = "has a frozen leader election", "have a frozen leader election"
-				f.Why = "If its leader stops, no other node may take over."
+				f.Why = "If the leader fails, no other node can take over."
 				if why := leaderLossReason(pass, epoch); why != "" {
 					f.Severity = lint.Warning
-					f.Phrase = "is down: leader election is frozen, and " + why
-					f.PluralPhrase = "are down: leader election is frozen, and " + why
-					f.Why = "No other node may take over."
+					f.Phrase = "is unavailable: leader election is frozen, and " + why
+					f.PluralPhrase = "are unavailable: leader election is frozen, and " + why
+					f.Why = "The freeze keeps other nodes from taking over."
 				}
 				pass.Report(f)
 			}
@@ -64,10 +65,10 @@ var _ = register(lint.Rule{
 			if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
 				pass.Report(lint.Finding{
 					Subject:  lint.Subject{Partition: &id, Part: "affinity"},
-					Phrase:   fmt.Sprintf("has its leader pinned to %v, where it has no copy", pin),
-					Observed: "copies on " + formatNodeIDs(replicas),
-					Expected: "a pin that a copy can meet",
-					Why:      "The pin has no effect. Any copy may lead.",
+					Phrase:   fmt.Sprintf("has its leader pinned to %v, where it has no replica", pin),
+					Observed: "replicas on " + formatNodeIDs(replicas),
+					Expected: "a pin that matches a replica",
+					Why:      "The pin has no effect: any replica can become the leader.",
 					Pos:      pin.Pos,
 					Steps:    stepsFor(pass, remediation.UnpinLeader, message.Partitions(id)),
 				})
@@ -83,8 +84,8 @@ func freezeFinding(
 ) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Partition: &id, Part: part},
-		Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
-		Expected: "no freeze, once the maintenance is over",
+		Observed: fmt.Sprintf("frozen with the reason %q", freeze.Reason),
+		Expected: "no freeze outside of maintenance",
 		Pos:      freeze.Pos,
 		Steps:    stepsFor(pass, unfreeze, message.Partitions(id)),
 	}
@@ -112,13 +113,13 @@ func leaderLossReason(pass *lint.Pass, epoch *snapshots.Epoch) string {
 		return ""
 	}
 	if epoch.Leader == nil {
-		return "nobody leads it"
+		return "there is no leader"
 	}
 	leader := epoch.Leader.Node
 	node := pass.Snapshot.Nodes.Get(leader.ID)
 	switch {
 	case node == nil || node.Removed:
-		return leader.ID.String() + " has left"
+		return leader.ID.String() + " is no longer in the cluster"
 	case node.Generation.Generation > leader.Generation:
 		return leader.ID.String() + " was restarted"
 	case pass.Health.IsUnresponsive(leader.ID):
@@ -127,7 +128,7 @@ func leaderLossReason(pass *lint.Pass, epoch *snapshots.Epoch) string {
 	case len(processors) > 0 && !slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
 		return p.EffectiveMode == cluster.Leader
 	}):
-		return "nobody leads it"
+		return "there is no leader"
 	}
 	return ""
 }

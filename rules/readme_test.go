@@ -14,7 +14,7 @@ import (
 	"restate-lint/rules"
 )
 
-const ruleTableHeader = "| rule | severity | found when |\n|---|---|---|\n"
+const ruleTableHeader = "| rule | severity | reported when |\n|---|---|---|\n"
 
 var ruleTablePattern = regexp.MustCompile(regexp.QuoteMeta(ruleTableHeader) + `(\|.*\n)*`)
 

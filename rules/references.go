@@ -28,7 +28,8 @@ func referencesTo(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 func formatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) string {
 	count, noun := len(n.Nodesets.Filter(noderefs.Untrimmed)), "log segment"
 	if count == 0 {
-		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.PinnedLeaderOf), len(n.FrozenLeaderOf)), len(n.SequencerOf.Filter(noderefs.Open)))
+		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.PinnedLeaderOf), len(n.FrozenLeaderOf)),
+			len(n.SequencerOf.Filter(noderefs.Open)))
 		noun = "partition"
 	}
 	actions := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
@@ -44,16 +45,16 @@ func describeReferences(n *noderefs.NodeRefs) (text string, related []lint.Relat
 	var uses []string
 	if open := n.Nodesets.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", ""))
-		related = append(related, lint.Related{Message: "an open segment that lists it", Pos: open[0].MemberPos(n.ID)})
+		related = append(related, lint.Related{Message: "an open segment with the node in its nodeset", Pos: open[0].MemberPos(n.ID)})
 	}
 	if sealed := n.Nodesets.Filter(noderefs.Sealed); len(sealed) > 0 {
 		uses = append(uses, formatSegments(sealed, "sealed segment", ""))
-		related = append(related, lint.Related{Message: "a sealed segment that lists it", Pos: sealed[0].MemberPos(n.ID)})
+		related = append(related, lint.Related{Message: "a sealed segment with the node in its nodeset", Pos: sealed[0].MemberPos(n.ID)})
 	}
 	if open := n.SequencerOf.Filter(noderefs.Open); len(open) > 0 {
-		uses = append(uses, formatSegments(open, "open segment", " that it sequences"))
+		uses = append(uses, formatSegments(open, "open segment", " as sequencer"))
 		related = append(related, lint.Related{
-			Message: "an open segment that it sequences",
+			Message: "an open segment with the node as its sequencer",
 			Pos:     open[0].Log.SequencerPos(open[0].ChainIndex),
 		})
 	}
@@ -65,7 +66,7 @@ func describeReferences(n *noderefs.NodeRefs) (text string, related []lint.Relat
 		formatPartitions("the leadership pin", n.PinnedLeaderOf), formatPartitions("the frozen leadership", n.FrozenLeaderOf),
 	)...)
 	if n.PartitionPos.Source != nil {
-		related = append(related, lint.Related{Message: "a partition that names it", Pos: n.PartitionPos})
+		related = append(related, lint.Related{Message: "a partition that references the node", Pos: n.PartitionPos})
 	}
 	return wording.JoinAnd(uses), related
 }
@@ -76,25 +77,25 @@ func formatSegments(segments noderefs.Segments, noun, suffix string) string {
 	return textIfAny(segments, formatCount(segments, noun)+suffix+" ("+wording.JoinAnd(segments)+")")
 }
 
-// summarizeSegments returns a phrase such as "2 open tails (1_1 and 3_1) and 9 sealed segments
+// summarizeSegments returns a phrase such as "2 open segments (1_1 and 3_1) and 9 sealed segments
 // (0_0, 1_0 and 7 more)".
 func summarizeSegments(segments noderefs.Segments) string {
 	open, sealed := segments.Filter(noderefs.Open), segments.Filter(noderefs.Sealed|noderefs.Trimmed)
-	parts := nonEmpty(formatSegments(open, "open tail", ""), formatSegments(sealed, "sealed segment", ""))
+	parts := nonEmpty(formatSegments(open, "open segment", ""), formatSegments(sealed, "sealed segment", ""))
 	return cmp.Or(strings.Join(parts, " and "), "no segment")
 }
 
 // formatNodesetMembership returns a clause that lists the segments whose nodesets contain a node,
 // and that mentions if the log metadata is missing or incomplete.
 func formatNodesetMembership(pass *lint.Pass, segments noderefs.Segments) string {
-	const in = "it is in the nodeset of "
+	const in = "the node is in the nodeset of "
 	switch {
 	case pass.IsComplete(documents.BifrostConfig):
 		return in + summarizeSegments(segments)
 	case pass.Snapshot.Logs == nil:
-		return in + "segments that are not known: the log metadata was not captured"
+		return in + "unknown segments: the log metadata was not captured"
 	case len(segments) == 0:
-		return in + "segments that are not known: not all of the log metadata could be read"
+		return in + "unknown segments: part of the log metadata is unreadable"
 	}
 	return in + "at least " + summarizeSegments(segments)
 }

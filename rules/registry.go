@@ -49,7 +49,7 @@ func Find(id string) *lint.Rule {
 // suggests a similar id if there is one, or names the successors of a rule that was split.
 func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err error) {
 	if _, err := path.Match(pattern, ""); err != nil {
-		return nil, fmt.Errorf("%q is not a valid glob pattern", pattern)
+		return nil, fmt.Errorf("%q is not a valid pattern", pattern)
 	}
 	matching = filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
 	if len(matching) == 0 && pattern == "node-impaired" {

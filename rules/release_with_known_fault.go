@@ -34,7 +34,7 @@ var _ = register(lint.Rule{
 				Subject:  lint.DocumentSubject(documents.NodesConfig, "issue-"+bug.issue),
 				Title:    fmt.Sprintf(bug.titleFormat, formatNodeRelease(affected[0])),
 				Observed: bug.exposure(pass),
-				Expected: "a repaired release, once there is one",
+				Expected: "a release with a fix, when one is available",
 				Why:      bug.why,
 				Pos:      affected[0].ReleasePos,
 				Steps:    bug.workaround,
@@ -83,7 +83,7 @@ var knownBugs = []knownBug{
 	{
 		issue: "4371", since: release1x(6, 0), fixed: release1x(6, 1), severity: lint.Warning,
 		titleFormat: "%s considers running nodes dead",
-		why:         "Leaders then change again and again, and requests wait.",
+		why:         "Leadership changes repeatedly, and requests hang.",
 		exposure: func(pass *lint.Pass) string {
 			return textIfAny(registeredNodes(pass)[1:], "the cluster has several nodes")
 		},
@@ -91,14 +91,15 @@ var knownBugs = []knownBug{
 	{
 		issue: "4396", fixed: release1x(6, 2), severity: lint.Warning,
 		titleFormat: "Invocations that list their state keys can get stuck on %s",
-		why:         "They fail with error 570 when they are replayed, and are retried again and again.",
-		workaround:  manualStep("Kill invocations that are stuck already, and send their requests again. No upgrade repairs them."),
+		why:         "The invocations fail with error 570 on replay, and are retried repeatedly.",
+		workaround:  manualStep("Kill the invocations that are already stuck, and resend their requests. Upgrading does not repair them."),
 		exposure:    describeLazyStateServices,
 	},
 	{
 		issue: "5156", since: release1x(4, 0), fixed: release1x(7, 4), severity: lint.Note,
 		titleFormat: "%s can consider running nodes dead",
-		why:         "A node that starts slowly counts that time against the others. Check whether the process runs before you act.",
+		why: "A node that starts slowly mistakes its own startup time for silence from its peers. " +
+			"Before you act, check whether the process is running.",
 		exposure: func(pass *lint.Pass) string {
 			return textIfAny(pass.Health.Unresponsive, "reported dead: "+wording.JoinAnd(pass.Health.Unresponsive))
 		},
@@ -106,18 +107,18 @@ var knownBugs = []knownBug{
 	{
 		issue: "4790", since: release1x(7, 0), fixed: release1x(7, 5), severity: lint.Warning,
 		titleFormat: "A partition can find its own database locked on %s",
-		why:         "The copy then does not start, because its predecessor has not let go of the database.",
-		workaround:  manualStep("If the copy does not get ready, restart its node."),
+		why:         "The replica does not start, because the previous partition processor has not released the database.",
+		workaround:  manualStep("If the replica does not become ready, restart its node."),
 		exposure: func(pass *lint.Pass) string {
-			return describeProcessors(pass, "a copy is starting: ", isStarting)
+			return describeProcessors(pass, "starting replicas: ", isStarting)
 		},
 	},
 	{
 		issue: "5377", since: release1x(7, 8), severity: lint.Note,
-		titleFormat: "%s can say that it trimmed a log, and do nothing",
-		why:         "The node that trims does not know yet where the log ends. Old segments stay.",
+		titleFormat: "%s can report a log as trimmed without trimming it",
+		why:         "The trimming node does not know the log's tail yet, so old segments remain.",
 		workaround: []lint.Step{{
-			Do:      message.New("Trim the logs, again after some minutes, until the old segments are gone."),
+			Do:      message.New("Trim the logs. Repeat every few minutes until the old segments are gone."),
 			Command: remediation.TrimLogs.Command(message.Args{}),
 		}},
 		exposure: func(pass *lint.Pass) string {
@@ -127,11 +128,11 @@ var knownBugs = []knownBug{
 	},
 	{
 		issue: "5416", since: release1x(7, 0), fixed: release1x(7, 13), severity: lint.Note,
-		titleFormat: "Do not change the state of objects by hand on %s: copies can miss it",
-		why:         "A copy that missed the change goes on with the old state once it leads the partition.",
-		workaround:  manualStep("If you used restate state edit, patch or clear, do it again after the upgrade."),
+		titleFormat: "On %s, replicas can miss manual changes to object state: do not edit state",
+		why:         "A replica that missed the change uses the old state when it becomes the leader.",
+		workaround:  manualStep("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
 		exposure: func(pass *lint.Pass) string {
-			return describeProcessors(pass, "copies with vqueues: ", func(p snapshots.ProcessorStatus) bool {
+			return describeProcessors(pass, "replicas with vqueues: ", func(p snapshots.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
 			})
 		},
@@ -139,25 +140,26 @@ var knownBugs = []knownBug{
 	{
 		issue: "5589", fixed: release1x(8, 1), severity: lint.Warning,
 		titleFormat: "%s cannot trim logs beyond 4,294,967,296 records",
-		why:         "Such a log only grows. The attempt to trim it can stop all partitions of a node.",
+		why:         "Such a log keeps growing. An attempt to trim it can stop all partitions on a node.",
 		exposure: func(pass *lint.Pass) string {
-			return describeLogs(pass, "beyond that: ", func(log *snapshots.Log) bool {
+			return describeLogs(pass, "above the limit: ", func(log *snapshots.Log) bool {
 				return log.Tail() != nil && log.Tail().BaseLSN > 1<<32
 			})
 		},
 	},
 	{
 		issue: "6061", since: release1x(8, 1), severity: lint.Note,
-		titleFormat: "On %s, one invocation can stop its partition again and again",
-		why:         "The copy that leads the partition ends when it processes the invocation, and so does the next one. All requests for the partition wait.",
-		exposure:    describeHasServices,
+		titleFormat: "On %s, one invocation can crash its partition repeatedly",
+		why: "The leader crashes when it processes the invocation, and so does each new leader. " +
+			"All requests to the partition hang.",
+		exposure: describeHasServices,
 	},
 	{
 		issue: "6065", severity: lint.Warning,
 		titleFormat: "Nodes on %s can disagree on which deployment serves a service",
-		why:         "Two deployments have the service at the same revision. Some new invocations then go to the wrong one.",
+		why:         "Two deployments provide the same revision of the service, so some new invocations go to the wrong deployment.",
 		workaround: []lint.Step{{
-			Do:      message.New("Register the deployment that should serve it once more. It gets a revision of its own."),
+			Do:      message.New("Register the deployment that should serve the service again, which gives it a new revision."),
 			Command: message.New("restate deployments register --force URI"),
 		}},
 		exposure: describeAmbiguousRevisions,
@@ -165,10 +167,10 @@ var knownBugs = []knownBug{
 	{
 		issue: "5587", since: release1x(8, 1), severity: lint.Note,
 		titleFormat: "%s loses signals to invocations that have not started",
-		why:         "A signal is lost if its invocation is scheduled, or waits for another one.",
+		why:         "A signal is lost if its invocation is scheduled, or is waiting for another invocation.",
 		workaround: []lint.Step{{
 			Do:      message.New("Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes."),
-			Warning: message.New("There is no way back to older releases then."),
+			Warning: message.New("This setting makes a rollback to an older release impossible."),
 		}},
 		exposure: func(pass *lint.Pass) string {
 			if describeHasServices(pass) == "" {

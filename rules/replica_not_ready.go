@@ -31,12 +31,12 @@ var _ = register(lint.Rule{
 		report := func(id cluster.PartitionID, node cluster.NodeID, phrase, pluralPhrase, observed, why string, at text.Position) {
 			f := lint.Finding{
 				Subject: lint.Subject{Partition: &id}, Phrase: phrase, PluralPhrase: pluralPhrase, Observed: observed,
-				Expected: "copies that are ready on all their nodes", Why: why, Pos: at,
+				Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
 				Steps: []lint.Step{listPartitionsStep},
 			}
 			if node != 0 {
 				f.Subject.Node = new(node)
-				f.Steps = append(f.Steps, readLogStep(node, message.New("It says why the copy does not start.")))
+				f.Steps = append(f.Steps, readLogStep(node, message.New("Look for the reason why the replica does not start.")))
 				addLogEvidence(pass, &f, node, &id)
 			}
 			pass.Report(f)
@@ -46,21 +46,21 @@ var _ = register(lint.Rule{
 		for _, epoch := range s.Epochs {
 			id := epoch.Partition
 			if recordsReplicaSets && (!hasReplicaSet(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
-				report(id, 0, "has no nodes in the metadata", "have no nodes in the metadata", "no replica set",
-					"The cluster has to choose them anew. A node of Restate 1.3 or older may have dropped them.",
+				report(id, 0, "has no replica set in the metadata", "have no replica set in the metadata", "no replica set",
+					"The cluster controller must choose new replicas. A node with Restate 1.3 or older may have dropped the replica set.",
 					lint.DocumentPos(epoch.Document))
 			}
 			if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > maxWait {
-				waited := fmt.Sprintf(" waited %s for new copies", wording.Count(int(now.Sub(next.ModifiedAt).Minutes()), "minute"))
+				waited := fmt.Sprintf(" waited %s for new replicas", wording.Count(int(now.Sub(next.ModifiedAt).Minutes()), "minute"))
 				report(id, 0, "has"+waited, "have"+waited, "pending: "+formatNodeIDs(next.ReplicaSet),
-					"They do not get ready. They may have no snapshot to start from, or not run.", next.Pos)
+					"The new replicas are not becoming ready. They may have no snapshot to start from, or may not be running.", next.Pos)
 			}
 			for _, configuration := range partitionConfigurations(epoch) {
 				for _, member := range configuration.ReplicaSet {
 					if node := s.Nodes.Get(member); node != nil && !node.Removed && !node.Unreadable && !isWorker(node) {
-						report(id, member, fmt.Sprintf("has no copy on %v: it is no worker", node),
-							fmt.Sprintf("have no copy on %v: it is no worker", node), fmt.Sprintf("roles %v", node.Roles),
-							"The partition has one copy fewer than it seems.", configuration.Pos)
+						report(id, member, fmt.Sprintf("is assigned to %v, which lacks the worker role", node),
+							fmt.Sprintf("are assigned to %v, which lacks the worker role", node), fmt.Sprintf("roles %v", node.Roles),
+							"The partition has one replica fewer than its replica set shows.", configuration.Pos)
 					}
 				}
 			}
@@ -74,9 +74,9 @@ var _ = register(lint.Rule{
 				} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !isStarting(p) || known && !late {
 					continue
 				}
-				report(id, p.Node.ID, fmt.Sprintf("has a copy on %v that does not get ready", p.Node.ID),
-					fmt.Sprintf("have copies on %v that do not get ready", p.Node.ID), state,
-					"The partition works with one copy fewer.", p.Pos())
+				report(id, p.Node.ID, fmt.Sprintf("has a replica on %v that is not ready", p.Node.ID),
+					fmt.Sprintf("have replicas on %v that are not ready", p.Node.ID), state,
+					"The partition is available, but has one replica fewer.", p.Pos())
 			}
 		}
 	},

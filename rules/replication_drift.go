@@ -44,12 +44,13 @@ func checkDeclaredReplication(pass *lint.Pass) {
 		argument := replicationArgument(declared)
 		pass.Report(lint.Finding{
 			Subject:  lint.SettingSubject("default-replication"),
-			Title:    fmt.Sprintf("The settings ask for replication %v, and the cluster has %v", declared, configured),
+			Title:    fmt.Sprintf("default-replication is set to %v, but the cluster uses %v", declared, configured),
 			Observed: "default-replication = " + declared.String(),
 			Expected: "the same replication in the settings and in the cluster",
-			Why:      "Restate reads this setting only when it creates a cluster. New records have fewer copies than somebody relies on.",
-			Pos:      at,
-			Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
+			Why: "Restate reads this setting only when it provisions a cluster. " +
+				"New records have fewer copies than the setting suggests.",
+			Pos:     at,
+			Related: lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
 			Steps: []lint.Step{
 				{Command: message.New("restatectl config set --log-replication {} --partition-replication {}", argument, argument)},
 			},
@@ -92,10 +93,10 @@ func checkLogDrift(pass *lint.Pass) {
 	}
 	pass.Report(lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
-		Title:    wording.CountWithVerb(len(observed), "log", "is", "are") + " replicated less than configured",
+		Title:    wording.CountWithVerb(len(observed), "log", "is", "are") + " below the configured replication",
 		Observed: wording.JoinAnd(observed),
 		Expected: "the default replication " + configured.String(),
-		Why:      "New records have fewer copies, or copies in fewer zones, than somebody relies on.",
+		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
 		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
 		Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
 		Steps:    []lint.Step{{Command: reconfigureLogsCommand(logIDs(behind)...)}},
@@ -116,22 +117,22 @@ func checkPartitionDrift(pass *lint.Pass) {
 		first, ids := epochs[0], mapSlice(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := lint.Finding{
 			Subject: lint.DocumentSubject(documents.PartitionTable, ""),
-			Title:   wording.CountWithVerb(len(ids), "partition", "is", "are") + " replicated less than configured",
+			Title:   wording.CountWithVerb(len(ids), "partition", "is", "are") + " below the configured replication",
 			Observed: wording.JoinAnd(mapSlice(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
 			})),
 			Expected: "the partition replication " + table.Replication.String(),
-			Why:      "They have fewer copies, or copies in fewer zones, than somebody relies on.",
+			Why:      "These partitions have fewer replicas, or replicas in fewer zones, than configured.",
 			Pos:      first.Current.ReplicationPos,
 			Related:  lint.RelatedAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
 			Steps: []lint.Step{{
-				Do:      message.New("Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves."),
+				Do:      message.New("On Restate 1.4 to 1.7.2, reconfigure each affected partition. Later releases do this automatically."),
 				Command: message.New("restatectl partitions reconfigure --id {}", first.Partition),
 			}},
 		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
-			f.Why = "Nothing changes that until somebody unfreezes the placement."
+			f.Why = "The replication does not change until the placement is unfrozen."
 			for _, epoch := range truncateList(epochs) {
 				f.AddRelated(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}

@@ -52,8 +52,8 @@ func checkLogReplication(pass *lint.Pass) {
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
 		Title:    "No log can get a new segment: ",
 		Observed: "log servers in state read-write: " + wording.JoinAnd(candidates),
-		Expected: "log servers that can hold the default replication " + replication.String(),
-		Why:      "Restate accepted this setting. It closes every log sooner or later, and cannot open it again.",
+		Expected: "log servers that can satisfy the default replication " + replication.String(),
+		Why:      "Restate accepted this replication, but will eventually seal every log and be unable to open a new segment.",
 		Pos:      logs.DefaultProvider.Pos,
 		Steps:    eitherOrSteps(replicationRemedies(pass, cluster.RoleLogServer, replication, candidates)...),
 	}
@@ -62,46 +62,47 @@ func checkLogReplication(pass *lint.Pass) {
 	})
 	if cluster.SelectNodeset(withProvisioning, replication, 0).Possible() {
 		f.Severity = lint.Warning
-		f.Observed += "; others are still provisioning and would make up for it"
+		f.Observed += "; enough once the provisioning nodes are ready"
 	}
 	// Use the effective metadata, because the stored logs may not show the seals yet.
 	closed := filterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
 		return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
 	})
 	if n := len(closed); n > 0 {
-		f.Title = "No log can be written: "
+		f.Title = "No log is writable: "
 		if n < logs.Len() || !pass.IsComplete(documents.BifrostConfig) {
-			f.Title = fmt.Sprintf("%d of %s cannot be written: ", n, wording.Count(logs.Len(), "log"))
+			f.Title = fmt.Sprintf("%d of %s %s not writable: ", n, wording.Count(logs.Len(), "log"), wording.Plural(n, "is", "are"))
 		}
-		f.Why = "Restate accepted this setting, then closed the logs."
-		f.AddRelated(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is closed", closed[0].ID)
+		f.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
+		f.AddRelated(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
 		f.Steps = append(f.Steps, lint.Step{
-			Do:      message.New("Open logs that are still closed then."),
+			Do:      message.New("Reconfigure any log that is still sealed afterwards."),
 			Command: reconfigureLogsCommand(logIDs(closed)...),
 		})
 	}
 	if len(selection.Shortfalls) > 0 {
 		f.Title += formatShortage(selection.Shortfalls)
 	} else {
-		f.Title += formatNodeIDs(selection.Unlocated) + " has no zone, and the default replication needs one"
+		f.Title += "the default replication needs zones, but there is no zone for " + formatNodeIDs(selection.Unlocated)
 		f.Steps = eitherOrSteps(
 			alternative{"give each node a zone",
-				manualStep("Set the option `location` of {} and restart.", formatNodeIDs(selection.Unlocated))},
-			alternative{"go on without these nodes",
+				manualStep("Set `location` in the configuration of {}, and restart each changed node.",
+					formatNodeIDs(selection.Unlocated))},
+			alternative{"drain the nodes that have no zone",
 				[]lint.Step{{Command: remediation.DrainLogServer.Command(message.Nodes(selection.Unlocated...))}}},
 		)
 	}
 	pass.Report(f)
 }
 
-// formatShortage returns a clause such as "each needs 5 nodes, and there are 3". missing must not
+// formatShortage returns a clause such as "the replication needs 5 nodes, but there are 3". missing must not
 // be empty.
 func formatShortage(missing []cluster.Shortfall) string {
 	have, want := formatShortfalls(missing)
 	if len(missing) == 1 {
 		have = strconv.Itoa(missing[0].Have)
 	}
-	return "each needs " + want + ", and there " + wording.Plural(missing[0].Have, "is ", "are ") + have
+	return "the replication needs " + want + ", but there " + wording.Plural(missing[0].Have, "is ", "are ") + have
 }
 
 func checkPartitionReplication(pass *lint.Pass) {
@@ -118,22 +119,22 @@ func checkPartitionReplication(pass *lint.Pass) {
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
-		Title:    "No partition can get new copies: " + formatShortage(selection.Shortfalls),
+		Title:    "No partition can get new replicas: " + formatShortage(selection.Shortfalls),
 		Observed: "workers in state active: " + wording.JoinAnd(candidates),
-		Expected: "workers that can hold the partition replication " + table.Replication.String(),
-		Why:      "Partitions stay on their nodes, even if those are lost or being drained.",
+		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
+		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",
 		Pos:      table.ReplicationPos,
 	}
 	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
 	alternatives := replicationRemedies(pass, cluster.RoleWorker, table.Replication, candidates)
 	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(nodeIDs(slices.Concat(candidates, left))), table.Replication).Possible() {
-		alternatives = append([]alternative{{"take the workers back",
+		alternatives = append([]alternative{{"reactivate the workers",
 			[]lint.Step{{Command: remediation.ReactivateWorker.Command(message.Nodes(nodeIDs(left)...))}}}}, alternatives...)
 	}
 	f.Steps = eitherOrSteps(alternatives...)
 	if cluster.SelectReplicas(withProvisioning, table.Replication).Possible() {
 		f.Severity = lint.Warning
-		f.Observed += "; others are still provisioning and would make up for it"
+		f.Observed += "; enough once the provisioning nodes are ready"
 	}
 	pass.Report(f)
 }
@@ -158,9 +159,9 @@ func replicationRemedies(
 		lowered = cluster.LowerForPartitions
 	}
 	if lower, ok := lowered(replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
-		when := "ask for less"
+		when := "lower the replication"
 		if max(replication.Zone, replication.Region) > 1 && max(lower.Zone, lower.Region) <= 1 {
-			when += ", and let copies lie together"
+			when += ", which allows all copies to be in one zone"
 		}
 		command := message.New("restatectl config set --{}-replication {}", what, replicationArgument(lower))
 		// the same command as in the remediation plan
@@ -171,12 +172,12 @@ func replicationRemedies(
 	}
 	if replication.Zone == 0 && replication.Region == 0 {
 		if len(alternatives) == 0 {
-			alternatives = append(alternatives, alternative{"have more " + server, manualStep("Add {}.", server)})
+			alternatives = append(alternatives, alternative{"increase the number of " + server, manualStep("Add {}.", server)})
 		}
 		return alternatives
 	}
-	return append(alternatives, alternative{"have more " + server, []lint.Step{
-		{Do: message.New("Add {} where there are none yet: there {} in {} and {}.", server,
+	return append(alternatives, alternative{"increase the number of " + server, []lint.Step{
+		{Do: message.New("Add {} in new zones or regions. Currently there {} in {} and {}.", server,
 			wording.Plural(len(candidates), "is ", "are ")+wording.Count(len(candidates), "node"),
 			formatDomains(candidates, cluster.ZoneScope), formatDomains(candidates, cluster.RegionScope))},
 	}})

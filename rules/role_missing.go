@@ -26,12 +26,12 @@ var _ = register(lint.Rule{
 			pass.Report(lint.Finding{
 				Severity: lint.Warning,
 				Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),
-				Title:    "The metadata store is being migrated: no request is processed",
+				Title:    "The metadata store is being migrated: no requests are processed",
 				Observed: "only the roles admin and metadata-server on " + wording.JoinAnd(nodes),
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
 				Pos:      nodes[0].RolesPos,
-				Steps:    manualStep("Start the nodes without --metadata-migration-mode once the migration is done."),
+				Steps:    manualStep("When the migration is complete, restart the nodes without --metadata-migration-mode."),
 			})
 			return
 		}
@@ -42,9 +42,9 @@ var _ = register(lint.Rule{
 			needed bool
 			why    string
 		}{
-			{cluster.RoleAdmin, true, "Nobody replaces what fails."},
-			{cluster.RoleHTTPIngress, newest.AtLeast(1, 5, 0), "No request can come in."},
-			{cluster.RoleWorker, true, "No request is processed."},
+			{cluster.RoleAdmin, true, "No cluster controller runs, so failed leaders and replicas are not replaced."},
+			{cluster.RoleHTTPIngress, newest.AtLeast(1, 5, 0), "The cluster cannot accept requests."},
+			{cluster.RoleWorker, true, "No requests are processed."},
 			{cluster.RoleLogServer, defaultReplication(pass).Copies() > 0, "No log can get a new segment."},
 		} {
 			if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(duty.role) }) {
@@ -52,9 +52,9 @@ var _ = register(lint.Rule{
 			}
 			pass.Report(lint.Finding{
 				Subject:  lint.DocumentSubject(documents.NodesConfig, string(duty.role)),
-				Title:    fmt.Sprintf("No node has the role %s", duty.role),
-				Observed: wording.Count(len(nodes), "node") + " without it",
-				Expected: fmt.Sprintf("nodes with the role %s", duty.role),
+				Title:    fmt.Sprintf("No node has the %s role", duty.role),
+				Observed: wording.Count(len(nodes), "node") + " without the role",
+				Expected: fmt.Sprintf("nodes with the %s role", duty.role),
 				Why:      duty.why,
 				Pos:      nodes[0].RolesPos,
 				Steps:    manualStep("Add {} to the roles of some nodes and restart them.", duty.role),

@@ -25,31 +25,32 @@ var _ = register(lint.Rule{
 					Subject:  nodeSubject(node),
 					Phrase:   phrase,
 					Observed: observed,
-					Expected: "roles and states that fit together",
+					Expected: "states that match the node's roles",
 					Why:      why,
 					Pos:      at,
 					Related:  lint.RelatedAt(node.RolesPos, "the roles of %v", node.ID),
 					Steps:    manualStep(remedy, node),
 				})
 			}
-			logServer, read := node.HasRole(cluster.RoleLogServer), message.Template("Read the log of {}. It says why the role does not start.")
+			logServer, read := node.HasRole(cluster.RoleLogServer), message.Template("Look in the server log of {} for the reason why "+
+				"the role does not start.")
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning",
-					"It has the role, but no log writes to it.", node.StorageStatePos, read)
+					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
 			case logServer && node.StorageState == cluster.StorageDisabled &&
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
-				report("cannot start again: its log server is disabled", "storage state disabled",
-					"The log server refuses to start, and the whole process with it.",
-					node.StorageStatePos, "Take log-server from the roles of {} before its next restart.")
+				report("cannot restart: its log server is disabled", "storage state disabled",
+					"A disabled log server refuses to start, and the whole process exits.",
+					node.StorageStatePos, "Remove log-server from the roles of {} before its next restart.")
 			case !logServer && node.StorageState == cluster.StorageReadWrite:
-				report("is picked for new log segments, but is no log server", "storage state read-write",
-					"It never answers as a log server.",
+				report("can be selected for new nodesets, but lacks the log-server role", "storage state read-write",
+					"The node never responds to log server requests.",
 					node.StorageStatePos, "Add log-server to the roles of {} and restart it.")
 			}
 			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
 				report("never started as a worker", "worker state provisioning",
-					"It has the role, but takes no partitions.", node.WorkerStatePos, read)
+					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 			}
 		}
 	},

@@ -26,21 +26,21 @@ var _ = register(lint.Rule{
 		incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.CanReadSchema(node.Release) })
 		switch {
 		case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target.IsZero() || len(incompatible) > 0):
-			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the service registry", release)
-			f.Steps = manualStep("Start all nodes with Restate 1.8.1 or newer again.")
+			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the schema registry", release)
+			f.Steps = manualStep("Restart all nodes with Restate 1.8.1 or newer.")
 			if pass.Target.IsZero() && len(incompatible) < len(registeredNodes(pass)) {
 				f.Severity = lint.Warning
-				f.Steps = manualStep("Start {} with Restate 1.8.1 or newer again.", wording.JoinAnd(incompatible))
-				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry",
+				f.Steps = manualStep("Restart {} with Restate 1.8.1 or newer.", wording.JoinAnd(incompatible))
+				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the schema registry",
 					wording.JoinAnd(incompatible), release)
 			}
-			f.Observed, f.Expected = "the compact form of Restate 1.8", "a form that all nodes can read"
-			f.Why = "Restate 1.8 wrote it in a new form."
+			f.Observed, f.Expected = "the compact encoding of Restate 1.8", "an encoding that all nodes can read"
+			f.Why = "Restate 1.8 wrote the schema registry in a new encoding."
 		case s.Registry != nil && s.Registry.Legacy && release.AtLeast(1, 7, 0):
-			f.Title = "Restate 1.8 cannot read the service registry: it has the form of Restate 1.4"
+			f.Title = "Restate 1.8 cannot read the schema registry, which is in the format of Restate 1.4"
 			f.Observed, f.Expected = "services and deployments", "deployments_v2"
-			f.Why = "It has not changed since."
-			f.Steps = manualStep("Start a node with Restate 1.7 once. It converts the registry.")
+			f.Why = "The schema registry has not been rewritten since Restate 1.4."
+			f.Steps = manualStep("Start a node with Restate 1.7 once, which converts the schema registry.")
 			if !release.AtLeast(1, 8, 0) {
 				f.Severity = lint.Warning
 			}

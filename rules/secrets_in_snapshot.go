@@ -21,12 +21,13 @@ var _ = register(lint.Rule{
 			fields := slices.Compact(mapSlice(secrets, func(secret schema.Secret) string { return secret.Description }))
 			pass.Report(lint.Finding{
 				Subject:  subject,
-				Title:    fmt.Sprintf("The capture seems to contain a secret of %s: %s", owner, wording.JoinAnd(fields)),
+				Title:    fmt.Sprintf("The capture appears to contain a secret of %s: %s", owner, wording.JoinAnd(fields)),
 				Observed: wording.JoinAnd(fields) + " (the value is not shown)",
 				Expected: "a capture without secrets",
-				Why:      "Whoever gets the capture gets it, too.",
+				Why:      "Anyone who receives the capture can read the secret.",
 				Pos:      secrets[0].Pos,
-				Steps:    manualStep("Remove the value before you share the capture; if you have shared it, renew it."),
+				Steps: manualStep("Remove the secret before you share the capture. " +
+					"If you have already shared the capture, rotate the secret."),
 			})
 		}
 		for i := range registry.Deployments {

@@ -34,11 +34,11 @@ var _ = register(lint.Rule{
 			have, want := formatShortfalls(missing)
 			f := lint.Finding{
 				Subject:  segmentSubject(log, i),
-				Phrase:   "has too few copies left",
+				Phrase:   "is under-replicated",
 				Nodeset:  cluster.FormatMembers(members),
-				Observed: have + " with its records",
+				Observed: have + " with the segment's records",
 				Expected: "at least " + want,
-				Why: fmt.Sprintf("The segment needs replication %v. The next lost disk may take the last copy of a record.",
+				Why: fmt.Sprintf("The segment needs replication %v. Losing another disk may destroy the last copy of a record.",
 					placement.Replication),
 				Pos:     log.ReplicationPos(i),
 				Related: relatedMembers(pass, members, cluster.Member.IsLost),
@@ -47,7 +47,7 @@ var _ = register(lint.Rule{
 			if len(left) == 0 {
 				f.Severity = lint.Error
 				f.Phrase = "has no usable copy left"
-				f.Why = "Its records are lost, unless its partition has processed all of them."
+				f.Why = "The segment's records are lost, unless its partition has already applied all of them."
 			}
 			reportSegment(pass, log, i, f)
 		}

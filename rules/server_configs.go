@@ -64,7 +64,7 @@ func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string,
 	written := config.Spelling(setting)
 	f.Subject = lint.SettingSubject(subjectPart(setting))
 	f.Title = cmp.Or(f.Title, written+" "+f.Phrase)
-	f.Why = cmp.Or(f.Why, "The server does not start with it.")
+	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
 	if f.Steps == nil {
 		f.Steps = manualStep("Set {} to {}.", written, f.Expected)
 	}

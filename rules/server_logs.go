@@ -16,14 +16,14 @@ import (
 
 // stepsByLoggedReason maps the failure reasons that servers log to their remediation.
 var stepsByLoggedReason = map[serverlog.Reason]lint.Step{
-	serverlog.ReasonDiskFull:      {Do: message.New("Free space on its disk, then restart the server.")},
-	serverlog.ReasonNewerMetadata: {Do: message.New("Start the newer release on all nodes again.")},
+	serverlog.ReasonDiskFull:      {Do: message.New("Free space on the node's disk, then restart the node.")},
+	serverlog.ReasonNewerMetadata: {Do: message.New("Restart all nodes with the newer release.")},
 }
 
 // readLogStep returns the step to read a node's server log. hint, which may be nil, is appended as
 // a second sentence.
 func readLogStep(node fmt.Stringer, hint message.Message) lint.Step {
-	return lint.Step{Action: remediation.DiagnoseCrashLoop, Do: slices.Concat(message.New("Read the log of {}.", node), hint)}
+	return lint.Step{Action: remediation.DiagnoseCrashLoop, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
 }
 
 // addLogEvidence extends f with the cause and the start time of a failure, if a captured server log
@@ -41,9 +41,9 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 		return
 	}
 	t := &p.Snapshot.UnresolvedErrors[i]
-	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.Process.Node.ID,
+	f.Why = strings.TrimSpace(fmt.Sprintf("The server log of %v shows the cause, since %s UTC: %v. %s", t.Process.Node.ID,
 		t.Time.UTC().Format(time.DateTime), t.Reason, f.Why))
-	f.AddRelated(t.Source.Pos(t.Offset, ""), "the log says why")
+	f.AddRelated(t.Source.Pos(t.Offset, ""), "the error in the server log")
 	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s lint.Step) bool { return s.Action == remediation.DiagnoseCrashLoop })
 	if t.Reason == serverlog.ReasonForeignSnapshots {
 		f.Steps = append(stepsFor(p, remediation.ChangeSnapshotDestination, message.Args{}), f.Steps...)

@@ -53,21 +53,25 @@ var _ = register(lint.Rule{
 				if len(settings) == 0 {
 					continue
 				}
-				sentence := message.New("Restart {} to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value.",
+				sentence := message.New("Restart {} to apply the file. "+
+					"If the value does not change, the node reads another file (see --config-file and RESTATE_CONFIG), "+
+					"or an environment variable or flag overrides the value.",
 					id)
 				if file := loggedConfigFile(pass.Snapshot, id); file != "" {
-					sentence = message.New("{} reads {}. If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value.",
+					sentence = message.New("{} reads {}. If that is the checked file, restart the node. "+
+						"Otherwise, make the change in the file that the node reads. "+
+						"If the value still does not change, an environment variable or flag overrides it.",
 						id, file)
 				}
 				pass.Report(lint.Finding{
 					Subject:      lint.Subject{Node: &id, NodeName: config.NodeName},
-					Phrase:       "runs without the new " + wording.JoinAnd(settings) + " of restate.toml",
-					PluralPhrase: "run without the new " + wording.JoinAnd(settings) + " of restate.toml",
-					Observed:     id.String() + " has another value of " + wording.JoinAnd(settings),
-					Expected:     "the values of " + config.Source.Name.String(),
-					Why:          "The server did not take over the file, or reads another one.",
+					Phrase:       "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
+					PluralPhrase: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
+					Observed:     id.String() + " runs with a different value of " + wording.JoinAnd(settings),
+					Expected:     "the values in " + config.Source.Name.String(),
+					Why:          "The server has not reloaded the file, or reads a different file.",
 					Pos:          config.Pos(settings[0]),
-					Related:      lint.RelatedAt(liveSetting(pass, id, settings[0]).Pos(), "what %v runs with", id),
+					Related:      lint.RelatedAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
 					Steps:        []lint.Step{restartStep(pass, sentence, pass.Snapshot.Nodes.Get(id))},
 				})
 			}

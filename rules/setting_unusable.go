@@ -33,7 +33,7 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 			Title:    "The configuration is not valid TOML",
 			Expected: "TOML",
 			Pos:      config.SyntaxErrorPos,
-			Steps:    manualStep("Correct this line. Texts need quotes, and a name may stand only once."),
+			Steps:    manualStep("Correct this line. Strings need quotes, and each key may appear only once."),
 		})
 	}
 	for setting, value := range config.All() {
@@ -69,13 +69,13 @@ var externalStoreSettingPattern = regexp.MustCompile(`^metadata-client\.(?:type|
 func addStoreFallbackWarning(config *serverconfig.Server, setting string, f lint.Finding) lint.Finding {
 	if externalStoreSettingPattern.MatchString(setting) && usesExternalMetadataStore(config) &&
 		config.Get(snapshots.SettingMetadataClientType) != "etcd" {
-		f.Phrase += ", or the server keeps its metadata on its own disk"
-		f.Why = "It ignores " + snapshots.SettingMetadataClientType + " after any mistake beside it, without a word."
+		f.Phrase += ", or the server stores metadata on its own disk"
+		f.Why = "The server silently ignores " + snapshots.SettingMetadataClientType + " if a related setting is invalid."
 	}
 	return f
 }
 
-const placeholderImpact = "The server does not start with it, or nobody reaches it."
+const placeholderImpact = "The server does not start with this value, or is unreachable."
 
 // reportPlaceholder reports an unexpanded placeholder or an example domain in a setting, and
 // returns whether it found one.
@@ -83,13 +83,13 @@ func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting str
 	for _, text := range config.Strings(setting) {
 		if found := serverconfig.PlaceholderPattern.FindString(text); found != "" {
 			f := lint.Finding{
-				Phrase:   "has a placeholder that nobody filled in: " + serverconfig.FormatPlaceholder(found),
+				Phrase:   "contains an unexpanded placeholder: " + serverconfig.FormatPlaceholder(found),
 				Expected: "the real value",
 				Why:      placeholderImpact,
 			}
 			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.IsSetInFile(setting) &&
 				serverconfig.ShellSafePlaceholderPattern.MatchString(found) {
-				f.Steps = manualStep("Declare {} in env, and {} below it. Kubernetes fills in variables only there.",
+				f.Steps = manualStep("In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
 					strings.TrimSuffix(variable, ")"), config.Spelling(setting))
 			}
 			reportSetting(pass, config, setting, f)
@@ -100,7 +100,7 @@ func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting str
 			found := exampleDomainPattern.FindString(text)
 			reportSetting(pass, config, setting, lint.Finding{
 				Severity: lint.Warning,
-				Phrase:   "leads to " + found + ", which stands for nobody",
+				Phrase:   "uses " + found + ", a domain that is reserved for examples",
 				Expected: "the real value",
 				Why:      placeholderImpact,
 			})

@@ -37,12 +37,12 @@ var _ = register(lint.Rule{
 
 func checkContradictions(pass *lint.Pass, config *serverconfig.Server) {
 	special := []contradiction{{
-		setting: findPortConflict(config), phrase: "has a port that the server uses already", expected: "three different ports",
-		fix: message.New("Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests."),
+		setting: findPortConflict(config), phrase: "uses a port that the server already listens on", expected: "three different ports",
+		fix: message.New("Choose a different port. By default, 5122 is for nodes, 9070 for the admin API, and 8080 for the ingress."),
 	}, {
 		setting:  findRaftTickConflict(config),
-		phrase:   "is wrong: raft-heartbeat-tick must be below raft-election-tick",
-		expected: "fewer ticks for a heartbeat, such as 2 and 10",
+		phrase:   "is invalid: raft-heartbeat-tick must be less than raft-election-tick",
+		expected: "fewer heartbeat ticks than election ticks, such as 2 and 10",
 		fix:      message.New("Raise raft-election-tick, or lower raft-heartbeat-tick."),
 	}}
 	for _, c := range slices.Concat(special, contradictions) {
@@ -112,7 +112,7 @@ const (
 	azureAccountVariable = "AZURE_STORAGE_ACCOUNT_NAME"
 	unsetPattern         = "^none$"
 	s3URLPattern         = "^(?i:s3a?)://"
-	exitsOnStartup       = "The server ends at the start."
+	exitsOnStartup       = "The server exits on startup."
 	bucketURLPattern     = `^(?i:s3a?|gs|adl|az|azure|abfss?)://.|^https://[^/]*(?:amazonaws|windows|cloudflarestorage|microsoft)\.(?:com|net)(?:/|$)`
 	logFilterPattern     = `\[|^(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*)(?:,(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*))*$`
 )
@@ -127,11 +127,11 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 	return []contradiction{{
 		setting: table + "aws-endpoint-url", valuePattern: "^(?i:http):", conditions: withS3(settingPatterns{table +
 			"aws-allow-http": "^(none|false)$"}),
-		phrase: "begins with http://, which aws-allow-http must allow", expected: table + "aws-allow-http = true",
+		phrase: "begins with http://, which requires aws-allow-http", expected: table + "aws-allow-http = true",
 		fix: message.New("Set {}aws-allow-http to true.", table),
 	}, {
 		setting: table + "aws-access-key-id", conditions: withS3(settingPatterns{table + "aws-secret-access-key": unsetPattern}),
-		phrase: "has no aws-secret-access-key beside it", expected: "both, or none of them",
+		phrase: "is set without aws-secret-access-key", expected: "both settings, or neither",
 		fix: message.New("Set {}aws-secret-access-key as well.", table),
 	}, {
 		setting: table + "aws-endpoint-url", severity: lint.Warning,
@@ -142,8 +142,8 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 			"AWS_DEFAULT_REGION":  unsetPattern,
 			"AWS_PROFILE":         unsetPattern,
 		}),
-		phrase: "has no aws-region beside it", expected: "a region",
-		why: "The server ends at the start, unless it runs in AWS.", fix: message.New("Set {}aws-region as well.", table),
+		phrase: "is set without aws-region", expected: "a region",
+		why: "The server exits on startup, unless it runs in AWS.", fix: message.New("Set {}aws-region as well.", table),
 	}}
 }
 
@@ -152,8 +152,8 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 func needsDestination(interval string) contradiction {
 	return contradiction{
 		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{snapshots.SettingSnapshotDestination: unsetPattern},
-		phrase: "needs a destination", expected: "worker.snapshots.destination as well",
-		fix: message.New("Set worker.snapshots.destination, or take the interval out."),
+		phrase: "is set without a snapshot destination", expected: "worker.snapshots.destination as well",
+		fix: message.New("Set worker.snapshots.destination, or remove the snapshot interval."),
 	}
 }
 
@@ -165,8 +165,8 @@ var contradictions = slices.Concat(
 	}),
 	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
 		setting: snapshots.SettingSnapshotDestination, valuePattern: "!" + bucketURLPattern,
-		phrase: "leads to no bucket", expected: "an address that begins with s3://, gs:// or az://",
-		fix: message.New("Write the address of a bucket, such as s3://bucket/path."),
+		phrase: "is not a bucket URL", expected: "a URL that begins with s3://, gs:// or az://",
+		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
 	}, {
 		setting: snapshots.SettingSnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
 		conditions: settingPatterns{azureAccountVariable: unsetPattern},
@@ -176,58 +176,62 @@ var contradictions = slices.Concat(
 	}, {
 		setting: metadataClientPrefix + "path", valuePattern: "!^(s3|gs)://.",
 		conditions: settingPatterns{snapshots.SettingMetadataClientType: "^object-store$"},
-		phrase:     "leads to no bucket", expected: "an address that begins with s3:// or gs://",
-		fix: message.New("Write the address of a bucket, such as s3://bucket/path."),
+		phrase:     "is not a bucket URL", expected: "a URL that begins with s3:// or gs://",
+		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
 	}, {
 		setting: metadataClientPrefix + "path", conditions: settingPatterns{snapshots.SettingMetadataClientType: unsetPattern},
-		phrase:   "is ignored without metadata-client.type: the server keeps its metadata on its own disk",
+		phrase:   "is ignored without metadata-client.type: the server stores metadata on its own disk",
 		expected: `metadata-client.type = "object-store"`,
-		why:      "Without a type, the server takes its own store, and says nothing.",
-		fix:      message.New(`Set metadata-client.type to "object-store", or take the path out.`),
+		why:      "Without a type, the server silently uses its built-in metadata store.",
+		fix:      message.New(`Set metadata-client.type to "object-store", or remove metadata-client.path.`),
 	}, {
 		setting: snapshots.SettingMetadataClientType, valuePattern: "^(object-store|etcd|dynamo-db)$",
 		conditions: settingPatterns{"roles": "none|metadata-server"},
-		phrase:     "does not go with the role metadata-server, which nodes have by default", expected: "roles without metadata-server",
+		phrase:     "conflicts with the metadata-server role, which nodes have by default", expected: "roles without metadata-server",
 		fix: message.New(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
 	}, {
 		setting: metadataClientPrefix + "address", conditions: settingPatterns{snapshots.SettingMetadataAddresses: "!" + unsetPattern},
-		phrase: "stands beside metadata-client.addresses", expected: "one of them", fix: message.New("Take metadata-client.address out."),
+		phrase: "conflicts with metadata-client.addresses", expected: "only one of the two settings",
+		fix: message.New("Remove metadata-client.address."),
 	}, {
 		setting: "tls.require-client-auth", valuePattern: "true", conditions: settingPatterns{"tls.allowed-subject-names": unsetPattern},
 		phrase: "needs tls.allowed-subject-names", expected: "the names of the clients", fix: message.New("Set tls.allowed-subject-names."),
 	}, {
 		setting: "advertised-address", valuePattern: `^:?\d+$`,
-		phrase: "has a port, and no host", expected: "an address such as http://host:5122",
-		why: "Nobody reaches the node there.", fix: message.New("Write the whole address, such as http://host:5122."),
+		phrase: "has a port but no host", expected: "an address such as http://host:5122",
+		why: "No peer can reach the node at this address.",
+		fix: message.New("Set advertised-address to a full address, such as http://host:5122."),
 	}, {
 		setting: "advertised-address", valuePattern: "^(?i:http):", conditions: settingPatterns{"tls.mode": "^require$"},
-		phrase: "begins with http://, and tls.mode is require", expected: "an address that begins with https://",
-		fix: message.New("Write https:// in advertised-address."),
+		phrase: "begins with http://, but tls.mode is require", expected: "an address that begins with https://",
+		fix: message.New("Use https:// in advertised-address."),
 	}, {
 		setting: "advertised-address", valuePattern: "^(?i:https):", conditions: settingPatterns{"tls.mode": "^(off|none)$"},
-		phrase:   "begins with https://, and TLS is off",
-		expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files", why: "The server runs, and answers on no port.",
-		fix: message.New("Write http:// in advertised-address, or set tls.mode to require and the files of the certificate in [tls]."),
+		phrase:   "begins with https://, but TLS is off",
+		expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files",
+		why:      "The server runs, but does not respond on any port.",
+		fix: message.New("Use http:// in advertised-address, " +
+			"or set tls.mode to require and configure the certificate files in [tls]."),
 	}, {
 		setting: "tls.ca-files", valuePattern: `^\[\]$`, conditions: settingPatterns{"tls.mode": "!^(off|none)$"},
-		phrase: "is empty", expected: "the certificate of whoever signed those of the nodes",
-		fix: message.New("Write the file of that certificate in tls.ca-files."),
+		phrase: "is empty", expected: "the certificate of the CA that signed the node certificates",
+		fix: message.New("Add the file with the CA certificate to tls.ca-files."),
 	}, {
 		setting: "bifrost.default-provider", valuePattern: "in-memory",
-		phrase: "is in-memory, which keeps nothing", expected: "replicated", why: "The partitions do not start.",
+		phrase: "is in-memory, which does not persist records", expected: "replicated", why: "No partition can start.",
 		fix: message.New("Set bifrost.default-provider to replicated."),
 	}, {
 		setting: "log-filter", valuePattern: "!" + logFilterPattern,
-		phrase: "has a level that does not exist", expected: "error, warn, info, debug, trace or off",
-		fix: message.New("Write levels as in warn,restate=info."),
+		phrase: "contains an invalid log level", expected: "error, warn, info, debug, trace or off",
+		fix: message.New("Use valid levels in log-filter, as in warn,restate=info."),
 	}, {
 		setting: "tracing-endpoint", valuePattern: `!^[\w+.-]+://`,
-		phrase: "is no URL", expected: "an address such as http://host:4317",
-		fix: message.New("Write the address with http:// or https://."),
+		phrase: "is not a URL", expected: "an address such as http://host:4317",
+		fix: message.New("Begin tracing-endpoint with http:// or https://."),
 	}, {
 		setting: "default-thread-stack-size", valuePattern: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
-		phrase: "is too small", expected: "a stack such as 2MB", why: "The server crashes at the start.",
-		fix: message.New("Set it to 2MB, or take it out."),
+		phrase: "is too small", expected: "a stack size such as 2MB", why: "The server crashes on startup.",
+		fix: message.New("Set default-thread-stack-size to 2MB, or remove the setting."),
 	}},
 )
 
@@ -311,13 +315,14 @@ func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  serverSubject(config, "health"),
-				Title:    fmt.Sprintf("%s does not answer %s at port %s", serverName(config), text.Untrusted(probe.Path), probe.Port),
-				Observed: fmt.Sprintf("Restate %v does not know the path there", release),
-				Expected: l.healthPath + " at port " + probe.Port,
-				Why:      "The container never counts as healthy. It is restarted again and again, or gets no requests.",
+				Subject: serverSubject(config, "health"),
+				Title: fmt.Sprintf("%s does not serve the health probe path %s on port %s", serverName(config),
+					text.Untrusted(probe.Path), probe.Port),
+				Observed: fmt.Sprintf("Restate %v has no such path on this port", release),
+				Expected: l.healthPath + " on port " + probe.Port,
+				Why:      "The container never becomes healthy, so it is restarted repeatedly or receives no traffic.",
 				Pos:      config.Source.Pos(probe.Offset, ""),
-				Steps:    manualStep("Ask for {} at port {} instead.", l.healthPath, probe.Port),
+				Steps:    manualStep("Point the health probe at {} on port {}.", l.healthPath, probe.Port),
 			})
 		}
 	}

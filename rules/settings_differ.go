@@ -50,14 +50,14 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 		} else if len(groups) > 1 && len(minors) < 2 {
 			pass.Report(lint.Finding{
 				Subject:  lint.SettingSubject(key),
-				Title:    "The nodes have different values of " + key,
-				Observed: "one value on " + strings.Join(mapSlice(groups, nodeNames), ", another one on "),
-				Expected: "one value on all nodes",
-				Why:      "Nodes that must work in the same way do not.",
+				Title:    "The nodes have different values for " + key,
+				Observed: "one value on " + strings.Join(mapSlice(groups, nodeNames), ", another value on "),
+				Expected: "the same value on all nodes",
+				Why:      "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
 				Pos: groups[len(groups)-1][0].position(key),
 				Steps: []lint.Step{restartStep(pass,
-					message.New("Set {} to the same value on all nodes, and restart them one after the other.", key))},
+					message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
 			})
 		}
 	}
@@ -84,16 +84,16 @@ func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
 	written := cmp.Or(provisioners[0].autoProvisionName, autoProvisionSetting)
 	f := lint.Finding{
 		Subject:  lint.SettingSubject(autoProvisionSetting),
-		Title:    nodeNames(provisioners) + " may each start a cluster of their own",
-		Observed: "auto-provision = true on each",
-		Expected: "auto-provision on one node at most",
-		Why:      "A node that starts with an empty disk does not join the others then.",
+		Title:    nodeNames(provisioners) + " may each provision a separate cluster",
+		Observed: "auto-provision = true on each node",
+		Expected: "auto-provision on at most one node",
+		Why:      "A node that starts with an empty disk creates a new cluster instead of joining the other nodes.",
 		Pos:      provisioners[0].position(autoProvisionSetting),
 		Steps:    manualStep("Set {} = false on all nodes but one.", written),
 	}
 	if provisioners[0].shared {
 		f.Steps = []lint.Step{{Do: message.New("Set {} = false.", written)},
-			{Do: message.New("Once all nodes run, make the cluster."), Command: message.New("restatectl provision")}}
+			{Do: message.New("When all nodes are running, provision the cluster."), Command: message.New("restatectl provision")}}
 	}
 	if pass.Snapshot.HasOnlySettings() && len(pass.Snapshot.DeploymentFiles) > 0 {
 		f.Severity = lint.Error

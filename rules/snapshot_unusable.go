@@ -34,15 +34,15 @@ var _ = register(lint.Rule{
 					id = o.PathPartition
 				}
 				f.Subject = lint.Subject{Partition: &id}
-				f.Why = "No new copy can start from it, or it starts with wrong data."
+				f.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
 				f.Steps = []lint.Step{
-					{Do: message.New("Check worker.snapshots.destination: each cluster needs a prefix of its own.")},
+					{Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
 					{Command: createSnapshotCommand(id)},
 				}
 				if name, fingerprint := s.OriginMismatch(o); name || fingerprint {
 					f.Steps[0] = lint.Step{
-						Do:      message.New("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."),
-						Warning: message.New("Delete no snapshot: the other cluster needs them."),
+						Do:      message.New("Give this cluster its own worker.snapshots.destination, and restart its nodes."),
+						Warning: message.New("Do not delete any snapshot: the other cluster needs them."),
 					}
 				}
 				pass.Report(f)
@@ -90,11 +90,11 @@ func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (f lint.Findi
 		}
 	case partition != nil && o.HasLog && partition.Log != o.Log:
 		return lint.Finding{
-			Phrase:   fmt.Sprintf("has a snapshot that goes on with log %d, not %d", o.Log, partition.Log),
+			Phrase:   fmt.Sprintf("has a snapshot that belongs to log %d instead of log %d", o.Log, partition.Log),
 			Observed: fmt.Sprintf("log %d", o.Log),
 			Expected: fmt.Sprintf("log %d", partition.Log),
 			Pos:      o.LogPos,
-			Related:  lint.RelatedAt(partition.Pos, "the partition in the table"),
+			Related:  lint.RelatedAt(partition.Pos, "the entry in the partition table"),
 		}
 	}
 	return f
@@ -109,11 +109,11 @@ func keyRangeMismatchFinding(pass *lint.Pass, stored *repository.StoredSnapshot)
 		return f
 	}
 	return lint.Finding{
-		Phrase:   "has a snapshot with other keys",
+		Phrase:   "has a snapshot with a different key range",
 		Observed: fmt.Sprintf("keys %d to %d", stored.Start, stored.End),
 		Expected: fmt.Sprintf("keys %d to %d", partition.Start, partition.End),
 		Pos:      stored.RangePos,
-		Related:  lint.RelatedAt(partition.Pos, "the partition in the table"),
+		Related:  lint.RelatedAt(partition.Pos, "the entry in the partition table"),
 	}
 }
 
@@ -130,7 +130,7 @@ func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapsho
 	}
 	end := log.Tail().BaseLSN
 	return lint.Finding{
-		Phrase:   "has a snapshot with more records than its log",
+		Phrase:   "has a snapshot that is ahead of its log",
 		Observed: fmt.Sprintf("min_applied_lsn %d", latest.MinAppliedLSN),
 		Expected: fmt.Sprintf("an LSN below %d", end),
 		Pos:      latest.Pos,
@@ -153,21 +153,21 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 			Phrase:       phrase,
 			PluralPhrase: pluralPhrase,
 			Observed:     fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
-			Expected:     "the folder of the snapshot, with its metadata.json",
-			Why:          "No new copy of the partition can start from it.",
+			Expected:     "the snapshot's directory with its metadata.json",
+			Why:          "A new replica of the partition cannot start from this snapshot.",
 			Pos:          s.Pos,
 			Steps: []lint.Step{{
-				Do:      message.New("Create a snapshot while a node that holds the partition runs."),
+				Do:      message.New("Create a snapshot while a node with a replica of the partition is running."),
 				Command: createSnapshotCommand(latest.Partition),
 			}, listPartitionsStep},
 		}
 	}
 	if missing(&latest.PartitionSnapshot) {
-		pass.Report(finding("latest", "is without its newest snapshot", "are without their newest snapshots", &latest.PartitionSnapshot))
+		pass.Report(finding("latest", "is missing its latest snapshot", "are missing their latest snapshots", &latest.PartitionSnapshot))
 	} else if of, file, size := repo.FindDamagedFile(latest.Partition, latest.Path); of != nil {
-		f := finding("latest", "has a damaged newest snapshot", "have damaged newest snapshots", &latest.PartitionSnapshot)
+		f := finding("latest", "has a damaged latest snapshot", "have damaged latest snapshots", &latest.PartitionSnapshot)
 		f.Observed = fmt.Sprintf("%s has %d bytes", file.Name, size)
-		f.Expected = fmt.Sprintf("%d bytes, as its metadata.json says", file.Size)
+		f.Expected = fmt.Sprintf("%d bytes, according to metadata.json", file.Size)
 		if size == 0 {
 			f.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
 		}
@@ -176,9 +176,9 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 	}
 	for i := range latest.Retained {
 		if s := &latest.Retained[i]; s.Path != latest.Path && missing(s) {
-			f := finding("retained", "is without an older snapshot", "are without older snapshots", s)
+			f := finding("retained", "is missing an older snapshot", "are missing older snapshots", s)
 			f.Severity = lint.Warning
-			f.Why = "The log is not trimmed beyond it, and nobody can go back to it."
+			f.Why = "The log is not trimmed beyond this snapshot, although the snapshot cannot be restored."
 			pass.Report(f)
 			return
 		}
@@ -194,9 +194,9 @@ func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 			Severity: lint.Warning,
 			Subject:  lint.Subject{Partition: &latest.Partition, Part: "order"},
 			Phrase:   "has its snapshots listed in the wrong order",
-			Observed: fmt.Sprintf("snapshot %s, up to LSN %d, in place %d", s.ID, s.MinAppliedLSN, i+1),
-			Expected: "the latest snapshot first, and then older ones",
-			Why:      "Somebody edited latest.json, or two clusters write it.",
+			Observed: fmt.Sprintf("snapshot %s, up to LSN %d, at position %d", s.ID, s.MinAppliedLSN, i+1),
+			Expected: "snapshots in order from latest to oldest",
+			Why:      "latest.json was edited, or two clusters write to it.",
 			Pos:      s.Pos,
 			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
 		})

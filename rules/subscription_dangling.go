@@ -37,10 +37,10 @@ var _ = register(lint.Rule{
 			}
 			pass.Report(lint.Finding{
 				Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()),
-				Title:    fmt.Sprintf("Kafka subscription %s delivers to the %s, which does not exist", subscription.ID, missing),
+				Title:    fmt.Sprintf("Kafka subscription %s delivers to %s, which does not exist", subscription.ID, missing),
 				Observed: "no " + missing,
-				Expected: "a service and handler that are registered",
-				Why:      "The records of the topic are not delivered.",
+				Expected: "a registered service and handler",
+				Why:      "The topic's records are not delivered.",
 				Pos:      subscription.Pos,
 				Steps:    []lint.Step{{Command: message.New("restate subscriptions list")}},
 			})

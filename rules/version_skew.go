@@ -46,24 +46,25 @@ var _ = register(lint.Rule{
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
-			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.",
+			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
 				oldest, strings.Join(nodes.Features, ", "))
 			f.AddRelated(nodes.FeaturesPos, "the features of the cluster")
 			old := releases[0]
 			f.Steps = []lint.Step{restartStep(pass,
 				message.New("Restart {} with Restate 1.7 or later{}.", wording.JoinAnd(old), rollingRestartSuffix(old)), old...)}
 		case newest.Major != oldest.Major || apart > 1:
-			f.Why = "They may not understand each other. Older nodes can delete settings of the cluster."
+			f.Why = "These releases may be incompatible, and older nodes can delete cluster settings."
 		case apart == 1:
 			f.Severity = lint.Warning
-			f.Why = "That is fine during an upgrade, but not for long."
+			f.Why = "Mixed releases are expected during a rolling upgrade, but should not last."
 		case len(unversioned) > 0:
 			f.Severity = lint.Note
-			f.Title = fmt.Sprintf("%s no release; others run %v", wording.ListWithVerb(unversioned, "states", "state"), newest)
-			f.Why = "Such a node runs 1.5 or older, or a node of 1.5 wrote the nodes configuration last."
+			f.Title = fmt.Sprintf("%s no release; other nodes run %v", wording.ListWithVerb(unversioned, "reports", "report"), newest)
+			f.Why = "A node without a release runs Restate 1.5 or older, " +
+				"or a node with Restate 1.5 was the last to write the nodes configuration."
 			f.Pos = unversioned[0].ReleasePos
 			f.Steps = []lint.Step{{
-				Do:      message.New("On each of these nodes, see which release it runs."),
+				Do:      message.New("Check the release on each of these nodes."),
 				Command: message.New("restate-server --version"),
 			}}
 		default:

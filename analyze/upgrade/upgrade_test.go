@@ -160,7 +160,7 @@ func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, "sql-") })
 	report := mustEvaluate(t, files, "1.7", "")
 	if !slices.Equal(reasonIDs(report.Blockers), []string{"schema-unreadable"}) ||
-		stepsText(report) != "Start all nodes with Restate 1.8.1 or newer again.\n" {
+		stepsText(report) != "Restart all nodes with Restate 1.8.1 or newer.\n" {
 		t.Errorf("%s because of %q:\n%s", report.Verdict, reasonIDs(report.Blockers), stepsText(report))
 	}
 }
@@ -574,7 +574,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 // during each restart.
 func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 	for capture, want := range map[string]string{
-		"faults-1.8.1-3-n2-removed":      "While N1 or N3 restarts, a part of the cluster stops: without N1: the metadata store; without N3: the metadata store and partition 2",
+		"faults-1.8.1-3-n2-removed":      "Restarting N1 or N3 causes a partial outage: unavailable without N1: the metadata store; unavailable without N3: the metadata store and partition 2",
 		"single-node-default-1.5.3-idle": "N1 is the only node. The cluster is unavailable while it restarts.: ",
 		"healthy-3node-1.8.1-1-idle":     "",
 	} {
@@ -584,7 +584,7 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 		}
 		report, got := mustEvaluate(t, capturedFiles(t, capture), to, back), ""
 		for _, warning := range report.Warnings {
-			if strings.Contains(warning.Message, "restarts") {
+			if strings.Contains(strings.ToLower(warning.Message), "restart") {
 				got += warning.Message + ": " + warning.Observed
 			}
 		}

@@ -116,7 +116,7 @@ func drawConfiguration(t *rapid.T) any {
 
 // semanticProblemTexts identify the problems that a JSON Schema cannot detect: patterns that are
 // malformed or match no rule, unknown or duplicate profiles, and invalid dates.
-var semanticProblemTexts = []string{"is not a rule", "is not a pattern", "is not a valid pattern", "is not a date", "is not a profile", "already"}
+var semanticProblemTexts = []string{"is not a rule", "is not a valid pattern", "is not a date", "is not a profile", "already"}
 
 // The schema must accept every file that Parse accepts, and reject every file that Parse rejects,
 // except for semantic problems.

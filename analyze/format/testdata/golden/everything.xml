@@ -17,8 +17,8 @@ warning: Log 0, segment 0 still lists N4, which was removed
   nodeset    [N3, N4 (removed), N1]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:138:7: N4 is a tombstone
-  related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, says N1 (0_0)
+  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
+  related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 0 --trim-log
@@ -29,8 +29,8 @@ warning: Log 0, segment 8 still lists N4, which was removed
   nodeset    [N4 (removed), N3, N1]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:138:7: N4 is a tombstone
-  related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, says N1 (0_0)
+  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
+  related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 0 --trim-log
@@ -41,8 +41,8 @@ warning: Log 1, segment 0 still lists N4, which was removed
   nodeset    [N1, N2, N4 (removed)]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:138:7: N4 is a tombstone
-  related    restatectl/sql-loglet_workers.json: log 1 is trimmed up to LSN 0 only, says N1 (1_0)
+  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
+  related    restatectl/sql-loglet_workers.json: log 1 is trimmed up to LSN 0 only, according to N1 (1_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 1 --trim-log
@@ -53,8 +53,8 @@ warning: Log 2, segment 0 still lists N4, which was removed
   nodeset    [N3, N4 (removed), N2]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:138:7: N4 is a tombstone
-  related    restatectl/sql-loglet_workers.json: log 2 is trimmed up to LSN 0 only, says N2 (2_0)
+  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
+  related    restatectl/sql-loglet_workers.json: log 2 is trimmed up to LSN 0 only, according to N2 (2_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 2 --trim-log
@@ -66,8 +66,8 @@ warning: Log 3, segment 0 still lists N4, which was removed
   nodeset    [N1, N4 (removed), N2]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:138:7: N4 is a tombstone
-  related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, says N1 (3_0)
+  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
+  related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, according to N1 (3_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 3 --trim-log
@@ -79,8 +79,8 @@ warning: Log 3, segment 5 still lists N4, which was removed
   nodeset    [N4 (removed), N1, N2]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:138:7: N4 is a tombstone
-  related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, says N1 (3_0)
+  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
+  related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, according to N1 (3_0)
   why        The copies on N4 are gone.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 3 --trim-log
@@ -93,7 +93,7 @@ error: N4 was removed too early: 6 log segments still need it
   at         metadata/nodes_config.json:138:7
   observed   still listed by 6 sealed segments (0_0, 0_8, 1_0, 2_0, 3_0 and 3_5)
   expected   a node that leaves when nothing lists it any more
-  related    metadata/bifrost_config.json:90:110: a sealed segment that lists it
+  related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
   why        The copies on it are gone. Their records have fewer copies than configured.
   fix        Create snapshots and trim the logs.
   fix        Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records.
