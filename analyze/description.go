@@ -145,9 +145,12 @@ type LogletDescription struct {
 	// nil without a nodes configuration
 	Quorums *QuorumDescription `json:"quorums,omitempty"`
 	Defect  string             `json:"defect,omitempty"`
+	// Warnings has a sentence for each nodeset member that is removed or unknown.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
-// A LogletUse is a segment that is backed by a given loglet.
+// A LogletUse is a segment that is backed by a given loglet. FromLSN is 0 if the loglet is known
+// only from pasted restatectl output.
 type LogletUse struct {
 	Log     cluster.LogID        `json:"log"`
 	Segment cluster.SegmentIndex `json:"segment"`

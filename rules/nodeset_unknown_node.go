@@ -6,16 +6,18 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/pasted"
 	"restate-lint/snapshots/wording"
 )
 
 // This rule reports a nodeset that references a node that was never registered. restate-lint was
 // first written to detect this case.
 var _ = register(lint.Rule{
-	ID:       "nodeset-unknown-node",
-	Severity: lint.Warning,
-	Category: lint.Logs,
-	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	ID:         "nodeset-unknown-node",
+	Severity:   lint.Warning,
+	Category:   lint.Logs,
+	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
 	Run: func(pass *lint.Pass) {
 		for log, i := range replicatedSegments(pass) {
 			placement := log.Segments[i].Placement

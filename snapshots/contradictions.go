@@ -108,7 +108,7 @@ func (s *Snapshot) ClusterMismatch() *Contradiction {
 	}
 	for _, setting := range s.Live.SettingsOf("cluster-name") {
 		if s.Nodes.ClusterName != "" && !setting.HasValue(string(s.Nodes.ClusterName)) {
-			description := fmt.Sprintf("nodes_config is of cluster %v, %v of another one", s.Nodes.ClusterName, setting.Node)
+			description := fmt.Sprintf("nodes_config belongs to cluster %v, but %v to another cluster", s.Nodes.ClusterName, setting.Node)
 			return &Contradiction{
 				Description: description,
 				StoredPos:   s.Nodes.Document.Pos(s.Nodes.Document.Offset, ""),

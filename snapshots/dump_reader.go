@@ -44,7 +44,7 @@ func readDump(tables *resultReader) (*dumpReader, error) {
 	err := d.readFields(map[string]func() error{
 		"format": d.valueHandler(func(v gjson.Result, _ int64) {
 			if v.Int() > 1 {
-				d.addGap(kindStatus, fmt.Sprintf("restatectl wrote format %d, and this program knows format 1: something may be missing", v.Int()))
+				d.addGap(kindStatus, fmt.Sprintf("the dump has format %d, but restate-lint supports format 1: data may be missing", v.Int()))
 			}
 		}),
 		"nodes_config":     d.documentHandler(documents.NodesConfig),
@@ -93,7 +93,7 @@ func (d *dumpReader) valueHandler(use func(v gjson.Result, at int64)) func() err
 func (d *dumpReader) documentHandler(kind documents.Kind) func() error {
 	return func() error {
 		if c, _ := d.scanner.Peek(); c != '{' {
-			d.addGap(kind, "restatectl did not get it")
+			d.addGap(kind, "restatectl could not retrieve it")
 			return d.scanner.Skip()
 		}
 		document := readPendingDocument(d.scanner, d.source)
@@ -165,10 +165,10 @@ func (d *dumpReader) addMetadataServerError(id cluster.NodeID, v gjson.Result, a
 	if problem == "" || strings.Contains(problem, "not a replicated metadata server") {
 		return
 	}
-	observation := manifestFile(at, id, problem)
+	observation := failedRequestObservation(at, id, problem)
 	observation.State = MetadataServerUnresponsive
 	d.observations = append(d.observations, observation)
-	d.addGap(kindStatus, fmt.Sprintf("the metadata server of %v did not answer: %v", id, text.Untrusted(problem)))
+	d.addGap(kindStatus, fmt.Sprintf("the metadata server of %v did not respond: %v", id, text.Untrusted(problem)))
 }
 
 // addWarnings records restatectl's warnings about data that it could not fetch, as gaps and

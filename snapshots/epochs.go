@@ -92,16 +92,16 @@ func decodeEpoch(d *documents.RawDocument) *Epoch {
 		id, ok := text.ExactUint(leader.Get("partition_id"), math.MaxUint16)
 		switch {
 		case isStored && (!ok || cluster.PartitionID(id) != stored):
-			leader.ReportInvalid(fmt.Sprintf("a leader of partition %d, whose epoch metadata this is", stored))
+			leader.ReportInvalid(fmt.Sprintf("a leader of partition %d, to which this epoch metadata belongs", stored))
 		case ok:
 			e.Partition, isNamed = cluster.PartitionID(id), true
 		default:
-			leader.ReportInvalid("a leader with a partition id of 0 to 65535")
+			leader.ReportInvalid("a leader with a partition id from 0 to 65535")
 		}
 	}
 	d.Partition = e.Partition
 	if !isNamed {
-		d.AddGap("it does not say which partition it belongs to")
+		d.AddGap("the partition id is missing")
 		return nil
 	}
 	d.Fields.NameSuffix = " of partition " + strconv.FormatUint(uint64(e.Partition), 10)

@@ -46,7 +46,7 @@ const (
 	TimedOut FailureReason = "timeout"
 	// CaptureTimedOut means that the capture script stopped waiting. Whether a connection was
 	// established is unknown.
-	CaptureTimedOut FailureReason = "waited in vain"
+	CaptureTimedOut FailureReason = "capture timed out"
 	// ConnectionClosed means that the connection was closed before a response arrived.
 	ConnectionClosed FailureReason = "connection closed"
 	// NotReady means that the process is running but does not serve requests yet.

@@ -27,23 +27,27 @@ func explainUnrecognizedFile(f *inputFile) string {
 	kind := GapForFile(string(f.Name), "").Kind
 	switch base := path.Base(string(f.Name)); {
 	case bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff")):
-		return "UTF-16, as PowerShell writes it: save it as UTF-8"
+		return "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
-		return "one file of a RocksDB database: name the directory that all of its files are in"
-	case restatectlHeadingPattern().Match(ansiEscapePattern().ReplaceAll(start, nil)):
-		return reasonPartialOutput + captureHint
+		return "a single file of a RocksDB database: pass the database directory instead"
+	case bytes.Contains(start, []byte("EFF-NODESET")):
+		return "the output of `restatectl logs describe` omits removed nodes, so its nodesets cannot be checked"
+	case restatectlHeadingPattern().Match(text.StripColors(start)):
+		return reasonPartialOutput
 	case path.Ext(base) == ".toml" && f.Size <= maxAuxiliaryFileSize:
 		return serverconfig.RejectionReason(f.Source.Head(maxAuxiliaryFileSize))
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
-		return fmt.Sprintf("neither JSON nor a value as Restate keeps it: it starts with % x", start[:min(len(start), 8)])
+		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", start[:min(len(start), 8)])
 	case kind == "" && path.Ext(base) != ".json":
-		return "neither a capture nor the configuration of a server"
+		return "not Restate metadata, restatectl output or a server configuration"
 	}
 	return reasonNotJSON
 }
 
-// captureHint is appended to the error for restatectl output that is too little to analyze.
-const captureHint = ". A capture has the rest: restate-lint capture | sh > capture.tar"
+// ExportHint tells the user how to obtain usable input. It ends the error for any input that is not
+// understood.
+const ExportHint = "check the output of `restatectl metadata get -k nodes_config` and `restatectl metadata get -k bifrost_config`, " +
+	"or take a full capture with `restate-lint capture`"
 
 // restatectlHeadingPattern matches the headings of restatectl's human-readable tables. It is
 // unanchored because a shell prompt or color codes may precede a heading.

@@ -152,7 +152,7 @@ func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResu
 	if r.live.rowCount() >= maxRows {
 		r.cells.addProblem(fmt.Sprintf("the tables have more than %d rows", maxRows))
 	} else if !t.add(r.live, &r.cells) {
-		r.cells.addProblem("it does not say what it is about")
+		r.cells.addProblem("the row has no valid id")
 	}
 	for _, reason := range slices.Compact(r.cells.Problems) {
 		res.addError(locate(reason))

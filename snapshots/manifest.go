@@ -184,7 +184,7 @@ func (m *Manifest) extractObservations(request *Request, entry gjson.Result, sta
 		observations[i].document, observations[i].Observer = statusDocument, id
 	}
 	if request.Failed && node[2] == seenByColumn && id > 0 {
-		observations = append(observations, manifestFile(at, id, problem))
+		observations = append(observations, failedRequestObservation(at, id, problem))
 	} else if !request.Failed && node[2] != seenByColumn {
 		// a truncated error may have named more nodes
 		complete := len(problem) < LegacyErrorLength || entry.Get("seconds").Exists()
@@ -215,12 +215,12 @@ func (m *Manifest) describePartialResult(request *Request) string {
 	if len(nodes) == 0 {
 		return "restatectl warns: " + strings.TrimPrefix(request.ErrorText, partialResultsPrefix+" ")
 	}
-	return "no answer from " + wording.JoinAnd(nodes)
+	return "no response from " + wording.JoinAnd(nodes)
 }
 
 // reasonStoreUnresponsive is the reason of a gap for a document that is missing because the
 // metadata store did not respond.
-const reasonStoreUnresponsive = "the metadata store did not answer"
+const reasonStoreUnresponsive = "the metadata store did not respond"
 
 // slowStoreLatency is the latency of a metadata store request in which the node first tries an
 // unreachable server. A normal request takes a tenth of a second.

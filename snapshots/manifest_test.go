@@ -36,11 +36,11 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 	}{
 		"unresponsive store": {
 			manifestFile(commandResult(bifrost, 1, "unavailable"), commandResult(registry, 1, "unavailable")),
-			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "store-unresponsive"},
+			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not respond", Cause: "store-unresponsive"},
 		},
 		"epoch metadata with an unresponsive store": {
 			manifestFile(commandResult(bifrost, 1, "unavailable")),
-			documents.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not answer", Cause: "store-unresponsive"},
+			documents.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not respond", Cause: "store-unresponsive"},
 		},
 		"a key that does not exist": {
 			manifestFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "Error: key 'schema_registry' does not exist")),
@@ -62,7 +62,7 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 			manifestFile(commandResult(loglets, 0,
 				"WARNING (partial results): N2: connect throttled; 2s left WARNING (partial results): N3: node N3:1 was shut down or removed"),
 				commandResult("sql --json SELECT * FROM config", 0, "WARNING (partial results): N2: tcp connect error")),
-			documents.Gap{Key: "sql/loglet_workers", Reason: "no answer from N2 (no connection) and N3 (shut down)"},
+			documents.Gap{Key: "sql/loglet_workers", Reason: "no response from N2 (no connection) and N3 (shut down)"},
 		},
 		"another warning": {
 			manifestFile(commandResult(loglets, 0, "the clock is slow")),
@@ -72,7 +72,7 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 			manifestFile(commandResult(bifrost, 1, "unavailable"),
 				commandResult(loglets, 1,
 					"Error: Failed to run query code: 'Internal error', message: \"Error during planning: table 'restate.public.loglet_workers' not found\"")),
-			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "store-unresponsive"},
+			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not respond", Cause: "store-unresponsive"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -111,7 +111,7 @@ func (node *Node) decode(fields *text.Object) {
 	generation := fields.Get("current_generation", "generation")
 	node.GenerationPos = generation.Pos()
 	if run, ok := decodeGenerationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
-		generation.ReportInvalid("a run" + fields.NameSuffix + ", counted from 1")
+		generation.ReportInvalid("a generation" + fields.NameSuffix + ", counted from 1")
 	} else {
 		node.Generation = run
 	}

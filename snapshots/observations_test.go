@@ -88,7 +88,7 @@ func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
  NODE  STATUS  LEADER
  N1    Member  N1
 `
-	const down, unclear = "restatectl reports that N3 is offline", "a part of what restatectl prints"
+	const down, unclear = "restatectl reports that N3 is offline", "this restatectl output has no nodeset to check"
 	lines := func(mark string) string { return mark + strings.ReplaceAll(status, "\n", "\n"+mark) }
 	for pasted, want := range map[string]string{
 		status: down,
@@ -131,7 +131,7 @@ func TestObservations_AttributedToQueriedNodes(t *testing.T) {
 	})
 	want := []string{
 		"N0: N1:0 offline no connection", "N0: N1:2 alive", "N0: N1:2 alive", "N0: N2:1 dead", "N0: N2:2 alive",
-		"N0: N3:1 alive", "N0: N4:0 offline waited in vain", "N0: N5:0 alive",
+		"N0: N3:1 alive", "N0: N4:0 offline capture timed out", "N0: N5:0 alive",
 		"N3: N1:2 dead", "N3: N2:1 alive", "N3: N3:1 alive",
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {

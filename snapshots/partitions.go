@@ -109,7 +109,7 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 			return false
 		}
 		if id > math.MaxUint16 {
-			key.ReportInvalid("a partition id of 0 to 65535")
+			key.ReportInvalid("a partition id from 0 to 65535")
 		}
 		fields := config.WithName("partition " + strconv.FormatUint(id, 10)).Object()
 		if fields.Found {
@@ -123,7 +123,7 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 	count := d.Required("num_partitions", "number of partitions")
 	p.Count = text.Uint[uint64](count)
 	if p.Count > math.MaxUint16+1 {
-		count.ReportInvalid("a number of partitions of 0 to 65536")
+		count.ReportInvalid("a number of partitions from 0 to 65536")
 	}
 	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationPos); v.IsObject() {
 		limit := v.Object().Get("limit", v.Name())
@@ -167,7 +167,7 @@ func decodePartition(id cluster.PartitionID, fields *text.Object) (p *Partition,
 // {"node": 3}. For anything else it records an anomaly and returns the zero value.
 func decodeReplication(v text.Value) cluster.Replication {
 	var property cluster.Replication
-	err := errors.New("none of the spellings")
+	err := errors.New("unrecognized format")
 	switch {
 	case v.Type == gjson.Number:
 		property, err = cluster.ParseReplication(v.Raw)

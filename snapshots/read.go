@@ -45,6 +45,7 @@ func (r *Reader) reset(name string) {
 		Name:           text.Untrusted(name),
 		epochs:         make(map[cluster.PartitionID]*Epoch),
 		documentsByKey: make(map[string]*documents.Document),
+		inputFileNames: make(map[string]bool),
 	}, newLiveState()
 }
 
@@ -82,9 +83,10 @@ func (r *Reader) AddGap(gap documents.Gap) {
 // named this file, which makes unrecognized content a gap.
 func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 	f := newInputFile(source, key, explicit)
+	r.AddInputFile(string(source.Name))
 	defer func() {
 		if crash := recover(); crash != nil {
-			r.addFileGap(f, fmt.Sprintf("reading crashed: %v", crash))
+			r.addFileGap(f, fmt.Sprintf("internal error while reading: %v", crash))
 		}
 	}()
 	content, err := source.OpenRegular()
@@ -117,7 +119,7 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 	}
 	if key == "" && (path.Ext(string(source.Name)) != ".json" && r.readAuxiliaryFile(f) || r.readDeploymentFile(f, explicit)) {
 		if f.isTruncatedText() {
-			r.addFileGap(f, "cut off in its last line")
+			r.addFileGap(f, "truncated in its last line")
 		}
 		return
 	}
@@ -134,9 +136,9 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 	case f.unrecognizedCount == 0:
 		r.addFileGap(f, explainUnrecognizedFile(f))
 	case explicit || documents.IsDocumentFileName(string(source.Name)) || key != "":
-		r.addFileGap(f, "not a document of Restate's metadata")
+		r.addFileGap(f, `not a Restate metadata document: it has no field such as "nodes" or "logs"`)
 	case f.shouldHaveRows():
-		r.addFileGap(f, "not what restatectl prints")
+		r.addFileGap(f, "not restatectl output")
 	}
 }
 
@@ -229,7 +231,7 @@ func (r *Reader) readJSONValues(f *inputFile) {
 func (r *Reader) addDump(f *inputFile, results *resultReader) error {
 	s := r.snapshot
 	if s.hasDump {
-		r.addFileGap(f, "a second dump, of another moment: check it by itself")
+		r.addFileGap(f, "a second status dump, from another time: check it separately")
 		f.unrecognizedCount++
 		return r.scanner.Skip()
 	}
@@ -257,6 +259,12 @@ func (r *Reader) addIfDocument(f *inputFile, d *pendingDocument) bool {
 		f.unrecognizedCount++
 		return false
 	}
+	if reason := d.wrongShapeReason(); reason != "" {
+		f.hasGap = true
+		f.unrecognizedCount++
+		r.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: reason})
+		return false
+	}
 	f.documentCount++
 	r.snapshot.addDocument(d)
 	return true
@@ -270,7 +278,7 @@ func (r *Reader) addResults(f *inputFile, results *resultReader) {
 		r.snapshot.Documents = append(r.snapshot.Documents, res.Document)
 		res.Source.HasSecrets = res.Source.HasSecrets || res.Kind == documents.LiveConfig
 		if more := res.errorCount - maxRowErrors; more > 0 {
-			res.gaps = append(res.gaps, fmt.Sprintf("%d more places of its rows cannot be used", more))
+			res.gaps = append(res.gaps, fmt.Sprintf("%d more errors in its rows", more))
 		}
 		for _, reason := range res.gaps {
 			r.AddGap(documents.Gap{Key: res.Key(), Kind: res.Kind, Source: f.Name, Reason: reason})
@@ -336,8 +344,8 @@ func (r *Reader) LooseDocuments(source *text.Source) (keys []string, isLoose boo
 			keys = append(keys, string(d.Kind)+" as "+name)
 		}
 	}
-	hasContent := len(s.Documents)+len(s.Observations) > 0 || s.Manifest != nil ||
-		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound })
+	hasContent := len(s.Documents)+len(s.Observations) > 0 || s.Manifest != nil || s.Pasted != nil ||
+		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() })
 	// A failed export leaves an empty file, and a table may have no rows.
 	hasExportName := documents.KindOf(documents.KeyFromFileName(name)) != "" || strings.HasPrefix(name, "sql-")
 	return keys, hasContent || hasExportName && len(s.Configs)+len(s.DeploymentFiles)+len(s.ServerLogs) == 0
@@ -397,6 +405,7 @@ func (r *Reader) readAuxiliaryFile(f *inputFile) bool {
 			s.EnvOverrides = append(s.EnvOverrides, names...)
 			return true
 		}
+		found = r.readPasted(f, whole)
 		if observations := parseStatusOutput(f.Source, whole); len(observations) > 0 ||
 			observations != nil && textFileKind(string(f.Name)) == kindStatus {
 			s.Observations = append(s.Observations, observations...)
@@ -538,7 +547,7 @@ func (r *Reader) ReadStoreValue(source *text.Source, key string, storedVersion c
 	if stated := d.Version; storedVersion != 0 && storedVersion != stated && len(s.Anomalies) < text.MaxAnomalies {
 		s.Anomalies = append(s.Anomalies, Anomaly{text.Anomaly{
 			Kind: text.InvalidValue, Pos: d.Pos(d.Offset, "").WithinField("version", ""),
-			Subject: "version that the store keeps beside the value",
+			Subject: "version stored alongside the value",
 			Value:   strconv.FormatUint(uint64(storedVersion), 10), Expected: fmt.Sprintf("%d, which is the version in the value", stated),
 		}, d})
 	}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/pasted"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/serverconfig"
@@ -71,6 +72,9 @@ type Snapshot struct {
 	Observations Observations
 	// Manifest records how the capture was taken, or is nil if the capture has no manifest.
 	Manifest *Manifest
+	// Pasted holds the facts from restatectl's human-readable output. It is nil if there are none,
+	// or if both Nodes and Logs are set, which supersede them.
+	Pasted *pasted.Output
 	// ServerLogs holds the recognized messages from the servers' log files.
 	ServerLogs []*serverlog.Log
 	// UnresolvedErrors lists the logged errors that are still in effect at the end of ServerLogs.
@@ -79,6 +83,7 @@ type Snapshot struct {
 	epochs         map[cluster.PartitionID]*Epoch
 	documentsByKey map[string]*documents.Document // by metadata key
 	storeBySource  map[*text.Source]*stores.Store // the store behind each in-memory source
+	inputFileNames map[string]bool                // lower-case base names; see OutputFileName
 	// cachedDocuments holds the documents that were not captured and were reconstructed from a
 	// node's cached metadata.
 	cachedDocuments map[documents.Kind]*documents.Document
@@ -149,6 +154,9 @@ func (s *Snapshot) finalize() {
 	}
 	if s.Nodes != nil {
 		s.release = s.Nodes.OldestRelease()
+	}
+	if s.Nodes != nil && s.Logs != nil {
+		s.Pasted = nil
 	}
 }
 
@@ -350,7 +358,8 @@ func (s *Snapshot) NoResponseReason() FailureReason {
 // HasOnlySettings reports whether the capture consists solely of server configurations and
 // deployment files, which can be checked before a cluster exists.
 func (s *Snapshot) HasOnlySettings() bool {
-	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0
+	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0 &&
+		!s.HasPastedNodesets()
 }
 
 // HasOnlyRepository reports whether all documents of the capture come from the partition snapshot
@@ -467,7 +476,9 @@ func (s *Snapshot) CanReadSchema(release cluster.Release) bool {
 func (s *Snapshot) NoDocumentsError(oneFile bool, livenessSummary string) error {
 	var reasons []string
 	seen := make(map[string]bool)
+	needsHint := len(s.Stores) == 0 // the hint is no help with a store or a server configuration
 	for _, gap := range s.Gaps {
+		needsHint = needsHint && !HasConfigExtension(string(gap.Source))
 		key := string(gap.Source) + gap.Reason
 		switch {
 		case gap.Source == "" || seen[key]:
@@ -478,13 +489,17 @@ func (s *Snapshot) NoDocumentsError(oneFile bool, livenessSummary string) error 
 		}
 		seen[key] = true
 	}
-	if len(s.Observations) > 0 {
-		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput)+captureHint)
+	if len(s.Observations) > 0 || s.Pasted != nil {
+		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput))
 	}
 	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
-		return errors.New("holds server logs and no capture: try restate-lint timeline")
+		return errors.New("contains server logs but no capture: try restate-lint timeline")
 	}
-	return errors.New(cmp.Or(strings.Join(reasons, "; "), "no document of Restate's metadata found"))
+	message := cmp.Or(strings.Join(reasons, "; "), "contains no Restate metadata")
+	if needsHint {
+		message += ". " + wording.Capitalize(ExportHint)
+	}
+	return errors.New(message)
 }
 
 // StoreName returns the display name of store: its path relative to the capture, or the capture's

@@ -54,8 +54,8 @@ const showAllHint = "--all shows them"
 
 func (p *page) addSources(d *analyze.Description) {
 	p.addSection("documents")
-	addTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "OF", "REMARK"}, d.Sources, func(s *analyze.SourceDescription) []string {
-		remark := cmp.Or(textIf(s.SupersededBy != "", s.SupersededBy.String()+" is used"), textIf(!s.Complete, "incomplete"))
+	addTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "STORE", "REMARK"}, d.Sources, func(s *analyze.SourceDescription) []string {
+		remark := cmp.Or(textIf(s.SupersededBy != "", "superseded by "+s.SupersededBy.String()), textIf(!s.Complete, "incomplete"))
 		return formatCells(s.Kind, formatNonZero(cluster.Version(s.Version)), wording.GroupDigits(int(s.Bytes)), s.Source, s.Store, remark)
 	}, showAllHint)
 	if len(d.Stores) == 0 {
@@ -77,8 +77,8 @@ func (p *page) addSources(d *analyze.Description) {
 }
 
 func metadataServerRow(m *analyze.MetadataServerDescription) []string {
-	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.OtherCluster, "of another cluster"), textIf(m.Diverged, "differs"),
-		textIf(m.EntriesBehind > 0, fmt.Sprint(m.EntriesBehind, " behind")), textIf(m.TornWAL, "ends within a record"),
+	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.OtherCluster, "belongs to another cluster"), textIf(m.Diverged, "diverged"),
+		textIf(m.EntriesBehind > 0, fmt.Sprint(m.EntriesBehind, " behind")), textIf(m.TornWAL, "last write torn"),
 		textIf(m.Standby, "standby"))
 	return formatCells(m.Directory, formatNonZero(m.Node), m.NodeName, m.ClusterName, m.LastEntry, m.Term,
 		wording.GroupDigits(int(m.Bytes)), remarks)
@@ -123,7 +123,7 @@ func (p *page) addLogTable(d *analyze.Description) {
 			return append(formatCells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN), p.segmentCells(tail)...)
 		}
 		return append(formatCells(log.Log, log.Segments), make([]string, len(names)-2)...)
-	}, "--all shows them, --log N one with its chain")
+	}, "--all shows them, and --log N shows the chain of one log")
 }
 
 func (p *page) addServiceTable(d *analyze.Description) {
@@ -188,7 +188,7 @@ func (p *page) formatMembers(members []analyze.MemberDescription) string {
 	}
 	var list []string
 	for _, m := range members {
-		label := textIf(m.Label != usual.String(), parenthesize(m.Label))
+		label := textIf(m.Label != usual.String() && m.Label != cluster.Active.String(), parenthesize(m.Label))
 		if p.ShowAll || len(list) < maxMembersShown && (label != "" || len(members) <= maxMembersShown) {
 			list = append(list, m.Node.String()+label)
 		}
@@ -228,7 +228,9 @@ func (p *page) addLoglet(l *analyze.LogletDescription) {
 	addField := func(name, text string) { p.addField(12, name, bindLabels(text)) }
 	for _, use := range l.Uses {
 		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
-		if use.ToLSN != nil && *use.ToLSN < use.FromLSN {
+		if use.FromLSN == 0 && use.ToLSN == nil {
+			lsns = "LSNs not captured"
+		} else if use.ToLSN != nil && *use.ToLSN < use.FromLSN {
 			lsns = fmt.Sprintf("empty at LSN %d", use.FromLSN)
 		} else if use.ToLSN != nil {
 			lsns = fmt.Sprintf("LSN %d to %d", use.FromLSN, *use.ToLSN)
@@ -242,28 +244,44 @@ func (p *page) addLoglet(l *analyze.LogletDescription) {
 	}
 	addField("sequencer", sequencer)
 	addField("replication", l.Replication)
+	addField("nodeset", p.formatMembers(l.Nodeset))
 	addField("undecodable", l.Defect)
 	if len(l.Nodeset) > 0 {
 		p.addBlankLine()
 		// a nodeset has at most 128 members, so the table is never truncated
 		untruncated := &page{TextOptions: TextOptions{ShowAll: true}}
-		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}
+		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-RESPOND"}
 		addTable(untruncated, header, l.Nodeset, func(m *analyze.MemberDescription) []string {
-			return formatCells(m.Node, m.Class, m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
+			return formatCells(m.Node, memberClass(m), m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
 		}, "")
 		p.blocks = append(p.blocks, untruncated.blocks...)
 	}
 	if l.Quorums != nil {
 		p.addQuorums(l)
 	}
+	if len(l.Warnings) > 0 {
+		p.addBlankLine()
+	}
+	for _, warning := range l.Warnings {
+		p.addItem(0, len("Warning:"), boldRedStyle.span("Warning:"), warning)
+	}
+}
+
+// memberClass returns the class of a nodeset member. For a member that is not registered it returns
+// the label, which may be more precise: "removed or unknown".
+func memberClass(m *analyze.MemberDescription) string {
+	if m.Class == cluster.Active {
+		return m.Class.String()
+	}
+	return m.Label
 }
 
 // fMajorityDescriptions explain what each result of the f-majority check means for a loglet.
 var fMajorityDescriptions = map[cluster.FMajority]string{
-	cluster.Success:         "possible: it can be sealed and its tail be found",
+	cluster.Success:         "possible: the loglet can be sealed and its tail found",
 	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
-	cluster.BestEffort:      "not possible, although every member that may have records can answer: it cannot be sealed, nor its tail be found",
-	cluster.NoFMajority:     "not possible: it cannot be sealed, nor its tail be found",
+	cluster.BestEffort:      "not possible, although every member that may have records can respond: the loglet cannot be sealed, and its tail cannot be found",
+	cluster.NoFMajority:     "not possible: the loglet cannot be sealed, and its tail cannot be found",
 }
 
 func (p *page) addQuorums(l *analyze.LogletDescription) {
@@ -279,10 +297,10 @@ func (p *page) addQuorums(l *analyze.LogletDescription) {
 		p.addParagraph("as captured:")
 		possibility := map[bool]string{true: "possible", false: "not possible"}
 		addField("write quorum", now.WriteQuorum,
-			possibility[now.WriteQuorum]+": "+wording.CountWithVerb(len(now.WritableMembers), "member", "takes records", "take records"))
+			possibility[now.WriteQuorum]+": "+wording.CountWithVerb(len(now.WritableMembers), "member", "accepts writes", "accept writes"))
 		addField("f-majority", now.FMajority, possibility[now.FMajority])
 	}
-	p.addParagraph("by configuration, if the process of every registered member runs:")
+	p.addParagraph("by configuration, if every registered member is up:")
 	addField("effective", len(q.Shortfalls) == 0,
 		fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"),
 			cmp.Or(wording.JoinAnd(q.Effective), "none")))

@@ -212,7 +212,7 @@ func uncheckedBlocks(r *analyze.Result) []*block {
 	}
 	if len(flags) > 0 {
 		slices.Sort(flags)
-		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > capture.tar"
+		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + r.Snapshot.OutputFileName("capture.tar")
 		p.addBlock(block{
 			Kind:  stepsBlock,
 			Steps: []remediation.Step{{Do: message.New("A new capture has them:"), Command: message.Verbatim(command)}},

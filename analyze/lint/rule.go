@@ -59,6 +59,9 @@ type Rule struct {
 	SimulateRepair func(f *Finding, repair *sim.Repair)
 	// Run checks one capture. If it panics, the engine reports the rule as crashed and continues.
 	Run func(*Pass)
+	// RunPartial, if not nil, runs in place of Run when a required document is missing or unusable.
+	// It reports what the remaining evidence proves. Without a finding, the rule stays undecided.
+	RunPartial func(*Pass)
 }
 
 // A Doc is the user documentation of a rule, in Markdown. Every field is required.
@@ -195,7 +198,11 @@ func (r *Rule) Check(
 			pass.Crash = fmt.Sprint(panicValue)
 		}
 	}()
-	r.Run(pass)
+	if _, canRun := CheckRequirements(snapshot, r.Requires...); !canRun && r.RunPartial != nil {
+		r.RunPartial(pass)
+	} else {
+		r.Run(pass)
+	}
 	return pass
 }
 
@@ -215,6 +222,10 @@ func (p *Pass) Report(finding Finding) {
 		p.findingsPerLog[*log]++
 	}
 	finding.Related = finding.Related[:min(len(finding.Related), maxRelated)]
+	finding.Steps = slices.Clone(finding.Steps) // rules share steps between findings and captures
+	for i := range finding.Steps {
+		finding.Steps[i].Command = finding.Steps[i].Command.SparingInputs(p.Snapshot)
+	}
 	p.Findings = append(p.Findings, finding)
 }
 

@@ -48,6 +48,8 @@ type action struct {
 	// do, command, warning and verification are the templates for the parts of the Step.
 	do, command, warning, verification message.Template
 	risk                               Risk
+	// outputFile, if not empty, is the file to which the output of command is redirected.
+	outputFile message.Template
 	// warnKeepRunning appends the nodes that must keep running to the warning.
 	warnKeepRunning bool
 	// warnRestartImpact appends the partitions that a restart makes unavailable to the warning.
@@ -144,6 +146,9 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions
 		Risk:         a.risk,
 		Action:       a.id,
 		Args:         args,
+	}
+	if a.outputFile != "" {
+		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile, nil).String()).SparingInputs(s)
 	}
 	if a.warnKeepRunning && len(c.mustKeepRunning) > 0 {
 		step.Warning = step.Warning.Append(message.Nodes(c.mustKeepRunning...).Expand(keepRunningWarning, nodes))

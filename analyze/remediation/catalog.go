@@ -57,10 +57,11 @@ var catalog = []action{
 	},
 	{
 		id: SaveCachedMetadata, phase: phasePreserve,
-		do:      "Save the cached {document} now. The only valid copy is in the memory of the running servers.",
-		command: "restatectl sql --json 'SELECT * FROM {table}' > {table}.json",
-		warning: "Do not restart any server until the cached {document} is saved. If all servers restart, the valid copy is lost.",
-		risk:    RiskRestart,
+		do:         "Save the cached {document} now. The only valid copy is in the memory of the running servers.",
+		command:    "restatectl sql --json 'SELECT * FROM {table}'",
+		outputFile: "{table}.json",
+		warning:    "Do not restart any server until the cached {document} is saved. If all servers restart, the valid copy is lost.",
+		risk:       RiskRestart,
 	},
 	{
 		id: RepairStoredDocument, phase: phasePreserve,
@@ -83,12 +84,14 @@ var catalog = []action{
 		id: captureAtOtherAddress, phase: phaseReachCluster,
 		do: "If the servers are running, capture on one of their machines, or pass the advertised address of a node. " +
 			"The default port is 5122.",
-		command: "restate-lint capture --address http://HOST:5122/ | sh > capture.tar",
+		command:    "restate-lint capture --address http://HOST:5122/ | sh",
+		outputFile: "capture.tar",
 	},
 	{
 		id: captureThroughSocket, phase: phaseReachCluster,
-		do:      "Capture on a node, through the Unix socket in its data directory.",
-		command: "restate-lint capture --address unix:DATA-DIRECTORY/fabric.sock | sh > capture.tar",
+		do:         "Capture on a node, through the Unix socket in its data directory.",
+		command:    "restate-lint capture --address unix:DATA-DIRECTORY/fabric.sock | sh",
+		outputFile: "capture.tar",
 	},
 	{
 		id: joinExistingCluster, phase: phaseReachCluster,
@@ -275,8 +278,9 @@ var catalog = []action{
 	},
 	{
 		id: captureOnNode, phase: phaseFixReachability,
-		do:      "Capture again on a node of the cluster, to check whether {nodes} {is|are} unreachable only from this machine.",
-		command: "restate-lint capture | ssh NODE sh > capture.tar",
+		do:         "Capture again on a node of the cluster, to check whether {nodes} {is|are} unreachable only from this machine.",
+		command:    "restate-lint capture | ssh NODE sh",
+		outputFile: "capture.tar",
 	},
 	{
 		id: readCaptureError, phase: phaseFixReachability,

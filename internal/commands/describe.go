@@ -82,7 +82,7 @@ func parseDescribeView(c *invocation, logletArgument string) (analyze.DescribeOp
 	if loglet := cmp.Or(c.String("loglet"), logletArgument); loglet != "" || c.IsSet("loglet") {
 		id, err := cluster.ParseLogletID(loglet)
 		if node, other := cluster.ParseNodeID(loglet); err != nil && other == nil {
-			return view, usageErrorf("%v is a node and no loglet: describe --nodes lists them, and removable %[1]v says what needs one", node)
+			return view, usageErrorf("%v is a node, not a loglet: describe --nodes lists the nodes, and removable %[1]v shows what depends on it", node)
 		} else if err != nil {
 			return view, usageErrorf("%v", err)
 		}
@@ -91,7 +91,7 @@ func parseDescribeView(c *invocation, logletArgument string) (analyze.DescribeOp
 	if c.IsSet("log") {
 		n, err := strconv.ParseUint(c.String("log"), 10, 32)
 		if err != nil {
-			return view, usageErrorf("--log: %q is not the number of a log", c.String("log"))
+			return view, usageErrorf("--log: %q is not a log id", c.String("log"))
 		}
 		view.Log = new(cluster.LogID(n))
 	}

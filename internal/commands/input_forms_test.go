@@ -40,15 +40,15 @@ func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
 func reportedFindings(t *testing.T, report string) []string {
 	t.Helper()
 	var parsed struct {
-		Snapshots []struct {
+		Captures []struct {
 			Findings []struct{ Severity, Fingerprint, Message string }
 		}
 	}
-	if err := json.Unmarshal([]byte(report), &parsed); err != nil || len(parsed.Snapshots) != 1 {
+	if err := json.Unmarshal([]byte(report), &parsed); err != nil || len(parsed.Captures) != 1 {
 		t.Fatalf("want a report of one capture, got error %v and %.300s", err, report)
 	}
 	var findings []string
-	for _, f := range parsed.Snapshots[0].Findings {
+	for _, f := range parsed.Captures[0].Findings {
 		findings = append(findings, f.Severity+" "+f.Fingerprint+" "+f.Message)
 	}
 	return findings

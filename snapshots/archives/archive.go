@@ -136,19 +136,19 @@ func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
 	name := cleanMemberName(h.name)
 	switch {
 	case len(h.name) > maxNameLength:
-		a.addProblem(".", fmt.Sprintf("a member has a name of more than %d bytes, and is left out: %q", maxNameLength,
+		a.addProblem(".", fmt.Sprintf("skipped a member whose name is longer than %d bytes: %q", maxNameLength,
 			text.Truncate(h.name, 80)))
 		return nil
 	case n.mode.IsDir():
 		_, err := a.ensureDir(name)
 		return err
 	case name == ".":
-		a.addProblem(".", fmt.Sprintf("a member has no name, and is left out: %q", text.Truncate(h.name, 80)))
+		a.addProblem(".", fmt.Sprintf("skipped a member without a name: %q", text.Truncate(h.name, 80)))
 		return nil
 	case h.linkTarget != "":
 		target := a.nodes[cleanMemberName(h.linkTarget)]
 		if target == nil || !target.mode.IsRegular() {
-			a.addProblem(".", fmt.Sprintf("%q is a link to %q, which is not in the archive before it",
+			a.addProblem(".", fmt.Sprintf("%q is a link to %q, which does not precede it in the archive",
 				text.Truncate(h.name, 80), text.Truncate(h.linkTarget, 80)))
 			return nil
 		}
@@ -159,10 +159,10 @@ func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
 		return err
 	}
 	if existing := a.nodes[name]; existing != nil && existing.mode.IsDir() {
-		a.addProblem(name, "it is a file and a directory: the file is left out")
+		a.addProblem(name, "both a file and a directory in the archive: the file was skipped")
 		return nil
 	} else if existing != nil {
-		a.addProblem(name, "it stands in the archive more than once: the last one counts")
+		a.addProblem(name, "occurs more than once in the archive: the last occurrence is used")
 	}
 	switch {
 	case damage != nil && n.size < h.size:
@@ -195,7 +195,7 @@ func (a *archive) ensureDir(name string) (*memberNode, error) {
 		return nil, err
 	}
 	if n != nil {
-		a.addProblem(name, "it is a file and a directory: the file is left out")
+		a.addProblem(name, "both a file and a directory in the archive: the file was skipped")
 	}
 	n = &memberNode{name: name, mode: fs.ModeDir, children: make(map[string]*memberNode)}
 	a.nodes[name], parent.children[path.Base(name)] = n, n

@@ -40,10 +40,10 @@ import (
 )
 
 var (
-	errSizeLimit      = errors.New("it unpacks to far more than real archives of this size: the rest is not read")
-	errReextractLimit = errors.New("its large files would have to be unpacked too often: unpack it first")
-	errTooManyMembers = errors.New("it holds more than 100,000 files: the rest is not read")
-	errNestedTooDeep  = errors.New("an archive in an archive in an archive is not opened")
+	errSizeLimit      = errors.New("the archive expands far more than a real capture does: the rest was not read")
+	errReextractLimit = errors.New("the archive's large files would have to be decompressed too often: extract the archive first")
+	errTooManyMembers = errors.New("the archive has more than 100,000 files: the rest was not read")
+	errNestedTooDeep  = errors.New("archives nested three levels deep are not opened")
 )
 
 // A Problem describes a part of an archive that could not be read or was skipped.
@@ -60,17 +60,17 @@ func describeError(err error) string {
 	corrupt := flate.CorruptInputError(0)
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "it ends in the middle: it was cut off"
+		return "the archive is truncated"
 	case errors.Is(err, zip.ErrFormat):
-		return "it has no directory, which stands at its end: it was cut off or is damaged"
+		return "the zip archive has no central directory: it is truncated or damaged"
 	case errors.Is(err, gzip.ErrChecksum), errors.Is(err, zstd.ErrCRCMismatch), errors.Is(err, zip.ErrChecksum):
-		return "its checksum is wrong: it is damaged"
+		return "checksum mismatch: the archive is damaged"
 	case errors.Is(err, gzip.ErrHeader):
-		return "something that is not gzip follows"
+		return "unexpected data follows the gzip stream"
 	case errors.Is(err, tar.ErrHeader), errors.As(err, &corrupt):
-		return "it is damaged: the rest is not read"
+		return "the archive is damaged: the rest was not read"
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
-		return "unpacking it takes more memory than its size allows: unpack it first"
+		return "decompression needs too much memory: extract the archive first"
 	}
 	reason := text.UnwrapPathError(err).Error()
 	for _, prefix := range []string{"archive/tar: ", "zip: ", "gzip: ", "flate: ", "zstd: "} {

@@ -83,7 +83,7 @@ func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
 	for _, text := range [][]byte{packed, makeGzip(t, packed)} {
 		tree := newTestFS(map[string][]byte{"x": text})
 		checkFiles(t, readAllFiles(t, tree), fileMap{"x/a/first": smallFiles["a/first"]})
-		if got, want := formatProblems(tree), "x: it is damaged: the rest is not read"; got != want {
+		if got, want := formatProblems(tree), "x: the archive is damaged: the rest was not read"; got != want {
 			t.Errorf("problems: %s, want %s", got, want)
 		}
 	}
@@ -189,7 +189,7 @@ func TestFS_LimitsMemberCount(t *testing.T) {
 	} {
 		tree := newTestFS(map[string][]byte{"x": packed})
 		if got := len(readAllFiles(t, tree)); got > 20 ||
-			formatProblems(tree) != "x: it holds more than 100,000 files: the rest is not read" {
+			formatProblems(tree) != "x: the archive has more than 100,000 files: the rest was not read" {
 			t.Errorf("%s: %d files; %s", name, got, formatProblems(tree))
 		}
 	}
@@ -337,7 +337,7 @@ func TestFS_ReadsHighlyCompressedData(t *testing.T) {
 	}
 	packed := makeZstd(t, make([]byte, 4<<20), zstd.WithWindowSize(64<<20))
 	tree := newTestFS(map[string][]byte{"x": packed})
-	const wantProblem = "x: unpacking it takes more memory than its size allows: unpack it first"
+	const wantProblem = "x: decompression needs too much memory: extract the archive first"
 	if got := readAllFiles(t, tree)["x"]; got != "" || formatProblems(tree) != wantProblem {
 		t.Errorf("%d bytes of %d packed: %s", len(got), len(packed), formatProblems(tree))
 	}

@@ -342,7 +342,7 @@ func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
 	case err != nil:
 		return nil, false, err
 	case m.format.unsupported != "":
-		return nil, false, fmt.Errorf("packed with %s, which is not read: unpack it first", m.format.unsupported)
+		return nil, false, fmt.Errorf("compressed with %s, which is not supported: extract the file first", m.format.unsupported)
 	case !m.isArchive():
 		return nil, false, ErrNotArchive
 	}

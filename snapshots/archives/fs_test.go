@@ -287,7 +287,7 @@ func TestFS_LimitsNestingDepth(t *testing.T) {
 		"first.tar/second.zip/third.gz": string(third),
 		"g.gz.gz":                       string(makeGzip(t, third)),
 	})
-	want := "first.tar/second.zip/third.gz: an archive in an archive in an archive is not opened"
+	want := "first.tar/second.zip/third.gz: archives nested three levels deep are not opened"
 	if got := formatProblems(tree); got != want {
 		t.Errorf("problems:\n%s\nwant\n%s", got, want)
 	}
@@ -399,8 +399,8 @@ func TestFS_SanitizesMemberNames(t *testing.T) {
 	tree := newTestFS(map[string][]byte{"t": makeTarWithHeaders(t, content, headers...), "z": makeZip(t, zip.Deflate, zipped)})
 	checkFiles(t, readAllFiles(t, tree), want)
 	for _, dir := range []string{"t", "z"} {
-		for _, reason := range []string{"a member has a name of more than 1024 bytes", "a member has no name"} {
-			if got := formatProblems(tree); !strings.Contains(got, dir+": "+reason+", and is left out") {
+		for _, reason := range []string{"skipped a member whose name is longer than 1024 bytes", "skipped a member without a name"} {
+			if got := formatProblems(tree); !strings.Contains(got, dir+": "+reason+": ") {
 				t.Errorf("problem %q is not reported for %s:\n%.300s", reason, dir, got)
 			}
 		}
@@ -448,11 +448,11 @@ func TestFS_HandlesLinksDevicesAndDuplicates(t *testing.T) {
 				t.Errorf("%s: %v", file, err)
 			}
 		}
-		want := strings.ReplaceAll(`X: "forward" is a link to "later", which is not in the archive before it
-X: "outward" is a link to "/etc/passwd", which is not in the archive before it
-X/a: it is a file and a directory: the file is left out
-X/a: it is a file and a directory: the file is left out
-X/twice: it stands in the archive more than once: the last one counts`, "X", name)
+		want := strings.ReplaceAll(`X: "forward" is a link to "later", which does not precede it in the archive
+X: "outward" is a link to "/etc/passwd", which does not precede it in the archive
+X/a: both a file and a directory in the archive: the file was skipped
+X/a: both a file and a directory in the archive: the file was skipped
+X/twice: occurs more than once in the archive: the last occurrence is used`, "X", name)
 		if got := formatProblems(tree); got != want {
 			t.Errorf("problems:\n%s\nwant\n%s", got, want)
 		}
@@ -462,8 +462,8 @@ X/twice: it stands in the archive more than once: the last one counts`, "X", nam
 func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
 	tree := newTestFS(map[string][]byte{"x": []byte("\xfd7zXZ\x00..."), "y": []byte("BZh91AY&SY"), "text": []byte("hello")})
 	for name, want := range map[string]string{
-		"x": "packed with xz, which is not read: unpack it first",
-		"y": "packed with bzip2, which is not read: unpack it first", "text": "not an archive",
+		"x": "compressed with xz, which is not supported: extract the file first",
+		"y": "compressed with bzip2, which is not supported: extract the file first", "text": "not an archive",
 	} {
 		if _, _, err := tree.OpenArchive(name); err == nil || err.Error() != want {
 			t.Errorf("%s: %v", name, err)

@@ -52,7 +52,7 @@ func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, vi
 	case err != nil:
 		return err
 	case !ok:
-		return errors.New("it can only be read from its beginning on")
+		return errors.New("the archive can only be read sequentially")
 	case f.container == zipContainer:
 		return walkZip(readerAt, info.Size(), budget, visit)
 	}
@@ -61,7 +61,7 @@ func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, vi
 	}
 	last := make([]byte, tarBlockSize)
 	if _, err := readerAt.ReadAt(last, info.Size()-tarBlockSize); err != nil || !bytes.Equal(last, make([]byte, tarBlockSize)) {
-		return errors.New("it has no end mark: it may have been cut off")
+		return errors.New("the archive has no end marker and may be truncated")
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 		}
 		content, err := file.Open()
 		if file.Flags&1 != 0 {
-			err = errors.New("it is encrypted")
+			err = errors.New("the file is encrypted")
 		}
 		if err != nil {
 			content = errReader{err}

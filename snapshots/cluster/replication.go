@@ -159,7 +159,7 @@ func ParseLocation(input string) (Location, error) {
 	case strings.Contains(zone, "."):
 		return Location{}, fmt.Errorf("invalid location %q: more than the two labels region.zone", input)
 	case strings.ContainsAny(region, " :") || strings.ContainsAny(zone, " :"):
-		return Location{}, fmt.Errorf("invalid location %q: a label holds a space or a colon", input)
+		return Location{}, fmt.Errorf("invalid location %q: a label contains a space or a colon", input)
 	case region == "" && zone != "":
 		return Location{}, fmt.Errorf("invalid location %q: a zone without a region", input)
 	}

@@ -109,6 +109,6 @@ func DecodeMarker(d *documents.RawDocument) *Marker {
 	m.MaxRelease = release("max_version")
 	m.CurrentRelease = release("current_version")
 	m.MinCompatibleRelease = release("min_forward_compatible_version")
-	m.MultiDB = d.Fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBPos).CheckedBool()
+	m.MultiDB = d.Fields.Optional("use_multi_db_layout", "data layout", &m.MultiDBPos).CheckedBool()
 	return m
 }

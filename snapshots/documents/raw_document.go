@@ -114,7 +114,7 @@ func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) (fai
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
 			failed++
-			d.AddGap(fmt.Sprintf("entry %s of %s (byte %d): not to be understood", v.Pointer()[len(name)+2:], name, v.Pos().Offset))
+			d.AddGap(fmt.Sprintf("entry %s of %s (byte %d): cannot be decoded", v.Pointer()[len(name)+2:], name, v.Pos().Offset))
 		}
 	}
 	return failed

@@ -72,11 +72,14 @@ type Capture struct {
 // Read parses the capture's files into a snapshot. Unreadable and unrecognized files are recorded
 // as gaps.
 //
-// Read returns an error only if it finds no document, no server configuration and no record of an
-// unresponsive cluster. The error then lists every reason. It does not repeat the name of the
-// capture, nor that of its only file if the two are equal.
+// Read returns an error only if it finds no document, no server configuration, no pasted nodeset
+// and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
+// the name of the capture, nor that of its only file if the two are equal.
 func (c Capture) Read() (*snapshots.Snapshot, error) {
 	r := snapshots.NewReader(c.Name)
+	for _, name := range c.possibleOrigins() {
+		r.AddInputFile(name)
+	}
 	onlyFile := len(c.Files) == 1
 	var storeFiles []string
 	var summarized []*stores.Store // stores that are known only from a store summary
@@ -120,12 +123,23 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 		r.AddGap(gap)
 	}
 	s := r.Snapshot()
-	// Two inputs are useful without documents: a restate.toml before the cluster exists, and the
-	// error output of a cluster that did not respond.
-	if len(s.Documents) == 0 && !s.HasOnlySettings() && s.NoResponseReason() == "" {
+	// Three inputs are useful without documents: a restate.toml before the cluster exists, the
+	// error output of a cluster that did not respond, and pasted nodesets.
+	if len(s.Documents) == 0 && !s.HasOnlySettings() && s.NoResponseReason() == "" && !s.HasPastedNodesets() {
 		return s, s.NoDocumentsError(onlyFile, "")
 	}
 	return s, nil
+}
+
+// possibleOrigins returns the names of the files from which the capture was or may have been read,
+// apart from c.Files. An extracted capture usually lies beside its archive, and an archive on
+// standard input has lost its name.
+func (c Capture) possibleOrigins() []string {
+	names := []string{filepath.ToSlash(c.Path), c.Name + ".tar"}
+	if path.Base(c.loc.dir) == scriptArchiveDir || filepath.Base(c.Path) == scriptArchiveDir {
+		names = append(names, scriptArchiveDir+".tar")
+	}
+	return names
 }
 
 // decompressedSource returns the decompressed content of source, under the same name, if the file

@@ -9,6 +9,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 // sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is
@@ -91,16 +92,23 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 	}
 }
 
+// The forms in which snapshots.ExportHint ends an error of Find and of Capture.Read.
+var (
+	pathHint     = ": " + snapshots.ExportHint
+	sentenceHint = ". " + wording.Capitalize(snapshots.ExportHint)
+)
+
 // The error for a single-file capture omits the file name, because the caller knows it and may
 // print it as a prefix.
 func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	for name, test := range map[string]struct{ text, want string }{
-		"package.json":      {`{"name":"x"}`, "not a document of Restate's metadata"},
+		"package.json":      {`{"name":"x"}`, "not a Restate metadata document: it has no field such as \"nodes\" or \"logs\""},
 		"nodes_config.json": {`null`, "null: the key does not exist in the metadata store"},
-		"binary":            {"\x7fELF\x00\x00\n{\x00\x01\x02", "neither a capture nor the configuration of a server"},
+		"binary":            {"\x7fELF\x00\x00\n{\x00\x01\x02", "not Restate metadata, restatectl output or a server configuration"},
 		"brace.json":        {"{7:8}", "not JSON"},
-		"cut":               {`{"version":`, "the text ends in the middle of a value"},
+		"cut":               {`{"version":`, "truncated in the middle of a value"},
 	} {
+		test.want += sentenceHint
 		fsys := newMapFS(map[string]string{name: test.text})
 		if _, err := (Capture{Name: name, Files: []string{name}, FS: fsys}).Read(); err == nil || err.Error() != test.want {
 			t.Errorf("%s: got %v, want %s", name, err, test.want)

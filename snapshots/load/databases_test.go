@@ -149,10 +149,10 @@ func TestRead_IncompleteDatabasesAreGaps(t *testing.T) {
 	}
 	slices.Sort(gaps)
 	for _, want := range []string{
-		"db: no RocksDB database: neither a manifest, nor a table, nor a write-ahead log",
-		"log-store: no manifest: every table that is there is read, and what was deleted may seem to be back",
-		"m: a RocksDB database, but as far as it can be read neither that of a metadata server",
-		"m/000010.sst: is missing, though the manifest names it",
+		"db: not a RocksDB database: no manifest, table or write-ahead log",
+		"log-store: no manifest: all tables are read, so deleted keys may reappear",
+		"m: a RocksDB database whose readable part belongs to neither a metadata server",
+		"m/000010.sst: is listed in the manifest but missing",
 	} {
 		if !slices.ContainsFunc(gaps, func(gap string) bool { return strings.Contains(gap, want) }) {
 			t.Errorf("no gap contains %q: %s", want, strings.Join(gaps, "\n"))

@@ -22,7 +22,7 @@ const StoreSummaryFile = "databases.json"
 // largest log metadata that Restate can send is 64 MiB.
 const maxExtractedSize = 128 << 20
 
-var errCaptureTooLarge = errors.New("more than 128 MiB: leave out what nobody needs")
+var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files from the capture")
 
 // Extract returns the capture as plain files in memory: its own files, decompressed, and the
 // documents of its stores as JSON. The stores themselves are replaced by a summary,

@@ -90,7 +90,7 @@ func Open(arg string) (*snapshots.Snapshot, error) {
 	case err != nil:
 		return nil, err
 	case len(captures) != 1:
-		return nil, fmt.Errorf("%s: holds %d captures where one is wanted", arg, len(captures))
+		return nil, fmt.Errorf("%s: contains %d captures instead of one", arg, len(captures))
 	}
 	s, err := captures[0].Read()
 	if err != nil {
@@ -109,7 +109,7 @@ func newFinder(stdin io.Reader) *finder {
 
 func formatErrorLines(problems []error) string { return errors.Join(problems...).Error() }
 
-var errNoDocument = errors.New("holds no document of Restate's metadata")
+var errNoDocument = errors.New("contains no Restate metadata")
 
 // addPath adds the captures that one path argument yields.
 func (f *finder) addPath(arg string) error {
@@ -183,7 +183,7 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 			candidates = extracted
 		} else if !recursive && len(candidates) > 0 {
 			return &PathError{
-				Err:  errors.New("is no capture itself, but there are some below it"),
+				Err:  errors.New("is not a capture, but has captures below it"),
 				Hint: "try " + QuoteArg(recursivePattern(loc.displayPath)),
 			}
 		}
@@ -195,16 +195,16 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 		return nil
 	case len(candidates) == 0 && f.hasServerLogs(loc):
 		return &PathError{
-			Err:  errors.New("holds server logs and no capture"),
+			Err:  errors.New("contains server logs but no capture"),
 			Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath),
 		}
 	case len(candidates) == 0 && err != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, err)
 	case len(candidates) == 0:
-		return errNoDocument
+		return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
 	case len(candidates) > 1 && !recursive:
 		return &PathError{
-			Err: fmt.Errorf("holds %d captures", len(candidates)),
+			Err: fmt.Errorf("contains %d captures", len(candidates)),
 			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", QuoteArg(candidates[0].loc.displayPath),
 				QuoteArg(recursivePattern(loc.displayPath))),
 		}
@@ -383,7 +383,7 @@ func (f *finder) reportBrokenArchives(loc location, depth int) {
 	for _, name := range files {
 		if archives.HasArchiveExtension(name) {
 			f.reportError(loc.child(name).displayPath,
-				&PathError{Err: errors.New("called like an archive, but empty or damaged"), Depth: depth + 1})
+				&PathError{Err: errors.New("has the extension of an archive, but is empty or damaged"), Depth: depth + 1})
 		}
 	}
 }

@@ -120,7 +120,7 @@ func TestFind_InArchives(t *testing.T) {
 			map[string]string{"a.tar": makeArchive(t, ".tar", moved("#/", capture, capture))},
 			"a.tar a.tar/1 a.tar/1/metadata/nodes_config.json",
 			"1: " + members + "\nnodes_config.json: nodes_config.json",
-			"a.tar: holds 2 captures: name one of them, such as a.tar/0, or all of them: a.tar/...",
+			"a.tar: contains 2 captures: name one of them, such as a.tar/0, or all of them: a.tar/...",
 		}, {
 			"an archive can be searched recursively",
 			map[string]string{
@@ -179,8 +179,8 @@ func TestFind_InArchives(t *testing.T) {
 			"e.tar: n", `text/...: neither a directory nor an archive
 text/x: neither a directory nor an archive
 c/n/...: neither a directory nor an archive
-x.xz: packed with xz, which is not read: unpack it first
-a.zip: holds no document of Restate's metadata
+x.xz: compressed with xz, which is not supported: extract the file first
+a.zip: contains no Restate metadata` + pathHint + `
 e.tar/none: file does not exist
 e.tar/n/...: neither a directory nor an archive`,
 		}, {
@@ -190,9 +190,9 @@ e.tar/n/...: neither a directory nor an archive`,
 				"c/b.zip":  makeArchive(t, ".zip", moved("long/", capture))[:20],
 			},
 			"a.tar.gz c/...",
-			"", `a.tar.gz: holds no document of Restate's metadata: it ends in the middle: it was cut off
-c/b.zip: it has no directory, which stands at its end: it was cut off or is damaged
-c/...: holds no document of Restate's metadata`,
+			"", `a.tar.gz: contains no Restate metadata: the archive is truncated
+c/b.zip: the zip archive has no central directory: it is truncated or damaged
+c/...: contains no Restate metadata` + pathHint,
 		},
 	}
 	for _, test := range tests {
@@ -238,7 +238,7 @@ func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
 	if hash, err := s.Nodes.Document.Source.SHA256(); err != nil || len(hash) != 64 {
 		t.Error(hash, err)
 	}
-	if got := sourceGaps(s); !slices.Contains(got, "pp_epoch_0 (metadata/pp_epoch_0.json): the text ends in the middle of a value") {
+	if got := sourceGaps(s); !slices.Contains(got, "pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value") {
 		t.Errorf("gaps: %q", got)
 	}
 	twice := makeArchive(t, ".gz", map[string]string{"": packed})
@@ -265,11 +265,11 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := map[string][]string{
-		"a": {"cut.tar: it ends in the middle: it was cut off"},
-		"b": {"cut.tar: it ends in the middle: it was cut off",
-			"x: only 572 of 2000 bytes can be read: it ends in the middle: it was cut off"},
-		"d": {"pp_epoch_0 (metadata/pp_epoch_0.json): the text ends in the middle of a value",
-			"pp_epoch_0 (metadata/pp_epoch_0.json): it ends in the middle: it was cut off"},
+		"a": {"cut.tar: the archive is truncated"},
+		"b": {"cut.tar: the archive is truncated",
+			"x: only 572 of 2000 bytes can be read: the archive is truncated"},
+		"d": {"pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value",
+			"pp_epoch_0 (metadata/pp_epoch_0.json): the archive is truncated"},
 	}
 	for _, c := range captures {
 		s, err := c.Read()
@@ -358,13 +358,13 @@ func TestFindWithStdin(t *testing.T) {
 			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/b", "b: n", 1, ""},
 		"several in an archive": {strings.NewReader(makeArchive(t, ".zip",
 			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-", "", 0,
-			"-: holds 2 captures: name one of them, such as -/a, or all of them: -/..."},
+			"-: contains 2 captures: name one of them, such as -/a, or all of them: -/..."},
 		"a compressed document": {strings.NewReader(makeArchive(t, ".zst", map[string]string{"": smallNodes})), "-", "stdin: stdin", 1, ""},
 		"a directory":           {dir, "-", "", 0, "-: is a directory"},
 		"a broken pipe":         {iotest.ErrReader(errors.New("broken")), "-", "", 0, "-: broken"},
 		"twice":                 {strings.NewReader(smallNodes), "- -", "stdin: stdin", 1, "-: no such file or directory"},
 		"too much": {bytes.NewReader(make([]byte, 3<<20+1)), "-", "", 0,
-			"-: more than 3 MiB: save it as a file, and give its path"},
+			"-: more than 3 MiB: save the input to a file and pass its path"},
 		"just enough": {strings.NewReader(smallNodes + strings.Repeat(" ", 3<<20-len(smallNodes))), "-", "stdin: stdin", 1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -401,8 +401,8 @@ func TestPathError_KeepsHintOutOfReason(t *testing.T) {
 	must(os.MkdirAll(filepath.Join(dir, "above", "one"), 0o700))
 	must(os.WriteFile(filepath.Join(dir, "above", "one", "nodes_config.json"), []byte(smallNodes), 0o600))
 	for given, want := range map[string]string{
-		two:                         "holds 2 captures",
-		filepath.Join(dir, "above"): "is no capture itself, but there are some below it",
+		two:                         "contains 2 captures",
+		filepath.Join(dir, "above"): "is not a capture, but has captures below it",
 	} {
 		_, err := Find(given)
 		pathErr := (*PathError)(nil)

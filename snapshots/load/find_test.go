@@ -83,7 +83,7 @@ func TestFind(t *testing.T) {
 			"a document name with another extension is ignored",
 			map[string]string{"c/nodes_config.go": "package x", "c/rule_book.json": ""},
 			"c",
-			"", "c: holds no document of Restate's metadata",
+			"", "c: contains no Restate metadata" + pathHint,
 		}, {
 			"prose that quotes a document is no document",
 			map[string]string{
@@ -91,7 +91,7 @@ func TestFind(t *testing.T) {
 				"c/case.txtar": "-- nodes_config.json --\n" + smallNodes,
 			},
 			"c",
-			"", "c: holds no document of Restate's metadata",
+			"", "c: contains no Restate metadata" + pathHint,
 		}, {
 			"a file of JSON may have log lines before its document",
 			map[string]string{"c/n.json": "\x1b[2mINFO\x1b[0m connecting\n" + smallNodes + "\n"},
@@ -106,12 +106,12 @@ func TestFind(t *testing.T) {
 			"a snapshot repository alone is a capture",
 			map[string]string{"c/0/latest.json": snapshotMetadata, "c/latest.json": snapshotMetadata, "c/metadata.json": snapshotMetadata},
 			"c c/0",
-			"c: 0/latest.json", "c/0: holds no document of Restate's metadata",
+			"c: 0/latest.json", "c/0: contains no Restate metadata" + pathHint,
 		}, {
 			"a parent directory of captures is not a capture",
 			map[string]string{"c/a/b/nodes_config.json": smallNodes},
 			"c",
-			"", "c: is no capture itself, but there are some below it: try c/...",
+			"", "c: is not a capture, but has captures below it: try c/...",
 		}, {
 			"everything below a directory",
 			map[string]string{"c/a/metadata/n": smallNodes, "c/a/restatectl/nodes_config.json": smallNodes, "c/a/later/n": smallNodes,
@@ -127,7 +127,7 @@ func TestFind(t *testing.T) {
 			"nothing below a directory",
 			map[string]string{"c/a/notes.txt": "hello"},
 			"c/...",
-			"", "c/...: holds no document of Restate's metadata",
+			"", "c/...: contains no Restate metadata" + pathHint,
 		}, {
 			"a dot is named after its directory",
 			map[string]string{"n": smallNodes},
@@ -222,10 +222,10 @@ func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 		t.Errorf("got %+v, %v", s, err)
 	}
 	for path, want := range map[string]string{
-		"d/...":   "d/...: holds 2 captures where one is wanted",
-		"d":       "d: is no capture itself, but there are some below it: try d/...",
+		"d/...":   "d/...: contains 2 captures instead of one",
+		"d":       "d: is not a capture, but has captures below it: try d/...",
 		"missing": "missing: no such file or directory",
-		"text":    "text: neither a capture nor the configuration of a server",
+		"text":    "text: not Restate metadata, restatectl output or a server configuration" + sentenceHint,
 	} {
 		if _, err := Open(path); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %s", path, err, want)

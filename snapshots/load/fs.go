@@ -55,7 +55,7 @@ type streamFS struct {
 func readStream(name string, in io.Reader) (*streamFS, error) {
 	content, err := io.ReadAll(io.LimitReader(in, maxStdinSize+1))
 	if err == nil && int64(len(content)) > maxStdinSize {
-		err = fmt.Errorf("more than %d MiB: save it as a file, and give its path", maxStdinSize>>20)
+		err = fmt.Errorf("more than %d MiB: save the input to a file and pass its path", maxStdinSize>>20)
 	}
 	return &streamFS{name, content}, err
 }

@@ -51,7 +51,7 @@ func TestNodes_InvalidGenerationIsZero(t *testing.T) {
 	for _, generation := range []string{``, `,"current_generation":null`, `,"current_generation":7`,
 		`,"current_generation":[2,7]`, `,"current_generation":[1,0]`,
 		`,"current_generation":[1]`, `,"current_generation":[1,-1]`} {
-		s := readNodeEntries(t, `[1,{"Node":{"name":"a"`+generation+`}}]`)
+		s := readNodeEntries(t, `[1,{"Node":{"name":"a"`+generation+`}}]`, `[2,{"Node":{"name":"b","current_generation":[2,1]}}]`)
 		if node := s.Nodes.Get(1); node.Generation != (cluster.GenerationalNodeID{}) || s.Nodes.Class(1) != cluster.Active {
 			t.Errorf("%s: the generation is %v", generation, node.Generation)
 		}
@@ -65,7 +65,7 @@ func TestNodes_InvalidGenerationIsZero(t *testing.T) {
 // on the order.
 func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
 	const first, second, third = `[1,{"Node":{"name":"a","current_generation":[1,2]}}]`, `[1,{"Node":{"name":"b","current_generation":[1,3]}}]`, `[1,{"Node":{"name":"c","current_generation":[1,3]}}]`
-	const tombstone, odd, fresh = `[1,"Tombstone"]`, `[1,{"Foo":1}]`, `[1,{"Node":{"name":"z"}}]`
+	const tombstone, odd, fresh = `[1,"Tombstone"]`, `[1,{"Foo":1}]`, `[1,{"Node":{"name":"z","current_generation":null}}]`
 	for want, entries := range map[string][]string{
 		"a": {first, tombstone, odd},
 		"b": {first, second, third, tombstone},

@@ -112,11 +112,11 @@ func (c *collector) readCapture(capture Capture) error {
 }
 
 var (
-	errNoLogOrCapture = errors.New("holds neither a log of a Restate server nor a capture")
-	errUTF16          = errors.New("UTF-16, as PowerShell writes it: save it as UTF-8")
+	errNoLogOrCapture = errors.New("contains neither a Restate server log nor a capture")
+	errUTF16          = errors.New("encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8")
 	// ErrSkipped is the reason in a PathError of ReadAll for a .log file that contains no message
 	// of a Restate server.
-	ErrSkipped = errors.New("skipped, as it has no message of a Restate server")
+	ErrSkipped = errors.New("skipped: contains no Restate server messages")
 )
 
 // isUTF16Log reports whether source is a server log encoded as UTF-16 with a byte order mark.

@@ -32,9 +32,9 @@ func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 		t.Errorf("read %q", names)
 	}
 	want := []string{
-		"logs/late.log: skipped, as it has no message of a Restate server",
-		"logs/powershell.txt: UTF-16, as PowerShell writes it: save it as UTF-8",
-		"logs/sidecar.log: skipped, as it has no message of a Restate server",
+		"logs/late.log: skipped: contains no Restate server messages",
+		"logs/powershell.txt: encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8",
+		"logs/sidecar.log: skipped: contains no Restate server messages",
 	}
 	var problems *multierror.Error
 	if !errors.As(err, &problems) || !slices.Equal(strings.Split(problems.Error(), "\n"), want) {

@@ -51,7 +51,7 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 			`"partition_replica_set":{"Err":{"code":3},"Was"`, `{"code":3}`},
 		"a warning": {`"warnings":[]}`, `"warnings":["cluster state unavailable"]}`, "status (a.json): "},
 		"an unresponsive metadata server": {`"metadata_servers":{`, `"metadata_servers":{"N3":{"Err":"timed out"},`,
-			"the metadata server of N3 did not answer"},
+			"the metadata server of N3 did not respond"},
 		"the metadata is elsewhere": {`"metadata_servers":{`,
 			`"metadata_servers":{"3":{"Err":"not a replicated metadata server"},`, ""},
 		"an invalid cluster state": {`"cluster_state":"`, `"cluster_state":"?`, ""},
@@ -69,7 +69,7 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 		})
 	}
 	if s, err := readFileMap(map[string]string{"a.json": whole[:len(whole)*3/4]}); err != nil || s.Live == nil ||
-		!strings.Contains(dumpSnapshot(t, s, nil), "ends in the middle") {
+		!strings.Contains(dumpSnapshot(t, s, nil), "truncated in the middle") {
 		t.Errorf("half of it: %v %v", err, s.Gaps)
 	}
 }
@@ -126,7 +126,7 @@ func TestStatusDump_EachDumpIsOwnCapture(t *testing.T) {
 		t.Errorf("%v\n%s", err, got)
 	}
 	if _, err := Find("c"); err == nil ||
-		!strings.Contains(err.Error(), "c: holds 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
+		!strings.Contains(err.Error(), "c: contains 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
 		t.Error(err)
 	}
 	one, err := readFileMap(map[string]string{"a.json": dump})
@@ -135,7 +135,7 @@ func TestStatusDump_EachDumpIsOwnCapture(t *testing.T) {
 	}
 	both, err := readFileMap(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
 	if err != nil || dumpLive(t, both, true) != dumpLive(t, one, true)+
-		"gap: a.json: a second dump, of another moment: check it by itself\n" {
+		"gap: a.json: a second status dump, from another time: check it separately\n" {
 		t.Errorf("%v\n%s", err, dumpLive(t, both, true))
 	}
 }

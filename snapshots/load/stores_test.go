@@ -210,7 +210,7 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 		"sound": {values: map[string]string{"3 nodes_config": sound}, keys: []string{"nodes_config"}},
 		"versions that differ": {
 			values: map[string]string{"4 nodes_config": sound}, keys: []string{"nodes_config"},
-			oddities: []string{"version that the store keeps beside the value is 4, not 3, which is the version in the value"},
+			oddities: []string{"version stored alongside the value is 4, not 3, which is the version in the value"},
 		},
 		"one value is damaged": {
 			values: map[string]string{
@@ -220,15 +220,15 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 				"1 schema_registry": "",
 			},
 			keys: []string{"nodes_config"},
-			gaps: []string{"bifrost_config (dump#bifrost_config): the value ends within its length",
-				"pp_epoch_7 (dump#pp_epoch_7): the value is in codec 1, which this program cannot read: a newer Restate may have written it",
+			gaps: []string{"bifrost_config (dump#bifrost_config): the value is truncated within its length prefix",
+				"pp_epoch_7 (dump#pp_epoch_7): the value is in codec 1, which restate-lint cannot decode: a newer Restate may have written it",
 				"schema_registry (dump#schema_registry): the value is empty"},
 		},
 		"epoch of another partition": {
 			values: map[string]string{"1 pp_epoch_4": jsonCodecPrefix +
 				`{"version":1,"epoch":1,"leader_metadata":{"partition_id":5,"node_id":[1,1]},"current":null,"next":null}`},
 			keys:     []string{"pp_epoch_4"},
-			oddities: []string{`leader is {"node_id":[1,1],"partition_id":5}, not a leader of partition 4, whose epoch metadata this is`},
+			oddities: []string{`leader is {"node_id":[1,1],"partition_id":5}, not a leader of partition 4, to which this epoch metadata belongs`},
 		},
 		"epoch without a leader": {
 			values: map[string]string{"1 pp_epoch_4": jsonCodecPrefix +
@@ -241,14 +241,14 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 		},
 		"value of nothing": {
 			values: map[string]string{"3 bifrost_config": jsonCodecPrefix + `{"version":3}`},
-			gaps:   []string{"bifrost_config (dump#bifrost_config): not a document of Restate's metadata"},
+			gaps:   []string{"bifrost_config (dump#bifrost_config): not a Restate metadata document: it has no field such as \"nodes\" or \"logs\""},
 		},
 		"version that is missing": {
 			values: map[string]string{
 				"3 nodes_config":  sound,
 				"partition_table": jsonCodecPrefix + `{"version":1,"num_partitions":1}`,
 			}, keys: []string{"nodes_config", "partition_table"},
-			gaps: []string{"partition_table (dump): there is no partition_table::version: Restate from 1.2 on takes the key for missing"},
+			gaps: []string{"partition_table (dump): there is no partition_table::version: Restate 1.2 and later treat the key as missing"},
 		},
 		"everything but the schema registry and an epoch": {
 			values: map[string]string{
@@ -270,7 +270,7 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 		},
 		"rule book of two versions": {
 			values: map[string]string{"3 nodes_config": sound, "2 rule_book": "\x06\x04\x01"}, keys: []string{"nodes_config", "rule_book"},
-			oddities: []string{"version that the store keeps beside the value is 2, not 1, which is the version in the value"},
+			oddities: []string{"version stored alongside the value is 2, not 1, which is the version in the value"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -346,10 +346,10 @@ func TestStores_UnreadableStoreIsGap(t *testing.T) {
 	newer := etcdSnapshot(t)
 	newer[20], newer[4096+20] = 3, 3
 	for name, c := range map[string]struct{ data, want string }{
-		"newer database": {string(newer), "bbolt format version 3, where this program knows version 2"},
-		"output cut off": {string(etcdOutput(t)[:300]), "the output of etcdctl is damaged: it ends in the middle"},
+		"newer database": {string(newer), "bbolt format version 3, but only version 2 is supported"},
+		"output cut off": {string(etcdOutput(t)[:300]), "the output of etcdctl is truncated"},
 		"object": {"e\xa2\x67version\x62V9\x65value\x80",
-			`the object's envelope is of version "V9", where this program knows "V1"`},
+			`the object's envelope has version "V9", but only "V1" is supported`},
 	} {
 		s, err := Read("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
 		if err == nil || !strings.Contains(err.Error(), c.want) || len(sourceGaps(s)) != 1 {

@@ -27,9 +27,9 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 		`,"logs":[]}`:                         "twice",
 		`,"new":1,"new":2}`:                   "twice",
 		`,7:8}`:                               "not a field name",
-		`,"new"}`:                             "':' belongs",
-		`,"new":1`:                            "the text ends",
-		``:                                    "the text ends",
+		`,"new"}`:                             "expected ':'",
+		`,"new":1`:                            "truncated in the middle",
+		``:                                    "truncated in the middle",
 	} {
 		s, err := readFileMap(map[string]string{"b.json": logsDocument(1, suffix)})
 		if err != nil {

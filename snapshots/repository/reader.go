@@ -174,7 +174,7 @@ func (r *Repository) addListingLine(line []byte) {
 func (r *Repository) Add(d *documents.RawDocument) {
 	origin, ok := decodeOrigin(d)
 	if !ok {
-		d.AddGap("it does not say which partition it belongs to")
+		d.AddGap("the partition id is missing")
 		return
 	}
 	r.partitions[origin.Partition] = true
@@ -199,7 +199,7 @@ func (r *Repository) Add(d *documents.RawDocument) {
 	_, exactEnd := text.ExactUint(end.Result, math.MaxUint64)
 	stored.HasRange = exactStart && exactEnd
 	// with file_keys (Restate 1.8.2), the files may be stored elsewhere
-	if d.Fields.Get("file_keys", "places of the files").IsNull() {
+	if d.Fields.Get("file_keys", "locations of the files").IsNull() {
 		for entry := range files.Elements(maxSnapshotFiles) {
 			if fields := entry.Object(); fields.Found {
 				name := strings.TrimPrefix(string(fields.Get("name", "name of a file").Text()), "/")

@@ -86,7 +86,7 @@ func decodeTOML(content []byte) (table map[string]any, err error) {
 		tokens += bytes.Count(content, []byte(symbol))
 	}
 	if tokens > maxKeyTokens {
-		return nil, errors.New("more settings than a server has")
+		return nil, errors.New("too many settings")
 	}
 	err = toml.Unmarshal(bytes.TrimPrefix(content, []byte("\xef\xbb\xbf")), &table)
 	return table, err

@@ -43,9 +43,9 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 			weight += root.weight()
 			switch {
 			case bytes.Contains(document, []byte("{{")) && root == nil:
-				return nil, errors.New("a template: render it first, such as with helm template, and check the result")
+				return nil, errors.New("a template: render it first, for example with helm template, and check the result")
 			case root == nil || keys > 2*maxKeys || weight > maxWeight:
-				return nil, errors.New("no YAML, or too much of it: check the part with the Restate servers alone")
+				return nil, errors.New("invalid or oversized YAML: check only the part that defines the Restate servers")
 			case root.get("items") != nil:
 				objects = append(objects, root.list("items")...)
 			default:
@@ -80,7 +80,7 @@ func ManifestJSON(file []byte) (documents [][]byte, err error) {
 		root := parseYAML(document, 0)
 		weight += root.weight()
 		if root == nil || weight > 8*maxWeight {
-			return nil, errors.New("no YAML, or too much of it")
+			return nil, errors.New("invalid or oversized YAML")
 		}
 		documents = append(documents, root.appendJSON(nil))
 	}

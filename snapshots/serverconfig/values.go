@@ -24,13 +24,13 @@ type valueType struct {
 // not listed, because Setting.Type spells them out.
 var valueTypes = map[string]valueType{
 	"bool":           {"true or false", hasType[bool]},
-	"text":           {"a text", hasType[string]},
+	"text":           {"a string", hasType[string]},
 	"number":         {"a number", func(value any) bool { return hasType[int64](value) || hasType[float64](value) }},
 	"headers":        {`a table, such as { x-name = "value" }`, hasType[map[string]any]},
 	"table":          {"a table", hasType[map[string]any]},
 	"list":           {`a list, such as ["name"]`, listMatching(anyString)},
 	"list of tables": {"tables with a name and a list of brokers", isKafkaClusterList},
-	"text or list": {"a text, or a list of them",
+	"text or list": {"a string or a list of strings",
 		func(value any) bool { return hasType[string](value) || listMatching(anyString)(value) }},
 	"duration": {`a duration, such as "10s"`,
 		stringMatching(func(written string) bool { _, ok := ParseDuration(written); return ok })},
@@ -126,7 +126,7 @@ func (s *Setting) ExpectedValues() string {
 	lowest, highest, isNumber := s.intRange()
 	switch {
 	case isNumber && highest == math.MaxInt64:
-		return fmt.Sprintf("a number from %d on", lowest)
+		return fmt.Sprintf("a number of at least %d", lowest)
 	case isNumber:
 		return fmt.Sprintf("a number from %d to %d", lowest, highest)
 	case len(s.choices()) > 0:
@@ -202,9 +202,9 @@ func (s *Setting) SuggestValue(value any, inVariable bool) string {
 	case hasType[[]any](value) || hasType[map[string]any](value) || s.Rejects(fmt.Sprint(value)):
 		return ""
 	case inVariable:
-		return `a text with quotes of its own, as in '"1"'`
+		return `a string with nested quotes, as in '"1"'`
 	default:
-		return "a text in quotes"
+		return "a quoted string"
 	}
 	for _, word := range s.choices() {
 		if !s.isChoiceList() && separatorRemover.Replace(word) == separatorRemover.Replace(strings.ToLower(written)) {

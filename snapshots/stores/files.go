@@ -38,7 +38,7 @@ func OpenRandomAccess(fsys fs.FS, name string) (RandomAccessFile, int64, error) 
 	}
 	content, err := io.ReadAll(io.LimitReader(f, maxBufferedFileBytes+1))
 	if err == nil && len(content) > maxBufferedFileBytes {
-		err = errors.New("is too large to be read out of an archive: unpack it first")
+		err = errors.New("is too large to read from an archive: extract the archive first")
 	}
 	return bufferedFile{f, bytes.NewReader(content)}, int64(len(content)), err
 }

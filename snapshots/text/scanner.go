@@ -25,7 +25,7 @@ const (
 
 // Errors for JSON that is truncated or exceeds a limit.
 var (
-	ErrTruncated = errors.New("the text ends in the middle of a value")
+	ErrTruncated = errors.New("truncated in the middle of a value")
 	ErrTooDeep   = errors.New("nested deeper than " + strconv.Itoa(maxDepth) + " levels")
 	ErrTooLarge  = errors.New("a single value is larger than 64 MiB")
 	ErrTooMany   = errors.New("a list or an object has more than " + strconv.Itoa(MaxElements) + " elements")
@@ -180,7 +180,7 @@ func (s *Scanner) EachField(read func(name string, offset int64) error) error {
 		if c, ok := s.Peek(); !ok {
 			return s.unexpectedEndError()
 		} else if c != ':' {
-			return &SyntaxError{s.Offset(), fmt.Sprintf("%q where ':' belongs", c)}
+			return &SyntaxError{s.Offset(), fmt.Sprintf("found %q, expected ':'", c)}
 		}
 		s.pos++
 		if _, ok := s.Peek(); !ok {
@@ -211,7 +211,7 @@ func (s *Scanner) EachElement(opener byte, limit int, read func(n int) error) er
 		if c == ',' {
 			s.pos++
 		} else if ok && c != closer {
-			return &SyntaxError{s.Offset(), fmt.Sprintf("%q where ',' or %q belongs", c, closer)}
+			return &SyntaxError{s.Offset(), fmt.Sprintf("found %q, expected ',' or %q", c, closer)}
 		}
 	}
 	if !ok {
@@ -300,7 +300,7 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 			continue
 		case classCloseBracket:
 			if depth == 0 || closers[depth-1] != c {
-				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("%q closes nothing", c)}
+				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("unmatched %q", c)}
 			}
 			depth--
 			i++
@@ -316,7 +316,7 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 			}
 		case classSeparator:
 			if depth == 0 {
-				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("%q where a value belongs", c)}
+				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("found %q, expected a value", c)}
 			}
 			i++
 			continue

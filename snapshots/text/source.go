@@ -118,7 +118,7 @@ func RegularSize(info fs.FileInfo, err error) (int64, error) {
 }
 
 // ErrSourceTooLarge is returned by Source.Load for a source that exceeds the size limit.
-var ErrSourceTooLarge = errors.New("too large to be held")
+var ErrSourceTooLarge = errors.New("too large to load into memory")
 
 // Load reads the source into memory and returns its content, so that later reads need not open the
 // file again. It returns ErrSourceTooLarge if the source exceeds limit bytes. The caller must not

@@ -459,7 +459,7 @@ func (v Value) UintUpTo(limit uint64) (n uint64, ok bool) {
 	switch {
 	case v.IsOmitted():
 	case !ok || n > limit || rounded && v.InRow():
-		v.ReportInvalid("an integer of 0 to " + strconv.FormatUint(limit, 10))
+		v.ReportInvalid("an integer from 0 to " + strconv.FormatUint(limit, 10))
 		return 0, false
 	case rounded:
 		v.AddAnomaly(Anomaly{Kind: RoundedNumber, Value: Excerpt(v.Result)})

@@ -59,7 +59,7 @@ type boltMeta struct {
 	err           error
 }
 
-var errBadMagic = errors.New("no page of bbolt's")
+var errBadMagic = errors.New("not a bbolt page")
 
 // parseMeta parses a meta page. b starts after the page header and has at least metaSize bytes.
 func parseMeta(b []byte) boltMeta {
@@ -74,7 +74,7 @@ func parseMeta(b []byte) boltMeta {
 	_, _ = sum.Write(b[:56])
 	switch version := binary.LittleEndian.Uint32(b[4:]); {
 	case version != boltVersion:
-		m.err = fmt.Errorf("bbolt format version %d, where this program knows version %d", version, boltVersion)
+		m.err = fmt.Errorf("bbolt format version %d, but only version %d is supported", version, boltVersion)
 	case sum.Sum64() != binary.LittleEndian.Uint64(b[56:]):
 		m.err = errors.New("the checksum of a meta page is wrong")
 	case m.pageSize < 512 || m.pageSize > 1<<20 || m.pageSize&(m.pageSize-1) != 0:
@@ -102,7 +102,7 @@ func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, reason st
 		}
 		return parseMeta(b[pageHeaderSize:])
 	}
-	active, second := readMetaAt(0), boltMeta{err: errors.New("the second meta page is not to be found")}
+	active, second := readMetaAt(0), boltMeta{err: errors.New("the second meta page was not found")}
 	offsets := candidatePageSizes
 	if active.err == nil {
 		offsets = []int64{active.pageSize}
@@ -113,7 +113,7 @@ func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, reason st
 			break
 		}
 	}
-	const fallbackNote = ": the other one is used, which may be one transaction older"
+	const fallbackNote = ": the other meta page is used, which may be one transaction older"
 	switch {
 	case active.err != nil && second.err != nil:
 		return nil, active.err
@@ -128,7 +128,7 @@ func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, reason st
 	f.pageSize, f.rootPage = active.pageSize, active.rootPage
 	f.pageCount = active.highWaterMark
 	if f.pageCount > uint64(size/f.pageSize) {
-		report(size, fmt.Sprintf("the file is cut off: it has %d of %d pages", size/f.pageSize, f.pageCount))
+		report(size, fmt.Sprintf("the file is truncated: it has %d of %d pages", size/f.pageSize, f.pageCount))
 		f.pageCount = uint64(size / f.pageSize)
 	}
 	f.visitedPages = make([]uint64, f.pageCount/64+1)
@@ -146,14 +146,14 @@ type page struct {
 func (f *boltFile) readPage(id uint64) (page, error) {
 	offset := int64(id) * f.pageSize
 	if id < 2 || id >= f.pageCount {
-		return page{}, fmt.Errorf("page %d is not one of the %d there are", id, f.pageCount)
+		return page{}, fmt.Errorf("page %d is out of range: the file has %d pages", id, f.pageCount)
 	}
 	header := make([]byte, pageHeaderSize)
 	if _, err := f.r.ReadAt(header, offset); err != nil {
 		return page{}, fmt.Errorf("page %d: %w", id, err)
 	}
 	if storedID := binary.LittleEndian.Uint64(header); storedID != id {
-		return page{}, fmt.Errorf("page %d says that it is page %d", id, storedID)
+		return page{}, fmt.Errorf("page %d has the page id %d", id, storedID)
 	}
 	overflow := uint64(binary.LittleEndian.Uint32(header[12:]))
 	size := int64(1+overflow) * f.pageSize
@@ -165,7 +165,7 @@ func (f *boltFile) readPage(id uint64) (page, error) {
 	}
 	for i := id; i <= id+overflow; i++ { // reading each page at most once guarantees termination
 		if f.visitedPages[i/64]&(1<<(i%64)) != 0 {
-			return page{}, fmt.Errorf("page %d stands twice in the tree", i)
+			return page{}, fmt.Errorf("page %d occurs twice in the tree", i)
 		}
 		f.visitedPages[i/64] |= 1 << (i % 64)
 	}
@@ -179,7 +179,7 @@ func (f *boltFile) readPage(id uint64) (page, error) {
 func parsePage(data []byte, offset int64) (page, error) {
 	p := page{data: data, offset: offset, flags: binary.LittleEndian.Uint16(data[8:]), count: int(binary.LittleEndian.Uint16(data[10:]))}
 	if p.flags != branchPageFlag && p.flags != leafPageFlag {
-		return p, fmt.Errorf("a page of kind %#x where a branch or a leaf belongs", p.flags)
+		return p, fmt.Errorf("a page of kind %#x instead of a branch or a leaf", p.flags)
 	}
 	if p.count > (len(data)-pageHeaderSize)/elementSize {
 		return p, fmt.Errorf("a page of %d elements, more than it has room for", p.count)
@@ -237,12 +237,12 @@ func (f *boltFile) walkBucket(value []byte, visit func(key, value []byte, flags 
 	}
 	value = value[bucketHeaderSize:]
 	if len(value) < pageHeaderSize {
-		f.report(0, "a small bucket without a page")
+		f.report(0, "an inline bucket without a page")
 		return
 	}
 	p, err := parsePage(value, 0)
 	if err != nil || p.flags != leafPageFlag {
-		f.report(0, "a small bucket that is no leaf")
+		f.report(0, "an inline bucket that is not a leaf")
 		return
 	}
 	f.visitElements(p, visit)

@@ -64,7 +64,7 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 		if len(s.Problems) > 0 {
 			return nil, errors.New(s.Problems[len(s.Problems)-1].Reason)
 		}
-		return nil, errors.New("a database of bbolt's that is not etcd's: it has no bucket named key")
+		return nil, errors.New("a bbolt database, but not from etcd: it has no bucket named key")
 	}
 	storage := ""
 	if meta != nil {
@@ -94,7 +94,7 @@ func verifySnapshotHash(r io.ReaderAt, size int64) error {
 		return err
 	}
 	if string(hash.Sum(nil)) != string(want) {
-		return errors.New("the checksum behind the database is wrong: the file is damaged, or not as etcdctl saved it")
+		return errors.New("the trailing checksum is wrong: the file is damaged, or was modified after etcdctl saved it")
 	}
 	return nil
 }
@@ -132,12 +132,12 @@ const versionKeySuffix = "::version"
 // revision, '_', an 8-byte sub-revision and, for a tombstone, 't'. Its value is an mvccpb.KeyValue.
 func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 	if (len(key) != 17 && len(key) != 18) || key[8] != '_' || len(key) == 18 && key[17] != 't' {
-		replay.addProblem(0, fmt.Sprintf("%.40q is no revision of a key", key))
+		replay.addProblem(0, fmt.Sprintf("%.40q is not a key revision", key))
 		return
 	}
 	revision := binary.BigEndian.Uint64(key)
 	if revision < replay.revision {
-		replay.addProblem(0, fmt.Sprintf("revision %d stands behind revision %d", revision, replay.revision))
+		replay.addProblem(0, fmt.Sprintf("revision %d is out of order after revision %d", revision, replay.revision))
 		return
 	}
 	m := wire.Protobuf(value) // field 1 is the key, 4 the etcd version, 5 the value
@@ -197,16 +197,16 @@ func (replay *replayer) finalize() {
 		switch {
 		case st.value.Payload == nil:
 			if st.versionRevision != 0 {
-				problem("%s%s is there without %s: Restate takes the key for missing", key, versionKeySuffix, key)
+				problem("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
 			}
 			continue
 		case st.versionRevision == 0: // Restate 1.1 used etcd's version as the metadata version
 			st.value.Version = uint32(max(st.etcdVersion, 0))
 			if hasVersionKeys {
-				problem("there is no %s%s: Restate from 1.2 on takes the key for missing", key, versionKeySuffix)
+				problem("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
 			}
 		case len(st.versionValue) != 4:
-			problem("%s%s is not a number of 4 bytes", key, versionKeySuffix)
+			problem("%s%s is not a 4-byte number", key, versionKeySuffix)
 		default:
 			st.value.Version = binary.LittleEndian.Uint32(st.versionValue)
 			if st.versionRevision != st.value.Revision {

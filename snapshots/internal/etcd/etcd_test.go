@@ -315,18 +315,18 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 			txns: []txn{{nodes: []byte("a")}, {"pp_epoch_0": []byte("b"), "pp_epoch_0::version": encodeVersion(9)}},
 			values: []stores.Value{{Key: nodes, Version: 1, Payload: []byte("a"), Revision: 2},
 				{Key: "pp_epoch_0", Version: 9, Payload: []byte("b"), Revision: 3}},
-			problems: []string{"there is no nodes_config::version: Restate from 1.2 on takes the key for missing"},
+			problems: []string{"there is no nodes_config::version: Restate 1.2 and later treat the key as missing"},
 		},
 		"version key written separately": {
 			txns: []txn{{nodes: []byte("a"), versionKey: encodeVersion(1)}, {versionKey: encodeVersion(5)},
 				{"pp_epoch_1::version": encodeVersion(1)}},
 			values:   []stores.Value{{Key: nodes, Version: 5, Payload: []byte("a"), Revision: 2}},
-			problems: []string{"nodes_config was written at revision 2 and nodes_config::version at revision 3: Restate writes both in one transaction", "pp_epoch_1::version is there without pp_epoch_1: Restate takes the key for missing"},
+			problems: []string{"nodes_config was written at revision 2 and nodes_config::version at revision 3: Restate writes both in one transaction", "pp_epoch_1::version exists without pp_epoch_1: Restate treats the key as missing"},
 		},
 		"malformed version": {
 			txns:     []txn{{nodes: []byte("a"), versionKey: []byte("12")}},
 			values:   []stores.Value{{Key: nodes, Payload: []byte("a"), Revision: 2}},
-			problems: []string{"nodes_config::version is not a number of 4 bytes"},
+			problems: []string{"nodes_config::version is not a 4-byte number"},
 		},
 		"other keys": {
 			txns:   []txn{{nodes: []byte{}, versionKey: encodeVersion(1), "/registry/pods": []byte("x"), "pp_epoch_007": []byte("y")}},
@@ -380,30 +380,30 @@ func TestReadDatabase_MalformedPages(t *testing.T) {
 		damage func(b []byte)
 		want   string // substring of the error or of a problem
 	}{
-		"page that contains itself": {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], uint64(branch/4096)) }, "stands twice"},
-		"page referenced twice":     {func(b []byte) { copy(b[branch+24:branch+32], b[branch+40:branch+48]) }, "stands twice"},
-		"page beyond end of file":   {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], 1<<60) }, "is not one of"},
-		"wrong page id":             {func(b []byte) { b[branch]++ }, "says that it is page"},
+		"page that contains itself": {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], uint64(branch/4096)) }, "occurs twice"},
+		"page referenced twice":     {func(b []byte) { copy(b[branch+24:branch+32], b[branch+40:branch+48]) }, "occurs twice"},
+		"page beyond end of file":   {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], 1<<60) }, "is out of range"},
+		"wrong page id":             {func(b []byte) { b[branch]++ }, "has the page id"},
 		"huge overflow count":       {func(b []byte) { binary.LittleEndian.PutUint32(b[branch+12:], 1<<31) }, "larger than the rest"},
 		"too many elements":         {func(b []byte) { binary.LittleEndian.PutUint16(b[branch+10:], 60000) }, "more than it has room for"},
 		"element outside its page":  {func(b []byte) { binary.LittleEndian.PutUint32(b[branch+16:], 1<<31) }, "outside of its page"},
 		"unknown page":              {func(b []byte) { b[branch+8] = 77 }, "a page of kind 0x4d"},
 		"newer format": {func(b []byte) { b[20], b[4096+20] = 3, 3 },
-			"bbolt format version 3, where this program knows version 2"},
+			"bbolt format version 3, but only version 2 is supported"},
 		"page size": {func(b []byte) {
 			b[25], b[26], b[4096+24], b[4096+25] = 9, 9, 1, 0
 			fixMetaChecksum(b)
 			fixMetaChecksum(b[4096:])
 		}, "a page size of"},
-		"first meta page":  {func(b []byte) { clear(b[:512]) }, "the other one is used"},
-		"second meta page": {func(b []byte) { clear(b[4096 : 4096+512]) }, "the other one is used"},
+		"first meta page":  {func(b []byte) { clear(b[:512]) }, "the other meta page is used"},
+		"second meta page": {func(b []byte) { clear(b[4096 : 4096+512]) }, "the other meta page is used"},
 		"both meta pages":  {func(b []byte) { b[70]++; b[4096+70]++ }, "the checksum of a meta page is wrong"},
 		"invalid root page": {func(b []byte) {
 			b[32], b[4096+32] = 0, 0
 			fixMetaChecksum(b)
 			fixMetaChecksum(b[4096:])
-		}, "page 0 is not one of"},
-		"not an etcd database": {func(b []byte) { copy(b, bytes.ReplaceAll(b, []byte("key"), []byte("kez"))) }, "that is not etcd's"},
+		}, "page 0 is out of range"},
+		"not an etcd database": {func(b []byte) { copy(b, bytes.ReplaceAll(b, []byte("key"), []byte("kez"))) }, "but not from etcd"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			damaged := bytes.Clone(intact)

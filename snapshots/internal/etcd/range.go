@@ -59,9 +59,9 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 	switch {
 	// the decoder still fills in the other fields
 	case errors.As(err, &wrongType), errors.As(err, &notBase64):
-		replay.addProblem(0, "a key that is not as etcdctl prints it")
+		replay.addProblem(0, "a key that is not in etcdctl's format")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, errors.New("the output of etcdctl is damaged: it ends in the middle")
+		return nil, errors.New("the output of etcdctl is truncated")
 	case err != nil:
 		return nil, fmt.Errorf("the output of etcdctl is damaged: %w", err)
 	case output.Kvs == nil:

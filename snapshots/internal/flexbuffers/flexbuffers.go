@@ -69,7 +69,7 @@ type Value struct {
 var (
 	errTooShort     = errors.New("flexbuffers: too short")
 	errOutOfBounds  = errors.New("flexbuffers: a value lies outside of the buffer, or not before what contains it")
-	errInvalidWidth = errors.New("flexbuffers: a width that no value has")
+	errInvalidWidth = errors.New("flexbuffers: invalid byte width")
 )
 
 func isValidWidth(n uint64) bool { return n == 1 || n == 2 || n == 4 || n == 8 }
@@ -149,7 +149,7 @@ func decodeSlot(data []byte, slot, width int, packed byte, limit int) (Value, er
 		}
 		return v, nil
 	default:
-		return v, fmt.Errorf("flexbuffers: type %d is not known", typ)
+		return v, fmt.Errorf("flexbuffers: unknown type %d", typ)
 	}
 	return v, v.decodeLength(childWidth, childWidth)
 }
@@ -218,7 +218,7 @@ func followOffset(data []byte, slot, width, limit int) (int, error) {
 func keyLength(data []byte, offset int) (int, error) {
 	n := bytes.IndexByte(data[offset:], 0)
 	if n < 0 {
-		return 0, errors.New("flexbuffers: a key has no end")
+		return 0, errors.New("flexbuffers: a key is not terminated")
 	}
 	return n, nil
 }

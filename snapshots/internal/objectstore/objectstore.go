@@ -166,11 +166,11 @@ func decodeCBOREnvelope(b []byte) (version uint32, payload []byte, err error) {
 	_, err = cbor.UnmarshalFirst(b, &envelope)
 	switch value := envelope.Value[0]; {
 	case envelope.Version != "V1" && envelope.Version != "":
-		return 0, nil, fmt.Errorf("the object's envelope is of version %.20q, where this program knows \"V1\"", envelope.Version)
+		return 0, nil, fmt.Errorf("the object's envelope has version %.20q, but only \"V1\" is supported", envelope.Version)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return 0, nil, errors.New("the object ends in the middle of its envelope")
+		return 0, nil, errors.New("the object is truncated within its envelope")
 	case err != nil || value.Value == nil:
-		return 0, nil, errors.New("the envelope is not as Restate writes it")
+		return 0, nil, errors.New("the envelope is malformed")
 	default:
 		return value.Version, value.Value, nil
 	}

@@ -121,7 +121,7 @@ func TestRead_CBORRoundTrip(t *testing.T) {
 		}
 	})
 	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V2", 1, []byte("x"), 1))); err == nil ||
-		!strings.Contains(err.Error(), `of version "V2"`) {
+		!strings.Contains(err.Error(), `has version "V2"`) {
 		t.Errorf("a newer envelope: %v", err)
 	}
 	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", 1<<32, []byte("x"), 1))); err == nil {

@@ -43,7 +43,7 @@ func compareKeyVersions(a, b keyVersion) int {
 	return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(b.sequence, a.sequence), cmp.Compare(b.op, a.op))
 }
 
-var errTruncatedBatch = errors.New("a write batch that ends early")
+var errTruncatedBatch = errors.New("a truncated write batch")
 
 // decodeWriteBatch calls visit for each write of the WriteBatch in record, in order, with the id of
 // its column family. If the batch is malformed, it returns an error without calling visit.

@@ -82,7 +82,7 @@ func TestScan_RealDatabases(t *testing.T) {
 		"raft-crash":        {51, 5, ""},
 		"raft-clean":        {27, 5, ""},
 		"log-server-killed": {0, 33, ""},
-		"log-store-clean":   {16, 15, "no manifest: every table that is there is read, and what was deleted may seem to be back; no write-ahead log: the newest writes may be missing"},
+		"log-store-clean":   {16, 15, "no manifest: all tables are read, so deleted keys may reappear; no write-ahead log: the newest writes may be missing"},
 	} {
 		t.Run(dir, func(t *testing.T) {
 			db, err := Open(os.DirFS("testdata"), dir)
@@ -284,8 +284,8 @@ func TestDB_ReportsUnsupportedFormats(t *testing.T) {
 	unknownMagic := testrocksdb.Table{Format: 5}.Encode(version, nil)
 	unknownMagic[len(unknownMagic)-1] = 0x77
 	for want, files := range map[string]fs.FS{
-		"000020.sst: a table of format version 7, where versions 5 and 6 are known": withTable(testrocksdb.Table{Format: 7}),
-		"is no block-based table, or is truncated (magic number 0x77e241b785f4cff7)": testrocksdb.Database("db",
+		"000020.sst: a table of format version 7, but only versions 5 and 6 are supported": withTable(testrocksdb.Table{Format: 7}),
+		"is not a block-based table, or is truncated (magic number 0x77e241b785f4cff7)": testrocksdb.Database("db",
 			map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownMagic}, families...),
 		"its checksums are of an unknown kind (3)": testrocksdb.Database("db",
 			map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownChecksum}, families...),

@@ -62,7 +62,7 @@ func isManifestName(name string) bool {
 }
 
 // ErrNoDatabase is returned by Open for a directory without a manifest, SST file or WAL.
-var ErrNoDatabase = errors.New("no RocksDB database: neither a manifest, nor a table, nor a write-ahead log")
+var ErrNoDatabase = errors.New("not a RocksDB database: no manifest, table or write-ahead log")
 
 // Open reads CURRENT and the manifest of the database in dir. Errors in these files are reported by
 // Problems. Without a readable manifest, every SST file and WAL in dir is treated as live.
@@ -113,7 +113,7 @@ func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) 
 // whether the whole manifest was read. An empty name means that there is no manifest.
 func (db *DB) loadManifest(name string) bool {
 	if name == "" {
-		db.addProblem("", &stores.Problem{Reason: "no manifest: every table that is there is read, and what was deleted may seem to be back"})
+		db.addProblem("", &stores.Problem{Reason: "no manifest: all tables are read, so deleted keys may reappear"})
 	} else {
 		f, _, err := db.openFile(name)
 		if err == nil {
@@ -129,7 +129,7 @@ func (db *DB) loadManifest(name string) bool {
 	// In a copy of a running database, SST files can be newer than the manifest.
 	for _, table := range db.addUnlistedTables(db.nextFileNumber) {
 		if name != "" {
-			db.addProblem(table, errors.New("is newer than the manifest, which does not name it: it is read all the same"))
+			db.addProblem(table, errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
 		}
 	}
 	return name != ""
@@ -153,7 +153,7 @@ func (db *DB) currentManifest(newest string) string {
 		return newest
 	}
 	if _, err := fs.Stat(db.fsys, path.Join(db.dir, name)); err != nil && newest != "" {
-		db.addProblem(name, errors.New("is missing: "+newest+" is taken as the manifest"))
+		db.addProblem(name, errors.New("is missing: "+newest+" is used as the manifest"))
 		return newest
 	}
 	return name
@@ -259,14 +259,14 @@ func (db *DB) openTable(number, listedSize uint64) *table {
 	name := fmt.Sprintf("%06d.sst", number)
 	f, size, err := stores.OpenRandomAccess(db.fsys, path.Join(db.dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
-		err = errors.New("is missing, though the manifest names it: what it holds is not known")
+		err = errors.New("is listed in the manifest but missing: its content is unknown")
 	}
 	if err != nil {
 		db.addProblem(name, err)
 		return nil
 	}
 	if listedSize != 0 && listedSize != uint64(size) {
-		db.addProblem(name, fmt.Errorf("has %d bytes, and the manifest says %d", size, listedSize))
+		db.addProblem(name, fmt.Errorf("has %d bytes, but the manifest records %d", size, listedSize))
 	}
 	t, err := readTable(name, f, size)
 	if err != nil {
@@ -292,7 +292,7 @@ func (db *DB) visitTables(f *familyState, prefixLen int, wantBlock func(after, l
 				db.addProblem(t.name, err)
 			}
 		} else {
-			db.addProblem(t.name, fmt.Errorf("is of column family %d, and the manifest says %d", t.familyID, f.id))
+			db.addProblem(t.name, fmt.Errorf("belongs to column family %d, but the manifest records %d", t.familyID, f.id))
 		}
 		_ = t.file.Close() // opened read-only
 	}
@@ -329,7 +329,7 @@ func (db *DB) replayWALs(family *familyState, visit func(keyVersion) bool) {
 					err = &stores.Problem{
 						Offset:    records.recordOffset,
 						TornWrite: errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1,
-						Reason:    err.Error() + ": nothing is read from here on",
+						Reason:    err.Error() + ": the rest was not read",
 					}
 				}
 			}

@@ -106,7 +106,7 @@ func decompressBlock(dst, block []byte, compression byte) ([]byte, error) {
 		return nil, fmt.Errorf("is compressed in a way that Restate does not use (type %d)", compression)
 	}
 	if err == nil && n != size {
-		err = fmt.Errorf("has %d bytes where %d were promised", n, size)
+		err = fmt.Errorf("has %d bytes instead of the declared %d", n, size)
 	}
 	return dst, err
 }

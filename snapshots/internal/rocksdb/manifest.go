@@ -125,7 +125,7 @@ func (m *manifest) applyEdit(record []byte) error {
 		}
 	}
 	if r.failed {
-		return errors.New("a change that ends early")
+		return errors.New("a truncated change")
 	}
 	if add || drop {
 		delete(m.families, id)
@@ -166,7 +166,7 @@ func parseNewFile(r *cursor) (f [2]uint64, err error) {
 		case kind == fileTagPath && (len(field) != 1 || field[0] != 0):
 			return f, errors.New("a table outside the directory")
 		case kind&fileTagNotIgnorable != 0 && kind != fileTagPath:
-			return f, fmt.Errorf("a table with something of unknown kind %d: a newer RocksDB may have written it", kind)
+			return f, fmt.Errorf("a table with a field of unknown kind %d: a newer RocksDB may have written it", kind)
 		}
 	}
 	return f, nil

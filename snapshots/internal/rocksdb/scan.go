@@ -55,7 +55,7 @@ func (db *DB) newMemoryBudget() func(bytes int) bool {
 	return func(bytes int) bool {
 		remaining -= bytes + keyVersionOverhead
 		if remaining < 0 {
-			db.addProblem("", errors.New("the database holds more than is read"))
+			db.addProblem("", errors.New("the database exceeds the read limit"))
 		}
 		return remaining >= 0
 	}

@@ -88,7 +88,7 @@ func readTable(name string, file stores.RandomAccessFile, size int64) (*table, e
 func (t *table) readFooter() (metaIndex blockHandle, err error) {
 	footer := make([]byte, footerSize)
 	if t.size < footerSize {
-		return blockHandle{}, fmt.Errorf("is no table: has %d bytes", t.size)
+		return blockHandle{}, fmt.Errorf("is not a table: has %d bytes", t.size)
 	}
 	footerOffset := t.size - footerSize
 	if _, err := t.file.ReadAt(footer, int64(footerOffset)); err != nil && !errors.Is(err, io.EOF) {
@@ -101,9 +101,9 @@ func (t *table) readFooter() (metaIndex blockHandle, err error) {
 	magic := binary.LittleEndian.Uint64(footer[45:])
 	switch {
 	case magic != blockBasedMagic:
-		return fail("is no block-based table, or is truncated (magic number 0x%016x)", magic)
+		return fail("is not a block-based table, or is truncated (magic number 0x%016x)", magic)
 	case t.formatVersion != 5 && t.formatVersion != 6:
-		return fail("a table of format version %d, where versions 5 and 6 are known", t.formatVersion)
+		return fail("a table of format version %d, but only versions 5 and 6 are supported", t.formatVersion)
 	case footer[0] != checksumXXH3:
 		return fail("its checksums are of an unknown kind (%d)", footer[0])
 	case t.formatVersion == 5:
@@ -285,7 +285,7 @@ func (t *table) selectDataBlocks(prefixLen int, wantBlock func(after, last []byt
 		after, next = append(after[:0], last...), e.handle.end()
 	})
 	if next == math.MaxUint64 {
-		err = errors.New("the index leads back, or beyond the end of the table")
+		err = errors.New("the index points backwards, or beyond the end of the table")
 	}
 	return blocks, err
 }

@@ -59,7 +59,7 @@ func Read(fsys fs.FS, files ...string) Result {
 	if len(files) == 1 && rocksdb.IsDBFileName(path.Base(files[0])) && path.Ext(files[0]) != ".log" && indicatesRocksDB(fsys, files[0]) {
 		r.Unreadable = []stores.Problem{{
 			Source: files[0],
-			Reason: "one file of a RocksDB database: name the directory that all of its files are in",
+			Reason: "a single file of a RocksDB database: pass the database directory instead",
 		}}
 		return r.Result
 	}
@@ -101,7 +101,7 @@ type reader struct {
 func (r *reader) catchPanic(name string, read func()) {
 	defer func() {
 		if crash := recover(); crash != nil {
-			r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Reason: fmt.Sprintf("reading crashed: %v", crash)})
+			r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Reason: fmt.Sprintf("internal error while reading: %v", crash)})
 		}
 	}()
 	read()
@@ -156,7 +156,7 @@ func (r *reader) readFile(name string) {
 	case etcd.IsRangeResponse(head):
 		store, err = etcd.ReadRangeResponse(name, whole, size)
 	case isDynamoDBExport(head):
-		err = errors.New("items of a DynamoDB table, which are not read: take what `restatectl metadata get` prints while a server runs")
+		err = errors.New("items of a DynamoDB table, which are not supported: use the output of `restatectl metadata get` from a running cluster")
 	case encoding != objectstore.UnknownEncoding:
 		r.readObject(name, encoding, whole, size)
 	default:

@@ -535,10 +535,10 @@ func TestRead_ClassifiesDirectories(t *testing.T) {
 	for _, p := range unread {
 		got = append(got, p.Source+": "+p.Reason)
 	}
-	const want = `c/notes: no RocksDB database: neither a manifest, nor a table, nor a write-ahead log
-c/db: a RocksDB database in which partitions keep their state: it holds no metadata of the cluster, and is not read
-c/other/000020.sst: a table of format version 7, where versions 5 and 6 are known
-c/other: a RocksDB database, but as far as it can be read neither that of a metadata server nor of a log server (its column families: data, default, metadata)
+	const want = `c/notes: not a RocksDB database: no manifest, table or write-ahead log
+c/db: a partition store: this RocksDB database contains no cluster metadata, and is not read
+c/other/000020.sst: a table of format version 7, but only versions 5 and 6 are supported
+c/other: a RocksDB database whose readable part belongs to neither a metadata server nor a log server (its column families: data, default, metadata)
 c/none: file does not exist`
 	if text := strings.Join(got, "\n"); text != want {
 		t.Error(text)

@@ -44,7 +44,7 @@ func readLogServer(dir dbDir) *stores.Store {
 		if len(store.Problems) < maxProblems {
 			store.Problems = append(store.Problems, stores.Problem{
 				Source: dir.name,
-				Reason: fmt.Sprintf("loglet %d_%d: the value of %q is not as Restate writes it", id>>32, uint32(id), key),
+				Reason: fmt.Sprintf("loglet %d_%d: the value of %q is malformed", id>>32, uint32(id), key),
 			})
 		}
 	}
@@ -98,7 +98,7 @@ func readLogServer(dir dbDir) *stores.Store {
 		state.Loglets = append(state.Loglets, *l)
 	}
 	if state.NodeID == 0 && len(state.Loglets) > 0 {
-		store.Problems = append(store.Problems, stores.Problem{Reason: "does not say which node it is of"})
+		store.Problems = append(store.Problems, stores.Problem{Reason: "records no node id"})
 	}
 	store.Size, store.Format = dir.db.Size(), dir.describeFormat()
 	return store

@@ -158,7 +158,7 @@ func (m *replica) applyEntry(index uint64, b []byte) error {
 	case entry.Err() != nil:
 		return fmt.Errorf("entry %d of the raft log: %w", index, entry.Err())
 	case storedIndex != index:
-		return fmt.Errorf("entry %d of the raft log says that it is entry %d", index, storedIndex)
+		return fmt.Errorf("entry %d of the raft log has the index %d", index, storedIndex)
 	case kind > entryConfChangeV2:
 		return fmt.Errorf("entry %d of the raft log is of unknown kind %d", index, kind)
 	// skip a new leader's empty entry, and configuration changes, which conf-state reflects
@@ -202,7 +202,7 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 	case expected == preconditionDoesNotExist, expected == preconditionMatchesVersion:
 		return // the precondition failed
 	default:
-		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log expects something of unknown kind %d, and is left out", index, expected))
+		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log has a precondition of unknown kind %d, and was skipped", index, expected))
 		return
 	}
 	switch {
@@ -211,7 +211,7 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 	case kind == writeDelete:
 		m.put(stores.Value{Key: v.Key, Revision: index})
 	default:
-		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log is of unknown kind %d, and is left out", index, kind))
+		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log is of unknown kind %d, and was skipped", index, kind))
 	}
 }
 

@@ -87,9 +87,9 @@ const partitionFamilyPrefix = "data-"
 func (d dbDir) describeUnsupported() string {
 	families := d.db.ColumnFamilies()
 	if slices.ContainsFunc(families, func(name string) bool { return strings.HasPrefix(name, partitionFamilyPrefix) }) {
-		return "a RocksDB database in which partitions keep their state: it holds no metadata of the cluster, and is not read"
+		return "a partition store: this RocksDB database contains no cluster metadata, and is not read"
 	}
-	text := "a RocksDB database, but as far as it can be read neither that of a metadata server nor of a log server"
+	text := "a RocksDB database whose readable part belongs to neither a metadata server nor a log server"
 	if len(families) > 0 {
 		names := strings.Join(families, ", ")
 		text += " (its column families: " + names[:min(len(names), maxFamilyListBytes)] + ")"

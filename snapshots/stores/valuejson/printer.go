@@ -33,7 +33,7 @@ func maxOutputSize(n int) int { return 64*n + 64<<10 }
 const maxDepth = 128
 
 var (
-	errOutputTooLarge = errors.New("the value is more than 64 times larger than it is stored: Restate writes no such thing")
+	errOutputTooLarge = errors.New("the value expands to more than 64 times its stored size, which no value of Restate does")
 	errTooDeep        = errors.New("the value is nested deeper than " + strconv.Itoa(maxDepth) + " levels")
 )
 
@@ -124,7 +124,7 @@ func FromJSON(document []byte) (*Value, error) {
 	}
 	root, p := gjson.ParseBytes(document), printer{maxBytes: maxOutputSize(len(document))}
 	if !root.IsObject() {
-		return nil, errors.New("the value is no JSON object")
+		return nil, errors.New("the value is not a JSON object")
 	}
 	if err := p.writeJSON(root, 0); err != nil {
 		return nil, err

@@ -45,9 +45,9 @@ func Render(key string, payload []byte) (*Value, error) {
 	case codec == codecBilrost && key == ruleBookKey:
 		return renderRuleBook(body)
 	case codec == codecBilrost:
-		return nil, fmt.Errorf("the value is in bilrost, in which Restate keeps nothing but %s", ruleBookKey)
+		return nil, fmt.Errorf("the value is encoded in bilrost, which Restate uses only for %s", ruleBookKey)
 	default:
-		return nil, fmt.Errorf("the value is in codec %d, which this program cannot read: a newer Restate may have written it", codec)
+		return nil, fmt.Errorf("the value is in codec %d, which restate-lint cannot decode: a newer Restate may have written it", codec)
 	}
 }
 
@@ -55,21 +55,21 @@ func Render(key string, payload []byte) (*Value, error) {
 // uint32.
 func renderFlexBuffers(body []byte) (*Value, error) {
 	if len(body) < 4 {
-		return nil, errors.New("the value ends within its length")
+		return nil, errors.New("the value is truncated within its length prefix")
 	}
 	length, body := binary.LittleEndian.Uint32(body), body[4:]
 	switch {
 	case uint64(length) > uint64(len(body)):
-		return nil, fmt.Errorf("the value is cut off: %d of %d bytes are there", len(body), length)
+		return nil, fmt.Errorf("the value is truncated: %d of %d bytes are present", len(body), length)
 	case uint64(length) < uint64(len(body)):
-		return nil, fmt.Errorf("%d bytes follow behind the value", uint64(len(body))-uint64(length))
+		return nil, fmt.Errorf("%d unexpected bytes follow the value", uint64(len(body))-uint64(length))
 	}
 	root, err := flexbuffers.Root(body)
 	if err != nil {
 		return nil, err
 	}
 	if root.Kind() != flexbuffers.Map {
-		return nil, errors.New("the value is no map of fields")
+		return nil, errors.New("the value is not a map of fields")
 	}
 	p := printer{maxBytes: maxOutputSize(len(body))}
 	err = p.writeFlexValue(root, 0)
@@ -93,14 +93,14 @@ func (p *printer) writeFlexValue(v flexbuffers.Value, depth int) error {
 	case flexbuffers.Map, flexbuffers.Vector:
 		return p.writeFlexContainer(v, depth)
 	default:
-		return errors.New("the value holds bare bytes, which have no form in JSON")
+		return errors.New("the value contains raw bytes, which JSON cannot represent")
 	}
 	return nil
 }
 
 func (p *printer) writeString(text []byte) error {
 	if !utf8.Valid(text) {
-		return errors.New("the value has a text that is not UTF-8")
+		return errors.New("the value contains a string that is not UTF-8")
 	}
 	if len(p.out)+len(text) > p.maxBytes {
 		return errOutputTooLarge

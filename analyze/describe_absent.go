@@ -1,0 +1,67 @@
+package analyze
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/pasted"
+)
+
+// findPastedLoglet describes the loglet id from pasted restatectl output, which shows neither LSNs
+// nor storage states. It returns nil if the output does not show the loglet.
+func (w *describer) findPastedLoglet(id cluster.LogletID) *LogletDescription {
+	loglets := w.snapshot.PastedLoglets()
+	i := slices.IndexFunc(loglets, func(loglet *pasted.Loglet) bool { return loglet.ID == id })
+	if i < 0 {
+		return nil
+	}
+	loglet := loglets[i]
+	described := &LogletDescription{
+		Loglet: id, RawID: uint64(id), Kind: snapshots.Replicated,
+		Uses:    []LogletUse{{Log: id.Log(), Segment: id.Index(), State: OpenSegment}},
+		Nodeset: w.describeNodeset(&snapshots.Placement{Nodeset: loglet.Nodeset}),
+	}
+	if loglet.Sealed {
+		described.Uses[0].State = SealedSegment
+	}
+	if loglet.Replication != (cluster.Replication{}) {
+		described.Replication = loglet.Replication.String()
+	}
+	if loglet.Sequencer.ID != 0 {
+		described.Sequencer = w.describeGeneration(loglet.Sequencer)
+	}
+	return described
+}
+
+// absenceWarnings holds the warning for each kind of absent nodeset member. %v is the node.
+var absenceWarnings = map[pasted.Presence]string{
+	pasted.Removed: "%v was removed from the cluster. Restate no longer counts it in quorums, and cannot read the copies that it stored.",
+	pasted.Unknown: "%v is not in the nodes configuration. Restate counts it in quorums, but it never responds. " +
+		"`restatectl replicated-loglet info` panics on this loglet.",
+	pasted.RemovedOrUnknown: "%v is not registered: it was removed, or is unknown. " +
+		"The output of `restatectl metadata get -k nodes_config` shows which.",
+}
+
+// markAbsentMembers adds a warning to described for each distinct nodeset member that is not
+// registered, and completes the members' classes and labels from pasted restatectl output.
+func (w *describer) markAbsentMembers(described *LogletDescription) {
+	warned := make(map[cluster.NodeID]bool)
+	for i := range described.Nodeset {
+		member := &described.Nodeset[i]
+		presence := w.snapshot.Presence(member.Node)
+		if member.Class == cluster.Undetermined || presence == pasted.RemovedOrUnknown {
+			member.Label = string(presence)
+		}
+		if member.Class == cluster.Undetermined && presence == pasted.Registered {
+			member.Class = cluster.Active
+		} else if member.Class == cluster.Undetermined && presence == pasted.Removed {
+			member.Class = cluster.Removed
+		}
+		if presence.IsAbsent() && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {
+			warned[member.Node] = true
+			described.Warnings = append(described.Warnings, fmt.Sprintf(absenceWarnings[presence], member.Node))
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package snapshots
+
+import (
+	"fmt"
+	"path"
+	"strings"
+)
+
+// AddInputFile records that the file at the slash-separated path belongs to the capture, or is the
+// archive that contains it. ReadFile records the files that it reads. See OutputFileName.
+func (r *Reader) AddInputFile(file string) {
+	r.snapshot.inputFileNames[strings.ToLower(path.Base(file))] = true
+}
+
+// OutputFileName returns the file that a suggested command may write to. That is name, unless a
+// file of the capture has this name in any directory: then it is a numbered variant, such as
+// "nodes_config-2.json". Case is ignored, as on macOS and Windows.
+//
+// Every command that redirects its output must get its file from this method, because the capture
+// may be the only evidence of an incident. The receiver may be nil, as for a saved report.
+func (s *Snapshot) OutputFileName(name string) string {
+	extension := path.Ext(name)
+	stem := strings.TrimSuffix(name, extension)
+	for n := 2; s != nil && s.inputFileNames[strings.ToLower(name)]; n++ {
+		name = fmt.Sprintf("%s-%d%s", stem, n, extension)
+	}
+	return name
+}

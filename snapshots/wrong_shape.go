@@ -1,0 +1,81 @@
+package snapshots
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// wrongShapeReason returns a gap reason if d resembles a nodes configuration or log metadata, but
+// has a shape that no cluster exports, as hand-written JSON does. Otherwise it returns "". Values
+// from a store and truncated documents are never rejected, and neither are documents in which only
+// some entries are malformed: those may show real corruption.
+func (d *pendingDocument) wrongShapeReason() string {
+	var problem string
+	switch {
+	case d.StoreKey != "" || d.ReadErr != nil:
+	case d.Kind == documents.NodesConfig && d.Complete:
+		problem = d.nodesShapeProblem()
+	case d.Kind == documents.BifrostConfig:
+		problem = d.logsShapeProblem()
+	}
+	if problem == "" {
+		return ""
+	}
+	return fmt.Sprintf("not in the format of `restatectl metadata get -k %s`: %s (see snapshots/examples/%[1]s.json in the "+
+		"restate-lint repository)", d.Kind, problem)
+}
+
+const problemNoVersion = `"version" is missing`
+
+func (d *pendingDocument) nodesShapeProblem() string {
+	entries := d.Lists["nodes"]
+	anyHas := func(path string) bool {
+		return slices.ContainsFunc(entries, func(entry text.Value) bool { return entry.IsArray() && entry.Get(path).Exists() })
+	}
+	switch {
+	case !d.SeenFields["version"]:
+		return problemNoVersion
+	case !d.HasList("nodes"):
+		return `the list "nodes" is missing`
+	case len(entries) > 0 && !anyHas("1"):
+		return `the entries of "nodes" are not pairs [id, {"Node": …}]`
+	case anyHas("1.name") && !anyHas("1.Node"):
+		return `"Node" is missing in every entry of "nodes"`
+	case anyHas("1.Node") && !anyHas("1.Node.name"):
+		return `"name" is missing in every node`
+	case anyHas("1.Node") && !anyHas("1.Node.current_generation"):
+		return `"current_generation" is missing in every node`
+	case !d.SeenFields["cluster_name"]:
+		return `"cluster_name" is missing`
+	}
+	return ""
+}
+
+func (d *pendingDocument) logsShapeProblem() string {
+	switch {
+	case !d.SeenFields["version"]:
+		return problemNoVersion
+	case d.logs == nil:
+		return `the list "logs" is missing`
+	case d.shape.entryCount > 0 && d.shape.pairCount == 0:
+		return `the entries of "logs" are not pairs [id, {"chain": …}]`
+	case d.shape.entryCount > 0 && d.shape.chainCount == 0:
+		return `"chain" is missing in every log`
+	case d.shape.hasSegmentFields && !d.shape.hasSegmentShape:
+		return `"kind" or the string "params" is missing in every segment, which must be [base LSN, {"kind": …, "params": "…"}]`
+	}
+	return ""
+}
+
+// A logsShape records how much of Restate's structure the entries of the log metadata have.
+type logsShape struct {
+	entryCount       int  // elements of "logs"
+	pairCount        int  // entries that are pairs
+	chainCount       int  // entries that have a field "chain"
+	segmentCount     int  // elements of all chains
+	hasSegmentFields bool // at least one segment is an object, or contains one
+	hasSegmentShape  bool // at least one segment has a kind, and a string as its parameters
+}
