@@ -74,6 +74,7 @@ func (p *pagePrinter) printResult(r *analyze.Result) error {
 		page.addHeading(2, boldStyle.terminalSpan("== "), boldStyle.span(r.Name.String()), boldStyle.terminalSpan(" =="))
 	}
 	page.addResult(r)
+	page.addMissingMetadata(r)
 	if !p.MultipleCaptures && !p.isComment {
 		_, err := p.w.Write(p.render(page))
 		return err
