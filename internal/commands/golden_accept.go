@@ -17,11 +17,11 @@ import (
 )
 
 func goldenAcceptCommand() commandSpec {
-	flags := goldenFlags("accept", "accept the pending reports in `DIR`: all, or those that you name",
+	flags := goldenFlags("accept", "accept the pending reports in `DIR`: all of them, or only each NAME",
 		newListFlag("key", "accept only the differences `KEY,...`, including new errors: rule ids, fingerprints, or \"cluster\""),
 		boolFlag("allow-new-errors", "accept all differences, including new errors"),
 		boolFlag("prune", "with DIR/..., delete the golden files whose captures no longer exist"),
-		boolFlag("force", "write in CI, too"),
+		boolFlag("force", "write golden files even in CI"),
 		allFlag(), quietFlag(), colorFlag(),
 	)
 	return commandSpec{

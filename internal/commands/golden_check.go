@@ -14,7 +14,7 @@ func goldenCheckCommand() commandSpec {
 	formats := slices.DeleteFunc(format.Formats(), func(f format.Format) bool {
 		return f.Name != "text" && f.Name != "json" && format.GoldenResultFormats[f.Name] == nil
 	})
-	flags := goldenFlags("compare", "write the reports that differ to `DIR`", formatFlags(formats, allFlag())...)
+	flags := goldenFlags("compare", "save the reports that differ in `DIR`", formatFlags(formats, allFlag())...)
 	return commandSpec{name: "check", argsUsage: "[CAPTURE...]", flags: flags, run: goldenAction(false, runGoldenCheck)}
 }
 

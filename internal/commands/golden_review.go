@@ -15,8 +15,8 @@ import (
 )
 
 func goldenReviewCommand() commandSpec {
-	flags := goldenFlags("review", "review the pending reports in `DIR`: all, or those that you name",
-		boolFlag("force", "write in CI, too"), colorFlag())
+	flags := goldenFlags("review", "review the pending reports in `DIR`: all of them, or only each NAME",
+		boolFlag("force", "write golden files even in CI"), colorFlag())
 	return commandSpec{name: "review", argsUsage: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: func(c *invocation) error {
 		if !c.IsSet("pending") && countStdinArguments(c.Args().Slice()) > 0 {
 			return usageErrorf("golden review reads your answers from standard input, so the capture cannot be -. Use golden accept")

@@ -27,10 +27,10 @@ func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{
 			Name:  "dir",
 			Value: golden.DefaultDir,
-			Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
+			Usage: "keep the golden files in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
 		},
 		&cli.StringFlag{Name: "pending", Usage: pending},
-		newEnumFlag("only", verb+" only what is new or graver, or what is gone or milder", "all",
+		newEnumFlag("only", verb+" only new or more severe findings (new), or only resolved or less severe findings (gone)", "all",
 			string(golden.OnlyNew), string(golden.OnlyGone)),
 	)...)
 }
