@@ -1,0 +1,105 @@
+package commands_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+)
+
+// Patterns for the verdicts that several checks rule out. TestAllClear_PatternsMatchRealVerdicts
+// verifies that they still match the program's wording.
+const (
+	allClearPattern = `(?m)^AVAILABLE(: The cluster tolerates| on its only node)`
+	outagePattern   = `OUTAGE([:,.]| as seen by)` // not NO OUTAGE EXPECTED
+)
+
+// An allClearCheck is one run of the program on a capture of a real cluster whose true state is
+// known.
+type allClearCheck struct {
+	// command holds the arguments, separated by spaces. The last one is a path below
+	// testdata/all-clear.
+	command string
+	// exit lists the acceptable exit codes.
+	exit []int
+	// says and never are regular expressions that the output must match and must not match. Each
+	// space in them also matches a line break with its indentation.
+	says, never []string
+}
+
+// allClearChecks is sorted by capture. The comment on a check states what was true of the cluster.
+var allClearChecks = []allClearCheck{
+	// A single node got two new peers a minute ago. Both partitions served requests.
+	{
+		command: "check false-outage-after-growing/a-minute-later.tar.gz",
+		exit:    []int{0, 1}, says: []string{`(?m)^AVAILABLE`}, never: []string{outagePattern},
+	},
+}
+
+// The program must report neither health nor an outage without evidence.
+func TestAllClear_NeedsEvidence(t *testing.T) {
+	for _, check := range allClearChecks {
+		t.Run(check.command, func(t *testing.T) {
+			args := strings.Fields(check.command)
+			args[len(args)-1] = filepath.Join("testdata", "all-clear", args[len(args)-1])
+			code, stdout, stderr := runCLI(t, nil, args...)
+			output := stdout + stderr
+			if !slices.Contains(check.exit, int(code)) {
+				t.Errorf("exit code %d, want one of %v", code, check.exit)
+			}
+			for _, pattern := range check.says {
+				if !matchesWrapped(pattern, output) {
+					t.Errorf("the output does not match %q", pattern)
+				}
+			}
+			for _, pattern := range check.never {
+				if matchesWrapped(pattern, output) {
+					t.Errorf("the output matches %q", pattern)
+				}
+			}
+			if t.Failed() {
+				t.Log(output)
+			}
+		})
+	}
+}
+
+// matchesWrapped reports whether pattern matches output, in which long lines may be wrapped.
+func matchesWrapped(pattern, output string) bool {
+	return regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`)).MatchString(output)
+}
+
+func TestAllClear_PatternsMatchRealVerdicts(t *testing.T) {
+	for capture, pattern := range map[string]string{
+		"healthy-3node-1.8.1-1-idle":     allClearPattern,
+		"single-node-default-1.5.3-idle": allClearPattern,
+		"faults-1.8.1-9-n3-n5-dead":      outagePattern,
+	} {
+		_, report, _ := runCLI(t, nil, "check", extractTxtar(t, "../../analyze/health/testdata/captures/"+capture+".txtar"))
+		if !matchesWrapped(pattern, report) {
+			t.Errorf("the report on %s does not match %q:\n%s", capture, pattern, report)
+		}
+	}
+}
+
+// extractTxtar writes the files of the txtar archive at path to a new directory, which it returns.
+func extractTxtar(t *testing.T, path string) string {
+	t.Helper()
+	archive, err := txtar.ParseFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := txtar.FS(archive)
+	dir := t.TempDir()
+	if err == nil {
+		err = os.CopyFS(dir, files)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
