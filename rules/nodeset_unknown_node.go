@@ -31,11 +31,11 @@ var _ = register(lint.Rule{
 					continue
 				}
 				f := nodesetMemberFinding(pass, log, i, member)
-				f.Phrase = fmt.Sprintf("lists %v, which never existed", member.Node)
-				f.Observed = fmt.Sprintf("%d of %s can answer, replication %v", answering,
+				f.Phrase = fmt.Sprintf("references %v, which is not in the nodes configuration", member.Node)
+				f.Observed = fmt.Sprintf("%d of %s can respond, replication %v", answering,
 					wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)
 				f.Expected = "a nodeset of registered nodes"
-				f.Why = "One node fewer can fail before the segment is stuck."
+				f.Why = "The unknown member never responds, so the segment tolerates one failure fewer."
 				f.Steps = append([]lint.Step{recaptureNodesStep}, replaceSegmentSteps(pass, log, i)...)
 				pass.Report(f)
 			}

@@ -46,15 +46,15 @@ func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		Subject:      nodeSubject(node),
 		Phrase:       "was " + left + " too early: " + formatDependents(pass, n, "it"),
 		PluralPhrase: "were " + left + " too early: " + formatDependents(pass, n, "each of them"),
-		Observed:     "still listed by " + listed,
-		Expected:     "a node that leaves when nothing lists it any more",
-		Why:          "The copies on it are gone. Their records have fewer copies than configured.",
+		Observed:     "still referenced by " + listed,
+		Expected:     "no references to a node when it is removed",
+		Why:          "The node's copies are lost, so the affected records have fewer copies than configured.",
 		Pos:          node.Pos,
 		Related:      related,
 		Steps:        actions.Steps(pass.Snapshot),
 	}
 	if !node.Removed {
-		finding.Why = "Restate does not read the copies on it any more. Their records have fewer copies than configured."
+		finding.Why = "Restate no longer reads the node's copies, so the affected records have fewer copies than configured."
 		finding.Pos = node.StorageStatePos
 	}
 	return finding

@@ -12,76 +12,76 @@
     <testcase classname="4-tombstone" name="nodeset-removed-node">
       <skipped message="see the rules that found the cause"></skipped>
       <system-out><![CDATA[
-warning: Log 0, segment 0 still lists N4, which was removed
+warning: Log 0, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:90:110
   nodeset    [N3, N4 (removed), N1]
   observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in a segment that is not trimmed
+  expected   no removed node in the nodeset of an untrimmed segment
   related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
-  why        The copies on N4 are gone.
+  why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl logs describe 0
 
-warning: Log 0, segment 8 still lists N4, which was removed
+warning: Log 0, segment 8 still references N4, which was removed
   at         metadata/bifrost_config.json:99:108
   nodeset    [N4 (removed), N3, N1]
   observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in a segment that is not trimmed
+  expected   no removed node in the nodeset of an untrimmed segment
   related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
-  why        The copies on N4 are gone.
+  why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl logs describe 0
 
-warning: Log 1, segment 0 still lists N4, which was removed
+warning: Log 1, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:124:121
   nodeset    [N1, N2, N4 (removed)]
   observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in a segment that is not trimmed
+  expected   no removed node in the nodeset of an untrimmed segment
   related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   related    restatectl/sql-loglet_workers.json: log 1 is trimmed up to LSN 0 only, according to N1 (1_0)
-  why        The copies on N4 are gone.
+  why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 1 --trim-log
   fix        Run: restatectl logs describe 1
 
-warning: Log 2, segment 0 still lists N4, which was removed
+warning: Log 2, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:22:119
   nodeset    [N3, N4 (removed), N2]
   observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in a segment that is not trimmed
+  expected   no removed node in the nodeset of an untrimmed segment
   related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   related    restatectl/sql-loglet_workers.json: log 2 is trimmed up to LSN 0 only, according to N2 (2_0)
-  why        The copies on N4 are gone.
+  why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 2 --trim-log
   fix        Run: restatectl logs describe 2
 
-warning: Log 3, segment 0 still lists N4, which was removed
+warning: Log 3, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:56:120
   reason     by configuration: log 3 is being trimmed (storage, until 2027-01-31)
   nodeset    [N1, N4 (removed), N2]
   observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in a segment that is not trimmed
+  expected   no removed node in the nodeset of an untrimmed segment
   related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, according to N1 (3_0)
-  why        The copies on N4 are gone.
+  why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 3 --trim-log
   fix        Run: restatectl logs describe 3
 
-warning: Log 3, segment 5 still lists N4, which was removed
+warning: Log 3, segment 5 still references N4, which was removed
   at         metadata/bifrost_config.json:65:118
   reason     by configuration: log 3 is being trimmed (storage, until 2027-01-31)
   nodeset    [N4 (removed), N1, N2]
   observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in a segment that is not trimmed
+  expected   no removed node in the nodeset of an untrimmed segment
   related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, according to N1 (3_0)
-  why        The copies on N4 are gone.
+  why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 3 --trim-log
   fix        Run: restatectl logs describe 3
@@ -91,10 +91,10 @@ warning: Log 3, segment 5 still lists N4, which was removed
       <failure type="error" message="N4 was removed too early: 6 log segments still need it"><![CDATA[
 error: N4 was removed too early: 6 log segments still need it
   at         metadata/nodes_config.json:138:7
-  observed   still listed by 6 sealed segments (0_0, 0_8, 1_0, 2_0, 3_0 and 3_5)
-  expected   a node that leaves when nothing lists it any more
+  observed   still referenced by 6 sealed segments (0_0, 0_8, 1_0, 2_0, 3_0 and 3_5)
+  expected   no references to a node when it is removed
   related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
-  why        The copies on it are gone. Their records have fewer copies than configured.
+  why        The node's copies are lost, so the affected records have fewer copies than configured.
   fix        Create snapshots and trim the logs.
   fix        Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records.
   fix        Run: restatectl snapshots create 0-3 --trim-log
@@ -103,7 +103,7 @@ error: N4 was removed too early: 6 log segments still need it
   fix        Check that each log has only one segment left. If not, send requests with different keys and trim again: Restate trims a log only up to its oldest retained snapshot.
   fix        Run: restatectl logs describe 0-3
 
-causes nodeset-removed-node: Log 0, segment 0 still lists N4, which was removed, and 3 more: logs 0-2
+causes nodeset-removed-node: Log 0, segment 0 still references N4, which was removed, and 3 more: logs 0-2
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>
