@@ -93,6 +93,8 @@ type Result struct {
 	// unknown.
 	CapturedAt time.Time              `json:"captured_at,omitzero"`
 	Health     *remediation.Diagnosis `json:"health"`
+	// Verdict summarizes Health and Findings. The methods that change findings keep it up to date.
+	Verdict Verdict `json:"verdict"`
 	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
 	Layout *Layout `json:"layout,omitempty"`
 	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and

@@ -162,8 +162,8 @@ func (v *FactValue) UnmarshalText(content []byte) error {
 
 // ReadReport reads a saved report for rendering. In addition to the checks of DecodeReport, to
 // which it passes rules, it requires the report to be complete and consistent, so it rejects golden
-// files. Positions have a line and a column but no source. The summary is recomputed from the
-// findings and outcomes.
+// files. Positions have a line and a column but no source. The summary and the verdicts are
+// recomputed.
 func ReadReport(r io.Reader, rules []*lint.Rule) (*Report, error) {
 	content, err := io.ReadAll(io.LimitReader(r, maxSavedReportBytes+1))
 	if err != nil {
@@ -262,5 +262,6 @@ func (r *Result) validateAndNormalize() error {
 			return fmt.Errorf("the finding %q is among its own causes", f.Fingerprint)
 		}
 	}
+	r.UpdateVerdict()
 	return nil
 }

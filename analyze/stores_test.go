@@ -58,6 +58,7 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 			result.Name, result.CapturedAt = "", time.Time{}
 			// data directories suggest that the cluster may be down
 			result.Health.Headline, result.Health.Topic, result.Health.Steps = nil, "", nil
+			result.UpdateVerdict()
 			if err := result.HashSources(); err != nil {
 				t.Fatal(err)
 			}

@@ -16,6 +16,6 @@ func ExampleMatching() {
 		fmt.Println(rule.ID, rule.Severity)
 	}
 	// Output:
-	// nodeset-removed-node warning
-	// nodeset-unknown-node warning
+	// nodeset-removed-node error
+	// nodeset-unknown-node error
 }

@@ -19,7 +19,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
-	Urgency:  lint.Urgency{Outage: true},
+	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
 	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		status := pass.Health

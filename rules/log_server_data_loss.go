@@ -17,7 +17,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Priority: 50},
+	Urgency:  lint.Urgency{Priority: 50, InHeadline: true},
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		emptied, _ := pass.Snapshot.WipedLogServers()

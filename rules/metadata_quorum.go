@@ -20,7 +20,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Outage: true},
+	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
 	Explains: []lint.Explanation{blocksReconfiguration},
 	SimulateRepair: func(_ *lint.Finding, repair *sim.Repair) {
 		repair.MetadataQuorum = true

@@ -19,7 +19,7 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
-	Urgency:  lint.Urgency{Priority: 60},
+	Urgency:  lint.Urgency{Priority: 60, InHeadline: true},
 	Explains: []lint.Explanation{
 		nodeLossCausesOutage,
 		nodeLossAffectsNodesets,

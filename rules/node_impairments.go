@@ -33,7 +33,7 @@ func registerImpairment(id, expected string, faults ...health.Fault) *lint.Rule 
 		Severity: lint.Warning,
 		Category: lint.Nodes,
 		Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
-		Urgency:  lint.Urgency{Priority: 10},
+		Urgency:  lint.Urgency{Priority: 10, InHeadline: true},
 		Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 		Run: func(pass *lint.Pass) {
 			for i := range pass.Health.Impaired {

@@ -35,6 +35,7 @@ func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 					Subject:  lint.Subject{Log: new(loglet.ID.Log()), Segment: new(loglet.ID.Index()), Loglet: &loglet.ID, Node: &id},
 					Phrase:   fmt.Sprintf("references %v, which %s", id, absencePhrases[presence]),
 					Nodeset:  nodeset,
+					Clause:   nodesetClause(id, absenceMarks[presence]),
 					Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglet.ID),
 					Expected: "a nodeset of registered nodes",
 					Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
@@ -45,6 +46,11 @@ func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 			}
 		}
 	}
+}
+
+// absenceMarks are the states of absent members, as the verdict words them.
+var absenceMarks = map[pasted.Presence]string{
+	pasted.Removed: "removed", pasted.Unknown: "not in the nodes configuration", pasted.RemovedOrUnknown: "removed or unknown",
 }
 
 var absencePhrases = map[pasted.Presence]string{

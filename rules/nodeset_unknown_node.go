@@ -14,7 +14,7 @@ import (
 // first written to detect this case.
 var _ = register(lint.Rule{
 	ID:         "nodeset-unknown-node",
-	Severity:   lint.Warning,
+	Severity:   lint.Error,
 	Category:   lint.Logs,
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
@@ -37,7 +37,7 @@ var _ = register(lint.Rule{
 				f.Expected = "a nodeset of registered nodes"
 				f.Why = "The unknown member never responds, so the segment tolerates one failure fewer."
 				f.Steps = append([]lint.Step{recaptureNodesStep}, replaceSegmentSteps(pass, log, i)...)
-				pass.Report(f)
+				reportSegment(pass, log, i, f)
 			}
 		}
 	},

@@ -19,7 +19,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig},
-	Urgency:  lint.Urgency{Outage: true},
+	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
 	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
 	Run: func(pass *lint.Pass) {
 		pass.Require(len(pass.Health.Partitions.Undecided) == 0, documents.LiveProcessors)

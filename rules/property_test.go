@@ -120,10 +120,10 @@ func (w modelCluster) expectedFindings() []string {
 				node, registered := known[id]
 				switch {
 				case !registered:
-					report("warning", "nodeset-unknown-node", "/node/N%d", id)
+					report("error", "nodeset-unknown-node", "/node/N%d", id)
 					continue
 				case node.removed || node.state == "disabled":
-					report("warning", "nodeset-removed-node", "/node/N%d", id)
+					report("error", "nodeset-removed-node", "/node/N%d", id)
 					continue
 				case node.state == "data-loss" || node.state == "gone":
 					continue

@@ -57,5 +57,8 @@ func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		finding.Why = "Restate no longer reads the node's copies, so the affected records have fewer copies than configured."
 		finding.Pos = node.StorageStatePos
 	}
+	if len(n.Nodesets.Filter(noderefs.Untrimmed)) > 0 {
+		finding.Clause = absentMemberClause(pass, node.ID)
+	}
 	return finding
 }

@@ -25,6 +25,7 @@ var _ = register(lint.Rule{
 		Name: "max-minutes", Default: 10, Min: 1, Max: 60 * 24 * 365,
 		Doc: "How many minutes new replicas may take to catch up.",
 	}},
+	Urgency: lint.Urgency{InHeadline: true},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)

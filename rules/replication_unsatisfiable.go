@@ -20,6 +20,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{InHeadline: true},
 	Explains: []lint.Explanation{blocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
 	SimulateRepair: func(f *lint.Finding, repair *sim.Repair) {
 		if f.Subject.Document == string(documents.BifrostConfig) {

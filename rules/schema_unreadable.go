@@ -14,6 +14,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Services,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{InHeadline: true},
 	Explains: []lint.Explanation{
 		lint.Explain(lint.SameCluster, "partition-not-working", "log-not-writable", "replica-not-ready"),
 	},

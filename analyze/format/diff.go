@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/wording"
@@ -24,11 +23,11 @@ func (p *page) addDiff(d *statediff.Diff) {
 	p.addInventory(d.ClusterName, &d.Inventory)
 	p.addBlankLine()
 	p.addClusterMismatch(d.Difference)
-	if statusSentence(d.Before) == statusSentence(d.After) {
-		p.addAlignedStatus("Before and after:", d.After).IsHeadline = true
+	if d.BeforeVerdict == d.AfterVerdict {
+		p.addAlignedVerdict("Before and after:", d.AfterVerdict).IsHeadline = true
 	} else {
-		p.addAlignedStatus("Before:", d.Before)
-		p.addAlignedStatus("After:", d.After).IsHeadline = true
+		p.addAlignedVerdict("Before:", d.BeforeVerdict)
+		p.addAlignedVerdict("After:", d.AfterVerdict).IsHeadline = true
 	}
 	different := d.HasChanges()
 	for i := range d.Events {
@@ -92,12 +91,12 @@ func (p *page) addClusterMismatch(d *statediff.Difference) {
 	}
 }
 
-func (p *page) addAlignedStatus(label string, c *remediation.Diagnosis) *block {
+func (p *page) addAlignedVerdict(label string, v analyze.Verdict) *block {
 	return p.addBlock(block{
 		Kind:       paragraphBlock,
 		labelWidth: len("Before:"),
 		Label:      joinSpans(label),
-		Body:       joinSpans(styledStatusLabel(c), headlineSuffix(c)),
+		Body:       styledVerdict(v),
 	})
 }
 

@@ -33,9 +33,8 @@ func Example() {
 	}
 	// Output:
 	// cap-zone-aware-1-7-12 · Restate 1.7.12 · 6 nodes, 3 logs, 3 partitions
-	// CONFIGURATION IS FINE. The capture has no liveness data. The cluster tolerates the loss of any one node if all
-	// others are up, but not of the whole zone eu.a.
-	// nothing found
+	// NO PROBLEMS FOUND in the metadata.
+	// Checked the metadata only. For live state, run: restate-lint capture | sh > capture.tar
 }
 
 func ExampleWrap() {

@@ -195,7 +195,7 @@ func combinedTitle(findings []*lint.Finding) string {
 	}):
 		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
-		return first.Title + ", and " + wording.GroupDigits(len(findings)-1) + " more: " + formatSubjects(findings[1:])
+		return first.Title + " (" + wording.Count(len(findings)-1, "similar finding") + ": " + formatSubjects(findings[1:]) + ")"
 	}
 	var titles []string
 	for _, f := range findings {

@@ -254,11 +254,21 @@ func assertWellFormed(t *testing.T, name string, out []byte, report *analyze.Rep
 		"text": func(*testing.T, []byte, *analyze.Report) {}, "json": assertWellFormedJSON,
 		"ndjson": assertWellFormedNDJSON, "sarif": assertWellFormedSARIF, "junit": assertWellFormedJUnit,
 		"github": assertWellFormedGitHub, "gitlab": assertWellFormedGitLab, "markdown": assertWellFormedMarkdown,
-		"html": assertWellFormedHTML,
+		"html": assertWellFormedHTML, "line": assertWellFormedLines,
 	}
 	checks[name](t, out, report)
 	if t.Failed() {
 		t.Logf("%s:\n%.20000s", name, out)
+	}
+}
+
+var findingLinePattern = regexp.MustCompile(`^.*: (error|warning|note): .* \[[^ ]+\]\n$`)
+
+func assertWellFormedLines(t *testing.T, out []byte, _ *analyze.Report) {
+	for line := range strings.Lines(string(out)) {
+		if !findingLinePattern.MatchString(line) {
+			t.Errorf("not the line of a finding: %q", line)
+		}
 	}
 }
 
@@ -521,11 +531,12 @@ func assertWellFormedGitLab(t *testing.T, out []byte, _ *analyze.Report) {
 }
 
 // statusLabelPattern matches the status labels of a cluster.
-var statusLabelPattern = regexp.MustCompile(`^(AVAILABLE|CONFIGURATION IS FINE|DEGRADED|OUTAGE|UNKNOWN)(, DATA (AT RISK|LOST))?$`)
+var statusLabelPattern = regexp.MustCompile(
+	`^((AVAILABLE|NO PROBLEMS FOUND|CHECK INCOMPLETE|DEGRADED|OUTAGE|UNKNOWN|DATA (AT RISK|LOST)|[0-9]+ (ERROR|WARNING)S?)(, |$))+$`)
 
 // emphasizedLabelPattern matches the text, other than status labels, that a Markdown report may
 // emphasize.
-var emphasizedLabelPattern = regexp.MustCompile(`^(error|warning|note|Warning:|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
+var emphasizedLabelPattern = regexp.MustCompile(`^(error|warning|note|Warning:|Effect:|Found:|\(removed\)|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
 
 // markdownParser parses GitHub Flavored Markdown.
 var markdownParser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()

@@ -77,7 +77,7 @@ func githubLines(options Options, r *analyze.Result, notes []captureNote) (all [
 			lines = append(lines, detail[0]+": "+detail[1])
 		}
 		for _, line := range effectLines(problem) {
-			lines = append(lines, "causes: "+line)
+			lines = append(lines, "effect: "+line)
 		}
 		annotate(problem.Severity, urgency, f.Pos, f.Rule, lines...)
 	}
@@ -99,7 +99,7 @@ func writeGitHub(w io.Writer, options Options, lines []githubLine, total *Tally)
 	if total.Undecided > 0 {
 		b.WriteString(githubCommand("notice", "", "restate-lint",
 			wording.Count(total.Undecided, "check")+
-				" undecided, because evidence is missing. That is not the same as passed. The log says what is missing"))
+				" could not run, because input is missing. The log names the missing documents"))
 	}
 	if total.Captures > 0 {
 		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),

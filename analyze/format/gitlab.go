@@ -53,7 +53,7 @@ func gitlabIssues(_ Options, r *analyze.Result, notes []captureNote) (issues []g
 	}
 	for _, problem := range r.Problems() {
 		for _, f := range problem.Causes {
-			text := strings.Join(append([]string{f.Message + archivePosSuffix(r, f)}, effectLines(problem)...), "; causes: ")
+			text := strings.Join(append([]string{f.Message + archivePosSuffix(r, f)}, effectLines(problem)...), "; effect: ")
 			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, findingPos(r, f), appendStep(text, firstStepText(f.Steps)))
 		}
 	}

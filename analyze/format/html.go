@@ -159,38 +159,31 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 		Result:     r,
 		rules:      p.rules,
 		Subtitle:   captureSummary(cmp.Or(r.ClusterName, r.Name), r),
-		Headline:   headlineSuffix(r.Health),
+		Headline:   r.Verdict.Explanation(),
 		StatusRows: currentStatusRows(r.Health),
 		Map:        newHTMLMap(r),
 	}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
-	c.StatusRank = statusRank(r.Health)
-	c.Verdict, c.Colour = wording.Capitalize(statusLabelInCase(r.Health, strings.ToLower)), statusRankStyles[c.StatusRank]
+	c.StatusRank = int(r.Verdict.Severity)
+	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), verdictStyles[r.Verdict.Severity]
 	for i := range c.StatusRows {
 		// a single node has no redundancy by design, so do not warn about it
-		if c.StatusRank == 0 && r.Inventory.Nodes == 1 {
+		if statusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {
 			c.StatusRows[i].WorstState, c.StatusRows[i].Detail = "", ""
 		}
 	}
 	text := &page{}
 	text.addLine(c.Subtitle).noWrap = true
-	text.addStatus(r.Health)
+	text.addVerdict(r)
+	text.addStepsSection("Remediation", r.Health.Steps)
 	c.PlainText = string(renderText(text))
 	if r.Timeline != nil {
 		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(maxEventsShown))
 	}
 	var tally Tally
 	tally.Add(r)
-	var found [lint.Error + 1]int
 	for _, problem := range (TextOptions{}).visibleProblems(r) {
 		c.Problems = append(c.Problems, newHTMLProblem(problem))
-		found[problem.Severity]++
-	}
-	tally.Summary = analyze.Summary{
-		Error:      found[lint.Error],
-		Warning:    found[lint.Warning],
-		Note:       found[lint.Note],
-		Suppressed: tally.Suppressed,
 	}
 	c.FindingCounts = tally.formatFindings(lint.Note).String()
 	c.UncheckedBlocks = uncheckedBlocks(r)
@@ -199,6 +192,17 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	c.HTML = template.HTML(b.String()) //nolint:gosec // by a template
 	p.Clusters = append(p.Clusters, c.htmlArticle)
 	return err
+}
+
+// sentenceCase converts an upper-case label to sentence case. Node ids keep their case.
+func sentenceCase(label string) string {
+	words := strings.Fields(label)
+	for i, word := range words {
+		if !strings.ContainsFunc(word, unicode.IsDigit) {
+			words[i] = strings.ToLower(word)
+		}
+	}
+	return wording.Capitalize(strings.Join(words, " "))
 }
 
 // uncheckedBlocks returns the blocks that list undecided and crashed rules, unreadable documents,

@@ -52,8 +52,8 @@ func formatInventory(clusterName text.Untrusted, counts *analyze.Inventory) stri
 	}
 	nodes := formatCapturedCount(counts.Nodes-counts.Removed, "node") +
 		textIf(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
-	return joinWithDots(name, restate, nodes+", "+formatCapturedCount(counts.Logs, "log")+", "+
-		formatCapturedCount(counts.Partitions, "partition"))
+	return joinWithDots(name, restate, joinNonEmpty(", ", nodes, formatCapturedCount(counts.Logs, "log"),
+		textIf(counts.Partitions >= 0, wording.Count(counts.Partitions, "partition"))))
 }
 
 // formatCapturedCount returns a count such as "3 nodes", or "nodes not captured" if n is negative.
@@ -82,7 +82,7 @@ func (p *page) addGaps(gaps []analyze.Gap) {
 	if len(notCaptured) > 0 {
 		lines = append(lines, "not captured: "+strings.Join(p.truncateList(notCaptured, maxGapsShown), ", "))
 	}
-	p.addListSection("gaps", p.truncateList(lines, maxGapsShown), boldStyle.terminalSpan(":"))
+	p.addListSection("Missing or unreadable input", p.truncateList(lines, maxGapsShown))
 }
 
 // formatGapSource returns "nodes_config (metadata/nodes.json)", or only the file if the kind of
@@ -122,7 +122,7 @@ func (p *page) addUndecidedParts(parts []analyze.UndecidedPart) {
 		if i == 0 {
 			p.addBlankLine()
 		}
-		missing := textIf(len(u.Missing) > 0, wording.Join(u.Missing, ", ")+" not captured as a whole")
+		missing := textIf(len(u.Missing) > 0, wording.Join(u.Missing, ", ")+" missing or incomplete")
 		p.addLabelled(0, boldStyle.span("undecided"), u.Part, ": ", u.Reason, parenthesize(missing))
 	}
 }

@@ -66,7 +66,7 @@ func junitSuites(options Options, r *analyze.Result, notes []captureNote) []juni
 		case n.kind == gapNote, r.Health.Service == health.UndecidedService && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
 		case r.Health.Service == health.Outage && failOn <= lint.Error:
-			test.Failure = &junitProblem{string(health.Outage), r.Health.Headline.String(), junitText{n.text}}
+			test.Failure = &junitProblem{string(health.Outage), r.Verdict.Text, junitText{n.text}}
 		default:
 			test.Out = &junitText{n.text}
 		}
@@ -115,12 +115,12 @@ func junitRuleCase(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Pr
 	if failing {
 		text = junitFindings(problems[i].Causes)
 		for _, line := range effectLines(problems[i]) {
-			text += "\ncauses " + line + "\n"
+			text += "\neffect: " + line + "\n"
 		}
 	}
 	switch {
 	case o.State == analyze.Crashed:
-		test.Error = &junitProblem{"crashed", o.Crash, junitText{"this is a mistake in restate-lint itself: please report it\n" + text}}
+		test.Error = &junitProblem{"crashed", o.Crash, junitText{"this is a bug in restate-lint: please report it\n" + text}}
 	case failing:
 		test.Failure = &junitProblem{problems[i].Severity.String(), combinedTitle(problems[i].Causes), junitText{text}}
 	case o.State == analyze.Undecided:

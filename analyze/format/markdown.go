@@ -48,7 +48,9 @@ func markdownBlock(b *block) (lines []string) {
 		return markdownTable([]string{"", "", ""}, rows)
 	case stepsBlock:
 		for i, step := range b.Steps {
-			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), step.Text())...)
+			parts := step.Text()
+			parts.Do = joinNonEmpty(" ", b.InstructionLabel, wording.Capitalize(parts.Do))
+			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), parts)...)
 		}
 		return lines
 	case eventsBlock:
@@ -112,7 +114,7 @@ func markdownStep(mark string, step remediation.StepText) (lines []string) {
 			lines, mark = append(lines, mark+line), strings.Repeat(" ", len(mark))
 		}
 	}
-	add(step.Do, escapeMarkdown(wording.Capitalize(step.Do)))
+	add(step.Do, escapeMarkdown(step.Do))
 	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
 	add(step.Command, "Run:")
 	add(step.Command, fencedCodeBlock(step.Command)...)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/text"
@@ -37,16 +38,22 @@ type captureNote struct {
 	text     string
 }
 
-// captureNotes returns the notes for r: the cluster status first, then crashed rules, gaps and
+// isResult reports whether the note belongs among the findings of r. Of the verdicts, only those on
+// an outage or an unknown status do, because findings already cover the other cases.
+func (n captureNote) isResult(r *analyze.Result) bool {
+	return n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage || r.Health.Service == health.UndecidedService)
+}
+
+// captureNotes returns the notes for r: the verdict first, then crashed rules, gaps and
 // undecided rules.
 func captureNotes(r *analyze.Result) []captureNote {
-	severity := []lint.Severity{0, lint.Note, lint.Warning, lint.Error}[statusRank(r.Health)]
+	severity := analyze.StatusSeverity(&r.Health.Status) // findings are reported with their own severity
 	notes := []captureNote{{statusNote, "health", "health", severity, "",
-		appendStep(statusSentence(r.Health), firstStepText(r.Health.Steps))}}
+		appendStep(r.Verdict.Text, firstStepText(r.Health.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",
-				"the rule " + o.Rule + " crashed, so more may be wrong than it says: " + o.Crash})
+				"the rule " + o.Rule + " crashed, so its findings may be incomplete: " + o.Crash})
 		}
 	}
 	for _, gap := range r.Gaps {

@@ -42,8 +42,12 @@ type page struct {
 	blocks []*block
 	// the list item under which further indented blocks are nested, or nil
 	openItem *block
-	// remediation steps already on the page, which problems do not repeat
-	plannedSteps []remediation.Step
+	// shownSteps and listedSegments are the remediation steps and the segments, by display name,
+	// that the page already has. Problems do not repeat them.
+	shownSteps     []remediation.Step
+	listedSegments map[string]bool
+	// status is the status whose remediation plan is on the page, or nil.
+	status *remediation.Diagnosis
 	// isComment is set for a report that will be posted, for example on a pull request. Such a page
 	// has no source excerpts and at most maxCommentProblems problems.
 	isComment bool
@@ -76,6 +80,7 @@ type block struct {
 	StatusRows           []statusRow
 	Steps                []remediation.Step
 	Numbered             bool
+	InstructionLabel     string // precedes the instruction of each step; may be empty
 	Timeline             *timeline.Timeline
 	Events               []timeline.Event
 
@@ -94,7 +99,7 @@ func (b *block) stepNumber(i int) string { return textIf(b.Numbered, fmt.Sprintf
 // A statusRow summarizes the health of one subsystem: the metadata store, logs, partitions or data.
 type statusRow struct {
 	Name, State, Detail string
-	// WorstState is the worst state within the subsystem. It selects the row's colour in HTML.
+	// WorstState is the worst state within the subsystem. It selects the row's colour.
 	WorstState health.State
 }
 

@@ -226,7 +226,7 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 		analyze.NewReport("1", fleet...)); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"\n- … and 50 more\n", "\n- … and 10 problems more\n", "This page has no room for "} {
+	for _, want := range []string{"\n- … and 50 more\n", "\n- … and 10 more problems\n", " more captures omitted for length"} {
 		if !strings.Contains(out.String(), want) || out.Len() > 65_536 {
 			t.Errorf("no %q in %d bytes", want, out.Len())
 		}

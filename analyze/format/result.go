@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -34,28 +34,23 @@ func (t TextOptions) visibleSuppressed(r *analyze.Result) (list []*lint.Finding)
 	return list
 }
 
-const maxCommentProblems = 30
-
-// addResult adds the report on one capture: the cluster status, the problems, and what could not be
-// checked.
+// addResult adds the report on one capture: the verdict, the findings, the remediation plan, and
+// what could not be checked. During an outage, the plan precedes the findings.
 func (p *page) addResult(r *analyze.Result) {
-	p.addLine(captureSummary(r.ClusterName, r))
+	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Health.Steps) > 0
 	if needsAttention || hasFindings {
 		p.addBlankLine()
 	}
-	p.addStatus(r.Health)
-	p.plannedSteps = r.Health.Steps
-	if p.ShowAll {
-		var findings []*lint.Finding
-		for _, problem := range problems {
-			findings = append(findings, problem.Findings()...)
-		}
-		p.addFullFindings(append(findings, suppressed...))
-	} else if hasFindings {
-		p.addSection("Findings")
-		p.addProblems(problems, suppressed)
+	p.addVerdict(r)
+	p.status, p.shownSteps = r.Health, slices.Clone(r.Health.Steps)
+	if r.Health.Service == health.Outage {
+		p.addStepsSection("Remediation", r.Health.Steps)
+		p.addFindings(problems, suppressed)
+	} else {
+		p.addFindings(problems, suppressed)
+		p.addStepsSection("Remediation", r.Health.Steps)
 	}
 	p.addRuleCrashes(r)
 	if p.ShowAll {
@@ -76,112 +71,29 @@ func (p *page) addResult(r *analyze.Result) {
 	}
 }
 
+// addFindings adds every finding in full if ShowAll is set, and otherwise a section with the
+// problems.
+func (p *page) addFindings(problems []*analyze.Problem, suppressed []*lint.Finding) {
+	if p.ShowAll {
+		var findings []*lint.Finding
+		for _, problem := range problems {
+			findings = append(findings, problem.Findings()...)
+		}
+		p.addFullFindings(append(findings, suppressed...))
+	} else if len(problems)+len(suppressed) > 0 {
+		p.addSection("Findings")
+		p.addProblems(problems, suppressed)
+	}
+}
+
 func (p *page) addRuleCrashes(r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			p.addParagraph(boldRedStyle.span("CRASHED["+o.Rule+"]"),
-				": the rule stopped on this capture, so more may be wrong than it says: ", o.Crash)
-			p.addLine("This is a mistake in restate-lint itself: please report it.").noWrap = true
+				": the rule crashed on this capture, so its findings may be incomplete: ", o.Crash)
+			p.addLine("This is a bug in restate-lint: please report it.").noWrap = true
 		}
 	}
-}
-
-func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
-	for i, problem := range problems {
-		if p.isComment && i == maxCommentProblems {
-			p.addBullet(2, "… and ", wording.Count(len(problems)-i, "problem"), " more")
-			break
-		}
-		p.addProblem(problem)
-	}
-	for _, findings := range groupByRule(suppressed) {
-		p.addCause(findings[0], findings[0].Severity, combinedTitle(findings))
-	}
-}
-
-// problemIndent is the column at which the text of a problem starts, to the right of its severity.
-const problemIndent = 11
-
-// addProblem adds a problem's title, position, first remediation step and effects.
-func (p *page) addProblem(problem *analyze.Problem) {
-	first := problem.Causes[0]
-	if first.Nodeset == "" {
-		p.addCause(first, problem.Severity, combinedTitle(problem.Causes))
-	} else {
-		p.addCause(first, problem.Severity, first.Title)
-		p.addNodesets(problem.Causes[1:])
-	}
-	for _, effects := range groupByRule(problem.Effects) {
-		causes := joinSpans("causes ", codeStyle.span(effects[0].Rule), ":")
-		if effects[0].Nodeset == "" {
-			p.addIndented(problemIndent, causes, " ", combinedTitle(effects))
-			continue
-		}
-		p.addIndented(problemIndent, causes).noWrap = true
-		p.addNodesets(effects)
-	}
-}
-
-func (p *page) addNodesets(findings []*lint.Finding) {
-	for i, f := range findings {
-		if i == maxFindingsPerGroup {
-			p.addBullet(problemIndent, "and "+wording.GroupDigits(len(findings)-i)+" more: "+formatSubjects(findings[i:]))
-			break
-		}
-		nodeset := strings.ReplaceAll(f.Nodeset, " ", hardSpace)
-		p.addBullet(problemIndent, f.Subject.DisplayName()+": "+nodeset+" "+formatPos(&f.Pos))
-	}
-}
-
-func (p *page) addSeverityItem(s textStyle, severity lint.Severity, title string) {
-	p.addItem(2, problemIndent-3, s.span(severity.String()), title)
-}
-
-func (p *page) addCause(f *lint.Finding, severity lint.Severity, title string) {
-	p.addSeverityItem(severityStyles[severity], severity, title)
-	if f.Suppressed != nil {
-		p.addIndented(problemIndent, "suppressed "+formatSuppression(f.Suppressed))
-	}
-	if f.Nodeset != "" {
-		p.addIndented(problemIndent, bindLabels(f.Nodeset))
-	}
-	p.addIndented(problemIndent, codeStyle.span(f.Rule), textIf(f.Pos.File != "", " at "+formatPos(&f.Pos)))
-	p.addFirstStep(f)
-}
-
-// addFirstStep adds the first remediation step of f, unless the page's plan already has it. A
-// dangerous command keeps its explanation, warning and verification; other steps are abbreviated.
-// Any warning against restarting nodes comes first.
-func (p *page) addFirstStep(f *lint.Finding) {
-	if len(f.Steps) == 0 || slices.ContainsFunc(p.plannedSteps, func(step remediation.Step) bool {
-		return isSameAction(step, f.Steps[0])
-	}) {
-		return
-	}
-	first := f.Steps[0]
-	switch {
-	case first.Command == nil && first.Warning == nil:
-		first.Verification = nil
-	case first.Command != nil && first.Risk != remediation.RiskCommand:
-		first.Verification = nil
-		// the plan, or a diff without one, already gives the context
-		if p.plannedSteps == nil || len(p.plannedSteps) > 0 {
-			first.Do = nil
-		}
-		if first.Risk == remediation.RiskRestart {
-			first.Warning = nil
-		}
-	}
-	p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: []remediation.Step{{Warning: f.RestartWarning()}, first}})
-}
-
-// isSameAction reports whether two steps perform the same action, possibly on different sets of
-// nodes.
-func isSameAction(a, b remediation.Step) bool {
-	if a.Command != nil || b.Command != nil {
-		return a.Command.Equal(b.Command)
-	}
-	return a.Do.Equal(b.Do) || a.Action != "" && a.Action == b.Action
 }
 
 // maxDocumentsShown limits the lists of missing and unreadable documents.
@@ -195,29 +107,26 @@ func (p *page) addUndecidedRules(r *analyze.Result) {
 		width = max(width, displayWidth(absent.document)+1)
 	}
 	if len(list) > 0 {
-		p.addSection("Not checked", ", because these are missing")
+		p.addSection("Not checked", ", because this input is missing")
 	}
 	for _, absent := range list {
 		p.addField(width, absent.document, strings.Join(absent.rules, ", "))
 	}
 }
 
-// addFindingCounts adds the summary line with the number of findings.
+// addFindingCounts adds the summary line with the number of problems. It adds nothing where the
+// line would only repeat the all-clear on a capture without liveness data.
 func (p *page) addFindingCounts(r *analyze.Result) {
 	var tally Tally
 	tally.Add(r)
-	if p.ShowAll {
+	switch found := tally.formatFindings(lint.Note); {
+	case p.ShowAll:
 		p.addLine(tally.formatFindings(p.MinSeverity), " · ", tally.formatOutcomes())
-		return
+	case tally.Error+tally.Warning+tally.Note > 0:
+		p.addLine(found, " · details: ", codeStyle.span("--all"), ", ", codeStyle.span("restate-lint explain RULE"))
+	case len(r.Findings) > 0 || r.Verdict.Severity > 0 || !lacksLiveState(r):
+		p.addLine(found)
 	}
-	found := tally.formatFindings(lint.Note)
-	if n, findings := len(p.visibleProblems(r)), tally.Error+tally.Warning; n > 0 && n < findings {
-		found = joinSpans(wording.Count(n, "problem"), ", ", wording.Count(findings, "finding"))
-	}
-	if tally.Error+tally.Warning+tally.Note > 0 {
-		found = joinSpans(found, " · more: ", codeStyle.span("--all"), ", ", codeStyle.span("restate-lint explain RULE"))
-	}
-	p.addLine(found)
 }
 
 // addUnreadableSummary lists the documents that could not be read, grouped by reason where a
@@ -255,24 +164,56 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 	}
 }
 
-// addUndecidedSummary adds a line with the number of undecided rules and the documents that they
-// need.
+// lacksLiveState reports whether the capture has metadata, but no liveness data.
+func lacksLiveState(r *analyze.Result) bool {
+	return r.Health.Basis == health.Configuration && r.Health.Topic != health.TopicDataDirs
+}
+
+// addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
+// and how to capture it. With ShowAllUndecided it names all missing evidence.
 func (p *page) addUndecidedSummary(r *analyze.Result) {
-	var missing []string
-	healthy, unchecked := statusRank(r.Health) == 0 && len(p.visibleProblems(r)) == 0 && !p.ShowAllUndecided, make(map[string]bool)
+	if isPartialExport(r.Snapshot) && !p.ShowAllUndecided {
+		return // addMissingMetadata names what matters most
+	}
+	var missing, flags []string
 	for _, absent := range missingDocuments(r) {
-		if healthy && captureFlags[documents.Kind(absent.document)] != "" {
-			continue // most captures omit this optional document
-		}
-		missing = append(missing, absent.document)
-		for _, rule := range absent.rules {
-			unchecked[rule] = true
+		if kind := documents.Kind(absent.document); p.ShowAllUndecided || couldChangeAnswer(r, kind) {
+			missing, flags = append(missing, absent.document), append(flags, captureFlags[kind])
 		}
 	}
-	if len(missing) > 0 {
-		p.addLine("Not checked: ", wording.Count(len(unchecked), "rule"), ". Missing: ",
-			strings.Join(p.truncateList(missing, maxDocumentsShown), ", "))
+	slices.Sort(flags)
+	command := codeStyle.span("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > capture.tar")
+	if unknown := r.Health.SnapshotCoverage.Unknown; statusRank(r.Health) == 0 && len(unknown) > 0 {
+		p.addLine("Not checked: whether a usable snapshot exists for "+wording.NounWithIDs("partition", unknown)+". To be sure, run: ",
+			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown))).noWrap = p.Width == 0
 	}
+	switch {
+	case len(missing) > 0:
+		p.addLine("Not checked: rules that need ", strings.Join(p.truncateList(missing, maxDocumentsShown), ", "), ".")
+		p.addLine("To capture the missing input, run: ", command).noWrap = p.Width == 0
+	case lacksLiveState(r):
+		p.addLine("Checked the metadata only. For live state, run: ", command).noWrap = p.Width == 0
+	}
+}
+
+// couldChangeAnswer reports whether a missing document is worth capturing: it could reveal a
+// problem with the nodesets, or the cause of a failure that the report cannot explain otherwise.
+func couldChangeAnswer(r *analyze.Result, kind documents.Kind) bool {
+	c := r.Health
+	switch {
+	case slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(kind) && gap.Source != "" }),
+		slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(kind) }):
+		return false // it was requested, and the report already shows what is wrong with it
+	case kind == documents.NodesConfig, kind == documents.BifrostConfig:
+		return cachedMetadataNotice(r) == ""
+	case c.Basis != health.Observed:
+		return false
+	case kind == documents.SnapshotRepository:
+		return statusRank(c) > 0 && len(c.SnapshotCoverage.Unknown) > 0 && len(c.Logs.Stopped) == 0
+	case kind == documents.ServerConfigs:
+		return slices.ContainsFunc(c.Impaired, func(node health.Impairment) bool { return node.Fault == health.FaultCrashLoop })
+	}
+	return c.Service == health.UndecidedService && captureFlags[kind] == ""
 }
 
 // cachedMetadataNotice returns a notice that the report rests on the nodes' cached metadata instead
@@ -284,7 +225,7 @@ func cachedMetadataNotice(r *analyze.Result) string {
 	}
 	missing := "was not captured"
 	if r.Health.Metadata.State == health.Stopped {
-		missing = "did not answer"
+		missing = "did not respond"
 	}
-	return "The metadata store " + missing + ". Nodes, logs and partitions are as the nodes remembered them."
+	return "The metadata store " + missing + ". This report uses the nodes' cached metadata."
 }

@@ -34,10 +34,14 @@ type styledSpan struct {
 	// terminalOnly marks decoration that Markdown and HTML omit, such as the dash before a list
 	// item.
 	terminalOnly bool
+	// markupOnly marks punctuation that only Markdown and HTML need, because they align nothing.
+	markupOnly bool
 }
 
-func (s textStyle) span(text string) styledSpan         { return styledSpan{Text: text, Style: s} }
-func (s textStyle) terminalSpan(text string) styledSpan { return styledSpan{text, s, true} }
+func (s textStyle) span(text string) styledSpan { return styledSpan{Text: text, Style: s} }
+func (s textStyle) terminalSpan(text string) styledSpan {
+	return styledSpan{Text: text, Style: s, terminalOnly: true}
+}
 
 // richText is a paragraph made of styled spans.
 type richText []styledSpan

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -54,14 +53,12 @@ func sarifRule(rule *lint.Rule) sarifObject {
 }
 
 // newSARIFRun returns the run for one capture. Every note becomes a notification, and also a result
-// if it has a severity. The status note is a result only for an outage or an undecided status,
-// because findings already cover the other cases.
+// if captureNote.isResult says so.
 func newSARIFRun(options Options, r *analyze.Result, notes []captureNote) []*sarifRun {
 	run := &sarifRun{name: r.Name, results: []sarifObject{}, notifications: []sarifObject{}}
 	for _, n := range notes {
 		level := cmp.Or(formatNonZero(n.severity), "none")
-		if n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage ||
-			r.Health.Service == health.UndecidedService) {
+		if n.isResult(r) {
 			run.results = append(run.results,
 				sarifResult(r, string(n.kind), n.fingerprint, level, escapeSARIFMessage(n.text),
 					sarifLocation(r, text.Position{File: n.file})))
@@ -225,13 +222,13 @@ var sarifNoteDescriptors = []struct {
 	id    noteKind
 	about string
 }{
-	{"suppression", "an entry of the configuration does nothing, or not any more"},
-	{statusNote, "what the cluster can do"},
-	{ruleCrashNote, "a rule crashed, so more may be wrong than the results say"},
+	{"suppression", "a configuration entry is unused or has expired"},
+	{statusNote, "the verdict on the capture"},
+	{ruleCrashNote, "a rule crashed, so the results may be incomplete"},
 	{captureFailureNote, "a capture could not be checked at all"},
-	{unreadableNote, "something was captured and cannot be read, so more may be wrong than the results say"},
-	{gapNote, "restatectl did not get something"},
-	{undecidedNote, "rules lack evidence that was not captured, which does not mean that they passed"},
+	{unreadableNote, "a captured document cannot be read, so the results may be incomplete"},
+	{gapNote, "restatectl failed to retrieve a document"},
+	{undecidedNote, "rules were not checked, because their input was not captured"},
 }
 
 // sarifDriver returns the SARIF tool component for restate-lint, with descriptors for the rules and

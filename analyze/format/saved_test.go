@@ -206,7 +206,7 @@ func TestSavedReport_WithoutTopicKeepsCaseOfNodeID(t *testing.T) {
 	result.Health.Headline, result.Health.Topic = message.Verbatim("N3 may have lost records."), ""
 	result.Health.Basis = health.Observed
 	if line := format.StatusLine(saveAndReload(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line,
-		"AVAILABLE. N3 may have lost records.") {
+		"AVAILABLE: N3 may have lost records.") {
 		t.Error(line)
 	}
 }

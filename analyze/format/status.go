@@ -7,101 +7,52 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/message"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/wording"
 )
 
-// statusLabel returns the cluster status as a short upper-case label, such as "AVAILABLE" or
-// "DEGRADED, DATA AT RISK".
-func statusLabel(c *remediation.Diagnosis) string { return statusLabelInCase(c, strings.ToUpper) }
+// StatusLine returns the name of the capture and its verdict on one line.
+func StatusLine(r *analyze.Result) string { return Sanitize(r.Name.String() + ": " + r.Verdict.Text) }
 
-// statusLabelInCase returns the status label with changeCase applied to the status words. The
-// phrase that names an observing node keeps its case.
-func statusLabelInCase(c *remediation.Diagnosis, changeCase func(string) string) string {
-	text := serviceLabels[c.Service]
-	switch {
-	case c.Basis == health.Settings:
-		text = "settings"
-	case c.Service == health.Working && c.Topic == health.TopicDataDirs:
-		text = "not seen running"
-	case c.Service == health.Working && c.Basis == health.Configuration:
-		text = "configuration is fine"
-	case c.Service == health.Outage && c.Partitions.Total > 0 &&
-		len(c.Logs.Stopped)+len(c.Partitions.Stopped)+len(c.Partitions.Undecided) == 0:
-		text = "metadata outage"
-	}
-	return changeCase(text) + textIf(c.Observer != 0, " as "+c.Observer.String()+" sees it") + changeCase(dataWarningSuffixes[c.Data])
+// statusRank is analyze.StatusSeverity as a number: 0 for a healthy cluster, up to 3.
+func statusRank(c *remediation.Diagnosis) int { return int(analyze.StatusSeverity(&c.Status)) }
+
+// verdictStyles is indexed by the severity of a verdict.
+var verdictStyles = [...]textStyle{greenStyle, boldMagentaStyle, boldMagentaStyle, boldRedStyle}
+
+var stateStyles = map[health.State]textStyle{
+	health.Stopped: boldRedStyle, health.NoRedundancy: boldMagentaStyle, health.Undecided: boldMagentaStyle,
 }
 
-var serviceLabels = map[health.Service]string{
-	health.Working: "available", health.Degraded: "degraded", health.UndecidedService: "unknown", health.Outage: "outage",
-}
-
-// dataWarningSuffixes are appended to the status label when records are lost or at risk.
-var dataWarningSuffixes = map[health.Data]string{health.AtRisk: ", data at risk", health.Lost: ", data lost"}
-
-// StatusLine returns the name of the capture and the status of its cluster on one line.
-func StatusLine(r *analyze.Result) string {
-	return Sanitize(r.Name.String() + ": " + statusSentence(r.Health))
-}
-
-func statusSentence(c *remediation.Diagnosis) string { return statusLabel(c) + headlineSuffix(c) }
-
-// headlineSuffix returns the headline with the punctuation that joins it to the status label: ": No
-// log can be written." or ", but N1 is the only metadata server."
-func headlineSuffix(c *remediation.Diagnosis) string {
-	switch {
-	case c.Service != health.Working || dataWarningSuffixes[c.Data] != "" || c.Topic == health.TopicFaultTolerant:
-		return ": " + c.Headline.String()
-	case c.Basis == health.Configuration:
-		return ". " + c.Headline.String()
-	case c.Topic == health.TopicSingleNode:
-		return " on its only node."
-	case c.Topic == health.TopicNodes:
-		return ", but " + c.Headline.String()
-	case c.Topic == health.TopicOther:
-		return ", but " + wording.Uncapitalize(c.Headline.String())
-	}
-	return ". " + c.Headline.String()
-}
-
-// statusRank ranks a cluster status for sorting and colouring: 0 is healthy, 1 undecided, 2
-// degraded or data at risk, and 3 an outage or data loss.
-func statusRank(c *remediation.Diagnosis) int {
-	service := map[health.Service]int{health.UndecidedService: 1, health.Degraded: 2, health.Outage: 3}
-	data := map[health.Data]int{health.UndecidedData: 1, health.AtRisk: 2, health.Lost: 3}
-	if c.Basis == health.Settings {
-		return 0 // only configuration files were checked, so there is no cluster state to rank
-	} else if c.IsDataIntact() {
-		return service[c.Service]
-	}
-	return max(service[c.Service], data[c.Data])
-}
-
-var statusRankStyles = [...]textStyle{greenStyle, boldMagentaStyle, boldMagentaStyle, boldRedStyle}
-
-func styledStatusLabel(c *remediation.Diagnosis) styledSpan {
-	return statusRankStyles[statusRank(c)].span(statusLabel(c))
+// styledVerdict returns the text of v with its label coloured.
+func styledVerdict(v analyze.Verdict) richText {
+	return joinSpans(verdictStyles[v.Severity].span(v.Label), v.Explanation())
 }
 
 // addLabelledStatus adds a line such as "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be
 // written."
 func (p *page) addLabelledStatus(label string, c *remediation.Diagnosis) *block {
-	return p.addLabelled(0, label+":", styledStatusLabel(c), ". ", c.Headline.String())
+	return p.addLabelledVerdict(label, analyze.StatusVerdict(&c.Status))
 }
 
-// addStatus adds the status label, the headline and the remediation steps. The status rows are
-// included only if the cluster is unhealthy and has known logs or partitions.
-func (p *page) addStatus(c *remediation.Diagnosis) {
-	p.addLine(styledStatusLabel(c), headlineSuffix(c))
-	if statusRank(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 {
-		p.addStatusRows(currentStatusRows(c))
+// addLabelledVerdict adds v after a label. A period replaces the verdict's own colon.
+func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
+	if sentences, ok := strings.CutPrefix(v.Explanation(), ": "); ok {
+		v.Text = v.Label + ". " + wording.Capitalize(sentences)
 	}
-	p.addStepsSection("Remediation", c.Steps)
-	if unknown := c.SnapshotCoverage.Unknown; statusRank(c) == 0 && len(unknown) > 0 {
-		p.addLine("Not known: whether there are usable snapshots of "+wording.NounWithIDs("partition", unknown)+". To be sure: ",
-			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown)))
+	return p.addLabelled(0, label+":", styledVerdict(v))
+}
+
+// addVerdict adds the verdict. The status rows follow if the cluster is unhealthy, and the capture
+// shows more about its logs or partitions than the verdict does.
+func (p *page) addVerdict(r *analyze.Result) {
+	p.addLine(styledVerdict(r.Verdict))
+	c := r.Health
+	informative := c.Basis != health.Configuration || c.Service == health.Degraded || c.Service == health.Outage ||
+		c.Topic == health.TopicDataDirs || c.Service == health.UndecidedService && r.Verdict.Severity < lint.Error
+	if statusRank(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 && informative {
+		p.addStatusRows(currentStatusRows(c))
 	}
 }
 
@@ -121,7 +72,7 @@ func currentStatusRows(c *remediation.Diagnosis) []statusRow {
 		}
 		facts[i].State = fmt.Sprint(configured, " configured")
 		if facts[i].WorstState == health.Works {
-			facts[i].Detail = "not seen"
+			facts[i].Detail = "not observed"
 		}
 	}
 	return append(facts, dataSafetyRow(c))
@@ -133,8 +84,8 @@ func availabilityRows(before, c *remediation.Diagnosis) []statusRow {
 	state, detail := describeMetadataStore(c)
 	return []statusRow{
 		{"metadata", state, detail, c.Metadata.State},
-		groupStatusRow("logs", "writable", &before.Logs, &c.Logs),
-		groupStatusRow("partitions", "working", &before.Partitions, &c.Partitions),
+		groupStatusRow("log", "writable", "not writable", &before.Logs, &c.Logs),
+		groupStatusRow("partition", "available", "unavailable", &before.Partitions, &c.Partitions),
 	}
 }
 
@@ -145,41 +96,48 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 	case c.Data == health.Lost:
 		return statusRow{Name: "data", State: "records lost", WorstState: health.Stopped}
 	case !c.IsDataIntact():
-		return statusRow{Name: "data", State: "not known"}
+		return statusRow{Name: "data", State: "unknown"}
 	}
+	disks := wording.Plural(len(c.Unresponsive), "disk of ", "disks of ") + wording.JoinAnd(c.Unresponsive) +
+		wording.Plural(len(c.Unresponsive), " is intact", " are intact")
 	return statusRow{
 		Name:   "data",
-		State:  "no sign of loss",
-		Detail: textIf(len(c.Unresponsive) > 0, "if the disks of "+wording.JoinAnd(c.Unresponsive)+" are intact"),
+		State:  "no loss detected",
+		Detail: textIf(len(c.Unresponsive) > 0, "provided the "+disks),
 	}
 }
 
 func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
-	m, alive := &c.Metadata, textIf(c.Basis != health.Configuration, " alive")
+	m, up := &c.Metadata, " up"
+	if c.Basis == health.Configuration {
+		up = " usable"
+	}
 	if m.Members > 0 {
-		detail = fmt.Sprintf("%d of %s%s, %d needed", m.Alive, wording.Count(m.Members, "server"), alive, m.Quorum)
+		detail = fmt.Sprintf("%d of %s %s%s, quorum is %d", m.Alive, wording.Count(m.Members, "member"),
+			wording.Plural(m.Alive, "is", "are"), up, m.Quorum)
 	}
 	switch m.State {
 	case health.Works:
 		if c.Basis == health.Configuration && m.Members == 0 {
-			return "not seen", ""
+			return "not observed", ""
 		}
-		return "works", detail
+		return "available", detail
 	case health.NoRedundancy:
-		return "works", detail + ": no reserve"
+		return "available", joinNonEmpty(": ", detail, "no redundancy")
 	case health.Stopped:
 		if m.Members == 0 {
-			return "no answer", "nothing can be changed"
+			return "unresponsive", "metadata cannot be changed"
 		}
-		return "no majority", detail + ": nothing can be changed"
+		return "no quorum", detail
 	}
-	return "not known", detail
+	return "unknown", detail
 }
 
 // groupStatusRow returns a row that counts the available logs or partitions in g and lists the
-// others by state. availableWord follows the count, as in "3 of 4 writable".
-func groupStatusRow[ID ~uint32](name, availableWord string, before, g *health.Group[ID]) statusRow {
-	f := statusRow{Name: name, State: "not known", WorstState: health.Works}
+// others by state. noun is "log" or "partition"; available and unavailable are the words for the
+// two states, as in "3 of 4 writable".
+func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *health.Group[ID]) statusRow {
+	f := statusRow{Name: noun + "s", State: "unknown", WorstState: health.Works}
 	switch {
 	case len(g.Stopped) > 0:
 		f.WorstState = health.Stopped
@@ -190,10 +148,12 @@ func groupStatusRow[ID ~uint32](name, availableWord string, before, g *health.Gr
 	}
 	if len(g.Undecided) != g.Total {
 		stopped := slices.DeleteFunc(slices.Clone(g.Stopped), func(id ID) bool { return slices.Contains(before.Stopped, id) })
-		part := func(word string, ids []ID) string { return textIf(len(ids) > 0, word+": "+wording.IDRanges(ids)) }
-		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Stopped)-len(g.Undecided), g.Total, availableWord)
-		f.Detail = joinNonEmpty("; ", part("stopped", stopped), part("stopped before", before.Stopped),
-			part("no reserve", g.NoRedundancy), part("not known", g.Undecided))
+		part := func(state string, ids []ID) string {
+			return textIf(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
+		}
+		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Stopped)-len(g.Undecided), g.Total, available)
+		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Stopped),
+			part("no redundancy", g.NoRedundancy), part("unknown", g.Undecided))
 	}
 	return f
 }

@@ -19,13 +19,17 @@ type Tally struct {
 	Failures []analyze.CaptureFailure
 	Remarks  []analyze.ConfigNotice
 
-	rulesByState  map[analyze.OutcomeState]int
-	hasUnreadable bool // some captured document could not be read
+	problemsBySeverity [lint.Error + 1]int
+	rulesByState       map[analyze.OutcomeState]int
+	hasUnreadable      bool // some captured document could not be read
 }
 
 // Add adds the findings and rule outcomes of r to the totals.
 func (t *Tally) Add(r *analyze.Result) {
 	t.Summary.Add(r)
+	for _, problem := range r.Problems() {
+		t.problemsBySeverity[problem.Severity]++
+	}
 	t.Captures++
 	t.Rules += len(r.Outcomes)
 	if t.rulesByState == nil {
@@ -37,10 +41,10 @@ func (t *Tally) Add(r *analyze.Result) {
 	t.hasUnreadable = t.hasUnreadable || slices.ContainsFunc(r.Gaps, isUnreadable)
 }
 
-// formatFindings returns counts such as "1 error, 7 warnings, 2 notes (2 not shown)". Findings
-// below the severity show count as not shown.
+// formatFindings counts the problems by severity, as the verdict does: "1 error, 2 notes (grouped
+// from 9 findings, 2 not shown)". Problems below the severity show count as not shown.
 func (t *Tally) formatFindings(show lint.Severity) (found richText) {
-	counts := [...]int{lint.Note: t.Note, lint.Warning: t.Warning, lint.Error: t.Error}
+	counts, findings := t.problemsBySeverity, t.Error+t.Warning+t.Note
 	comma, hidden := "", 0
 	for severity := lint.Error; severity >= lint.Note; severity-- {
 		if severity < show {
@@ -51,20 +55,22 @@ func (t *Tally) formatFindings(show lint.Severity) (found richText) {
 		}
 	}
 	if len(found) == 0 {
-		nothing := greenStyle.span("nothing found" + textIf(t.Suppressed > 0, " that counts"))
+		nothing := greenStyle.span("nothing found")
 		if t.hasUnreadable {
 			nothing = plainStyle.span(nothing.Text + " in what could be read")
 		}
 		found = richText{nothing}
 	}
-	suffix := joinNonEmpty(", ", textIf(hidden > 0, wording.GroupDigits(hidden)+" not shown"),
+	grouped := findings > counts[lint.Error]+counts[lint.Warning]+counts[lint.Note]
+	suffix := joinNonEmpty(", ", textIf(grouped, "grouped from "+wording.Count(findings, "finding")),
+		textIf(hidden > 0, wording.GroupDigits(hidden)+" not shown"),
 		textIf(t.Suppressed > 0, wording.GroupDigits(t.Suppressed)+" suppressed"))
 	return joinSpans(found, parenthesize(suffix))
 }
 
-var outcomeLabels = map[analyze.OutcomeState]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}
+var outcomeLabels = map[analyze.OutcomeState]string{analyze.Found: "with findings", analyze.Crashed: "CRASHED"}
 
-// formatOutcomes returns counts such as "64 rules: 53 passed, 8 found something, 3 undecided".
+// formatOutcomes returns counts such as "64 rules: 53 passed, 8 with findings, 3 undecided".
 func (t *Tally) formatOutcomes() string {
 	var list []string
 	for _, state := range analyze.OutcomeStates {

@@ -38,7 +38,7 @@ func (s *terminalWriter) writeBlock(b *block) {
 		s.writeStatusRows(b.StatusRows)
 	case b.Kind == stepsBlock:
 		for i, step := range b.Steps {
-			s.writeStep(prefix+b.stepNumber(i), step.Text())
+			s.writeStep(prefix+b.stepNumber(i), b.InstructionLabel, step.Text())
 		}
 	case b.Kind == eventsBlock:
 		s.writeEvents(b.Timeline, b.Events)
@@ -89,7 +89,9 @@ func (s *terminalWriter) lineWidth() int {
 
 func (s *terminalWriter) colourize(w richText) (text string) {
 	for _, part := range w {
-		if part.Style == rawMarkdownStyle {
+		if part.markupOnly {
+			continue
+		} else if part.Style == rawMarkdownStyle {
 			part.Text = strings.ReplaceAll(part.Text, "**", "")
 		}
 		text += s.Palette.paint(part.Style, part.Text)
@@ -113,26 +115,34 @@ func (s *terminalWriter) writeWrapped(prefix, text string) {
 func blankPrefix(prefix string) string { return strings.Repeat(" ", displayWidth(prefix)) }
 
 func (s *terminalWriter) writeStatusRows(list []statusRow) {
-	for _, f := range list {
-		if f.Detail == "" {
-			s.writeLine(fmt.Sprintf("  %-10s  %s", f.Name, f.State))
+	width := 0
+	for _, row := range list {
+		width = max(width, displayWidth(row.State))
+	}
+	for _, row := range list {
+		prefix := fmt.Sprintf("  %-10s  %s", row.Name, s.Palette.paint(stateStyles[row.WorstState], row.State))
+		if row.Detail == "" {
+			s.writeLine(prefix)
 		} else {
-			s.writeWrapped(fmt.Sprintf("  %-10s  %-16s  ", f.Name, f.State), f.Detail)
+			s.writeWrapped(prefix+padRight("", width-displayWidth(row.State)+3), row.Detail)
 		}
 	}
 }
 
-// writeStep writes a remediation step with a label before each part except the instruction. The
-// warning precedes the command, which is never wrapped.
-func (s *terminalWriter) writeStep(prefix string, step remediation.StepText) {
+// stepLabelWidth is the width of the column for the labels of a step.
+const stepLabelWidth = len("Warning: ")
+
+// writeStep writes a remediation step with a label before each part. instructionLabel may be empty.
+// The warning precedes the command, which is never wrapped.
+func (s *terminalWriter) writeStep(prefix, instructionLabel string, step remediation.StepText) {
 	// nextLine returns the start of the next line. Only the first line has the step's number.
 	nextLine := func(style textStyle, label string) string {
-		start := prefix + textIf(label != "", padRight(s.Palette.paint(style, label), len("Warning: ")))
+		start := prefix + textIf(label != "", padRight(s.Palette.paint(style, label), stepLabelWidth))
 		prefix = blankPrefix(prefix)
 		return start
 	}
 	if step.Do != "" {
-		s.writeWrapped(nextLine(plainStyle, ""), wording.Capitalize(step.Do))
+		s.writeWrapped(nextLine(plainStyle, instructionLabel), wording.Capitalize(step.Do))
 	}
 	if step.Warning != "" {
 		s.writeWrapped(nextLine(boldRedStyle, "Warning:"), step.Warning)

@@ -1,9 +1,11 @@
 package format
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/snapshots/wording"
@@ -54,15 +56,17 @@ func newPagePrinter(write func(*page) []byte, comment bool) func(io.Writer, Opti
 const (
 	maxCommentBytes    = 50_000 // GitHub limits a comment to 65,536 characters
 	maxCommentCaptures = 100
+	screenLines        = 24 // the height of a standard terminal
 )
 
 // A captureEntry holds the summary line of one capture and its rendered report. report is nil for a
 // healthy capture among several.
 type captureEntry struct {
 	Tally
-	statusRank           int
-	statusLabel, summary string
-	report               []byte
+	name       string
+	verdict    analyze.Verdict
+	statusRank int
+	report     []byte
 }
 
 func (p *pagePrinter) printResult(r *analyze.Result) error {
@@ -76,16 +80,15 @@ func (p *pagePrinter) printResult(r *analyze.Result) error {
 	page.addResult(r)
 	page.addMissingMetadata(r)
 	if !p.MultipleCaptures && !p.isComment {
+		if p.Width > 0 && bytes.Count(p.render(page), []byte("\n")) > screenLines {
+			page.addParagraph(styledVerdict(r.Verdict)) // the first verdict has scrolled out of view
+		}
 		_, err := p.w.Write(p.render(page))
 		return err
 	}
-	e := captureEntry{
-		statusRank:  statusRank(r.Health),
-		statusLabel: statusLabel(r.Health),
-		summary:     r.Name.String() + ": " + r.Health.Headline.String(),
-	}
+	e := captureEntry{name: r.Name.String(), verdict: r.Verdict, statusRank: statusRank(r.Health)}
 	e.Add(r)
-	if !p.MultipleCaptures || p.ShowAll || e.statusRank > 0 || len(p.visibleProblems(r)) > 0 || e.Crashed > 0 {
+	if !p.MultipleCaptures || p.ShowAll || e.verdict.Severity > 0 || len(p.visibleProblems(r)) > 0 || e.Crashed > 0 {
 		e.report = p.render(page)
 	}
 	p.entries = append(p.entries, e)
@@ -97,12 +100,13 @@ func (p *pagePrinter) printResult(r *analyze.Result) error {
 // hides problems, so that the reader knows why they are absent.
 func (p *pagePrinter) finish(total *Tally) error {
 	slices.SortStableFunc(p.entries, func(a, b captureEntry) int {
-		return -cmp.Or(cmp.Compare(a.statusRank, b.statusRank), cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
+		return -cmp.Or(cmp.Compare(a.verdict.Severity, b.verdict.Severity), cmp.Compare(a.statusRank, b.statusRank),
+			cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
 	})
 	out, foot := p.render(p.headerPage(total)), &page{TextOptions: p.TextOptions}
 	for i, e := range p.entries {
 		if p.isComment && !p.ShowAll && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > maxCommentBytes {
-			foot.addSection("This page has no room for " + wording.Count(len(p.entries)-i, "capture") + " more")
+			foot.addSection(wording.Count(len(p.entries)-i, "more capture") + " omitted for length")
 			break
 		}
 		out = append(out, e.report...)
@@ -119,7 +123,7 @@ func (p *pagePrinter) finish(total *Tally) error {
 			foot.addLine(remark.String())
 		}
 	}
-	foot.addListSection("Of the configuration", p.truncateList(remarks, maxGapsShown))
+	foot.addListSection("Configuration notices", p.truncateList(remarks, maxGapsShown))
 	_, err := p.w.Write(append(out, p.render(foot)...))
 	return err
 }
@@ -137,14 +141,15 @@ func (p *pagePrinter) headerPage(total *Tally) *page {
 	}
 	width := 0
 	for _, e := range p.entries {
-		width = max(width, len(e.statusLabel)+1)
+		width = max(width, len(e.verdict.Label)+1)
 	}
 	for i, e := range p.entries {
 		if p.isComment && !p.ShowAll && i == maxCommentCaptures {
 			head.addBullet(0, "… and ", wording.GroupDigits(len(p.entries)-i), " more")
 			break
 		} else if p.MultipleCaptures {
-			head.addItem(0, width, statusRankStyles[e.statusRank].span(e.statusLabel), e.summary).truncate = true
+			summary := e.name + ": " + strings.TrimLeft(e.verdict.Explanation(), ":, ")
+			head.addItem(0, width, verdictStyles[e.verdict.Severity].span(e.verdict.Label), summary).truncate = true
 		}
 	}
 	if p.isComment {
@@ -152,7 +157,7 @@ func (p *pagePrinter) headerPage(total *Tally) *page {
 		for _, f := range total.Failures {
 			failures = append(failures, f.Capture.String()+": "+f.Reason)
 		}
-		head.addListSection("Not checked at all", p.truncateList(failures, maxGapsShown))
+		head.addListSection("Captures that could not be checked", p.truncateList(failures, maxGapsShown))
 	}
 	return head
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots/cluster"
@@ -19,8 +20,8 @@ func WhatIf(r *whatif.WhatIf) Answer {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addBlankLine()
 		p.addLabelledStatus("Without "+wording.JoinAnd(r.AssumedDown), r.After).IsHeadline = true
-		if statusRank(r.Before) > 0 {
-			p.addLabelledStatus("Current state", r.Before)
+		if statusRank(r.Before) > 0 || r.Current.Severity == lint.Error {
+			p.addLabelledVerdict("Current state", r.Current)
 		}
 		p.addStatusRows(availabilityRows(r.Before, r.After))
 		p.addStepsSection("Remediation for the current state", r.Before.Steps)
@@ -90,7 +91,7 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 			later + ": " + wording.JoinAnd(sources) + ".")
 	}
 	p.addPairsSection("Partitions that could not be rebuilt if their partition stores were lost", impossible)
-	p.addPairsSection("Unknown whether these partitions could be rebuilt if their partition stores were lost", unknown)
+	p.addPairsSection("Unknown whether these partitions could be rebuilt after losing their stores", unknown)
 }
 
 // Survey formats which node, zone and region failures a cluster survives.
@@ -99,7 +100,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 		p.addInventory(v.ClusterName, &v.Inventory)
 		p.addBlankLine()
 		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
-		p.addLabelledStatus(label, v.Before).IsHeadline = v.Before.Service == health.Outage
+		p.addLabelledVerdict(label, v.Current).IsHeadline = v.Before.Service == health.Outage
 		p.addStepsSection("Remediation", v.Before.Steps)
 		p.addRebuildOutlook(v.Bootstraps, v.Before)
 		var shown []whatif.FailureCase

@@ -50,7 +50,8 @@ const (
 	FixedByRepair
 )
 
-// Urgency is the part of a rule's declaration that orders the problems in a report.
+// Urgency is the part of a rule's declaration that orders the problems in a report, and relates
+// them to the status of the cluster.
 type Urgency struct {
 	// Outage is true if an error of the rule means that a part of the cluster is unavailable.
 	// Problems with such an error are listed before all others.
@@ -59,4 +60,8 @@ type Urgency struct {
 	// Rules about failed nodes set it, so that they precede rules about configuration, which have
 	// 0.
 	Priority int
+	// InHeadline is true if the headline of the cluster's status already states what the rule
+	// finds. The verdict then does not repeat the finding, and the remediation plan of an unhealthy
+	// cluster replaces its steps in the default report.
+	InHeadline bool
 }

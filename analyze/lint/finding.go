@@ -32,6 +32,8 @@ type Finding struct {
 	// PluralPhrase is Phrase for several subjects, such as "are dead". If it is empty, findings are
 	// not merged into one sentence.
 	PluralPhrase string `json:"plural_phrase,omitempty"`
+	// Clause, if set, stands for the finding in the verdict.
+	Clause Clause `json:"verdict_clause,omitzero"`
 	// Message repeats the main fields as one paragraph. The engine sets it; see FullMessage.
 	Message string `json:"message"`
 	// Nodeset lists the members of the affected nodeset with their classes, if the finding is about

@@ -388,6 +388,9 @@ type Diff struct {
 	BeforeName text.Untrusted         `json:"before_name"`
 	Before     *remediation.Diagnosis `json:"before"`
 	After      *remediation.Diagnosis `json:"after"`
+	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
+	BeforeVerdict analyze.Verdict `json:"-"`
+	AfterVerdict  analyze.Verdict `json:"-"`
 	// Services are the services registered in the later capture.
 	Services []analyze.ServiceDescription `json:"services,omitzero"`
 	*Difference
@@ -396,6 +399,6 @@ type Diff struct {
 // NewDiff compares the check results of two captures. version is the version of restate-lint, for
 // the report header.
 func NewDiff(version string, before, after *analyze.Result) *Diff {
-	return &Diff{analyze.NewHeader(version, after.Snapshot), before.Name, before.Health, after.Health,
+	return &Diff{analyze.NewHeader(version, after.Snapshot), before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
 		analyze.DescribeServices(after.Snapshot), Compare(StateOf(before), StateOf(after))}
 }

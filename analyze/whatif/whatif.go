@@ -27,6 +27,8 @@ type WhatIf struct {
 	// need before they can be restarted.
 	Before *remediation.Diagnosis `json:"before"`
 	After  *remediation.Diagnosis `json:"after"`
+	// Current is the verdict of check on the capture, for human-readable output.
+	Current analyze.Verdict `json:"-"`
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
@@ -58,8 +60,10 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 			w.PausedPartitions = append(w.PausedPartitions, epoch.Partition)
 		}
 	}
+	result := analyze.Check(s, checks, analyze.Options{})
+	w.Current = result.Verdict
 	if len(down) > 0 {
-		w.Before.Steps = append(w.Before.Steps, restartPrerequisites(s, checks, w)...)
+		w.Before.Steps = append(w.Before.Steps, restartPrerequisites(result.Findings, w)...)
 	}
 	return w, nil
 }
@@ -74,9 +78,9 @@ func (w *WhatIf) CausesOutage() bool {
 
 // restartPrerequisites returns the steps of the findings that forbid restarting the selected nodes,
 // except those already in w.Before.Steps.
-func restartPrerequisites(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf) (steps []remediation.Step) {
+func restartPrerequisites(findings []lint.Finding, w *WhatIf) (steps []remediation.Step) {
 	var seenWarnings []message.Message
-	for _, f := range analyze.Check(s, checks, analyze.Options{}).Findings {
+	for _, f := range findings {
 		warning := f.RestartWarning()
 		aboutOtherNode := f.Subject.Node != nil && !slices.Contains(w.AssumedDown, *f.Subject.Node)
 		if warning == nil || slices.ContainsFunc(seenWarnings, warning.Equal) || aboutOtherNode ||
@@ -104,6 +108,9 @@ type FailureSurvey struct {
 	// AssumedDown are the nodes that are assumed to have failed before each simulated failure.
 	AssumedDown []cluster.NodeID       `json:"assumed_down"`
 	Before      *remediation.Diagnosis `json:"before"`
+	// Current is the verdict on Before, for human-readable output. It includes the findings unless
+	// nodes are assumed to be down.
+	Current analyze.Verdict `json:"-"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
 	// A set is skipped if one of its subsets already causes an outage.
 	Failures []FailureCase `json:"failures"`
@@ -145,6 +152,9 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 		Failures:    []FailureCase{},
 		Bootstraps:  base.Bootstraps,
 		Gaps:        base.Gaps,
+	}
+	if v.Current = base.Current; len(v.AssumedDown) > 0 {
+		v.Current = analyze.StatusVerdict(&v.Before.Status)
 	}
 	living := analyze.ResponsiveNodes(s, v.Before)
 	work := 1 + len(living) + v.Before.Logs.Total + v.Before.Partitions.Total

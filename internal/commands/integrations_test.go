@@ -346,7 +346,7 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 		"::error file=snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/nodes_config.json,line=138,") {
 		t.Errorf("exit code %s: %s", code, log)
 	}
-	if !strings.HasPrefix(summary, "# restate-lint: 1 error, ") || !strings.Contains(summary, "N4 was removed too early") {
+	if !strings.HasPrefix(summary, "# restate-lint: 1 error") || !strings.Contains(summary, "N4 was removed too early") {
 		t.Errorf("the summary is %s", summary)
 	}
 }

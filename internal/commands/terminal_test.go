@@ -254,12 +254,15 @@ func TestGoldenReview_OnTerminal(t *testing.T) {
 	term.waitFor("2 of 5: finding: new") // "A" does not accept a new error
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
+	term.waitFor("3 of 5: finding: new") // the nodeset finding is an error too
+	term.waitFor(promptSuffix)
+	term.sendKeys("a\n")
 	term.waitFor("b: 5 accepted, 0 skipped")
 	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
-	if golden := term.readGolden("a"); !strings.Contains(golden, "removed-too-early@") ||
-		strings.Contains(golden, "nodeset-removed-node@") {
+	if golden := term.readGolden("a"); !strings.Contains(golden, "nodeset-removed-node@") ||
+		strings.Contains(golden, "removed-too-early@") {
 		t.Errorf("goldens:\n%s", golden)
 	}
 	if strings.Contains(term.fullOutput(), "\x1b") {

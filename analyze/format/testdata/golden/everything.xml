@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK: Some records are under-replicated: their copies on N4 are missing. Create snapshots and trim the logs. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated: their copies on N4 are missing. Create snapshots and trim the logs. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -12,7 +12,7 @@
     <testcase classname="4-tombstone" name="nodeset-removed-node">
       <skipped message="see the rules that found the cause"></skipped>
       <system-out><![CDATA[
-warning: Log 0, segment 0 still references N4, which was removed
+error: Log 0, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:90:110
   nodeset    [N3, N4 (removed), N1]
   observed   2 of 3 members left for replication {node: 2}
@@ -24,7 +24,7 @@ warning: Log 0, segment 0 still references N4, which was removed
   fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl logs describe 0
 
-warning: Log 0, segment 8 still references N4, which was removed
+error: Log 0, segment 8 still references N4, which was removed
   at         metadata/bifrost_config.json:99:108
   nodeset    [N4 (removed), N3, N1]
   observed   2 of 3 members left for replication {node: 2}
@@ -36,7 +36,7 @@ warning: Log 0, segment 8 still references N4, which was removed
   fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl logs describe 0
 
-warning: Log 1, segment 0 still references N4, which was removed
+error: Log 1, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:124:121
   nodeset    [N1, N2, N4 (removed)]
   observed   2 of 3 members left for replication {node: 2}
@@ -48,7 +48,7 @@ warning: Log 1, segment 0 still references N4, which was removed
   fix        Run: restatectl snapshots create 1 --trim-log
   fix        Run: restatectl logs describe 1
 
-warning: Log 2, segment 0 still references N4, which was removed
+error: Log 2, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:22:119
   nodeset    [N3, N4 (removed), N2]
   observed   2 of 3 members left for replication {node: 2}
@@ -60,7 +60,7 @@ warning: Log 2, segment 0 still references N4, which was removed
   fix        Run: restatectl snapshots create 2 --trim-log
   fix        Run: restatectl logs describe 2
 
-warning: Log 3, segment 0 still references N4, which was removed
+error: Log 3, segment 0 still references N4, which was removed
   at         metadata/bifrost_config.json:56:120
   reason     by configuration: log 3 is being trimmed (storage, until 2027-01-31)
   nodeset    [N1, N4 (removed), N2]
@@ -73,7 +73,7 @@ warning: Log 3, segment 0 still references N4, which was removed
   fix        Run: restatectl snapshots create 3 --trim-log
   fix        Run: restatectl logs describe 3
 
-warning: Log 3, segment 5 still references N4, which was removed
+error: Log 3, segment 5 still references N4, which was removed
   at         metadata/bifrost_config.json:65:118
   reason     by configuration: log 3 is being trimmed (storage, until 2027-01-31)
   nodeset    [N4 (removed), N1, N2]
@@ -103,7 +103,7 @@ error: N4 was removed too early: 6 log segments still need it
   fix        Check that each log has only one segment left. If not, send requests with different keys and trim again: Restate trims a log only up to its oldest retained snapshot.
   fix        Run: restatectl logs describe 0-3
 
-causes nodeset-removed-node: Log 0, segment 0 still references N4, which was removed, and 3 more: logs 0-2
+effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed (3 similar findings: logs 0-2)
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>
@@ -117,7 +117,7 @@ causes nodeset-removed-node: Log 0, segment 0 still references N4, which was rem
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[CONFIGURATION IS FINE, DATA AT RISK: The capture has no liveness data. Some records are under-replicated: their copies on N4 are missing. Reconfigure the logs, so that new records go to other nodes. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
+      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Reconfigure the logs, so that new records go to other nodes. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>
@@ -148,7 +148,7 @@ note: log 1, segment 0 (1_0, sealed): nodeset contains N4, which was removed fro
 ]]></system-out>
     </testcase>
     <testcase classname="small" name="metadata-corrupt">
-      <error type="crashed" message="index out of range [3] with length 3"><![CDATA[this is a mistake in restate-lint itself: please report it
+      <error type="crashed" message="index out of range [3] with length 3"><![CDATA[this is a bug in restate-lint: please report it
 ]]></error>
     </testcase>
     <testcase classname="small" name="deployment-address-local">

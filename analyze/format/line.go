@@ -1,0 +1,51 @@
+package format
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/text"
+)
+
+// lineFormat writes "file:line:column: severity: message [rule]" for each unsuppressed finding, as
+// compilers do. The line and column are omitted where they are unknown, and for a file in an
+// archive. Notes that no finding covers, such as the verdict on an outage or an unreadable
+// document, have the same form.
+var lineFormat = Format{
+	Name:        "line",
+	Usage:       "one line per finding, for editors and grep",
+	makePrinter: collectingPrinter(findingLines, writeFindingLines),
+}
+
+func findingLines(options Options, r *analyze.Result, notes []captureNote) (lines []string) {
+	add := func(at text.Position, severity lint.Severity, message, rule string) {
+		place := reportedPath(r, at.File)
+		if line, column := enclosingBlockText(r, at); line > 0 {
+			place += fmt.Sprintf(":%d:%d", line, column)
+		}
+		lines = append(lines, fmt.Sprintf("%s: %s: %s [%s]\n", place, severity.String(), message, rule))
+	}
+	for _, n := range notes {
+		switch {
+		case !n.isResult(r):
+		case n.kind == statusNote:
+			add(text.Position{}, n.severity, r.Verdict.Text, string(n.kind))
+		default:
+			add(text.Position{File: n.file}, n.severity, n.text, string(n.kind))
+		}
+	}
+	for f := range r.Unsuppressed {
+		if f.Severity >= options.Text.MinSeverity {
+			add(findingPos(r, f), f.Severity, f.Title+textIf(f.Nodeset != "", "; nodeset "+f.Nodeset)+archivePosSuffix(r, f), f.Rule)
+		}
+	}
+	return lines
+}
+
+func writeFindingLines(w io.Writer, _ Options, lines []string, _ *Tally) error {
+	_, err := io.WriteString(w, strings.ReplaceAll(strings.Join(lines, ""), hardSpace, " "))
+	return err
+}

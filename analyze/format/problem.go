@@ -1,0 +1,188 @@
+package format
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
+)
+
+const (
+	maxCommentProblems = 30
+	maxNodesetsShown   = 6 // for each group of findings
+	// problemIndent is the column at which the text of a problem starts, to the right of its
+	// severity.
+	problemIndent = 11
+)
+
+// addProblems adds the problems, followed by the suppressed findings.
+func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
+	for i, problem := range problems {
+		if p.isComment && i == maxCommentProblems {
+			p.addBullet(2, "… and ", wording.Count(len(problems)-i, "more problem"))
+			break
+		}
+		p.addProblem(problem)
+	}
+	for _, findings := range groupByRule(suppressed) {
+		p.addProblem(&analyze.Problem{Causes: findings, Severity: findings[0].Severity})
+	}
+}
+
+// addProblem adds a problem's title, rule, position, nodesets, effects and first remediation step.
+func (p *page) addProblem(problem *analyze.Problem) {
+	first := problem.Causes[0]
+	p.addSeverityItem(severityStyles[problem.Severity], problem.Severity, groupTitle(problem.Causes), ruleTag(first))
+	if first.Suppressed != nil {
+		p.addIndented(problemIndent, "suppressed "+formatSuppression(first.Suppressed))
+	}
+	if first.Subject.Deployment != "" && first.Observed != "" {
+		// the title has no room for the other deployments, or the SDK, that the step refers to
+		p.addLabelled(problemIndent, "Found:", first.Observed).labelWidth = stepLabelWidth - 1
+	}
+	posIsListed := slices.ContainsFunc(problem.Effects[:min(len(problem.Effects), maxNodesetsShown)], func(f *lint.Finding) bool {
+		return isNodesetReference(f) && formatPos(&f.Pos) == formatPos(&first.Pos) && !p.listedSegments[f.Subject.DisplayName()]
+	})
+	if !p.addNodesets(problemIndent, problem.Causes) && !posIsListed && first.Pos.File != "" {
+		p.addIndented(problemIndent, faintStyle.span("at "+formatPos(&first.Pos))).noWrap = true
+	}
+	for _, effects := range groupByRule(problem.Effects) {
+		p.addLabelled(problemIndent, "Effect:", groupTitle(effects), ruleTag(effects[0])).labelWidth = stepLabelWidth - 1
+		p.addNodesets(problemIndent+2, effects)
+	}
+	if !p.isPlannedFor(problem) {
+		p.addFirstStep(first)
+	}
+}
+
+// groupTitle returns the title above the nodesets of findings, which must be of one rule.
+func groupTitle(findings []*lint.Finding) string {
+	if isNodesetReference(findings[0]) {
+		return wording.Capitalize(strings.Join(lint.MergeClauses(findings), "; "))
+	}
+	return combinedTitle(findings)
+}
+
+// isNodesetReference reports whether the finding f is fully described by its verdict clause and the
+// marked members of its nodeset.
+func isNodesetReference(f *lint.Finding) bool { return f.Nodeset != "" && !f.Clause.IsZero() }
+
+// ruleTag returns the id of the finding's rule in brackets, after a space.
+func ruleTag(f *lint.Finding) richText {
+	return joinSpans(faintStyle.terminalSpan(" ["), styledSpan{Text: " ", Style: plainStyle, markupOnly: true}, codeStyle.span(f.Rule),
+		faintStyle.terminalSpan("]"))
+}
+
+func (p *page) addSeverityItem(s textStyle, severity lint.Severity, title ...any) {
+	p.addItem(2, problemIndent-3, s.span(severity.String()), title...)
+}
+
+// addNodesets adds an aligned row with the subject, the nodeset and the position of each finding
+// that has a nodeset. It skips segments that the page already lists, and reports whether it added a
+// row.
+func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
+	if p.listedSegments == nil {
+		p.listedSegments = make(map[string]bool)
+	}
+	var shown, omitted []*lint.Finding
+	seen, nameWidth, nodesetWidth := make(map[string]bool), 0, 0
+	for _, f := range findings {
+		name := f.Subject.DisplayName()
+		switch {
+		case f.Nodeset == "" || p.listedSegments[name] || seen[name]:
+		case len(shown) == maxNodesetsShown:
+			omitted = append(omitted, f)
+		default:
+			shown, p.listedSegments[name] = append(shown, f), true
+			nameWidth, nodesetWidth = max(nameWidth, displayWidth(name)), max(nodesetWidth, displayWidth(f.Nodeset))
+		}
+		seen[name] = true
+	}
+	for _, f := range shown {
+		name := f.Subject.DisplayName()
+		p.addItem(indent, 0, "", name, columnGap(":", nameWidth-displayWidth(name)), markMembers(f.Nodeset),
+			columnGap("", nodesetWidth-displayWidth(f.Nodeset)), faintStyle.span(formatPos(&f.Pos)))
+	}
+	if len(omitted) > 0 {
+		p.addItem(indent, 0, "", "… and ", wording.Count(len(omitted), "more nodeset"), ", of ", formatSubjects(omitted))
+	}
+	return len(shown) > 0
+}
+
+// columnGap returns the separator of two columns: on a terminal, two spaces and padding more; in
+// other formats, punctuation and one space.
+func columnGap(punctuation string, padding int) richText {
+	return joinSpans(styledSpan{Text: punctuation, markupOnly: true}, plainStyle.terminalSpan(strings.Repeat(hardSpace, padding+1)), " ")
+}
+
+// memberMarkPattern matches a marked member of a nodeset, such as "N4 (removed)". Its group is the
+// mark.
+var memberMarkPattern = text.LazyRegexp(`N[0-9]+ (\([a-z -]+\))`)
+
+// markMembers colours the marks in a nodeset such as "[N1, N4 (removed)]", and keeps each mark on
+// the line of its member.
+func markMembers(nodeset string) (spans richText) {
+	end := 0
+	for _, match := range memberMarkPattern().FindAllStringSubmatchIndex(nodeset, -1) {
+		spans = append(spans, joinSpans(nodeset[end:match[2]-1], hardSpace, boldRedStyle.span(nodeset[match[2]:match[3]]))...)
+		end = match[3]
+	}
+	return joinSpans(spans, nodeset[end:])
+}
+
+// isPlannedFor reports whether the remediation plan on the page replaces the problem's own steps.
+func (p *page) isPlannedFor(problem *analyze.Problem) bool {
+	f := problem.Causes[0]
+	if isNodesetReference(f) { // the plan covers all segments, and the finding only one
+		return p.status != nil && len(p.status.Steps) > 0 && len(f.Steps) > 0 && f.Steps[0].Do == nil
+	}
+	return p.status != nil && len(p.status.Steps) > 0 && p.status.Service != health.Working &&
+		f.Urgency.InHeadline && (problem.Outage || f.Subject.Document == "")
+}
+
+// addFirstStep adds the first remediation step of f, and any warning against restarting nodes. It
+// omits the steps and warnings that the page already has, and the verification of a harmless step.
+func (p *page) addFirstStep(f *lint.Finding) {
+	if len(f.Steps) == 0 {
+		return
+	}
+	unlessShown := func(warning message.Message) message.Message {
+		if slices.ContainsFunc(p.shownSteps, func(shown remediation.Step) bool { return shown.Warning.String() == warning.String() }) {
+			return nil
+		}
+		return warning
+	}
+	step := f.Steps[0]
+	if slices.ContainsFunc(p.shownSteps, func(shown remediation.Step) bool { return isSameAction(shown, step) }) {
+		step = remediation.Step{}
+	} else if step.Risk != remediation.RiskCommand { // a dangerous command is never shown without its warning
+		step.Warning, step.Verification = unlessShown(step.Warning), nil
+	}
+	p.shownSteps = append(p.shownSteps, step)
+	if restart := unlessShown(f.RestartWarning()); restart != nil {
+		step.Warning = restart.Append(step.Warning)
+		p.shownSteps = append(p.shownSteps, remediation.Step{Warning: restart})
+	}
+	if step.Do != nil || step.Command != nil || step.Warning != nil {
+		p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: []remediation.Step{step},
+			InstructionLabel: textIf(step.Do != nil, "Fix:")})
+	}
+}
+
+// isSameAction reports whether two steps perform the same action, possibly on different sets of
+// nodes. It compares rendered text, because that is all that a saved report has.
+func isSameAction(a, b remediation.Step) bool {
+	switch {
+	case a.Action != "" && a.Action == b.Action:
+		return true
+	case a.Command != nil || b.Command != nil:
+		return a.Command.String() == b.Command.String()
+	}
+	return a.Do != nil && a.Do.String() == b.Do.String()
+}

@@ -1,0 +1,62 @@
+package format_test
+
+import (
+	"strings"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/format"
+	"restate-lint/rules"
+	"restate-lint/snapshots/load"
+)
+
+// textReportOn returns the text report of all rules on a capture under capturesDir.
+func textReportOn(t *testing.T, capture string, options format.TextOptions) string {
+	t.Helper()
+	s, err := load.Open(capturesDir + capture)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(renderTextReport(t, options, analyze.Check(s, rules.All(), analyze.Options{})))
+}
+
+const outageCapture, removedNodeCapture = "faults-1.8.1/9-n3-n5-dead", "removed-node-1.7.12/4-tombstone"
+
+func TestText_LongReportRepeatsVerdictOnTerminal(t *testing.T) {
+	paragraphs := strings.Split(strings.TrimSpace(textReportOn(t, outageCapture, format.TextOptions{Width: 120})), "\n\n")
+	if first, last := paragraphs[1], paragraphs[len(paragraphs)-1]; !strings.HasPrefix(first, "OUTAGE: ") || last != first {
+		t.Errorf("the report begins with %q and ends with %q", first, last)
+	}
+	if piped := textReportOn(t, outageCapture, format.TextOptions{}); strings.Count(piped, "OUTAGE: ") != 1 {
+		t.Errorf("the verdict is repeated in a pipe:\n%s", piped)
+	}
+}
+
+func TestText_RemediationComesFirstOnlyDuringOutage(t *testing.T) {
+	for capture, want := range map[string]bool{outageCapture: true, removedNodeCapture: false} {
+		report := textReportOn(t, capture, format.TextOptions{})
+		steps, findings := strings.Index(report, "\nRemediation\n"), strings.Index(report, "\nFindings\n")
+		if steps < 0 || findings < 0 || steps < findings != want {
+			t.Errorf("%s:\n%s", capture, report)
+		}
+	}
+}
+
+func TestText_ColoursStates(t *testing.T) {
+	for capture, state := range map[string]string{outageCapture: "no quorum", removedNodeCapture: "(removed)"} {
+		report := textReportOn(t, capture, format.TextOptions{Palette: format.Palette{Enabled: true}})
+		if !strings.Contains(report, "\x1b[1;31m"+state+"\x1b[0m") {
+			t.Errorf("%s: %q is not red in\n%q", capture, state, report)
+		}
+	}
+}
+
+func TestText_NamesIrrelevantMissingInputOnlyOnRequest(t *testing.T) {
+	if report := textReportOn(t, removedNodeCapture, format.TextOptions{}); strings.Contains(report, "Not checked") {
+		t.Errorf("the missing input cannot change the answer:\n%s", report)
+	}
+	report := textReportOn(t, removedNodeCapture, format.TextOptions{ShowAllUndecided: true})
+	if !strings.Contains(report, "Not checked") || !strings.Contains(report, " --snapshots BUCKET") {
+		t.Errorf("the report does not name the flag that captures the missing input:\n%s", report)
+	}
+}

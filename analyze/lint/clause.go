@@ -1,0 +1,51 @@
+package lint
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots/wording"
+)
+
+// A Clause summarizes a finding in the verdict of a report. The verdict includes the clause of
+// every unsuppressed error and warning, whereas a finding without a clause appears there, by its
+// title, only if it is the worst one.
+//
+// Clauses with the same Lead merge into one sentence, even across rules: "nodesets reference N4
+// (removed) and N9 (not in the nodes configuration)".
+type Clause struct {
+	// Lead is the start of the sentence in lower case, such as "nodesets reference".
+	Lead string `json:"lead"`
+	// Item is one element of the list that follows Lead, such as "N4 (removed)".
+	Item string `json:"item"`
+}
+
+// IsZero reports whether the clause is absent.
+func (c Clause) IsZero() bool { return c == Clause{} }
+
+// MergeClauses returns one sentence, without a period, for each distinct lead among the clauses of
+// findings. Each item is listed once, in the order of the findings' nodes.
+func MergeClauses(findings []*Finding) (sentences []string) {
+	node := func(f *Finding) int64 {
+		if f.Subject.Node == nil {
+			return -1
+		}
+		return int64(*f.Subject.Node)
+	}
+	findings = slices.DeleteFunc(slices.Clone(findings), func(f *Finding) bool { return f.Clause.IsZero() })
+	slices.SortStableFunc(findings, func(a, b *Finding) int { return cmp.Compare(node(a), node(b)) })
+	var leads []string
+	items, seen := make(map[string][]string), make(map[Clause]bool)
+	for _, f := range findings {
+		if items[f.Clause.Lead] == nil {
+			leads = append(leads, f.Clause.Lead)
+		}
+		if !seen[f.Clause] {
+			seen[f.Clause], items[f.Clause.Lead] = true, append(items[f.Clause.Lead], f.Clause.Item)
+		}
+	}
+	for _, lead := range leads {
+		sentences = append(sentences, lead+" "+wording.JoinAnd(items[lead]))
+	}
+	return sentences
+}

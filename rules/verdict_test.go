@@ -1,0 +1,205 @@
+package rules_test
+
+import (
+	"bytes"
+	"fmt"
+	"html"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/rules"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// TestReport checks properties of the reports on all real captures and all rule test cases. They
+// share one test because loading and checking the captures takes most of the time.
+func TestReport(t *testing.T) {
+	captures := testcapture.FindAll(t, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
+	for _, c := range loadCases(t) {
+		if s, _ := load.Read(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
+			captures = append(captures, s)
+		}
+	}
+	var results []*analyze.Result
+	for _, s := range captures {
+		r := analyze.Check(s, rules.All(), analyze.Options{})
+		if err := format.Prepare(r); err != nil {
+			t.Fatal(err)
+		}
+		results = append(results, r)
+	}
+	for _, property := range []struct {
+		name string
+		// check reports whether the property applies to the result.
+		check func(*testing.T, *analyze.Result) bool
+		// minResults is the number of results that the property must apply to.
+		minResults int
+	}{
+		{"NoAllClearWithError", checkNoAllClearWithError, 200},
+		{"VerdictNamesAbsentNodes", checkVerdictNamesAbsentNodes, 20},
+		{"NodesetRulesFailLikeFullRun", checkNodesetRulesFailLikeFullRun, 20},
+		{"CountsAgree", checkCountsAgree, 200},
+		{"NothingIsPrintedTwice", checkNothingIsPrintedTwice, 200},
+	} {
+		t.Run(property.name, func(t *testing.T) {
+			applied := 0
+			for _, r := range results {
+				if property.check(t, r) {
+					applied++
+				}
+			}
+			if applied < property.minResults {
+				t.Errorf("the property applies to only %d captures", applied)
+			}
+		})
+	}
+}
+
+// printReport returns the report on r in the named format.
+func printReport(t *testing.T, r *analyze.Result, formatName string, options format.TextOptions) string {
+	t.Helper()
+	formats := format.Formats()
+	f := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == formatName })]
+	var out bytes.Buffer
+	var total format.Tally
+	total.Add(r)
+	p := f.NewPrinter(&out, format.Options{Text: options})
+	if err := p.Result(r); err != nil {
+		t.Fatal(err)
+	}
+	if err := p.End(&total); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+func hasError(r *analyze.Result) bool {
+	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Severity == lint.Error })
+}
+
+var (
+	// allClearPattern matches the all-clear verdicts in any format: "available" with nothing after
+	// it in the label, and the labels for a capture without liveness data.
+	allClearPattern = regexp.MustCompile(`AVAILABLE(:|\*\*|"|, but| on )|>Available</span>|(?i:no problems found|no outage expected)|nothing found`)
+	alarmPattern    = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
+)
+
+func checkNoAllClearWithError(t *testing.T, r *analyze.Result) bool {
+	if !hasError(r) {
+		return false
+	}
+	if r.Verdict.Severity != lint.Error || !alarmPattern.MatchString(r.Verdict.Label) {
+		t.Errorf("%s has an error, but the verdict is %+v", r.Name, r.Verdict)
+	}
+	for _, f := range format.Formats() {
+		report := printReport(t, r, f.Name, format.TextOptions{})
+		if found := allClearPattern.FindString(report); found != "" {
+			t.Errorf("%s has an error, but the %s report shows %q", r.Name, f.Name, found)
+		}
+		// These two formats list problems only, so they show the verdict at least on an outage.
+		optional := (f.Name == "line" || f.Name == "gitlab") && r.Health.Service != health.Outage
+		if !optional && !strings.Contains(strings.ToLower(report), strings.ToLower(r.Verdict.Label)) {
+			t.Errorf("%s: the %s report lacks the verdict %q", r.Name, f.Name, r.Verdict.Label)
+		}
+	}
+	return true
+}
+
+// absentMembers returns the removed, disabled and unknown members of the untrimmed segments of s.
+func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
+	if _, canRun := lint.CheckRequirements(s, rules.Find("nodeset-unknown-node").Requires...); !canRun {
+		return nil
+	}
+	for log := range s.Logs.All() {
+		for i, segment := range log.Segments {
+			if segment.Placement == nil || noderefs.NewSegment(log, i, s.Live.TrimPoint(log)).State == noderefs.Trimmed {
+				continue
+			}
+			for _, m := range s.Nodes.Members(segment.Placement.Nodeset) {
+				if m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State == cluster.StorageDisabled {
+					absent = append(absent, m.Node)
+				}
+			}
+		}
+	}
+	slices.Sort(absent)
+	return slices.Compact(absent)
+}
+
+func checkVerdictNamesAbsentNodes(t *testing.T, r *analyze.Result) bool {
+	absent := absentMembers(r.Snapshot)
+	_, named, _ := strings.Cut(r.Verdict.Text, "odesets reference ")
+	for _, id := range absent {
+		if !strings.Contains(named, id.String()+" (") {
+			t.Errorf("%s: the verdict does not name %v: %s", r.Name, id, r.Verdict.Text)
+		}
+	}
+	if len(absent) == 0 && named != "" {
+		t.Errorf("%s has no absent member, but the verdict is %s", r.Name, r.Verdict.Text)
+	}
+	return len(absent) > 0
+}
+
+func checkNodesetRulesFailLikeFullRun(t *testing.T, full *analyze.Result) bool {
+	selected, err := rules.Matching(rules.All(), "nodeset-*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	faulty := len(absentMembers(full.Snapshot)) > 0
+	if fails := hasError(analyze.Check(full.Snapshot, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full) {
+		t.Errorf("%s: absent members: %t, nodeset rules fail: %t, full run fails: %t", full.Name, faulty, fails, hasError(full))
+	}
+	return faulty
+}
+
+var countsPattern = regexp.MustCompile(`(?m)^(\d+ (?:error|warning|note).*?) · `)
+
+func checkCountsAgree(t *testing.T, r *analyze.Result) bool {
+	if len(r.Findings) == 0 {
+		return false
+	}
+	report := printReport(t, r, "text", format.TextOptions{})
+	found := countsPattern.FindAllStringSubmatch(report, -1)
+	if found == nil {
+		t.Errorf("%s: no counts in\n%s", r.Name, report)
+		return true
+	}
+	counts := found[len(found)-1][1]
+	for _, severity := range []string{"error", "warning", "note"} {
+		listed := strings.Count(report, "\n  "+severity+"  ")
+		if listed > 0 != strings.Contains(counts, severity) || listed > 0 && !strings.Contains(counts, fmt.Sprint(listed, " ", severity)) {
+			t.Errorf("%s: %d problems are listed as %s, but the counts are %q", r.Name, listed, severity, counts)
+		}
+	}
+	if all := printReport(t, r, "text", format.TextOptions{ShowAll: true}); !strings.Contains(all, "\n"+counts+" · ") {
+		t.Errorf("%s: --all lacks the counts %q", r.Name, counts)
+	}
+	if page := html.UnescapeString(printReport(t, r, "html", format.TextOptions{})); !strings.Contains(page, ">"+counts+"<") {
+		t.Errorf("%s: the HTML report lacks the counts %q", r.Name, counts)
+	}
+	return true
+}
+
+// findingDetailPattern matches the segments and the commands that are listed under a finding.
+var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+  |Run: .*\n)`)
+
+func checkNothingIsPrintedTwice(t *testing.T, r *analyze.Result) bool {
+	report := printReport(t, r, "text", format.TextOptions{})
+	details := findingDetailPattern.FindAllStringSubmatch(report, -1)
+	for _, detail := range details {
+		if strings.Count(report, detail[1]) > 1 {
+			t.Errorf("%s: %q is printed twice in\n%s", r.Name, detail[1], report)
+		}
+	}
+	return len(details) > 0
+}
