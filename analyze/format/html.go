@@ -17,6 +17,7 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -28,7 +29,7 @@ import (
 
 var htmlFormat = Format{
 	Name:            "html",
-	Usage:           "a page to look at and to send: the whole cluster, and what stops if nodes fail",
+	Usage:           "a self-contained page with an interactive map of the cluster",
 	needsFullResult: true,
 	escapesItself:   true,
 	makePrinter: func(w io.Writer, options Options) Printer {
@@ -71,6 +72,10 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"position":       func(f *lint.Finding) string { return formatPos(&f.Pos) },
 		"severities":     func() []lint.Severity { return []lint.Severity{lint.Error, lint.Warning, lint.Note} },
 		"splitCodeSpans": splitCodeSpans,
+		"splitHeadline":  splitHeadline,
+		"markMembers":    markMembers,
+		"groupTitle":     groupTitle,
+		"count":          wording.Count,
 	}).Parse(htmlTemplateSource))
 })
 
@@ -121,16 +126,24 @@ type htmlArticle struct {
 // An htmlCluster is the template data of one capture.
 type htmlCluster struct {
 	htmlArticle
-	Result                                       *analyze.Result
-	Subtitle, Headline, PlainText, FindingCounts string
+	Result                             *analyze.Result
+	Subtitle, PlainText, FindingCounts string
+	Headline                           richText
 
-	StatusRows      []statusRow
-	Chart           *timelineChart
-	Map             *htmlMap
-	Problems        []htmlProblem
-	UncheckedBlocks []*block
+	StatusRows []statusRow
+	Chart      *timelineChart
+	Map        *htmlMap
+	Problems   []htmlProblem
+	// CaveatBlocks are always visible, and UndecidedBlocks are collapsed.
+	CaveatBlocks, UndecidedBlocks []*block
 
 	rules []*lint.Rule
+}
+
+// RemediationComesFirst reports whether the remediation steps precede the findings, as they do
+// during an outage.
+func (c *htmlCluster) RemediationComesFirst() bool {
+	return c.Result.Health.Service == health.Outage && len(c.Result.Health.Steps) > 0
 }
 
 // FindRule returns the rule with the given id, or nil.
@@ -148,6 +161,10 @@ type htmlProblem struct {
 	Findings        []*lint.Finding
 	Excerpts        map[*lint.Finding][]string
 	OmittedFindings int // number of findings beyond maxHTMLFindingsPerProblem
+	// Nodesets has one finding for each segment whose nodeset is shown while the problem is
+	// collapsed. OmittedNodesets is the number of segments beyond maxNodesetsShown.
+	Nodesets        []*lint.Finding
+	OmittedNodesets int
 }
 
 func (p *htmlPrinter) printResult(r *analyze.Result) error {
@@ -159,13 +176,13 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 		Result:     r,
 		rules:      p.rules,
 		Subtitle:   captureSummary(cmp.Or(r.ClusterName, r.Name), r),
-		Headline:   r.Verdict.Explanation(),
 		StatusRows: currentStatusRows(r.Health),
 		Map:        newHTMLMap(r),
 	}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
 	c.StatusRank = int(r.Verdict.Severity)
 	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), verdictStyles[r.Verdict.Severity]
+	c.Headline = joinSpans(c.Colour.span(c.Verdict), r.Verdict.Explanation())
 	for i := range c.StatusRows {
 		// a single node has no redundancy by design, so do not warn about it
 		if statusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {
@@ -186,7 +203,7 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 		c.Problems = append(c.Problems, newHTMLProblem(problem))
 	}
 	c.FindingCounts = tally.formatFindings(lint.Note).String()
-	c.UncheckedBlocks = uncheckedBlocks(r)
+	c.CaveatBlocks, c.UndecidedBlocks = caveatBlocks(r), undecidedBlocks(r)
 	var b strings.Builder
 	err := htmlTemplate().ExecuteTemplate(&b, "cluster", c)
 	c.HTML = template.HTML(b.String()) //nolint:gosec // by a template
@@ -205,9 +222,9 @@ func sentenceCase(label string) string {
 	return wording.Capitalize(strings.Join(words, " "))
 }
 
-// uncheckedBlocks returns the blocks that list undecided and crashed rules, unreadable documents,
-// and the command that captures the missing documents.
-func uncheckedBlocks(r *analyze.Result) []*block {
+// undecidedBlocks returns the blocks that list all undecided rules, and the command that captures
+// the documents that they need.
+func undecidedBlocks(r *analyze.Result) []*block {
 	p := &page{TextOptions: TextOptions{ShowAll: true}}
 	p.addUndecidedRules(r)
 	var flags []string
@@ -218,12 +235,23 @@ func uncheckedBlocks(r *analyze.Result) []*block {
 		slices.Sort(flags)
 		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + r.Snapshot.OutputFileName("capture.tar")
 		p.addBlock(block{
-			Kind:  stepsBlock,
-			Steps: []remediation.Step{{Do: message.New("A new capture has them:"), Command: message.Verbatim(command)}},
+			Kind: stepsBlock,
+			Steps: []remediation.Step{{
+				Do:      message.New("Capture the cluster again to include the missing input."),
+				Command: message.Verbatim(command),
+			}},
 		})
 	}
+	return p.blocks
+}
+
+// caveatBlocks returns the blocks that limit the verdict: crashed rules, unreadable documents, and
+// missing evidence that could change the verdict.
+func caveatBlocks(r *analyze.Result) []*block {
+	p := &page{TextOptions: TextOptions{ShowAll: true}}
 	p.addRuleCrashes(r)
 	p.addUnreadableSummary(r)
+	p.addUndecidedSummary(r)
 	p.addGaps(slices.DeleteFunc(slices.Clone(r.Gaps), func(gap analyze.Gap) bool { return !isUnreadable(gap) }))
 	return p.blocks
 }
@@ -232,6 +260,14 @@ const maxHTMLFindingsPerProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
 	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
+	listed := make(map[string]bool)
+	for _, f := range h.Findings {
+		if name := f.Subject.DisplayName(); f.Nodeset != "" && !listed[name] {
+			h.Nodesets, listed[name] = append(h.Nodesets, f), true
+		}
+	}
+	h.OmittedNodesets = max(len(h.Nodesets)-maxNodesetsShown, 0)
+	h.Nodesets = h.Nodesets[:len(h.Nodesets)-h.OmittedNodesets]
 	h.OmittedFindings = max(len(h.Findings)-maxHTMLFindingsPerProblem, 0)
 	h.Findings = h.Findings[:len(h.Findings)-h.OmittedFindings]
 	lines := sourceLines(h.Findings)
@@ -269,7 +305,7 @@ func (p *htmlPrinter) finish(total *Tally) error {
 	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return b.StatusRank - a.StatusRank })
 	p.Title = wording.Count(total.Captures, "capture")
 	if len(p.Clusters) == 1 {
-		p.Title = p.Clusters[0].Verdict + ". " + p.Clusters[0].Name
+		p.Title = p.Clusters[0].Verdict + " · " + p.Clusters[0].Name
 	}
 	return p.write(p.w)
 }

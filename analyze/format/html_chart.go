@@ -36,28 +36,31 @@ func (b *timelineChart) HasUnavailablePartition() bool {
 }
 
 // Legend returns a sample mark for each class that occurs in the chart.
-func (b *timelineChart) Legend() (key []laneMark) {
+func (b *timelineChart) Legend() (legend []laneMark) {
 	for _, m := range []laneMark{
-		{Class: "ok", Title: "works"}, {Class: "no", Title: "does not answer"}, {Class: "off", Title: "down"},
-		{Class: "up", Title: "starting"},
-		{Class: "ice", Title: "frozen or cut off"}, {Class: "un", Title: "not known"},
+		{Class: "available", Title: "available or up"},
+		{Class: "unavailable", Title: "partition unavailable"},
+		{Class: "down", Title: "node down, or no metadata quorum"},
+		{Class: "starting", Title: "starting"},
+		{Class: "unresponsive", Title: "paused or isolated"},
+		{Class: "unknown", Title: "unknown"},
 	} {
 		same := func(drawn laneMark) bool { return drawn.Class == m.Class }
 		if slices.ContainsFunc(b.Lanes, func(l chartLane) bool { return slices.ContainsFunc(l.Marks, same) }) {
-			key = append(key, m)
+			legend = append(legend, m)
 		}
 	}
-	return key
+	return legend
 }
 
 // A chartLane is one row of a timeline chart. Heading and spacer rows have no marks.
 type chartLane struct {
 	Label, Detail, Title string
-	// Kind is the CSS class of the row: "head" for a heading, "gap" for a spacer, and empty for a
+	// Kind is the CSS class of the row: "heading" for a heading, "gap" for a spacer, and empty for a
 	// lane with marks.
 	Kind            string
 	Height, CenterY int
-	backgroundClass string // CSS class of the time between marks; empty means "ok"
+	backgroundClass string // CSS class of the time between marks; empty means "available"
 	Marks           []laneMark
 }
 
@@ -66,13 +69,13 @@ type chartLane struct {
 type laneMark struct {
 	Class, Title, DurationLabel string
 	From, Width                 float64
-	// LabelPlacement is where DurationLabel is drawn: "on" the mark, "behind" (right of) it,
+	// LabelPlacement is where DurationLabel is drawn: "inside" the mark, "after" (right of) it,
 	// "before" (left of) it, or nowhere if empty.
 	LabelPlacement string
 }
 
 // IsBar reports whether the mark is drawn as a bar instead of a line.
-func (m laneMark) IsBar() bool { return m.Class == "no" || m.Class == "off" }
+func (m laneMark) IsBar() bool { return m.Class == "unavailable" || m.Class == "down" }
 
 // End returns the offset of the mark's right edge, in percent.
 func (m laneMark) End() float64 { return m.From + m.Width }
@@ -111,8 +114,8 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 	b.addPartitionLanes()
 	if len(t.MetadataQuorumLosses) > 0 {
 		b.Lanes = append(b.Lanes, chartLane{Kind: "gap", Height: gapHeight})
-		b.addLane(chartLane{Label: "Metadata", Detail: "majority"}, t.From,
-			b.newMarks("off", "The metadata store had no majority", t.MetadataQuorumLosses))
+		b.addLane(chartLane{Label: "Metadata", Detail: "quorum"}, t.From,
+			b.newMarks("down", "The metadata store had no quorum", t.MetadataQuorumLosses))
 	}
 	b.addHeading("Nodes")
 	b.addNodeLanes()
@@ -126,7 +129,7 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 }
 
 func (b *timelineChart) addHeading(text string) {
-	b.Lanes = append(b.Lanes, chartLane{Label: text, Kind: "head", Height: headingHeight})
+	b.Lanes = append(b.Lanes, chartLane{Label: text, Kind: "heading", Height: headingHeight})
 }
 
 func (b *timelineChart) offsetOf(t timeline.Time) float64 {
@@ -144,8 +147,8 @@ func (b *timelineChart) newMark(class, description string, from, to timeline.Tim
 	}
 	m.Title = fmt.Sprintf("%s from %s to %s (%s)", description, b.FormatTime(from), b.FormatTime(to), m.DurationLabel)
 	if to == 0 {
-		m.Title = fmt.Sprintf("%s from %s on", description, b.FormatTime(from))
-		m.DurationLabel += ", lasts"
+		m.Title = fmt.Sprintf("%s since %s", description, b.FormatTime(from))
+		m.DurationLabel += ", ongoing"
 	} else if atLeast {
 		m.DurationLabel = "≥ " + m.DurationLabel
 	}
@@ -157,9 +160,9 @@ func (b *timelineChart) newMark(class, description string, from, to timeline.Tim
 func (m *laneMark) placeLabel(previousEnd, nextStart float64) {
 	switch room := 3 + 2.2*float64(len([]rune(m.DurationLabel))); {
 	case m.Width >= room:
-		m.LabelPlacement = "on"
+		m.LabelPlacement = "inside"
 	case m.End()+room <= nextStart:
-		m.LabelPlacement = "behind"
+		m.LabelPlacement = "after"
 	case m.From-room >= previousEnd:
 		m.LabelPlacement = "before"
 	}
@@ -187,7 +190,7 @@ func (b *timelineChart) addLane(l chartLane, since timeline.Time, marks []laneMa
 			m.placeLabel(at, next)
 		}
 		if m.From > at {
-			l.Marks = append(l.Marks, laneMark{Class: cmp.Or(l.backgroundClass, "ok"), From: at, Width: m.From - at})
+			l.Marks = append(l.Marks, laneMark{Class: cmp.Or(l.backgroundClass, "available"), From: at, Width: m.From - at})
 		}
 		at = max(at, m.End())
 		if m.Class != "" {
@@ -244,13 +247,14 @@ func (b *timelineChart) addPartitionLanes() {
 		if len(l.Label) > 14 {
 			l.Label, l.Detail = fmt.Sprintf("%d of %d", len(g.ids), len(b.Partitions)), l.Label
 		}
-		marks := b.newMarks("no", wording.Capitalize(l.Title)+" did not answer", g.first.Outages)
+		description := wording.Capitalize(l.Title) + wording.Plural(len(g.ids), " was unavailable", " were unavailable")
+		marks := b.newMarks("unavailable", description, g.first.Outages)
 		for _, u := range g.first.Unknown {
 			marks = append(marks, laneMark{
-				Class: "un",
+				Class: "unknown",
 				From:  b.offsetOf(u.From),
 				Width: b.offsetOf(cmp.Or(u.To, b.To)) - b.offsetOf(u.From),
-				Title: "No log says who led it",
+				Title: "Unknown: the leader's server log is missing",
 			})
 		}
 		b.addLane(l, cmp.Or(g.first.Since, b.From), marks)
@@ -276,11 +280,11 @@ func (b *timelineChart) addNodeLanes() {
 		}
 	}
 	if len(alwaysUp) > 0 {
-		b.addLane(chartLane{
-			Label:  wording.JoinAnd(alwaysUp[:min(len(alwaysUp), 3)]),
-			Title:  wording.JoinAnd(alwaysUp),
-			Detail: "and others",
-		}, b.From, nil)
+		lane := chartLane{Label: wording.JoinAnd(alwaysUp), Title: wording.JoinAnd(alwaysUp)}
+		if len(alwaysUp) > 3 {
+			lane.Label, lane.Detail = wording.Join(alwaysUp[:3], ", "), fmt.Sprintf("and %d more", len(alwaysUp)-3)
+		}
+		b.addLane(lane, b.From, nil)
 	}
 	for _, n := range withoutLog {
 		b.addNodeLane(n)
@@ -291,23 +295,23 @@ func (b *timelineChart) addNodeLane(n timeline.Node) {
 	id := n.ID.String()
 	l := chartLane{Label: id, Detail: n.Name, Title: strings.TrimSpace(id + " " + n.Name)}
 	var marks []laneMark
-	for _, away := range n.Downtimes {
-		class, description := "off", id+" was down"
-		if away.Cause.ProcessSurvives() {
-			class, description = "ice", id+" did not answer"
+	for _, downtime := range n.Downtimes {
+		class, description := "down", id+" was down"
+		if downtime.Cause.ProcessSurvives() {
+			class, description = "unresponsive", id+" was unresponsive"
 		}
-		marks = append(marks, b.newMark(class, description, away.From, away.To, away.AtLeast))
-		if away.ReadyTime > away.To && away.To != 0 {
+		marks = append(marks, b.newMark(class, description, downtime.From, downtime.To, downtime.AtLeast))
+		if downtime.ReadyTime > downtime.To && downtime.To != 0 {
 			marks = append(marks, laneMark{
-				Class: "up",
-				From:  b.offsetOf(away.To),
-				Width: b.offsetOf(away.ReadyTime) - b.offsetOf(away.To),
+				Class: "starting",
+				From:  b.offsetOf(downtime.To),
+				Width: b.offsetOf(downtime.ReadyTime) - b.offsetOf(downtime.To),
 				Title: id + " was starting",
 			})
 		}
 	}
 	if !n.HasLog {
-		l.backgroundClass, l.Detail = "un", "no log here"
+		l.backgroundClass, l.Detail = "unknown", "no server log"
 	}
 	b.addLane(l, n.Since, marks)
 }
@@ -315,18 +319,18 @@ func (b *timelineChart) addNodeLane(n timeline.Node) {
 // addEvents numbers the maxEventPins most important events and spaces their labels so that they do
 // not overlap.
 func (b *timelineChart) addEvents(all []timeline.Event) {
-	var harmful, others, routine []int // indexes into all, by descending importance
+	var outages, others, routine []int // indexes into all, by descending importance
 	for i, e := range all {
 		switch {
 		case e.CausedOutage:
-			harmful = append(harmful, i)
+			outages = append(outages, i)
 		case e.IsRoutine():
 			routine = append(routine, i)
 		default:
 			others = append(others, i)
 		}
 	}
-	numbered := slices.Concat(harmful, others, routine)[:min(len(all), maxEventPins)]
+	numbered := slices.Concat(outages, others, routine)[:min(len(all), maxEventPins)]
 	for i, e := range all {
 		if e.Name == "" { // a title that starts with a name keeps its case
 			e.Title = wording.Capitalize(e.Title)

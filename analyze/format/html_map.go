@@ -37,7 +37,7 @@ type htmlNode struct {
 	analyze.NodeDescription
 	State       string // empty for a healthy node
 	IsDown      bool   // the node is unresponsive or not an active member
-	IsWarning   bool   // State is shown as a warning: the node is not known to be dead
+	IsWarning   bool   // State is shown as a warning: the node is not known to be down
 	Impact      string // what becomes unavailable if the node fails
 	IsCritical  bool
 	ShortImpact string // State, or the number of affected partitions, for the compact map
@@ -59,9 +59,9 @@ func (m *htmlMap) IsWide() bool { return len(m.Partitions) > 6 }
 
 const maxPartitionColumns = 24
 
-// stateClass returns the CSS class for a health state, or "" for a working one.
+// stateClass returns the CSS class for a health state, or "" for an available one.
 func stateClass(state health.State) string {
-	return map[health.State]string{health.Stopped: "no", health.NoRedundancy: "lo", health.Undecided: "un"}[state]
+	return map[health.State]string{health.Stopped: "unavailable", health.NoRedundancy: "no-redundancy", health.Undecided: "unknown"}[state]
 }
 
 // newHTMLMap builds the cluster map of r. It returns nil if the layout is unknown or has fewer than
@@ -109,20 +109,21 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 	slices.SortFunc(m.FailureDomains, func(a, b htmlDomain) int { return cmp.Compare(a.Domain, b.Domain) })
 	switch {
 	case r.Layout.Failures == nil:
-		m.Summary = "The cluster is too large to try the loss of every node."
+		m.Summary = "The cluster is too large to simulate the failure of every node."
 	// the headline already reports the problem
 	case len(critical) == 0 && !r.Health.ToleratesNodeFailure():
 	case len(critical) == 0:
-		m.Summary = "Any one node can fail."
+		m.Summary = "The cluster tolerates the failure of any one node."
 		if i := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical }); i >= 0 {
-			m.Summary = "Any one node can fail, but not the whole " + m.FailureDomains[i].Title + "."
+			m.Summary = "The cluster tolerates the failure of any one node, but not of the whole " + m.FailureDomains[i].Title + "."
 		}
 	case len(critical) == len(r.Layout.Nodes)-len(r.Health.Unresponsive):
-		m.Summary = "If any other node fails, something stops."
+		m.Summary = "Every node that is up is a single point of failure."
 	case len(critical) > maxPartitionColumns/4:
-		m.Summary = fmt.Sprintf("%d nodes must keep running. If one of them fails, something stops.", len(critical))
+		m.Summary = fmt.Sprintf("%d nodes are single points of failure.", len(critical))
 	default:
-		m.Summary = "If " + wording.JoinOr(critical) + " fails, something stops."
+		m.Summary = wording.JoinAnd(critical) +
+			wording.Plural(len(critical), " is a single point of failure.", " are single points of failure.")
 	}
 	return m
 }
@@ -147,11 +148,11 @@ func (n *htmlNode) setState(c *remediation.Diagnosis) {
 	case n.Class != cluster.Active:
 		n.State = n.Class.String()
 	case storage == cluster.StorageDataLoss:
-		n.State = "lost its data"
+		n.State = "data loss"
 	case slices.Contains(c.PossiblyRunning, n.Node):
-		n.State, n.IsWarning = "no answer", true
+		n.State, n.IsWarning = "unresponsive", true
 	case n.IsDown:
-		n.State = "dead"
+		n.State = "down"
 	case storage == cluster.StorageReadOnly, storage == cluster.StorageGone, storage == cluster.StorageDisabled,
 		worker == cluster.WorkerDraining, worker == cluster.WorkerDisabled:
 		n.State = "draining"
@@ -165,36 +166,31 @@ func (n *htmlNode) setState(c *remediation.Diagnosis) {
 func (m *htmlMap) describeImpact(n *htmlNode, f *analyze.Forecast) (text string, critical bool) {
 	if f == nil {
 		if n.Usage != nil && n.Class != cluster.Active {
-			return wording.Count(n.Usage.Open+n.Usage.Sealed, "log segment") + " need it", false
+			return "still referenced by " + wording.Count(n.Usage.Open+n.Usage.Sealed, "log segment"), false
 		}
 		return "", false
 	}
-	affected := []string{wording.Count(len(f.Partitions), "partition")}
-	if n := len(f.Partitions); n == 1 {
-		affected[0] = fmt.Sprint("partition ", f.Partitions[0])
-	} else if n <= 3 || n <= 6 && !m.IsWide() {
-		affected = nil
-		for _, id := range f.Partitions {
-			affected = append(affected, fmt.Sprint(id))
-		}
+	partitions := wording.Count(len(f.Partitions), "partition")
+	if count := len(f.Partitions); count <= 3 || count <= 6 && !m.IsWide() {
+		partitions = wording.Plural(count, "partition ", "partitions ") + wording.JoinAnd(f.Partitions)
 	}
 	switch {
 	case n.IsDown && len(f.Partitions) > 0:
-		return "back if it starts: " + wording.JoinAnd(affected), false
+		return "a restart restores " + partitions, false
 	case n.IsDown && f.Metadata:
-		return "back if it starts: the metadata store", false
+		return "a restart restores the metadata quorum", false
 	case n.IsDown:
 		return "", false
 	case len(f.Partitions) > 0 && len(f.Partitions) == len(m.Partitions):
-		return "everything", true
+		return "all partitions", true
 	case len(f.Partitions) > 0 && f.Metadata:
-		return wording.JoinAnd(append(affected, "metadata")), true
+		return partitions + "; metadata", true
 	case len(f.Partitions) > 0:
-		return wording.JoinAnd(affected), true
+		return partitions, true
 	case f.Metadata:
-		return "the metadata store", true
+		return "metadata", true
 	case f.Undecided > 0:
-		return "not known", false
+		return "unknown", false
 	}
 	return "nothing", false
 }

@@ -45,7 +45,7 @@ func run(m *testing.M) int {
 		}
 	}
 	if chromium == "" {
-		fmt.Println("there is no Chromium on the PATH")
+		fmt.Println("skipping: Chromium is not on the PATH")
 		return 0
 	}
 	directory, err := os.MkdirTemp("", "browsertest")
@@ -78,7 +78,13 @@ func run(m *testing.M) int {
 // capture unpacks a test capture into a directory. replace holds pairs of old and new strings.
 func capture(t *testing.T, name string, replace ...string) string {
 	t.Helper()
-	archive, err := txtar.ParseFile("../../analyze/health/testdata/captures/" + name + ".txtar")
+	return unpack(t, "../../analyze/health/testdata/captures/"+name+".txtar", replace...)
+}
+
+// unpack is like capture, but takes the path of a txtar archive.
+func unpack(t *testing.T, file string, replace ...string) string {
+	t.Helper()
+	archive, err := txtar.ParseFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,11 +107,11 @@ func capture(t *testing.T, name string, replace ...string) string {
 func output(t *testing.T, arguments ...string) []byte {
 	t.Helper()
 	command := exec.Command(program, arguments...)
-	var complaints bytes.Buffer
-	command.Stderr = &complaints
+	var stderr bytes.Buffer
+	command.Stderr = &stderr
 	out, err := command.Output()
 	if err != nil && command.ProcessState.ExitCode() != 1 {
-		t.Fatalf("%v: %v\n%s", arguments, err, complaints.Bytes())
+		t.Fatalf("%v: %v\n%s", arguments, err, stderr.Bytes())
 	}
 	return out
 }
@@ -225,7 +231,7 @@ func large(t *testing.T, nodes, partitions int) string {
 }
 
 // Clicking a node, two nodes or a zone must show the same result as whatif.
-func TestWhatIfANodeFails(t *testing.T) {
+func TestMap_SimulationAgreesWithWhatIf(t *testing.T) {
 	captures := map[string]string{"large": large(t, 7, 60)}
 	for _, name := range []string{"faults-1.8.1-0-healthy", "faults-1.8.1-1-n2-killed", "zone-aware-1.7.12-0-healthy",
 		"impossible-replication-1.7.12-1-after-config-set"} {
@@ -234,7 +240,7 @@ func TestWhatIfANodeFails(t *testing.T) {
 	for name, directory := range captures {
 		t.Run(name, func(t *testing.T) {
 			tab := open(t, pageOf(t, directory))
-			losses := do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll("[data-node]:not(.off),[data-domain]")].map(e => e.dataset.node || e.dataset.domain)`))
+			losses := do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll("[data-node]:not(.down),[data-domain]")].map(e => e.dataset.node || e.dataset.domain)`))
 			nodes := slices.DeleteFunc(slices.Clone(losses), func(loss string) bool { return strings.Contains(loss, ":") })
 			if len(nodes) < 2 {
 				t.Fatalf("the page has the nodes %v", nodes)
@@ -252,15 +258,15 @@ func TestWhatIfANodeFails(t *testing.T) {
 				for part := range strings.SplitSeq(loss, ",") {
 					do(t, tab, chromedp.Click(chromedp.CSS(strings.ReplaceAll(`tr[data-node="?"] button, .chip[data-node="?"], [data-domain="?"]`, "?", part))))
 				}
-				sentence := do(t, tab, chromedp.Text(chromedp.CSS(".say span")))
-				stopped := do(t, tab, chromedp.Evaluate[[]int](`[...document.querySelectorAll("th.no:not(.m), .field .no")].map(e => +e.dataset.u)`))
-				majority := do(t, tab, chromedp.Evaluate[bool](`!document.querySelector("th.m.no")`))
+				sentence := do(t, tab, chromedp.Text(chromedp.CSS(".summary span")))
+				unavailable := do(t, tab, chromedp.Evaluate[[]int](`[...document.querySelectorAll("th.unavailable:not(.metadata), .tiles .unavailable")].map(e => +e.dataset.column)`))
+				hasQuorum := do(t, tab, chromedp.Evaluate[bool](`!document.querySelector("th.metadata.unavailable")`))
 				do(t, tab, chromedp.Click(chromedp.CSS(".clear")))
-				if want := answer.After; !slices.Equal(stopped, want.Partitions.Unavailable) || majority == (want.Metadata.State == "unavailable") {
-					t.Errorf("without %s the page shows %v, %v: %s; whatif says %+v", loss, stopped, majority, sentence, want)
+				if want := answer.After; !slices.Equal(unavailable, want.Partitions.Unavailable) || hasQuorum == (want.Metadata.State == "unavailable") {
+					t.Errorf("without %s the page shows %v, %v: %s; whatif says %+v", loss, unavailable, hasQuorum, sentence, want)
 				}
 				if first, _, _ := strings.Cut(strings.Replace(loss, ":", " ", 1), ","); !strings.HasPrefix(sentence, "If "+first) {
-					t.Errorf("the page says %q", sentence)
+					t.Errorf("the page shows %q", sentence)
 				}
 			}
 		})
@@ -268,7 +274,7 @@ func TestWhatIfANodeFails(t *testing.T) {
 }
 
 // The largest report must be small enough to attach to a chat, and render quickly.
-func TestALargePageIsShownAtOnce(t *testing.T) {
+func TestPage_LargeReportRendersQuickly(t *testing.T) {
 	file, small := pageOf(t, large(t, 100, 512)), pageOf(t, large(t, 3, 4))
 	if info, err := os.Stat(file); err != nil || info.Size() > 500_000 {
 		t.Errorf("%v, %v", info, err)
@@ -286,12 +292,12 @@ func TestALargePageIsShownAtOnce(t *testing.T) {
 	}
 }
 
-func TestAPageWorksWithoutAMouse(t *testing.T) {
+func TestMap_WorksWithKeyboard(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "zone-aware-1.7.12-0-healthy")))
-	says := func(want string) {
+	assertShown := func(want string) {
 		t.Helper()
-		if got := do(t, tab, chromedp.Evaluate[string](`document.querySelector(".say span").textContent + " " + document.querySelector(".detail").textContent`)); !strings.Contains(got, want) {
-			t.Errorf("the page says %q, not %q", got, want)
+		if got := do(t, tab, chromedp.Evaluate[string](`document.querySelector(".summary span").textContent + " " + document.querySelector(".detail").textContent`)); !strings.Contains(got, want) {
+			t.Errorf("the page shows %q, not %q", got, want)
 		}
 	}
 	at := ""
@@ -299,22 +305,22 @@ func TestAPageWorksWithoutAMouse(t *testing.T) {
 		do(t, tab, chromedp.KeyEvent(kb.Tab))
 		at = do(t, tab, chromedp.Evaluate[string](`document.activeElement.closest("[data-node]")?.dataset.node || ""`))
 	}
-	says("N1 (n1) · Restate 1.7.12")
+	assertShown("N1 (n1) · Restate 1.7.12")
 	do(t, tab, chromedp.KeyEvent(kb.Enter))
-	says("If N1 fails, no partition stops.")
+	assertShown("If N1 fails, all partitions stay available.")
 	do(t, tab, chromedp.KeyEvent(kb.ArrowDown+kb.Enter))
-	says("If N1 and N2 fail, ")
+	assertShown("If N1 and N2 fail, ")
 	do(t, tab, chromedp.KeyEvent(kb.Escape))
-	says("Any one node can fail")
-	do(t, tab, chromedp.Focus(chromedp.CSS(`th[data-u="1"] button`)))
-	says("Partition 1 is led by N5")
+	assertShown("tolerates the failure of any one node")
+	do(t, tab, chromedp.Focus(chromedp.CSS(`th[data-column="1"] button`)))
+	assertShown("Partition 1: leader N5")
 
 	tab = open(t, pageOf(t, large(t, 7, 60)))
 	do(t, tab, chromedp.SendKeys(chromedp.CSS(".map input"), "41"))
-	says("Partition 41 is led by N7")
+	assertShown("Partition 41: leader N7")
 }
 
-func TestNothingIsCutOffOnPhonesAndPaper(t *testing.T) {
+func TestPage_FitsPhonesAndPaper(t *testing.T) {
 	for name, directory := range map[string]string{
 		"4 partitions": capture(t, "faults-1.8.1-9-n3-n5-dead"), "24 partitions": large(t, 7, 24), "60 partitions": large(t, 7, 60),
 	} {
@@ -330,7 +336,7 @@ func TestNothingIsCutOffOnPhonesAndPaper(t *testing.T) {
 	}
 }
 
-func TestProblemsAreFiltered(t *testing.T) {
+func TestFindings_Filter(t *testing.T) {
 	directory := large(t, 7, 60)
 	file := filepath.Join(directory, "sql-nodes.json")
 	text, err := os.ReadFile(file)
@@ -344,7 +350,7 @@ func TestProblemsAreFiltered(t *testing.T) {
 	}
 	tab := open(t, pageOf(t, directory))
 	shown := func() []string {
-		return do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll(".problem:not([hidden]) b")].map(e => e.textContent)`))
+		return do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll(".problem:not([hidden]) .title b")].map(e => e.textContent)`))
 	}
 	all := shown()
 	do(t, tab, chromedp.SendKeys(chromedp.CSS(".filter input"), "n5 address"))
@@ -358,23 +364,23 @@ func TestProblemsAreFiltered(t *testing.T) {
 	}
 }
 
-func TestCommandsAreCopied(t *testing.T) {
+func TestCopyButtons(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "faults-1.8.1-9-n3-n5-dead")))
 	do(t, tab, chromedp.Evaluate[any](`navigator.clipboard.writeText = async text => { document.title = text }; 0`))
 	do(t, tab, chromedp.Click(chromedp.CSS(".steps .copy")))
 	if got := do(t, tab, chromedp.Title()); got != "restatectl status" {
 		t.Errorf("copied %q", got)
 	}
-	do(t, tab, chromedp.Click(chromedp.CSS(".about .copy")))
-	if got := do(t, tab, chromedp.Title()); !strings.Contains(got, "OUTAGE: 2 of 4 logs") {
+	do(t, tab, chromedp.Click(chromedp.CSS(".subtitle .copy")))
+	if got := do(t, tab, chromedp.Title()); !strings.Contains(got, "OUTAGE: 2 of 4 ") {
 		t.Errorf("copied %q", got)
 	}
 }
 
 // Every control and image needs an accessible name.
-func TestScreenReadersHaveNames(t *testing.T) {
+func TestPage_HasAccessibleNames(t *testing.T) {
 	for want, directory := range map[string]string{
-		"log, leader":   capture(t, "faults-1.8.1-9-n3-n5-dead"),
+		"nodeset member, leader":   capture(t, "faults-1.8.1-9-n3-n5-dead"),
 		"60 partitions": large(t, 7, 60),
 	} {
 		tab := open(t, pageOf(t, directory))
@@ -400,7 +406,7 @@ func TestScreenReadersHaveNames(t *testing.T) {
 	}
 }
 
-func TestAPageWorksWithoutScript(t *testing.T) {
+func TestPage_WorksWithoutScript(t *testing.T) {
 	tab := newTab(t)
 	file := pageOf(t, capture(t, "faults-1.8.1-9-n3-n5-dead"))
 	call(t, tab, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
@@ -408,7 +414,7 @@ func TestAPageWorksWithoutScript(t *testing.T) {
 	call(t, tab, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{})
 	do(t, tab, chromedp.Click(chromedp.CSS("summary")))
 	text := do(t, tab, chromedp.Evaluate[string]("document.body.innerText"))
-	for _, want := range []string{"Outage", "restatectl status", "back if it starts: 0 and 1", "Seen in the capture"} {
+	for _, want := range []string{"Outage", "restatectl status", "a restart restores partitions 0 and 1", "Evidence"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not shown", want)
 		}
@@ -420,12 +426,12 @@ func TestAPageWorksWithoutScript(t *testing.T) {
 	}
 }
 
-func TestAPrintedPageIsNotBlank(t *testing.T) {
+func TestPage_PrintsAllSections(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "faults-1.8.1-9-n3-n5-dead")))
 	printed := do(t, tab, chromedp.PrintToPDF())
 	call(t, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
 	text := do(t, tab, chromedp.Evaluate[string]("document.body.innerText"))
-	for _, want := range []string{"Outage", "What to do", "restatectl status", "Seen in the capture"} {
+	for _, want := range []string{"Outage", "Remediation", "restatectl status", "Evidence"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not printed", want)
 		}
@@ -435,7 +441,7 @@ func TestAPrintedPageIsNotBlank(t *testing.T) {
 	}
 }
 
-func TestHostileNamesStayText(t *testing.T) {
+func TestPage_EscapesHostileNames(t *testing.T) {
 	name := `<img src=x onerror=alert(1)>"'</script><script>alert(2)</script>`
 	quoted, err := json.Marshal(name)
 	if err != nil {

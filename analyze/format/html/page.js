@@ -1,198 +1,299 @@
+// Interactive parts of the HTML report: the failure simulation on the cluster map, the filter for
+// findings, and the copy buttons. The page is complete without this script.
 "use strict";
 (() => {
-  const all = (query, from = document) => [...from.querySelectorAll(query)];
-  const list = (words, most = 12) => words.length > most ? words.slice(0, most).join(", ") + " and " + (words.length - most) + " more"
-    : words.length < 2 ? words.join("") : words.slice(0, -1).join(", ") + " and " + words[words.length - 1];
-  const partitions = (ids, verb) => ids.length > 12 ? ids.length + " partitions " + verb
-    : (ids.length === 1 ? "partition " : "partitions ") + list(ids) + " " + verb + (ids.length === 1 ? "s" : "");
-  document.documentElement.classList.add("js");
+  const MAX_LISTED = 12; // longer lists are truncated or replaced by a count
 
-  // What stops is looked up in the report, never computed here.
-  function explore(map) {
+  const queryAll = (selector, root = document) => [...root.querySelectorAll(selector)];
+  const count = (n, noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
+
+  // joinAnd returns a list such as "N1, N2 and N3".
+  function joinAnd(words) {
+    if (words.length > MAX_LISTED) return `${words.slice(0, MAX_LISTED).join(", ")} and ${words.length - MAX_LISTED} more`;
+    return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+  }
+
+  // formatPartitions returns "partition 3", "partitions 0 and 1" or, above limit, "20 partitions".
+  function formatPartitions(ids, limit = MAX_LISTED) {
+    if (ids.length > limit) return count(ids.length, "partition");
+    return (ids.length === 1 ? "partition " : "partitions ") + joinAnd(ids);
+  }
+
+  const partitionsBecome = (ids, state) => `${formatPartitions(ids)} ${ids.length === 1 ? "becomes" : "become"} ${state}`;
+
+  // initMap lets the reader select nodes or a failure domain on a cluster map, and shows the impact
+  // of their failure or restart. All impacts are looked up in the forecasts of the report's layout.
+  // The script computes no quorums.
+  function initMap(map) {
     const layout = JSON.parse(map.querySelector("script").textContent);
-    const ids = layout.nodes.map(n => n.node), units = new Map(layout.partitions.map(p => [String(p.partition), p]));
-    const key = nodes => [...nodes].sort((a, b) => ids.indexOf(a) - ids.indexOf(b)).join(" ");
-    const failures = new Map((layout.failures || []).map(f => [f.domain || key(f.nodes), f]));
-    const returns = new Map((layout.restarts || []).map(f => [key(f.nodes), f]));
-    const say = map.querySelector(".say span"), detail = map.querySelector(".detail"), idle = [say.textContent, detail.textContent];
-    const question = map.querySelector(".question"), asked = question.textContent;
-    const stopped = layout.partitions.filter(p => p.state === "unavailable").length;
-    const thens = new Map(all("[data-node]", map).map(e => [e, e.querySelector(".then").textContent]));
-    const most = map.matches(".wide") ? 3 : 6;
-    let picked = [], domain = "";
+    const nodeIDs = layout.nodes.map(n => n.node);
+    const partitions = new Map(layout.partitions.map(p => [String(p.partition), p]));
+    const keyOf = nodes => [...nodes].sort((a, b) => nodeIDs.indexOf(a) - nodeIDs.indexOf(b)).join(" ");
+    const failures = new Map((layout.failures ?? []).map(f => [f.domain || keyOf(f.nodes), f]));
+    const restarts = new Map((layout.restarts ?? []).map(f => [keyOf(f.nodes), f]));
+    const alreadyUnavailable = layout.partitions.filter(p => p.state === "unavailable").length;
+    const maxListedInRow = map.matches(".wide") ? 3 : 6;
 
-    function loss(nodes, where) {
-      const found = [where, ...nodes, nodes.length > 1 ? key(nodes) : ""].map(k => failures.get(k)).filter(Boolean);
+    const summary = map.querySelector(".summary span");
+    const detail = map.querySelector(".detail");
+    const impactHeading = map.querySelector(".impact-heading");
+    const nodeElements = queryAll("[data-node]", map);
+    const columnElements = queryAll("[data-column]", map); // data-column is a partition id or "metadata"
+
+    // the text and classes of each element that a selection changes, as they were captured
+    const initial = new Map([summary, detail, impactHeading, ...columnElements, ...queryAll("[data-node] :is(.impact, em)", map)]
+      .map(e => [e, { text: e.textContent, className: e.className }]));
+
+    // The selection is up to two nodes, or one failure domain such as "zone:eu.a".
+    let selectedNodes = [];
+    let selectedDomain = "";
+
+    // failureImpact returns what becomes unavailable if the nodes or the domain fail. The forecast
+    // for a pair of nodes lists only what neither node causes alone, so the forecasts are merged.
+    function failureImpact(nodes, domain) {
+      const forecasts = [domain, ...nodes, nodes.length > 1 ? keyOf(nodes) : ""].map(key => failures.get(key)).filter(Boolean);
       return {
-        metadata: found.some(f => f.metadata), undecided: found.some(f => f.unknown),
-        partitions: [...new Set(found.flatMap(f => f.partitions || []))].sort((a, b) => a - b),
+        metadata: forecasts.some(f => f.metadata),
+        unknown: forecasts.some(f => f.unknown),
+        partitions: [...new Set(forecasts.flatMap(f => f.partitions ?? []))].sort((a, b) => a - b),
       };
     }
 
-    function sentence(name, now, back) {
-      if (back) {
-        return "If " + name + " starts with its data, " + (back.partitions ? partitions(back.partitions, "work") + " again" : "no more partitions work") + "." +
-          (back.metadata ? " The metadata store has a majority again." : "");
-      }
-      const everything = now.partitions.length && now.partitions.length + stopped === units.size;
-      return "If " + name + (picked.length > 1 ? " fail" : " fails") + (returns.size ? " too, " : ", ") + (everything ? "no partition works any more" :
-        now.partitions.length ? partitions(now.partitions, "stop") : now.undecided ? "the capture does not show which partitions go on" :
-          stopped ? "no other partition stops" : "no partition stops") + "." + (now.metadata ? " The metadata store loses its majority: nothing can be changed." : "");
+    function describeRestart(impact) {
+      const effect = impact.partitions.length ? partitionsBecome(impact.partitions, "available") : "no further partition becomes available";
+      return `If ${selectedNodes[0]} restarts with its data, ${effect}.` + (impact.metadata ? " The metadata store regains its quorum." : "");
     }
 
-    function draw() {
-      const back = picked.length === 1 && returns.get(picked[0]), now = back ? null : loss(picked, domain), asking = picked.length || domain;
-      const gone = domain ? failures.get(domain).nodes : picked;
-      say.textContent = asking ? sentence(domain ? domain.replace(":", " ") : list(picked), now, back) : idle[0];
-      map.querySelector(".clear").hidden = !asking;
-      map.classList.toggle("asking", !!asking);
-      for (const [e, then] of thens) {
-        const id = e.dataset.node, pick = gone.includes(id), dead = returns.has(id), label = e.querySelector("em"), text = e.querySelector(".then");
-        e.classList.toggle("pick", pick);
-        (e.querySelector("button") || e).setAttribute("aria-pressed", pick);
-        if (failures.has(id) || dead) e.classList.toggle("off", dead ? !pick : pick);
-        if (label && (pick || label.dataset.was !== undefined)) {
-          label.dataset.was ??= label.textContent;
-          label.textContent = !pick ? label.dataset.was : dead ? "starts" : "fails";
-        }
-        let next = then, red = null;
-        if (asking) {
-          next = dead && !pick && !label ? then : "";
-          if (!back && !domain && picked.length === 1 && !pick && failures.has(id)) {
-            const more = loss([picked[0], id], ""), stop = more.partitions.filter(p => !now.partitions.includes(p));
-            const metadata = more.metadata && !now.metadata, some = stop.length === 1 ? ["partition " + stop[0]] : stop.length > most ? [stop.length + " partitions"] : stop;
-            red = stop.length > 0 || metadata;
-            next = !e.matches("tr") ? String(stop.length) : some.length ? list(metadata ? [...some, "metadata"] : some) : metadata ? "the metadata store" : "nothing more";
-          }
-        }
-        text.textContent = next;
-        text.dataset.red ??= text.classList.contains("red");
-        text.classList.toggle("red", red === null ? !asking && text.dataset.red === "true" : red);
+    function describeFailure(impact) {
+      let effect = alreadyUnavailable ? "no further partition becomes unavailable" : "all partitions stay available";
+      if (impact.partitions.length && impact.partitions.length + alreadyUnavailable === partitions.size) {
+        effect = "all partitions are unavailable";
+      } else if (impact.partitions.length) {
+        effect = partitionsBecome(impact.partitions, "unavailable");
+      } else if (impact.unknown) {
+        effect = "the capture does not show which partitions stay available";
       }
-      question.textContent = !asking ? asked : picked.length === 1 && !back ? "Stops if it fails too" : "";
-      for (const e of all("[data-u]", map)) {
-        const unit = units.get(e.dataset.u), id = unit && unit.partition;
-        e.dataset.was ??= e.className;
-        e.className = e.dataset.was;
-        if (!asking) continue;
-        const stops = back ? unit ? (back.partitions || []).includes(id) : back.metadata : unit ? now.partitions.includes(id) : now.metadata;
-        if (back && stops) e.classList.remove("no");
-        if (!back) {
-          e.classList.remove("lo");
-          if (stops) e.classList.add("no");
-        }
-        if (unit && gone.some(n => [unit.leader, ...(unit.replicas || []), ...(unit.nodeset || [])].includes(n))) e.classList.add("on");
-      }
-      const hash = domain || (picked.length ? "without=" + picked.join(",") : "");
-      if (decodeURIComponent(location.hash.slice(1)) !== hash && (hash || /^#(without|zone|region)/.test(location.hash))) {
-        history.replaceState(null, "", hash ? "#" + encodeURI(hash) : location.pathname);
+      const subject = selectedDomain ? selectedDomain.replace(":", " ") : joinAnd(selectedNodes);
+      const verb = (restarts.size ? "also " : "") + (selectedNodes.length > 1 ? "fail" : "fails");
+      return `If ${subject} ${verb}, ${effect}.` + (impact.metadata ? " The metadata store loses its quorum, so metadata cannot change." : "");
+    }
+
+    // renderSecondFailure shows in cell what else becomes unavailable if the node id fails in
+    // addition to the selected node, whose impact is first.
+    function renderSecondFailure(cell, id, first) {
+      const both = failureImpact([selectedNodes[0], id], "");
+      const added = both.partitions.filter(p => !first.partitions.includes(p));
+      const losesMetadata = both.metadata && !first.metadata;
+      cell.classList.toggle("red", added.length > 0 || losesMetadata);
+      if (cell.closest(".chip")) {
+        cell.textContent = added.length;
+      } else if (added.length) {
+        cell.textContent = formatPartitions(added, maxListedInRow) + (losesMetadata ? "; metadata" : "");
+      } else {
+        cell.textContent = losesMetadata ? "metadata" : both.unknown ? "unknown" : "nothing else";
       }
     }
 
-    function pick(id) {
-      domain = "";
-      if (picked.includes(id)) picked = picked.filter(n => n !== id);
-      else if (returns.has(id) || returns.has(picked[0])) picked = [id];
-      else if (failures.has(id)) picked = [...picked.slice(0, 1), id]; // the first one stays
-      draw();
-    }
+    // renderNode updates the row or chip of one node. firstFailure is the impact of the selected
+    // node if a second node can still be selected, and otherwise null.
+    function renderNode(element, affectedNodes, firstFailure) {
+      const id = element.dataset.node, isSelected = affectedNodes.includes(id), isDown = restarts.has(id);
+      const state = element.querySelector("em"), cell = element.querySelector(".impact");
+      element.classList.toggle("selected", isSelected);
+      (element.querySelector("button") ?? element).setAttribute("aria-pressed", isSelected);
+      if (failures.has(id) || isDown) element.classList.toggle("down", isDown !== isSelected);
+      if (state) state.textContent = !isSelected ? initial.get(state).text : isDown ? "restarts" : "fails";
 
-    function show(id) {
-      const p = units.get(id), node = layout.nodes.find(n => n.node === id);
-      for (const e of all("[data-u]", map)) e.classList.toggle("at", !!p && e.dataset.u === id);
-      for (const e of all(".chip", map)) {
-        const has = nodes => !!p && (nodes || []).includes(e.dataset.node), leads = has([p && p.leader]), runs = !leads && has(p && p.replicas);
-        e.classList.toggle("leads", leads);
-        e.classList.toggle("runs", runs);
-        e.classList.toggle("copies", !leads && !runs && has(p && p.nodeset));
-      }
-      detail.textContent = idle[1];
-      if (p) {
-        const follow = (p.replicas || []).filter(n => n !== p.leader);
-        detail.textContent = "Partition " + id + " is led by " + (p.leader || "no known node") + (follow.length ? " and followed by " + list(follow) : "") + "." +
-          (p.nodeset ? " Log " + p.log + " is on " + list(p.nodeset) + ", with the replication " + p.replication + "." : "");
-      } else if (node) {
-        const leads = layout.partitions.filter(p => p.leader === id).map(p => p.partition);
-        const copies = layout.partitions.filter(p => (p.nodeset || []).includes(id)).length;
-        detail.textContent = [id + (node.name ? " (" + node.name + ")" : ""), node.release && "Restate " + node.release, node.address, (node.roles || []).join(", "),
-          leads.length ? "leads " + list(leads) : "leads nothing", "holds " + copies + (copies === 1 ? " log" : " logs")].filter(Boolean).join(" · ");
+      cell.textContent = initial.get(cell).text;
+      cell.className = initial.get(cell).className;
+      if (!affectedNodes.length) return;
+      cell.classList.remove("red");
+      if (firstFailure && !isSelected && failures.has(id)) {
+        renderSecondFailure(cell, id, firstFailure);
+      } else if (state || isSelected || !isDown) { // a chip has no separate state, so its cell keeps showing "down"
+        cell.textContent = "";
       }
     }
 
-    map.addEventListener("click", e => {
-      const node = e.target.closest("[data-node]"), group = e.target.closest("[data-domain]");
-      if (e.target.matches(".clear")) picked = [], domain = "", draw();
-      else if (node) pick(node.dataset.node);
-      else if (group && failures.has(group.dataset.domain)) domain = domain === group.dataset.domain ? "" : group.dataset.domain, picked = [], draw();
+    // renderColumn updates one cell or tile of a partition or of the metadata store.
+    function renderColumn(element, affectedNodes, impact, isRestart) {
+      element.className = initial.get(element).className;
+      if (!affectedNodes.length) return;
+      const partition = partitions.get(element.dataset.column);
+      const isAffected = partition ? impact.partitions.includes(partition.partition) : impact.metadata;
+      if (!isRestart) element.classList.remove("no-redundancy"); // forecasts do not cover redundancy
+      if (isAffected) element.classList.toggle("unavailable", !isRestart);
+      const hosts = partition ? [partition.leader, ...(partition.replicas ?? []), ...(partition.nodeset ?? [])] : [];
+      element.classList.toggle("hosted", affectedNodes.some(id => hosts.includes(id)));
+    }
+
+    function render() {
+      const restart = selectedNodes.length === 1 && restarts.get(selectedNodes[0]);
+      const impact = restart ? { partitions: [], ...restart } : failureImpact(selectedNodes, selectedDomain);
+      const affectedNodes = selectedDomain ? failures.get(selectedDomain).nodes : selectedNodes;
+      const firstFailure = selectedNodes.length === 1 && !restart ? impact : null;
+      const isSimulating = affectedNodes.length > 0;
+
+      map.classList.toggle("simulating", isSimulating);
+      map.querySelector(".clear").hidden = !isSimulating;
+      summary.textContent = !isSimulating ? initial.get(summary).text : restart ? describeRestart(impact) : describeFailure(impact);
+      impactHeading.textContent = !isSimulating ? initial.get(impactHeading).text : firstFailure ? impactHeading.dataset.second : "";
+      for (const element of nodeElements) renderNode(element, affectedNodes, firstFailure);
+      for (const element of columnElements) renderColumn(element, affectedNodes, impact, !!restart);
+      saveSelectionInURL();
+    }
+
+    function select(nodes, domain = "") {
+      selectedNodes = nodes;
+      selectedDomain = domain;
+      render();
+    }
+
+    // toggleNode adds a node to the selection or removes it. A node that is down can only be
+    // selected alone. A third node replaces the second.
+    function toggleNode(id) {
+      if (selectedNodes.includes(id)) select(selectedNodes.filter(other => other !== id));
+      else if (restarts.has(id)) select([id]);
+      else if (failures.has(id)) select(restarts.has(selectedNodes[0]) ? [id] : [...selectedNodes.slice(0, 1), id]);
+    }
+
+    function describePartition(p) {
+      const followers = (p.replicas ?? []).filter(id => id !== p.leader);
+      return `Partition ${p.partition}: leader ${p.leader ?? "unknown"}` +
+        (followers.length ? `, ${followers.length === 1 ? "follower" : "followers"} ${joinAnd(followers)}.` : ".") +
+        (p.nodeset ? ` Log ${p.log}: nodeset [${p.nodeset.join(", ")}], replication ${p.replication}.` : "");
+    }
+
+    function describeNode(node) {
+      const led = layout.partitions.filter(p => p.leader === node.node).map(p => p.partition);
+      const nodesets = layout.partitions.filter(p => p.nodeset?.includes(node.node)).length;
+      return [
+        node.node + (node.name ? ` (${node.name})` : ""), node.release && `Restate ${node.release}`, node.address, node.roles?.join(", "),
+        led.length ? `leads ${formatPartitions(led)}` : "leads no partition", `in ${count(nodesets, "open nodeset")}`,
+      ].filter(Boolean).join(" · ");
+    }
+
+    // showDetail describes and highlights the partition or node with the given id. Any other id
+    // clears the description.
+    function showDetail(id) {
+      const partition = partitions.get(id), node = layout.nodes.find(n => n.node === id);
+      for (const element of columnElements) element.classList.toggle("highlighted", !!partition && element.dataset.column === id);
+      for (const chip of queryAll(".chip", map)) {
+        const isLeader = partition?.leader === chip.dataset.node, isReplica = !!partition?.replicas?.includes(chip.dataset.node);
+        chip.classList.toggle("leader", isLeader);
+        chip.classList.toggle("follower", isReplica && !isLeader);
+        chip.classList.toggle("nodeset", !isLeader && !isReplica && !!partition?.nodeset?.includes(chip.dataset.node));
+      }
+      detail.textContent = partition ? describePartition(partition) : node ? describeNode(node) : initial.get(detail).text;
+    }
+
+    // The URL fragment holds the selection, so that a simulation can be shared as a link.
+    function saveSelectionInURL() {
+      const fragment = selectedDomain || (selectedNodes.length ? "without=" + selectedNodes.join(",") : "");
+      if (decodeURIComponent(location.hash.slice(1)) !== fragment && (fragment || /^#(without|zone|region)/.test(location.hash))) {
+        history.replaceState(null, "", fragment ? "#" + encodeURI(fragment) : location.pathname);
+      }
+    }
+
+    function loadSelectionFromURL() {
+      const [, prefix, value] = /^#(without=|zone:|region:)(.+)/.exec(decodeURIComponent(location.hash)) ?? [];
+      if (prefix === "without=") select(value.split(",").filter(id => failures.has(id) || restarts.has(id)).slice(0, 2));
+      else select([], prefix && failures.has(prefix + value) ? prefix + value : "");
+    }
+
+    map.addEventListener("click", event => {
+      const node = event.target.closest("[data-node]")?.dataset.node, domain = event.target.closest("[data-domain]")?.dataset.domain;
+      if (event.target.matches(".clear")) select([]);
+      else if (node) toggleNode(node);
+      else if (failures.has(domain)) select([], domain === selectedDomain ? "" : domain);
     });
-    map.addEventListener("keydown", e => {
-      const step = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }[e.key], buttons = all("[data-node] button,.chip", map);
-      if (e.key === "Escape") picked = [], domain = "", draw();
-      const next = step && buttons[buttons.indexOf(e.target) + step];
-      if (next && buttons.includes(e.target)) next.focus(), e.preventDefault();
+    map.addEventListener("keydown", event => {
+      if (event.key === "Escape") select([]);
+      const step = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }[event.key];
+      const buttons = queryAll("[data-node] button, .chip", map), index = buttons.indexOf(event.target);
+      if (step && index >= 0 && buttons[index + step]) {
+        buttons[index + step].focus();
+        event.preventDefault();
+      }
     });
-    for (const event of ["mouseover", "focusin"]) {
-      map.addEventListener(event, e => {
-        const unit = e.target.closest("[data-u]"), node = e.target.closest("[data-node]");
-        if (!e.target.matches("input")) show(unit ? unit.dataset.u : node ? node.dataset.node : "");
+    for (const type of ["mouseover", "focusin"]) {
+      map.addEventListener(type, ({ target }) => {
+        if (!target.matches("input")) showDetail(target.closest("[data-column]")?.dataset.column ?? target.closest("[data-node]")?.dataset.node);
       });
     }
-    for (const find of all("input", map)) find.addEventListener("input", () => show(String(find.valueAsNumber)));
-
-    function address() {
-      const [, what, value] = /^#(without=|zone:|region:)(.+)/.exec(decodeURIComponent(location.hash)) || [];
-      picked = what === "without=" ? value.split(",").filter(id => failures.has(id) || returns.has(id)).slice(0, 2) : [];
-      domain = what && !picked.length && failures.has(what + value) ? what + value : "";
-      draw();
-    }
+    map.querySelector("input")?.addEventListener("input", event => showDetail(String(event.target.valueAsNumber)));
     if (map === document.querySelector(".map")) {
-      addEventListener("hashchange", address);
-      address();
+      addEventListener("hashchange", loadSelectionFromURL);
+      loadSelectionFromURL();
     }
   }
-  all(".map").forEach(explore);
 
-  for (const section of all(".problems")) {
+  // initFilter hides the findings that lack one of the typed words or have a severity that is not
+  // selected. A short list of findings has no filter.
+  function initFilter(section) {
     const input = section.querySelector(".filter input");
-    const filter = () => {
-      const words = input.value.toLowerCase().split(/\s+/).filter(Boolean), chosen = all(".filter [aria-pressed=true]", section).map(b => b.dataset.severity);
-      for (const problem of all(".problem", section)) {
-        const title = problem.querySelector("summary").textContent;
-        for (const finding of all("[data-words]", problem)) {
-          const said = [...finding.childNodes].filter(n => n.nodeName !== "PRE").map(n => n.textContent); // an excerpt has words of its neighbours
-          const text = [title, ...said, finding.dataset.words].join(" ").toLowerCase();
-          finding.hidden = !words.every(w => text.includes(w));
+    if (!input) return;
+
+    function applyFilter() {
+      const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
+      const severities = queryAll(".filter [aria-pressed=true]", section).map(button => button.dataset.severity);
+      for (const problem of queryAll(".problem", section)) {
+        const title = problem.querySelector(".title").textContent;
+        for (const finding of queryAll("[data-keywords]", problem)) {
+          // skip the source excerpt, which includes text about other entities
+          const parts = [...finding.childNodes].filter(child => child.nodeName !== "PRE").map(child => child.textContent);
+          const text = [title, ...parts, finding.dataset.keywords].join(" ").toLowerCase();
+          finding.hidden = !words.every(word => text.includes(word));
         }
-        problem.hidden = chosen.length && !chosen.includes(problem.dataset.severity) || !problem.querySelector("[data-words]:not([hidden])");
+        const hasSeverity = !severities.length || severities.includes(problem.dataset.severity);
+        problem.hidden = !hasSeverity || !problem.querySelector("[data-keywords]:not([hidden])");
       }
-      section.querySelector(".none").hidden = !!section.querySelector(".problem:not([hidden])");
-    };
-    if (!input) continue;
-    input.addEventListener("input", filter);
-    for (const button of all(".filter button", section)) {
+      section.querySelector(".no-match").hidden = !!section.querySelector(".problem:not([hidden])");
+    }
+
+    input.addEventListener("input", applyFilter);
+    for (const button of queryAll(".filter button", section)) {
       button.addEventListener("click", () => {
         button.setAttribute("aria-pressed", button.getAttribute("aria-pressed") !== "true");
-        filter();
+        applyFilter();
       });
     }
   }
 
-  for (const button of all(".copy")) {
+  // initCopyButton copies the command beside the button or, in a header, the plain-text summary.
+  function initCopyButton(button) {
+    const source = button.closest(".command") ? button.previousElementSibling : button.closest("header").querySelector(".plain-text");
+    const label = button.textContent;
     button.addEventListener("click", async () => {
-      const source = button.closest(".cmd") ? button.previousElementSibling : button.closest("header").querySelector(".text"), was = button.textContent;
       try {
         await navigator.clipboard.writeText(source.textContent);
         button.textContent = "Copied";
-      } catch {
-        getSelection().selectAllChildren(source); // the browser does not let pages copy
+      } catch { // the browser denies access to the clipboard
+        getSelection().selectAllChildren(source);
         button.textContent = "Press Ctrl+C";
       }
-      setTimeout(() => { button.textContent = was; }, 1500);
+      setTimeout(() => { button.textContent = label; }, 1500);
     });
   }
-  for (const moment of all(".ago")) {
-    const days = Math.floor((Date.now() - Date.parse(moment.dateTime)) / 86400000);
-    if (days > 0) moment.textContent = days === 1 ? " (1 day ago)" : " (" + days + " days ago)";
+
+  // formatCodeSpans turns the `quoted commands` in the text nodes of element into code elements.
+  function formatCodeSpans(element) {
+    for (const text of [...element.childNodes].filter(child => child.nodeType === Node.TEXT_NODE)) {
+      text.replaceWith(...text.data.split(/`([^`]+)`/).map((part, i) =>
+        i % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part));
+    }
   }
-  addEventListener("beforeprint", () => all("details:not(.rule)").forEach(e => { e.open = true; }));
+
+  function showAge(time) {
+    const days = Math.floor((Date.now() - Date.parse(time.dateTime)) / (24 * 60 * 60 * 1000));
+    if (days > 0) time.textContent = ` (${count(days, "day")} ago)`;
+  }
+
+  document.documentElement.classList.add("js");
+  queryAll(".map").forEach(initMap);
+  queryAll(".findings").forEach(initFilter);
+  queryAll(".copy").forEach(initCopyButton);
+  queryAll(".steps li, .steps p, .blocks > p, .problem-body > p").forEach(formatCodeSpans);
+  queryAll(".age").forEach(showAge);
+  addEventListener("beforeprint", () => queryAll("details:not(.rule)").forEach(details => { details.open = true; }));
 })();

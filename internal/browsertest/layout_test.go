@@ -1,0 +1,114 @@
+package browsertest
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+const desktopWidth = 1280 // pixels
+
+func TestFindings_ShowNodesetsWithoutClick(t *testing.T) {
+	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
+	// innerText omits the content of collapsed elements
+	visible := do(t, tab, chromedp.Evaluate[string](`document.querySelector(".findings").innerText`))
+	if !regexp.MustCompile(`Log \d, segment \d\s+\[.*N4\p{Zs}\(removed\).*\]`).MatchString(visible) || strings.Contains(visible, "Evidence") {
+		t.Errorf("want collapsed findings with their nodesets, got:\n%s", visible)
+	}
+}
+
+func TestPage_FindingsPrecedeRemediationExceptInOutage(t *testing.T) {
+	for name, want := range map[string][]string{
+		"removed-node-1.7.12-4-tombstone": {"Findings", "Remediation"},
+		"faults-1.8.1-9-n3-n5-dead":       {"Remediation", "Findings"},
+	} {
+		tab := open(t, pageOf(t, capture(t, name)))
+		headings := do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll("h2")].map(e => e.innerText.split(" ")[0])`))
+		if got := slices.DeleteFunc(headings, func(h string) bool { return !slices.Contains(want, h) }); !slices.Equal(got, want) {
+			t.Errorf("%s has the sections %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestHeadlines_FitTwoLinesOnDesktop(t *testing.T) {
+	captures, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
+	if err != nil || len(captures) < 100 {
+		t.Fatalf("found %d captures: %v", len(captures), err)
+	}
+	for i, archive := range captures {
+		captures[i] = unpack(t, archive)
+	}
+	report, answer := filepath.Join(t.TempDir(), "report.html"), filepath.Join(t.TempDir(), "whatif.html")
+	output(t, slices.Concat([]string{"check", "--output", report}, captures)...)
+	output(t, "whatif", capture(t, "zone-aware-1.7.12-0-healthy"), "--without", "N1,N2,N3", "--output", answer)
+	for file, want := range map[string]int{report: len(captures), answer: 1} {
+		tab := open(t, file)
+		do(t, tab, chromedp.EmulateViewport(desktopWidth, 800))
+		headlines := do(t, tab, chromedp.Evaluate[[]struct {
+			Text  string
+			Lines int
+		}](`[...document.querySelectorAll("h1")].map(e =>
+			({text: e.textContent, lines: Math.round(e.offsetHeight / parseFloat(getComputedStyle(e).lineHeight))}))`))
+		if len(headlines) != want {
+			t.Errorf("%s has %d headlines, want %d", file, len(headlines), want)
+		}
+		for _, headline := range headlines {
+			if headline.Lines < 1 || headline.Lines > 2 {
+				t.Errorf("%q takes %d lines", headline.Text, headline.Lines)
+			}
+		}
+	}
+}
+
+// unexplainedMarks is a script that returns the marks of a page whose appearance matches no sample
+// in a legend of the same section. It throws if the page has no marks.
+const unexplainedMarks = `(() => {
+	const appearance = e => {
+		const style = getComputedStyle(e);
+		if (e instanceof SVGElement) return [e.tagName, style.fill, style.stroke, style.strokeWidth, style.strokeDasharray].join();
+		return [style.backgroundColor, style.borderStyle, style.borderStyle !== "none" && style.borderColor, style.transform].join();
+	};
+	const marks = [...document.querySelectorAll("tbody .mark, tbody .mark i, .tiles i, .chip, .lanes > svg > :is(rect, line)")];
+	if (!marks.length) throw new Error("the page has no marks");
+	const unexplained = marks.filter(mark =>
+		![...mark.closest("section").querySelectorAll(".legend :is(.mark, i, rect, line)")].map(appearance).includes(appearance(mark)));
+	// narrow columns show their state as a symbol
+	for (const state of document.querySelectorAll("thead small")) {
+		const symbol = /^"(.)"/.exec(getComputedStyle(state, "::after").content)?.[1];
+		if (symbol && ![...document.querySelectorAll(".legend")].some(legend => legend.innerText.includes(symbol))) unexplained.push(state.parentNode);
+	}
+	return unexplained.map(e => e.outerHTML);
+})()`
+
+func TestLegend_ExplainsEveryMark(t *testing.T) {
+	timeline := filepath.Join(t.TempDir(), "timeline.html")
+	output(t, "timeline", "../../snapshots/testdata/incidents/outages-1.7.12/logs.tar.gz", "--output", timeline)
+	for name, test := range map[string]struct{ file, click string }{
+		"outage":        {file: pageOf(t, capture(t, "faults-1.8.1-9-n3-n5-dead"))},
+		"removed node":  {file: pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone"))},
+		"24 partitions": {pageOf(t, large(t, 7, 24)), `[data-node="N1"] button`},
+		"60 partitions": {pageOf(t, large(t, 7, 60)), `.chip[data-node="N1"]`},
+		"timeline":      {file: timeline},
+	} {
+		tab := open(t, test.file)
+		assertExplained := func(when string) {
+			if marks := do(t, tab, chromedp.Evaluate[[]string](unexplainedMarks)); len(marks) > 0 {
+				t.Errorf("%s, %s: the legend does not explain %d marks, such as %s", name, when, len(marks), marks[0])
+			}
+		}
+		for _, width := range []int64{400, desktopWidth} {
+			do(t, tab, chromedp.EmulateViewport(width, 800))
+			assertExplained("as captured")
+		}
+		if test.click != "" {
+			do(t, tab, chromedp.Click(chromedp.CSS(test.click)))
+			assertExplained("with a selected node")
+			do(t, tab, chromedp.Evaluate[any](`document.querySelector('[data-column="1"]').dispatchEvent(new Event("mouseover", {bubbles: true}))`))
+			assertExplained("with a highlighted partition")
+		}
+	}
+}
