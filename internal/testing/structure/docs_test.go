@@ -1,0 +1,73 @@
+package structure
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// treeEntry matches a directory in the package tree of CONTRIBUTING.md: its indentation, its name,
+// and the mark of a supported package.
+var treeEntry = regexp.MustCompile(`(?m)^( *)([a-z]+)/ *(\*?)`)
+
+// documentedPackages returns the directories in the package tree of CONTRIBUTING.md, and whether
+// each is part of the supported API.
+func documentedPackages(t *testing.T) map[string]bool {
+	t.Helper()
+	guide, err := os.ReadFile(root + "/.github/CONTRIBUTING.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	supported, parent := make(map[string]bool), ""
+	for _, entry := range treeEntry.FindAllStringSubmatch(string(guide), -1) {
+		dir := path.Join(parent, entry[2])
+		if entry[1] == "" {
+			dir, parent = entry[2], entry[2]
+		}
+		supported[dir] = entry[3] != ""
+	}
+	return supported
+}
+
+func TestContributing_ListsEveryPackage(t *testing.T) {
+	documented := documentedPackages(t)
+	for dir := range documented {
+		if _, err := os.Stat(path.Join(root, dir)); err != nil {
+			t.Error(err)
+		}
+	}
+	forEachSourceFile(t, func(name string, _ []byte) {
+		parts := strings.Split(path.Dir(name), "/")
+		dir := path.Join(parts[:min(len(parts), 2)]...)
+		if _, ok := documented[dir]; !ok && dir != "." {
+			t.Errorf("CONTRIBUTING.md does not list %s", dir)
+			documented[dir] = false
+		}
+	})
+}
+
+func TestSupportedPackages_HaveRunnableExamples(t *testing.T) {
+	tree, checked := os.DirFS(root), 0
+	runnable := regexp.MustCompile(`(?s)\nfunc Example.*\n\t// Output:`)
+	for dir, supported := range documentedPackages(t) {
+		if !supported {
+			continue
+		}
+		checked++
+		names, _ := fs.Glob(tree, dir+"/*_test.go")
+		found := false
+		for _, name := range names {
+			source, err := fs.ReadFile(tree, name)
+			found = found || err == nil && runnable.Match(source)
+		}
+		if !found {
+			t.Errorf("%s is a supported package, but has no example with output", dir)
+		}
+	}
+	if checked == 0 {
+		t.Error("CONTRIBUTING.md marks no package as supported")
+	}
+}
