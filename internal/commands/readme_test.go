@@ -26,7 +26,7 @@ type codeBlock struct {
 func readmeCodeBlocks(t *testing.T) (blocks []codeBlock) {
 	t.Helper()
 	for _, path := range []string{"README.md", "snapshots/README.md", "golden/README.md", "golden/config/README.md",
-		"analyze/format/README.md", "rules/README.md"} {
+		"analyze/format/README.md", "rules/README.md", ".github/CONTRIBUTING.md"} {
 		text, err := os.ReadFile("../../" + path)
 		if err != nil {
 			t.Fatal(err)
@@ -61,6 +61,19 @@ func TestReadme_IsShortAndLinksResolve(t *testing.T) {
 		if _, err := os.Stat("../../" + string(link[1])); err != nil {
 			t.Errorf("broken link: %v", err)
 		}
+	}
+}
+
+// A new user's first command must show a nodeset finding on real input, and the second must run the
+// tests. TestReadme_SessionsMatchOutput checks that the output shown is true.
+func TestReadme_OpensWithNodesetCheckAndTests(t *testing.T) {
+	blocks := readmeCodeBlocks(t)
+	first, second := strings.Join(blocks[0].lines, "\n"), strings.Join(blocks[1].lines, "\n")
+	if blocks[0].language != "console" || !strings.HasPrefix(first, "$ go run . check ") || !strings.Contains(first, "N4 (removed)]") {
+		t.Errorf("the first code block shows no nodeset finding:\n%s", first)
+	}
+	if second != "$ go test ./..." {
+		t.Errorf("the second code block does not run the tests:\n%s", second)
 	}
 }
 
@@ -140,7 +153,11 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 				t.Errorf("%s: %s: %v\n%s", b.pos, line, err, output)
 			}
 		}
-		if code, output, _ := runCLI(t, nil, "check", filepath.Join(dir, "capture.tar")); code != 0 ||
+		exported := dir
+		if strings.Contains(strings.Join(b.lines, "\n"), "> capture.tar") {
+			exported = filepath.Join(dir, "capture.tar")
+		}
+		if code, output, _ := runCLI(t, nil, "check", exported); code != 0 ||
 			!strings.Contains(output, "3 nodes, 8 logs") {
 			t.Errorf("%s: the capture gives %d: %s", b.pos, code, output)
 		}
