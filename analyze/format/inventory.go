@@ -27,7 +27,7 @@ func captureSummary(name text.Untrusted, r *analyze.Result) string {
 	}
 	text := formatInventory(name, &r.Inventory)
 	if len(r.Documents) == 0 {
-		text = "no cluster seen"
+		text = "no metadata captured"
 	}
 	if slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(documents.SchemaRegistry) && gap.Null }) {
 		text += ", no services" // a node that started on an empty volume has no schema registry

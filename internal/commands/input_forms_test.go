@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -100,6 +102,12 @@ func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
 				code, report, stderr := runCLI(t, stdin(), append([]string{"check", "--format=json"}, form...)...)
 				if got := reportedFindings(t, report); code != wantCode || stderr != "" || !slices.Equal(got, want) {
 					t.Errorf("%q: exit code %d, want %d\ngot  %q\nwant %q\n%s", form, code, wantCode, got, want, stderr)
+				}
+				verdict := gjson.Get(report, "captures.0.verdict.text").String()
+				for _, id := range absent {
+					if !strings.Contains(verdict, id.String()+" (") {
+						t.Errorf("%q: the verdict does not name %v: %s", form, id, verdict)
+					}
 				}
 			}
 		})
