@@ -10,8 +10,8 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// This rule reports a nodeset that references a node that was never registered. restate-lint was
-// first written to detect this case.
+// This rule reports a nodeset member that is not in the nodes configuration. Pasted output does not
+// show tombstones, so there it also reports members that may have been removed.
 var _ = register(lint.Rule{
 	ID:         "nodeset-unknown-node",
 	Severity:   lint.Error,

@@ -155,6 +155,10 @@ type parser struct {
 	inLogsList bool
 	loglet     *Loglet
 
+	// interrupted is the node list that the last prompt ended, until another section starts. More
+	// rows after it show that the line was no prompt, and that the list is not complete.
+	interrupted *nodeList
+
 	nodesVersion  uint64        // from the last title of a node list
 	filtered      bool          // the last restatectl command was piped into another program
 	lastLineIsRow bool          // the previous line was a row of a node list
@@ -192,7 +196,9 @@ func (p *parser) parseBoundary(line string) {
 		p.endSection()
 		p.inLogsList = true
 	case isPrompt:
+		list := cmp.Or(p.nodes, p.interrupted)
 		p.endSection()
+		p.interrupted = list
 		p.filtered = strings.Contains(command, "|")
 	case otherSectionPattern().MatchString(line):
 		p.endSection()
@@ -210,7 +216,7 @@ func (p *parser) endSection() {
 			p.output.nodes = list
 		}
 	}
-	p.nodes, p.inLogsList, p.loglet = nil, false, nil
+	p.nodes, p.inLogsList, p.loglet, p.interrupted = nil, false, nil, nil
 }
 
 func (p *parser) markListPartial() {
@@ -222,11 +228,16 @@ func (p *parser) markListPartial() {
 func (p *parser) addListedNode(name string) {
 	id, err := cluster.ParseNodeID(name)
 	switch {
+	case p.interrupted != nil:
+		p.interrupted.partial = true
 	case p.nodes == nil || err != nil:
 	case len(p.nodes.ids) == maxEntries:
 		p.nodes.partial, p.output.Truncated = true, true
 	default:
 		p.nodes.ids[id], p.lastLineIsRow = true, true
+		if p.output.absent[id] == RemovedOrUnknown {
+			delete(p.output.absent, id) // the node joined after restatectl missed it
+		}
 	}
 }
 
@@ -272,7 +283,7 @@ func (p *parser) parseLogletField(name, value string) {
 		}
 	case name == "Replication":
 		p.loglet.Replication, _ = cluster.ParseReplication(value) // zero if malformed
-	case strings.HasPrefix(value, "[") && strings.HasSuffix(value, "]"):
+	case name == "Nodeset" && strings.HasPrefix(value, "[") && strings.HasSuffix(value, "]"):
 		p.addLoglet(p.loglet, value[1:len(value)-1])
 		p.endSection()
 	}

@@ -75,6 +75,8 @@ func TestRead_ProvesOnlyWhatTheTextShows(t *testing.T) {
 		"a truncated node list":          {logs + strings.TrimSpace(nodes), noneAbsent},
 		"an overlong node row":           {edit("restate-2", strings.Repeat("x", maxLineLength)), noneAbsent},
 		"the newest node list wins":      {newerList + lists, noneAbsent},
+		"a remark inside the node list":  {edit(" N2    1 ", "restatectl was slow here\n N2    1 "), noneAbsent},
+		"a node that joined later":       {readTestdata(t, "issue-3081.txt") + newerList, "0_0 sealed"},
 		"a truncated nodeset":            {edit("N2, N3]", "N2, N3"), "0_1, 2_2"},
 	} {
 		t.Run(name, func(t *testing.T) {
