@@ -182,7 +182,8 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 		}
 	}
 	slices.Sort(flags)
-	command := codeStyle.span("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > capture.tar")
+	capture := message.Verbatim("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh")
+	command := codeStyle.span(capture.RedirectTo("capture.tar").SparingInputs(r.Snapshot).String())
 	if unknown := r.Health.SnapshotCoverage.Unknown; statusRank(r.Health) == 0 && len(unknown) > 0 {
 		p.addLine("Not checked: whether a usable snapshot exists for "+wording.NounWithIDs("partition", unknown)+". To be sure, run: ",
 			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown))).noWrap = p.Width == 0
