@@ -45,9 +45,11 @@ var _ = register(lint.Rule{
 			if newest := same[len(same)-1]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(newest.ID) &&
 				down[0].Name != newest.Name {
 				f.Title = fmt.Sprintf("The server of %s registered as a new node, %s", down[0].String(), newest.String())
-				f.Why = "The server's node-name changed. The data of " + down[0].ID.String() +
-					" is still on disk, next to the new data directory."
-				f.Steps = stepsFor(pass, remediation.RestoreNodeName, remediation.RestoreNodeNameArgs(down[0], newest))
+				f.Why = "The server's node-name changed, or a new server took its place. The capture does not show whether the data of " +
+					down[0].ID.String() + " still exists."
+				actions := remediation.ActionSet{}
+				actions.AddRename(down[0], newest)
+				f.Steps = actions.Steps(pass.Snapshot)
 			} else if oldest := same[0]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(oldest.ID) &&
 				down[0].Name != oldest.Name {
 				f.Title = fmt.Sprintf("%s is a leftover from running the server of %s under another name",

@@ -22,7 +22,8 @@ var impairmentRules = []*lint.Rule{
 	registerImpairment("node-network-partition", "a node that reaches all other nodes", health.FaultPartitioned),
 	registerImpairment("node-query-failed", "a node that responds to restatectl",
 		health.FaultUnreachableFromClient, health.FaultUnexplained),
-	registerImpairment("node-unreachable", "a node that all other nodes can connect to", health.FaultUnreachable),
+	registerImpairment("node-unreachable", "a node that all other nodes can connect to", health.FaultUnreachable,
+		health.FaultGenerationReused, health.FaultConsideredDead),
 }
 
 // registerImpairment registers the rule with the given id, which reports each node that has one of

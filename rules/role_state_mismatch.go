@@ -3,6 +3,7 @@ package rules
 import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -35,6 +36,10 @@ var _ = register(lint.Rule{
 			logServer, read := node.HasRole(cluster.RoleLogServer), message.Template("Look in the server log of {} for the reason why "+
 				"the role does not start.")
 			switch {
+			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
+				report("was set back to provisioning, although nodesets reference it", "storage state provisioning",
+					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
+					"Restart {}, which makes its log server read-write. If its disk was replaced, trim the logs first.")
 			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
@@ -55,3 +60,9 @@ var _ = register(lint.Rule{
 		}
 	},
 })
+
+// isInNodeset reports whether a log segment has node in its nodeset, which proves that the node's
+// log server has been running.
+func isInNodeset(pass *lint.Pass, node *snapshots.Node) bool {
+	return len(referencesTo(pass, []*snapshots.Node{node}).Lookup(node.ID).Nodesets) > 0
+}

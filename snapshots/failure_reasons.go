@@ -75,6 +75,12 @@ const (
 	UnknownReason FailureReason = "unknown reason"
 )
 
+// isConnectFailure reports whether r means that no connection was established, so that the request
+// never reached the node.
+func (r FailureReason) isConnectFailure() bool {
+	return r == UnknownHost || r == Unreachable || r == ConnectFailed || r == ConnectionRefused
+}
+
 // errorFragments maps lower-case substrings of restatectl's errors to the node state and failure
 // reason that they imply. The first match wins.
 var errorFragments = []struct {
@@ -100,6 +106,8 @@ var errorFragments = []struct {
 	// These errors come from the node itself, so it is alive. A node without the admin role serves
 	// no queries.
 	{"no such scanner", Alive, ""}, {"the peer dropped the reply port", Alive, ""}, {"404 not found", Alive, ""},
+	// The node's release is too old for a table or a column of the query (seen with Restate 1.3.2).
+	{"error during planning", Alive, ""}, {"schema error: no field named", Alive, ""},
 	{"not implemented or not supported", "", WrongPort},
 }
 

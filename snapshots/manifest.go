@@ -38,6 +38,8 @@ type Manifest struct {
 	anySucceeded   bool // at least one restatectl command succeeded
 	relayingNodes  []cluster.NodeID
 	failureReasons map[FailureReason]bool
+	// restatectl could connect to no advertised address, so no request reached the metadata store
+	storeNotReached bool
 }
 
 // A Request is the outcome of asking restatectl for one document or table.
@@ -152,12 +154,29 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			m.Requests = append(m.Requests, request)
 		}
 	}
+	m.discardUndeliveredStoreRequests(observations)
 	slices.SortFunc(storeRequestTimes, time.Time.Compare)
 	// older captures record only the start times of sequential requests
 	for i := range storeRequestTimes[min(len(storeRequestTimes), 1):] {
 		m.storeSlow = m.storeSlow || storeRequestTimes[i+1].Sub(storeRequestTimes[i]) >= slowStoreLatency
 	}
 	return m, observations
+}
+
+// discardUndeliveredStoreRequests clears StoreResponses if restatectl could connect to none of the
+// nodes that it tried to read through, as happens behind a forwarded port. These failures describe
+// the capturing machine, not the metadata store.
+func (m *Manifest) discardUndeliveredStoreRequests(observations []Observation) {
+	unconnected := make(map[cluster.NodeID]bool)
+	for i := range observations {
+		if observations[i].FromClient && observations[i].Reason.isConnectFailure() {
+			unconnected[observations[i].Target.ID] = true
+		}
+	}
+	wasDelivered := func(r StoreResponse) bool { return r.Succeeded || !unconnected[r.Node] }
+	if len(m.StoreResponses) > 0 && !slices.ContainsFunc(m.StoreResponses, wasDelivered) {
+		m.StoreResponses, m.storeNotReached = nil, true
+	}
 }
 
 // extractObservations returns the liveness observations implied by one command result, and adds the
@@ -221,6 +240,10 @@ func (m *Manifest) describePartialResult(request *Request) string {
 // reasonStoreUnresponsive is the reason of a gap for a document that is missing because the
 // metadata store did not respond.
 const reasonStoreUnresponsive = "the metadata store did not respond"
+
+// reasonStoreNotReached is the reason of a gap for a document that is missing because no request
+// got from the capturing machine to a node.
+const reasonStoreNotReached = "the capturing machine cannot connect to the advertised addresses of the nodes"
 
 // slowStoreLatency is the latency of a metadata store request in which the node first tries an
 // unreachable server. A normal request takes a tenth of a second.
@@ -299,17 +322,20 @@ func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
 		}
 		gaps = append(gaps, gap)
 	}
-	// the capture stops querying an unresponsive store
+	// the capture stops querying a store that is unresponsive or out of reach
 	for _, kind := range documents.ExpectedKinds {
-		if unresponsive && !slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }) {
-			gaps = append(gaps, documents.Gap{
-				Key:    string(kind),
-				Kind:   kind,
-				Source: source,
-				Reason: reasonStoreUnresponsive,
-				Cause:  documents.StoreUnresponsive,
-			})
+		gap := documents.Gap{Key: string(kind), Kind: kind, Source: source}
+		switch {
+		case slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }):
+			continue
+		case unresponsive:
+			gap.Reason, gap.Cause = reasonStoreUnresponsive, documents.StoreUnresponsive
+		case m.storeNotReached:
+			gap.Reason, gap.Cause = reasonStoreNotReached, documents.FailedRequest
+		default:
+			continue
 		}
+		gaps = append(gaps, gap)
 	}
 	return gaps
 }

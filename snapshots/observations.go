@@ -48,6 +48,9 @@ type Observation struct {
 	// A direct observation of a node by itself records a query that fanned out to all nodes: the
 	// observer reached every node that it does not report as Offline.
 	Direct bool
+	// FromOwnAddress is set for a gossip state that was queried at the target's own address. It is
+	// the target's view of itself, unless that address leads to a different node.
+	FromOwnAddress bool
 	// IsMetadataMember is set if the target reports being a member of the metadata cluster. For an
 	// offline target it is inferred from the metadata-server role.
 	IsMetadataMember bool
@@ -197,6 +200,7 @@ func (s Observations) inferObservers(queriedNode cluster.NodeID) {
 	for i := range s {
 		switch observation := &s[i]; observation.document.Kind {
 		case documents.LiveNodes:
+			observation.FromOwnAddress = observation.Observer == observation.Target.ID
 			observation.Observer = observers[view{observation.document, observation.Observer}]
 		case kindWarnings:
 			observation.Observer = queriedNode

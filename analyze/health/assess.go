@@ -90,11 +90,11 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		}
 	}
 	st.PossiblyRunning = a.nodesWhere(func(n *sim.Node) bool { return a.unresponsive[n.ID] && a.isPossiblyRunning(n) })
-	for _, group := range e.ConnectedGroups() {
-		if slices.ContainsFunc(group, a.status.IsUp) {
-			a.status.details.Components = append(a.status.details.Components, filter(group, a.status.IsUp))
-		}
+	groups := filter(e.ConnectedGroups(), func(group []cluster.NodeID) bool { return slices.ContainsFunc(group, st.IsUp) })
+	for _, group := range groups {
+		st.details.Components = append(st.details.Components, filter(group, st.IsUp))
 	}
+	a.isEvenSplit = len(groups) > 1 && e.CompareGroups(groups[0], groups[1]) == 0
 	a.findImpairedNodes(assumedDown)
 	a.assessAvailability()
 	st.PartitionsUnobserved = e.HasLivenessData && st.Partitions.Total > 0 &&

@@ -27,6 +27,9 @@ type assessor struct {
 	// scenariosByLostNode caches the results of scenariosWithout.
 	scenariosByLostNode map[cluster.NodeID]sim.Scenarios
 	simulations         int
+	// isEvenSplit is true if there is a network partition, and no evidence singles out one component
+	// as the cluster from which the others are isolated.
+	isEvenSplit         bool
 	hasUnknownPlacement bool // the replicas of some partition are unknown
 }
 
@@ -324,10 +327,12 @@ func (a *assessor) missingDataDirs() []cluster.NodeID {
 	return slices.DeleteFunc(servers, func(id cluster.NodeID) bool { return captured[id] })
 }
 
-// startingNodes returns the nodes that are still starting and have no known fault. It returns nil
-// unless there is an outage.
+// startingNodes returns the nodes that are still starting and have no known fault. Unless there is
+// an outage, it returns only those that consider themselves dead.
 func (a *assessor) startingNodes() []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool { return n.Starting && !a.isDownOrImpaired(n.ID) && a.status.Service == Outage })
+	return a.nodesWhere(func(n *sim.Node) bool {
+		return n.Starting && !a.isDownOrImpaired(n.ID) && (a.status.Service == Outage || n.ConsidersItselfDead)
+	})
 }
 
 // unreadableDocuments returns the documents in the metadata store that no server can decode.
@@ -386,6 +391,7 @@ func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 			}
 		}
 	}
+	components := a.status.details.Components
 	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
 	for i := range a.evidence.NodeStates {
 		node := &a.evidence.NodeStates[i]
@@ -394,13 +400,17 @@ func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 		case slices.Contains(assumedDown, node.ID):
 		case node.CrashLooping:
 			fault = FaultCrashLoop
-		case node.Running != sim.Yes:
-		case node.ClockSkewed:
+		case node.Running != sim.Yes, node.ConsidersItselfDead:
+		case node.GenerationReused:
+			fault = FaultGenerationReused
+		case node.ClockOffsetSeen:
 			fault = FaultClockSkew
-		case len(a.status.details.Components) > 1 && !slices.Contains(a.status.details.Components[0], node.ID):
+		case node.ClockSkewed:
+			fault = FaultConsideredDead
+		case len(components) > 1 && (a.isEvenSplit || !slices.Contains(components[0], node.ID)):
 			fault = FaultPartitioned
 			// a single isolated node may have a wrong address
-			if len(a.status.details.Components) == 2 && len(a.status.details.Components[1]) == 1 {
+			if len(components) == 2 && len(components[1]) == 1 && !a.isEvenSplit {
 				fault = FaultUnreachable
 			}
 		case len(a.status.UnreachablePeers(node.ID)) > 0:
@@ -437,6 +447,7 @@ func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 func (a *assessor) needsRestart(id cluster.NodeID) bool {
 	return slices.ContainsFunc(a.status.Impaired, func(scenario Impairment) bool {
 		return scenario.Node == id && (scenario.Fault == FaultCrashLoop || scenario.Fault == FaultWritesRejected ||
+			scenario.Fault == FaultGenerationReused ||
 			scenario.Fault == FaultNoLogServerRole || scenario.Fault == FaultUnreachable && len(a.status.UnreachablePeers(id)) != 1)
 	})
 }

@@ -41,7 +41,8 @@ type Details struct {
 	MissingNodes []cluster.NodeID
 	// MissingDataDirs are the log servers that are absent from a capture of data directories.
 	MissingDataDirs []cluster.NodeID
-	// StartingNodes are the nodes that are still starting during an outage and have no known fault.
+	// StartingNodes are the nodes that are still starting and have no known fault. Outside an outage,
+	// only the nodes that consider themselves dead are included.
 	StartingNodes []cluster.NodeID
 	// MustKeepRunning are the critical nodes, except those that need a restart to be repaired.
 	MustKeepRunning []cluster.NodeID

@@ -14,11 +14,17 @@ const (
 	// FaultCrashLoop means that the node exits soon after each start, or that two servers run with
 	// the same node id.
 	FaultCrashLoop Fault = "crash-loop"
-	// FaultClockSkew means that peers can connect to the node, but consider it dead because of
-	// clock skew.
+	// FaultGenerationReused means that the node runs under a generation whose shutdown its peers
+	// have recorded, so that they refuse its connections until it restarts.
+	FaultGenerationReused Fault = "generation-reused"
+	// FaultClockSkew means that peers can connect to the node but consider it dead, and that
+	// timestamps or a server log show clock skew.
 	FaultClockSkew Fault = "clock-skew"
+	// FaultConsideredDead means that peers can connect to the node but consider it dead, and that
+	// the capture does not show why.
+	FaultConsideredDead Fault = "considered-dead"
 	// FaultPartitioned means that a network partition separates the node from the largest
-	// component.
+	// component, or that no component is the largest.
 	FaultPartitioned Fault = "partitioned"
 	// FaultUnreachable means that the node is running but peers cannot connect to it: its
 	// advertised address is wrong, or a link is broken.
@@ -56,7 +62,9 @@ type faultText struct {
 // faultTexts lists the wording of all faults, in the order in which the headline mentions them.
 var faultTexts = []faultText{
 	{FaultCrashLoop, "{is|are} crash-looping", "crash loop"},
+	{FaultGenerationReused, "{is|are} running under a reused node id and generation, which {its|their} peers reject", "reused node id"},
 	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew", "clock skew"},
+	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead", "considered dead"},
 	{FaultPartitioned, "{is|are} running, but isolated by a network partition", "network partition"},
 	{FaultUnreachable, "{is|are} running, but unreachable from other nodes", "unreachable"},
 	{FaultWritesRejected, "{rejects|reject} log writes because {its disk|their disks} filled up or failed", "disk full"},

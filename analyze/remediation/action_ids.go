@@ -52,9 +52,14 @@ const (
 	// RestoreNetwork applies to a network partition between the components Args.Groups.
 	RestoreNetwork ActionID = "restore-network"
 
-	// RestoreNodeName applies to a server that was restarted under another node name. See
-	// RestoreNodeNameArgs.
+	// RestoreNodeName applies to a server that was restarted under another node name. Args.Nodes
+	// is its new entry, Args.OtherNodes its original entry, and Args.Text the original name.
 	RestoreNodeName ActionID = "restore-node-name"
+	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
+	// Args.Nodes, no longer exists.
+	RemoveReplacedNode ActionID = "remove-replaced-node"
+	// finishRemoval applies to Args.Nodes, which were replaced at their addresses and are drained.
+	finishRemoval ActionID = "finish-removal"
 	// RemoveLeftoverNode applies to Args.Nodes, which were registered while a server ran under a
 	// wrong name.
 	RemoveLeftoverNode ActionID = "remove-leftover-node"
@@ -70,6 +75,9 @@ const (
 	EnableLogServerReads ActionID = "enable-log-server-reads"
 	// FixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
 	FixClock ActionID = "fix-clock"
+	// DiagnoseDeadVerdict applies to Args.Nodes, which their peers consider dead for an unknown
+	// reason, although connections succeed.
+	DiagnoseDeadVerdict ActionID = "diagnose-dead-verdict"
 	// probeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
 	// is the address of one of them.
 	probeOtherServers ActionID = "probe-other-servers"
@@ -111,6 +119,9 @@ const (
 	// KillHungProcess applies to the unresponsive Args.Nodes, which did not refuse connections, so
 	// their processes may still be running.
 	KillHungProcess ActionID = "kill-hung-process"
+	// stopUnjoinedServer applies to Args.Nodes, which are down and share an address at which a
+	// server runs that has not joined the cluster.
+	stopUnjoinedServer ActionID = "stop-unjoined-server"
 	// StartAnyNode applies when starting any one of Args.Nodes with its data ends the outage.
 	StartAnyNode ActionID = "start-any-node"
 	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
@@ -137,6 +148,8 @@ const (
 
 	// DiagnoseCrashLoop applies to the crash-looping Args.Nodes.
 	DiagnoseCrashLoop ActionID = "diagnose-crash-loop"
+	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down.
+	RenewGeneration ActionID = "renew-generation"
 	// FreeDiskSpace applies to the log servers Args.Nodes, which reject writes.
 	FreeDiskSpace ActionID = "free-disk-space"
 	// AddLogServerRole applies to Args.Nodes, which are in active nodesets and lack the log-server

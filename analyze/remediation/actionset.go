@@ -55,7 +55,9 @@ func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeI
 		node := e.Node(id)
 		return node != nil && node.Running == sim.No && slices.Contains(timeouts, node.FailureReason)
 	})
+	displaced := filter(exited, func(id cluster.NodeID) bool { return e.Node(id) != nil && e.Node(id).AddressHeldByUnjoinedServer })
 	return exited, slices.Concat(
+		taskIfAny(stopUnjoinedServer, message.Nodes(displaced...)),
 		taskIfAny(KillHungProcess, message.Nodes(possiblyHung...)),
 		taskIfAny(ProbeNodes, message.Nodes(possiblyRunning...)),
 		taskIfAny(StartIfExited, message.Nodes(possiblyRunning...)),
@@ -126,10 +128,19 @@ func RepairDocumentSteps(s *snapshots.Snapshot, kind documents.Kind) []Step {
 	return ActionSet{SaveCachedMetadata: {Document: kind}, RepairStoredDocument: {Document: kind}}.Steps(s)
 }
 
-// RestoreNodeNameArgs returns the arguments of RestoreNodeName for a server that was registered as
-// original and now runs as renamed.
-func RestoreNodeNameArgs(original, renamed *snapshots.Node) message.Args {
-	return message.Args{Nodes: []cluster.NodeID{renamed.ID}, Text: original.Name.TOMLString()}
+// AddRename selects the actions for a server that runs as renamed at the address of original, which
+// is down. A capture does not show whether the data of original still exists, so both cases get a
+// step, unless the operator has already drained original.
+func (set ActionSet) AddRename(original, renamed *snapshots.Node) {
+	set.addTasks(renameTasks(original, renamed))
+}
+
+func renameTasks(original, renamed *snapshots.Node) []task {
+	if original.StorageState == cluster.StorageReadOnly && original.WorkerState == cluster.WorkerDraining {
+		return []task{{finishRemoval, message.Nodes(original.ID)}}
+	}
+	args := message.Args{Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID}, Text: original.Name.TOMLString()}
+	return []task{{RestoreNodeName, args}, {RemoveReplacedNode, message.Nodes(original.ID)}}
 }
 
 // RemovalActions returns the actions that remove all references to a node, so that other nodes

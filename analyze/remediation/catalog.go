@@ -169,11 +169,22 @@ var catalog = []action{
 
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
-		do: "On the server that now runs as {nodes}, restore node-name = {}. " +
-			"Then restart the server with the same base-dir, which still holds its old data.",
+		do: "If the server that now runs as {nodes} still has the data directory of {other nodes} in its base-dir, " +
+			"restore node-name = {} and restart the server.",
+		warning:      "Without that data directory, the server can run as neither node.",
 		verification: "`restatectl status` shows an UPTIME for the original node, and {nodes} as offline.",
 
 		warnRestartImpact: true,
+	},
+	{
+		id: RemoveReplacedNode, phase: phaseFixConfiguration,
+		do:      "If the data directory of {nodes} is gone, keep the new node-name, and get the steps to remove {nodes}.",
+		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+	},
+	{
+		id: finishRemoval, phase: phaseFixConfiguration,
+		do:      "Get the remaining steps to remove {nodes}, which {is|are} already drained.",
+		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
 		id: RemoveLeftoverNode, phase: phaseFixConfiguration,
@@ -215,6 +226,14 @@ var catalog = []action{
 		id: FixClock, phase: phaseFixConfiguration,
 		do: "Synchronize the {clock|clocks} of {nodes}. " +
 			"Peers can connect to the {node|nodes}, but consider {it|them} dead because of clock skew.",
+		verification: "`restatectl nodes list` shows {nodes} as Alive.",
+
+		warnKeepRunning: true,
+	},
+	{
+		id: DiagnoseDeadVerdict, phase: phaseFixConfiguration,
+		do: "Capture again in a minute. If peers still consider {nodes} dead, compare the clocks of all nodes: " +
+			"an offset of two seconds has this effect. If the clocks agree, look for pauses in the server {log|logs}.",
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
 		warnKeepRunning: true,
@@ -319,6 +338,12 @@ var catalog = []action{
 			"If it is, and it does not respond to other nodes either, it is hung: kill it.",
 	},
 	{
+		id: stopUnjoinedServer, phase: phaseStartNodes,
+		do: "Stop the server at the address that {nodes} share: it has not joined the cluster. " +
+			"Then set its node-name to the name of the node whose data directory is on that machine.",
+		warning: "Do not run `restatectl provision`, even if the server asks for it. Only one node can run at this address.",
+	},
+	{
 		id: StartAnyNode, phase: phaseStartNodes,
 		do:      "Start {any} with its existing data directory. One node is enough to end the outage.",
 		warning: neverEmptyWarning,
@@ -377,6 +402,14 @@ var catalog = []action{
 		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
 
 		warnKeepRunning: true,
+	},
+	{
+		id: RenewGeneration, phase: phaseRepairNodes,
+		do: "Restart {nodes}, so that {it gets|each gets} a new generation. " +
+			"If {the|a} node was removed on purpose, remove it again instead.",
+		verification: verifyNoneOffline,
+
+		warnKeepRunning: true, warnRestartImpact: true,
 	},
 	{
 		id: FreeDiskSpace, phase: phaseRepairNodes,

@@ -16,6 +16,8 @@ import (
 // actionByFault maps each fault of an impaired node to the action that repairs it.
 var actionByFault = map[health.Fault]ActionID{
 	health.FaultCrashLoop:             DiagnoseCrashLoop,
+	health.FaultGenerationReused:      RenewGeneration,
+	health.FaultConsideredDead:        DiagnoseDeadVerdict,
 	health.FaultClockSkew:             FixClock,
 	health.FaultPartitioned:           RestoreNetwork,
 	health.FaultUnreachable:           FixNodeReachability,
@@ -128,7 +130,7 @@ func (p *planner) handleUnstartableNodes() (tasks []task) {
 	}
 	if len(p.missing.renamed) > 0 {
 		original := p.node(p.missing.renamed[0])
-		tasks = append(tasks, task{RestoreNodeName, RestoreNodeNameArgs(original, p.status.RenamedNode(original))})
+		tasks = append(tasks, renameTasks(original, p.status.RenamedNode(original))...)
 	}
 	return append(tasks, taskIfAny(RemoveLeftoverNode, message.Nodes(p.missing.leftover...))...)
 }
@@ -178,7 +180,11 @@ func (p *planner) startNodes() []task {
 		tasks = append(tasks, task{id: CopyDataDirs})
 	}
 	if sufficient := filter(exited, p.endsOutageAlone); len(sufficient) > 0 {
-		tasks = append(tasks, task{StartAnyNode, message.Nodes(sufficient...)}, task{id: StartOtherNodes})
+		tasks = append(tasks, task{StartAnyNode, message.Nodes(sufficient...)})
+		// of the nodes that share an address, only one can run
+		if slices.ContainsFunc(startable, func(id cluster.NodeID) bool { return !p.evidence.Node(id).AddressHeldByUnjoinedServer }) {
+			tasks = append(tasks, task{id: StartOtherNodes})
+		}
 		return append(tasks, p.handlePermanentLoss(sufficient)...)
 	}
 	return slices.Concat(tasks, taskIfAny(StartNodes, startOrder), p.handlePermanentLoss(startable))

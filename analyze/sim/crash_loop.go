@@ -39,7 +39,7 @@ func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 	if len(e.NodeStates) > maxNodesForLinkMatrix {
 		return crashLooping
 	}
-	hasFirstGeneration := false
+	generationAlone, hasFirstGeneration := e.generationsAlone(), false
 	for i := range e.NodeStates {
 		hasFirstGeneration = hasFirstGeneration || uptime[e.NodeStates[i].ID] > 0 && e.NodeStates[i].Generation.Generation == 1
 	}
@@ -54,11 +54,27 @@ func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 				peerGeneration, peerUptime = max(peerGeneration, other.Generation.Generation), max(peerUptime, uptime[other.ID])
 			}
 		}
-		extraRestarts := int(node.Generation.Generation) - int(peerGeneration)
-		if peerUptime > 0 && extraRestarts >= crashLoopMinRestarts && uptime[node.ID] < crashLoopMaxUptime &&
+		extraRestarts := int(node.Generation.Generation) - int(max(peerGeneration, generationAlone[node.ID]))
+		// a node that has run for longer than all its peers made its restarts before they started
+		if peerUptime > uptime[node.ID] && extraRestarts >= crashLoopMinRestarts && uptime[node.ID] < crashLoopMaxUptime &&
 			peerUptime/time.Duration(extraRestarts) < crashLoopMaxUptime {
 			crashLooping[node.ID] = true
 		}
 	}
 	return crashLooping
+}
+
+// generationsAlone returns, for each node, the highest generation at which it opened a segment with
+// only itself in the nodeset. Restarts up to that generation may predate all other nodes.
+func (e *Evidence) generationsAlone() map[cluster.NodeID]uint32 {
+	generations := make(map[cluster.NodeID]uint32)
+	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+		for i := range log.Segments {
+			placement, sequencer := log.Segments[i].Placement, log.Segments[i].Sequencer
+			if placement != nil && len(placement.Nodeset) == 1 && placement.Nodeset[0] == sequencer.ID {
+				generations[sequencer.ID] = max(generations[sequencer.ID], sequencer.Generation)
+			}
+		}
+	}
+	return generations
 }

@@ -137,6 +137,9 @@ type Node struct {
 	// ClockLead is a lower bound on how far the node's clock is ahead of its peers. It is 0 if the
 	// clock is behind or the offset is not known.
 	ClockLead time.Duration
+	// ClockOffsetSeen is true if the node is ClockSkewed, and timestamps or a server log confirm
+	// that its clock differs from those of its peers.
+	ClockOffsetSeen bool
 	// Flaky is true if the node responds only intermittently.
 	Flaky bool
 	// UnreachableFromClient is true if restatectl could not reach the node although its peers can.
@@ -145,6 +148,15 @@ type Node struct {
 	UnexplainedFailure bool
 	// Starting is true if the node's process runs but does not serve requests yet.
 	Starting bool
+	// ConsidersItselfDead is true if the node's failure detector has not yet marked the node itself
+	// as alive, which shows that it started seconds ago. Such a node is also Starting.
+	ConsidersItselfDead bool
+	// GenerationReused is true if the node runs under a generation whose shutdown its peers have
+	// recorded, so that they refuse its connections.
+	GenerationReused bool
+	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
+	// dead nodes, while one server that has not joined the cluster responds there.
+	AddressHeldByUnjoinedServer bool
 
 	recentlyStarted bool // observations of the node may predate its start
 }

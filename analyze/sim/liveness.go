@@ -41,6 +41,7 @@ func (e *Evidence) inferLiveness() {
 			e.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
 		}
 	}
+	e.markUnjoinedServers()
 	replaced := e.replacedNodes()
 	for _, id := range e.Snapshot.Manifest.RelayingNodes() {
 		if i := e.nodeIndex(id); i >= 0 && !replaced[id] {
@@ -68,10 +69,13 @@ func (e *Evidence) inferLiveness() {
 			}
 			if observation.State == snapshots.Offline && observation.Direct &&
 				observation.Reason != snapshots.Throttled && observation.Reason != snapshots.TimedOut {
-				failedDuringCapture[[2]int{observer, target}] = true
+				failedDuringCapture[[2]int{observer, target}] = failedDuringCapture[[2]int{observer, target}] ||
+					!e.concernsPreviousProcess(observation)
 			}
 		}
 	}
+	e.markJustStartedNodes(replaced)
+	e.markReusedGenerations()
 	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !isLoopback(string(n.Address)) })
 	for i := range e.NodeStates {
 		e.inferNodeLiveness(&e.NodeStates[i], &signals[i], singleHost || replaced[e.NodeStates[i].ID])
@@ -85,7 +89,7 @@ func (e *Evidence) inferLiveness() {
 }
 
 // replacedNodes returns the dead nodes whose address now belongs to a live node, as happens when a
-// server is renamed. Responses from that address describe the new node.
+// server is renamed, or to an unjoined server. Responses from that address describe the new server.
 func (e *Evidence) replacedNodes() map[cluster.NodeID]bool {
 	var dead []*snapshots.Node
 	living := make(map[text.Untrusted]bool)
@@ -101,7 +105,7 @@ func (e *Evidence) replacedNodes() map[cluster.NodeID]bool {
 	}
 	ids := make(map[cluster.NodeID]bool)
 	for _, node := range dead {
-		if living[node.Address] {
+		if living[node.Address] || e.Node(node.ID).AddressHeldByUnjoinedServer {
 			ids[node.ID] = true
 		}
 	}
@@ -318,6 +322,7 @@ func (e *Evidence) detectClockSkew() {
 		if known && ahead >= time.Second {
 			e.NodeStates[i].ClockLead = ahead
 		}
+		e.NodeStates[i].ClockOffsetSeen = known && ahead.Abs() >= time.Second || e.hasLoggedClockOffset(e.NodeStates[i].ID)
 		if ahead > maxTolerableClockLead {
 			continue
 		}

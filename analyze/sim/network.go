@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"slices"
 
 	"restate-lint/snapshots/cluster"
@@ -33,8 +32,36 @@ func (e *Evidence) ConnectedGroups() (groups [][]cluster.NodeID) {
 		}
 		groups = append(groups, group)
 	}
-	slices.SortStableFunc(groups, func(a, b []cluster.NodeID) int { return cmp.Compare(len(b), len(a)) })
+	slices.SortStableFunc(groups, e.CompareGroups)
 	return groups
+}
+
+// CompareGroups orders groups of registered nodes by their claim to be the cluster: first by size,
+// then by their metadata servers, then by the nodes that restatectl could reach, then by the nodes
+// to which no peer failed to connect, each in descending order. It returns 0 if neither group has
+// the better claim.
+func (e *Evidence) CompareGroups(a, b []cluster.NodeID) int {
+	claim := func(group []cluster.NodeID) []int {
+		voters, reached, reachedByPeers := 0, 0, 0
+		for _, id := range group {
+			if slices.Contains(e.metadataMembers, id) {
+				voters++
+			}
+			if !e.Node(id).UnreachableFromClient {
+				reached++
+			}
+			if !e.isUnreachedByPeer(e.nodeIndex(id)) {
+				reachedByPeers++
+			}
+		}
+		return []int{len(group), voters, reached, reachedByPeers}
+	}
+	return slices.Compare(claim(b), claim(a))
+}
+
+// isUnreachedByPeer reports whether some peer failed to connect to the node at index i.
+func (e *Evidence) isUnreachedByPeer(i int) bool {
+	return slices.ContainsFunc(e.links, func(outgoing []link) bool { return outgoing[i].canConnect == No })
 }
 
 // UnreachablePeers returns the running nodes that have a broken link to or from the running node

@@ -237,7 +237,8 @@ type Repair struct {
 }
 
 // countVoters returns the most votes that one metadata server in nodeMask can collect. Raft uses
-// direct connections and ignores the verdicts of the failure detector.
+// direct connections and ignores the verdicts of the failure detector. Measured with Restate 1.8.1:
+// a node with a reused generation votes, although its peers refuse all its other connections.
 func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 	for i := range nodeMask {
 		if !nodeMask[i] || !s.voting[i] && s.reachable != nil {
@@ -245,7 +246,8 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 		}
 		votes := 0
 		for j := range nodeMask {
-			if s.running[j] && s.voting[j] && (i == j || s.canConnect(i, j) && s.canConnect(j, i) || nodeMask[j] && s.mutuallyAlive(i, j)) {
+			connected := i == j || s.canConnect(i, j) && s.canConnect(j, i) || nodeMask[j] && s.mutuallyAlive(i, j)
+			if s.running[j] && s.voting[j] && (connected || s.evidence.NodeStates[j].GenerationReused) {
 				votes++
 			}
 		}

@@ -33,10 +33,28 @@ type allClearCheck struct {
 
 // allClearChecks is sorted by capture. The comment on a check states what was true of the cluster.
 var allClearChecks = []allClearCheck{
+	// A healthy cluster, captured through a forwarded port by a machine that cannot resolve the
+	// advertised host names.
+	{
+		command: "check captured-through-one-port/capture.tar.gz",
+		exit:    []int{0, 3}, says: []string{`this machine`}, never: []string{outagePattern, `Restore the metadata store`},
+	},
+	{
+		command: "whatif --without N2 captured-through-one-port/capture.tar.gz",
+		exit:    []int{0, 1, 3}, says: []string{`N2`}, never: []string{outagePattern},
+	},
+	// A single node at generation 6 got two new peers eight seconds ago, and never exited by itself.
+	{command: "check false-outage-after-growing/grown.tar.gz", exit: []int{0, 1}, never: []string{outagePattern, `crash-looping`}},
 	// A single node got two new peers a minute ago. Both partitions served requests.
 	{
 		command: "check false-outage-after-growing/a-minute-later.tar.gz",
 		exit:    []int{0, 1}, says: []string{`(?m)^AVAILABLE`}, never: []string{outagePattern},
+	},
+	// A healthy cluster of Restate 1.3.2, which lacks several tables that the capture queries.
+	{
+		command: "check healthy-1.3/capture.tar.gz",
+		exit:    []int{0}, says: []string{`3 nodes`},
+		never: []string{`failed to respond`, `node-query-failed`, `2 of 3`, `Missing:[^.]*bifrost_config`},
 	},
 }
 

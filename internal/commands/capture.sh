@@ -124,6 +124,14 @@ choose_node() {
 		alive=$(cat "$work/capture/restatectl/seen-by-$id.json" 2>/dev/null | tr '{' '\n' | grep -c '"alive"')
 		if [ "$alive" -gt "$max_alive" ]; then max_alive=$alive node=$id RESTATECTL_ADDRESS=$address; fi
 	done <"$work/nodes"
+	# Behind a forwarded port no advertised address is reachable, so read through the given address.
+	if [ -s "$work/nodes" ] && [ "$max_alive" = 0 ] && [ ! -s "$work/stores" ]; then
+		(
+			forwarded=$RESTATECTL_ADDRESS
+			unset RESTATECTL_ADDRESS
+			record witness-store restatectl $short_timeouts $single_address_flag "$forwarded" metadata get --key nodes_config && echo "$forwarded" >"$work/stores"
+		)
+	fi
 	store=$(head -n 1 "$work/stores" 2>/dev/null) timeout_seconds=30
 	rm -f "$work"/capture/witness-* # only their manifest entries are needed
 }

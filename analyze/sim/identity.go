@@ -1,0 +1,90 @@
+package sim
+
+import (
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/text"
+)
+
+// This file recognizes faults of a node's identity and age. Their symptoms resemble those of a
+// network partition or of clock skew, so they are ruled out first.
+
+// markUnjoinedServers finds the dead nodes that share an address at which a server responds that it
+// is not ready. One process cannot be several nodes, so its responses prove none of them running.
+// Seen with Restate 1.8.1, after a server was restarted under a name without a data directory.
+func (e *Evidence) markUnjoinedServers() {
+	deadByAddress := make(map[text.Untrusted][]*Node)
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
+		if live := e.Snapshot.Live.Node(node.ID); live != nil && live.State == snapshots.Dead && node.Address != "" {
+			deadByAddress[node.Address] = append(deadByAddress[node.Address], node)
+		}
+	}
+	for _, nodes := range deadByAddress {
+		for _, node := range nodes {
+			node.AddressHeldByUnjoinedServer = len(nodes) > 1 && e.respondedNotReady(node.ID)
+		}
+	}
+}
+
+// respondedNotReady reports whether the server at the address of a node responded that it does not
+// serve requests yet.
+func (e *Evidence) respondedNotReady(id cluster.NodeID) bool {
+	return slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o snapshots.Observation) bool {
+		return o.Reason == snapshots.NotReady
+	})
+}
+
+// concernsPreviousProcess reports whether a request failed only because the observer remembers the
+// shutdown of a node whose next process is starting. Such a failure says nothing about the link.
+func (e *Evidence) concernsPreviousProcess(observation *snapshots.Observation) bool {
+	return observation.Reason == snapshots.ShutDown && e.respondedNotReady(observation.Target.ID)
+}
+
+// markJustStartedNodes marks as starting the nodes that consider themselves dead. Seen with Restate
+// 1.7.12, one second after a start; a node with clock skew considers itself alive. It skips the
+// nodes in replaced and those that a peer cannot connect to, whose addresses may lead elsewhere.
+func (e *Evidence) markJustStartedNodes(replaced map[cluster.NodeID]bool) {
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
+		observations := e.Snapshot.Observations.ForTarget(node.ID)
+		deadInOwnView := slices.ContainsFunc(observations, func(o snapshots.Observation) bool {
+			return o.FromOwnAddress && o.State == snapshots.Dead
+		})
+		if deadInOwnView && !e.isUnreachedByPeer(i) && !replaced[node.ID] {
+			node.ConsidersItselfDead, node.Starting, node.recentlyStarted = true, true, true
+		}
+	}
+}
+
+// markReusedGenerations finds the nodes that run under a generation whose shutdown their peers have
+// recorded. Seen with Restate 1.8.1: a removed node that returns with force-node-id is back at
+// generation 1, and stays dead for its peers until it restarts. A node that shut down during the
+// capture differs in that it still considered a peer alive.
+func (e *Evidence) markReusedGenerations() {
+	for i, outgoing := range e.links {
+		node := &e.NodeStates[i]
+		aliveInOwnView, deadForPeer, shutDown := false, false, false
+		for _, o := range e.Snapshot.Observations.ForTarget(node.ID) {
+			current := o.Target.Generation == node.Generation.Generation
+			aliveInOwnView = aliveInOwnView || current && o.Observer == node.ID && o.State == snapshots.Alive
+			deadForPeer = deadForPeer || current && o.State == snapshots.Dead
+			shutDown = shutDown || o.Reason == snapshots.ShutDown
+		}
+		seesPeer := slices.ContainsFunc(outgoing, func(forward link) bool { return forward.considersAlive == Yes })
+		node.GenerationReused = aliveInOwnView && deadForPeer && shutDown && !seesPeer && !node.recentlyStarted
+	}
+}
+
+// hasLoggedClockOffset reports whether a captured server log shows that the clock of a node is
+// ahead of a peer's, or behind it.
+func (e *Evidence) hasLoggedClockOffset(id cluster.NodeID) bool {
+	return slices.ContainsFunc(e.Snapshot.ServerLogs, func(log *serverlog.Log) bool {
+		return slices.ContainsFunc(log.Messages, func(m serverlog.Message) bool {
+			return m.Kind == serverlog.PeerClockAhead && (m.Peer.ID == id || m.Process.Node.ID == id)
+		})
+	})
+}
