@@ -55,7 +55,7 @@ func githubLines(options Options, r *analyze.Result, notes []captureNote) (all [
 		if at.File != "" || r.Archive != "" {
 			place = "file=" + githubPropertyEscaper.Replace(reportedPath(r, at.File)) + ","
 		}
-		if line, column := enclosingBlockText(r, at); line > 0 {
+		if line, column := reportedLine(r, at); line > 0 {
 			place += fmt.Sprintf("line=%d,col=%d,", line, column)
 		}
 		all = append(all, githubLine{severity, urgency, githubCommand(githubCommands[severity], place, title, lines...)})

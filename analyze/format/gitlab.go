@@ -42,7 +42,7 @@ func gitlabIssues(_ Options, r *analyze.Result, notes []captureNote) (issues []g
 		if urgent {
 			issue.Severity = "blocker"
 		}
-		line, _ := enclosingBlockText(r, at)
+		line, _ := reportedLine(r, at)
 		issue.Location.Path, issue.Location.Lines.Begin = reportedPath(r, at.File), max(line, 1)
 		issues = append(issues, issue)
 	}

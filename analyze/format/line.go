@@ -3,6 +3,7 @@ package format
 import (
 	"fmt"
 	"io"
+	"path"
 	"strings"
 
 	"restate-lint/analyze"
@@ -22,8 +23,8 @@ var lineFormat = Format{
 
 func findingLines(options Options, r *analyze.Result, notes []captureNote) (lines []string) {
 	add := func(at text.Position, severity lint.Severity, message, rule string) {
-		place := reportedPath(r, at.File)
-		if line, column := enclosingBlockText(r, at); line > 0 {
+		place := editorPath(r, at.File)
+		if line, column := reportedLine(r, at); line > 0 {
 			place += fmt.Sprintf(":%d:%d", line, column)
 		}
 		lines = append(lines, fmt.Sprintf("%s: %s: %s [%s]\n", place, severity.String(), message, rule))
@@ -43,6 +44,20 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 		}
 	}
 	return lines
+}
+
+// editorPath returns the path of a file of the capture relative to the working directory, or its
+// reportedPath if that is unknown.
+func editorPath(r *analyze.Result, file text.Untrusted) string {
+	switch {
+	case r.LocalPath == "":
+		return reportedPath(r, file)
+	case r.Archive != "":
+		return Sanitize(r.LocalPath)
+	case file == "" && len(r.Documents) > 0:
+		file = r.Documents[0].Source
+	}
+	return path.Join(Sanitize(r.LocalPath), confinePath(string(file)))
 }
 
 func writeFindingLines(w io.Writer, _ Options, lines []string, _ *Tally) error {

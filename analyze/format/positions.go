@@ -35,7 +35,7 @@ func reportedPath(r *analyze.Result, file text.Untrusted) string {
 
 // reportedLine returns the line and column of a position in the file that reportedPath names, or
 // zeros if that file is an archive.
-func enclosingBlockText(r *analyze.Result, at text.Position) (line, column int64) {
+func reportedLine(r *analyze.Result, at text.Position) (line, column int64) {
 	if r.Archive != "" {
 		return 0, 0
 	}

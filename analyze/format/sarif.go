@@ -151,7 +151,7 @@ func escapeSARIFMessage(text string) string {
 func sarifLocation(r *analyze.Result, at text.Position) sarifObject {
 	file := url.URL{Path: reportedPath(r, at.File)}
 	place := sarifObject{"artifactLocation": sarifObject{"uri": file.String()}}
-	line, column := enclosingBlockText(r, at)
+	line, column := reportedLine(r, at)
 	if line > 0 {
 		place["region"] = sarifObject{"startLine": line, "startColumn": column}
 	}

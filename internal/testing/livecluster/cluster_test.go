@@ -18,7 +18,7 @@ import (
 
 var elapsedPattern = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
 
-// lintJSON runs restate-lint and returns its output without the elapsed time.
+// runLint runs restate-lint and returns its output without the elapsed time.
 func runLint(input []byte, arguments ...string) string {
 	var output bytes.Buffer
 	commands.Run(arguments, commands.Environment{Stdin: bytes.NewReader(input), Stdout: &output, Stderr: &output, Getenv: os.Getenv})

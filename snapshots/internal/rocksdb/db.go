@@ -253,7 +253,7 @@ func (db *DB) openFile(name string) (fs.File, int64, error) {
 	return stores.Open(db.fsys, path.Join(db.dir, name))
 }
 
-// readTable opens the SST file with the given file number. If that fails, it records a problem and
+// openTable opens the SST file with the given file number. If that fails, it records a problem and
 // returns nil. listedSize is the size in bytes according to the manifest, or 0 if unknown.
 func (db *DB) openTable(number, listedSize uint64) *table {
 	name := fmt.Sprintf("%06d.sst", number)
