@@ -72,7 +72,7 @@ var _ = register(lint.Rule{
 				state := string(p.ReplayStatus)
 				if p.BrokenReason != "" {
 					state = "parked: " + p.BrokenReason
-				} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !isStarting(p) || known && !late {
+				} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !sim.IsReplicaWaiting(&p) || known && !late {
 					continue
 				}
 				report(id, p.Node.ID, fmt.Sprintf("has a replica on %v that is not ready", p.Node.ID),

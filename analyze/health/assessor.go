@@ -143,7 +143,7 @@ func (a *assessor) assessAvailability() {
 	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
 		query := func(scenario *sim.Scenario) sim.Tristate { return scenario.LogWritable(log.ID) }
 		a.status.Logs.add(log.ID, a.assessRedundancy(a.evidence.PartitionOfLog(log.ID), unknownIsCritical, query,
-			sharedDependencies, nodeset(log.ID)))
+			sharedDependencies, nodeset(log.ID), []cluster.NodeID{a.evidence.TailSegment(log.ID).Sequencer.ID}))
 	}
 	isolated := a.isolatedSequencers()
 	for i := range a.evidence.EffectivePartitions {

@@ -36,13 +36,12 @@ func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum)
 // new segment that the next append triggers.
 func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	tail := log.tail()
-	canExtend := min(c.metadataQuorum, c.canPlaceSegment)
 	switch tail.Kind {
 	case snapshots.SealMarker:
 		if log.Seal != nil && log.Seal.Permanent {
 			return No
 		}
-		return canExtend
+		return min(c.metadataQuorum, s.nextSegmentWritable(c, log))
 	// the segment is on one node, which the metadata does not name
 	case snapshots.Local, snapshots.InMemory:
 		if slices.Contains(s.running, false) {
@@ -60,11 +59,26 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	case s.evidence.sequencerInBackoff[log.ID]:
 		return No
 	case !sealing && s.hasWriteQuorumIn(c, s.sequencerIndex(c, tail), quorum):
-		return Yes
+		return s.staysWritable(c, log, quorum)
 	case sealing && s.hasFMajorityIn(c, -1, quorum), quorum.needsNewNodeset && s.canSealTail(c, tail):
-		return canExtend
+		return min(c.metadataQuorum, s.nextSegmentWritable(c, log))
 	}
 	return No
+}
+
+// staysWritable reports whether log, whose open segment has a write quorum in component c, is still
+// writable after Restate has replaced that segment, if it does.
+func (s *Scenario) staysWritable(c *component, log *logState, quorum *nodesetQuorum) Tristate {
+	switch {
+	case c.metadataQuorum == No || !s.opensSegment(c, log, quorum) || !s.canSealTail(c, log.tail()):
+		return Yes
+	// without the default provider, assume that the nodeset is selected again
+	case c.canPlaceSegment == Unknown && !quorum.needsNewNodeset:
+		return Yes
+	case c.metadataQuorum == Unknown:
+		return max(s.nextSegmentWritable(c, log), Unknown)
+	}
+	return s.nextSegmentWritable(c, log)
 }
 
 // sequencerIndex returns the node index of the sequencer of tail, or -1 if the sequencer is outside
@@ -90,8 +104,6 @@ func (s *Scenario) canSealTail(c *component, tail *snapshots.Segment) bool {
 // sequencer of its log.
 func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Partition) Tristate {
 	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
-	tail := log.tail()
-	leader, sequencer := s.evidence.nodeIndex(state.Leader), s.evidence.nodeIndex(tail.Sequencer.ID)
 	if s.isReportedFrom(c, state) {
 		if state.CannotStart || state.Stalled || s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode {
 			return No
@@ -99,10 +111,21 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 		if s.unmodified && state.dualLeaders {
 			return Unknown
 		}
+		if state.awaitsLeader {
+			return min(s.predictAvailability(c, partition), Unknown)
+		}
 		if state.recentlyApplied && s.unmodified && c.hasIngress {
 			return Yes
 		}
 	}
+	return s.predictAvailability(c, partition)
+}
+
+// predictAvailability is partitionAvailableIn without the observations that settle the question.
+func (s *Scenario) predictAvailability(c *component, partition *snapshots.Partition) Tristate {
+	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
+	tail := log.tail()
+	leader, sequencer := s.evidence.nodeIndex(state.Leader), s.evidence.nodeIndex(tail.Sequencer.ID)
 	writable := s.logWritableIn(c, log)
 	if writable == No || !c.hasIngress {
 		return No
@@ -203,7 +226,23 @@ func (s *Scenario) availableAfterFailover(
 		starting == 0 && (state.PlacementFrozen || !c.canPlaceReplicas):
 		return No
 	}
-	return min(writable, s.evidence.canBootstrap(partition), s.logReadableIn(c, partition))
+	return min(writable, s.evidence.canBootstrap(partition), s.logReadableIn(c, partition), s.replicaBecomesActive(c, state, !replicasStay))
+}
+
+// replicaBecomesActive reports whether a partition without a ready replica in component c gets one,
+// provided that its records can be read. replaced is whether dead replicas are replaced. Restate
+// does not replace a replica on a live node, even if it never starts, and whatever blocks that
+// replica may block one on another node too.
+func (s *Scenario) replicaBecomesActive(c *component, state *PartitionState, replaced bool) Tristate {
+	isAlive := func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) }
+	if !slices.ContainsFunc(state.OverdueReplicas, isAlive) {
+		return Yes
+	}
+	mayStart := func(id cluster.NodeID) bool { return isAlive(id) && !slices.Contains(state.OverdueReplicas, id) }
+	if replaced || slices.ContainsFunc(state.Replicas, mayStart) {
+		return Unknown
+	}
+	return No
 }
 
 // mayKeepLeader reports whether a new replica may never take over leadership, so that an unsealable

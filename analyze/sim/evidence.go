@@ -31,6 +31,10 @@
 //   - Without a metadata quorum nothing moves. The partition stays available only while its leader
 //     runs on the same node as the sequencer of its log.
 //
+// A new segment is judged by the nodeset that Restate selects for it: among the read-write log
+// servers, dead or alive. Replica sets are selected among the active workers that are alive; with
+// too few, the old set stays. A partition that reports no leader is never available.
+//
 // These rules were derived from 52 trials (428 partition results) that killed 1 to 4 nodes of
 // Restate 1.8.1 clusters of 3 to 6 nodes, and sent requests 22 s later. Few results support the
 // cases without an admin node (4) and with an unusable snapshot (5).
@@ -105,6 +109,7 @@ type Evidence struct {
 	// nodes that reported the status of their partition processors
 	reportedProcessors map[cluster.NodeID]bool
 	quorums            map[*snapshots.Placement]*nodesetQuorum
+	selector           *nodesetSelector // nil unless new segments are known to be replicated
 }
 
 // A Node is an entry of the nodes configuration together with its inferred runtime state.
@@ -256,7 +261,8 @@ type PartitionState struct {
 	CannotStart bool
 	// Stalled is true if the partition runs but has no leader, or if its leader makes no progress.
 	Stalled bool
-	// StartingReplicas are the replicas that have no data yet.
+	// StartingReplicas are the replicas that cannot lead yet: they are starting, are parked, or are
+	// behind the log and not seen to catch up.
 	StartingReplicas []cluster.NodeID
 	// OverdueReplicas are the starting replicas that should have finished starting by now.
 	OverdueReplicas []cluster.NodeID
@@ -266,6 +272,8 @@ type PartitionState struct {
 	// dualLeaders is true if two nodes claim leadership and one considers the other dead, so that
 	// they keep taking the log from each other.
 	dualLeaders bool
+	// awaitsLeader is true if every replica that may be running was queried, and none leads.
+	awaitsLeader bool
 }
 
 // PartitionState returns the state of a partition, or a state without leader and replicas if the

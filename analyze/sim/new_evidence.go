@@ -34,6 +34,7 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 	}
 	e.inferLiveness()
 	e.inferRoleStates()
+	e.selector = e.newNodesetSelector()
 	if s.Live != nil {
 		for i := range s.Live.Processors {
 			e.reportedProcessors[s.Live.Processors[i].Node.ID] = true

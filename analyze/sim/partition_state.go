@@ -45,6 +45,11 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 		stalled, _ := e.Snapshot.Live.StalledLeader(id, log.Log)
 		p.Stalled = p.Stalled || stalled != nil
 	}
+	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
+	handingOver := p.recentlyApplied && slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
+		return p.EffectiveMode == cluster.Candidate && p.ReplayStatus == cluster.ReplayActive
+	})
+	p.awaitsLeader = p.Leader == NoNode && !handingOver && e.queriedAllRunning(append([]cluster.NodeID{epochLeader}, p.Replicas...))
 	// frozen elections prevent even the re-election of the same node
 	if p.LeadershipFrozen && restarted && p.Leader == NoNode && e.HasLivenessData {
 		p.Stalled = true
@@ -60,6 +65,24 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 	return p
 }
 
+// queriedAllRunning reports whether some of nodes reported the status of their processors, and all
+// others are down.
+func (e *Evidence) queriedAllRunning(nodes []cluster.NodeID) bool {
+	reported := func(id cluster.NodeID) bool { return e.reportedProcessors[id] }
+	return slices.ContainsFunc(nodes, reported) && !slices.ContainsFunc(nodes, func(id cluster.NodeID) bool {
+		return !reported(id) && e.Node(id) != nil && e.Node(id).Running != No
+	})
+}
+
+// IsReplicaWaiting reports whether a processor is neither active nor seen to get there: it is
+// starting, or it is behind the log and has not applied a record recently. Measured with Restate
+// 1.8.1: a replica whose records are on no log server stays in catching_up, and reports no error.
+func IsReplicaWaiting(p *snapshots.ProcessorStatus) bool {
+	advances := p.IdleDuration > 0 && p.IdleDuration < replicaStartTimeout
+	return p.ReplayStatus == cluster.ReplayStarting ||
+		p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader && !advances
+}
+
 // applyProcessorStatuses updates p from the statuses that the partition's processors reported.
 func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.PartitionID, processors []snapshots.ProcessorStatus) {
 	p.AllReplicasQueried, p.CannotStart = true, true
@@ -68,10 +91,15 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 	for i := range processors {
 		processor, node := &processors[i], processors[i].Node.ID
 		electing = electing || !p.LeadershipFrozen && processor.IdleDuration > 0 && processor.IdleDuration < leaderElectionTimeout
-		if processor.BrokenReason != "" || processor.ReplayStatus == cluster.ReplayStarting {
+		if processor.BrokenReason != "" || IsReplicaWaiting(processor) {
 			p.StartingReplicas = append(p.StartingReplicas, node)
-			if late, known := IsReplicaStartOverdue(e.Snapshot, id, node); late && known && !e.Snapshot.Live.RejectsWrites(node) {
+			late, known := IsReplicaStartOverdue(e.Snapshot, id, node)
+			if late && known && !e.Snapshot.Live.RejectsWrites(node) {
 				p.OverdueReplicas = append(p.OverdueReplicas, node)
+			}
+			// the replica may be about to take over
+			if processor.BrokenReason == "" && (!late || !known && processor.ReplayStatus == cluster.ReplayCatchingUp) {
+				p.CannotStart, electing = false, true
 			}
 			continue
 		}

@@ -81,6 +81,7 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	s.evidence.NodeStates, s.evidence.indexByID = nodes, index
 	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.WithNodes(entries...)
 	s.evidence.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
+	s.evidence.selector = s.evidence.newNodesetSelector()
 }
 
 // resetLinks returns a copy of matrix, grown to the given number of nodes, in which the rows and
@@ -116,7 +117,7 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 	for _, id := range slices.Concat([]cluster.NodeID{state.Leader}, state.Replicas) {
 		if slices.Contains(repair.Nodes, id) && (!leads || id == state.Leader) && s.evidence.Snapshot.CanReadSchema(s.evidence.release) {
 			// the replica is assumed to have been ready before its node failed
-			state.Leader, state.CannotStart = id, false
+			state.Leader, state.CannotStart, state.awaitsLeader = id, false, false
 			break
 		}
 	}

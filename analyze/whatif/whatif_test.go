@@ -98,6 +98,7 @@ func TestWhatIf_ReadOnlyWritabilityDependsOnRelease(t *testing.T) {
 		m := smallCluster()
 		m.logs[0][0].nodeset = []uint32{1, 2}
 		m.nodes[1].storage = "read-only"
+		m.nodes[2].storage = "read-only" // otherwise the log would move to N3
 		files := m.files()
 		config := strings.ReplaceAll(string(files["nodes_config.json"].Data), "1.7.12", release)
 		files["nodes_config.json"].Data = []byte(config)

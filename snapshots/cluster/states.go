@@ -133,14 +133,19 @@ const (
 	Follower ProcessorMode = "follower"
 )
 
+// Candidate is the mode of a processor that was elected and has not taken over yet. It was observed
+// with Restate 1.8.1.
+const Candidate ProcessorMode = "candidate"
+
 // ReplayStatus is a partition processor's progress in replaying its log, or "" if the processor is
 // not running. Unrecognized values are preserved.
 type ReplayStatus string
 
-// The first and last replay status. Between them, a processor is "catching_up".
+// The replay statuses, in the order in which a processor passes through them.
 const (
-	ReplayStarting ReplayStatus = "starting"
-	ReplayActive   ReplayStatus = "active"
+	ReplayStarting   ReplayStatus = "starting"
+	ReplayCatchingUp ReplayStatus = "catching_up"
+	ReplayActive     ReplayStatus = "active"
 )
 
 // Role is a service that a node runs. Unrecognized values are preserved.

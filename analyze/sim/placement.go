@@ -1,0 +1,131 @@
+package sim
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A nodesetSelector holds the inputs from which Restate selects the nodeset of a new segment.
+// Liveness is not among them. Measured with Restate 1.7.12 and 1.8.1: with one of three log servers
+// read-only and another dead, new segments were placed on the dead one and could not be written.
+type nodesetSelector struct {
+	candidates  []cluster.Member // the read-write log servers, dead or alive
+	replication cluster.Replication
+	targetSize  int // the configured nodeset size, or 0 for automatic
+	size        int // the size of the selected nodeset, or 0 if the selection fails
+}
+
+// newNodesetSelector returns the selector for the effective nodes configuration, or nil if the
+// default provider is not the replicated one or was not captured.
+func (e *Evidence) newNodesetSelector() *nodesetSelector {
+	provider := e.Snapshot.Logs.ReplicatedProvider()
+	if provider.Kind != snapshots.Replicated {
+		return nil
+	}
+	selector := &nodesetSelector{
+		candidates:  e.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate),
+		replication: provider.Replication,
+		targetSize:  int(provider.TargetNodesetSize),
+	}
+	selector.size = cluster.SelectNodeset(selector.candidates, selector.replication, selector.targetSize).Size
+	return selector
+}
+
+// selectBy returns the nodeset that results if Restate prefers the candidates with a lower rank.
+func (selector *nodesetSelector) selectBy(rank func(cluster.Member) int) []cluster.Member {
+	ranked := slices.Clone(selector.candidates)
+	slices.SortStableFunc(ranked, func(a, b cluster.Member) int { return cmp.Compare(rank(a), rank(b)) })
+	return cluster.SelectNodeset(ranked, selector.replication, selector.targetSize).Nodeset()
+}
+
+// opensSegment reports whether Restate replaces the open segment of log in component c although
+// that segment has a write quorum. A new leader does so to become the sequencer. A leader also does
+// so once a member is no longer read-write, unless the new nodeset would be smaller (Restate 1.7,
+// may_improve_params). A captured cluster is judged by the segment that it has, so only a dead
+// sequencer counts there.
+func (s *Scenario) opensSegment(c *component, log *logState, quorum *nodesetQuorum) bool {
+	e, tail := s.evidence, log.tail()
+	isDown := func(id cluster.NodeID) bool { return e.nodeIndex(id) >= 0 && !c.contains(e.nodeIndex(id)) }
+	state := e.PartitionState(log.partitionID)
+	switch {
+	case isDown(tail.Sequencer.ID):
+		return true
+	case s.unmodified:
+		return false
+	case isDown(state.Leader) && !slices.Contains(state.Replicas, tail.Sequencer.ID):
+		return true
+	}
+	return quorum.needsNewNodeset && e.selector != nil && e.selector.size >= len(tail.Placement.Nodeset)
+}
+
+// maxRankedCandidates is the largest number of log servers among which a nodeset is predicted.
+const maxRankedCandidates = 256
+
+// nextSegmentWritable reports whether component c could write to the segment that Restate would
+// open next in log. Restate prefers the new sequencer, then the members of the previous nodeset,
+// and breaks ties by a hash. The result is Unknown if it depends on those ties.
+func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
+	selector, previous := s.evidence.selector, log.lastPlacement()
+	switch {
+	case selector == nil || s.repair.LogReplication || c.canPlaceSegment == No:
+		return c.canPlaceSegment
+	case selector.size == 0:
+		return No
+	}
+	responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
+	if quorum := s.evidence.quorumOf(previous); quorum != nil && !quorum.needsNewNodeset &&
+		previous.Replication == selector.replication && len(previous.Nodeset) == selector.size && quorum.WriteQuorum(responds) {
+		return Yes // the same nodes are selected again
+	}
+	if !slices.ContainsFunc(selector.candidates, func(m cluster.Member) bool { return !responds(m) }) {
+		return Yes
+	}
+	if len(selector.candidates) > maxRankedCandidates {
+		return Unknown
+	}
+	sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID))
+	writableIfTiesGoTo := func(responsive bool) bool {
+		nodeset := selector.selectBy(func(m cluster.Member) (rank int) {
+			if m.Node == sequencer {
+				return -1
+			}
+			if previous == nil || !slices.Contains(previous.Nodeset, m.Node) {
+				rank = 2
+			}
+			if responds(m) != responsive {
+				rank++
+			}
+			return rank
+		})
+		return cluster.NewChecker(nodeset, selector.replication).WriteQuorum(responds)
+	}
+	if worst := writableIfTiesGoTo(false); worst == writableIfTiesGoTo(true) {
+		return tristateOf(worst)
+	}
+	return Unknown
+}
+
+// nextLeader returns the node that leads a partition in component c after a failover, or NoNode if
+// that is not known.
+func (s *Scenario) nextLeader(c *component, state *PartitionState) cluster.NodeID {
+	if c.contains(s.evidence.nodeIndex(state.Leader)) {
+		return state.Leader
+	}
+	alive := slices.DeleteFunc(slices.Clone(state.Replicas), func(id cluster.NodeID) bool { return !c.contains(s.evidence.nodeIndex(id)) })
+	if len(alive) == 1 {
+		return alive[0]
+	}
+	return NoNode
+}
+
+// lastPlacement returns the placement of the open segment or, if the log is sealed, of the segment
+// before the seal marker. It returns nil if that segment is not replicated.
+func (l *logState) lastPlacement() *snapshots.Placement {
+	if n := len(l.Segments); n > 1 && l.tail().Kind == snapshots.SealMarker {
+		return l.Segments[n-2].Placement
+	}
+	return l.tail().Placement
+}
