@@ -20,7 +20,7 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Priority: 50, InHeadline: true},
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
-		emptied, _ := pass.Snapshot.WipedLogServers()
+		emptied := pass.Health.Evidence().Durability.LogStores.Damaged
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 			return node.StorageState == cluster.StorageDataLoss || node.StorageState == cluster.StorageGone || emptied[node.ID] != nil
 		})

@@ -61,7 +61,7 @@ var _ = register(lint.Rule{
 
 // isAheadOfLog reports whether the partition processor has applied records that its log does not
 // contain.
-func isAheadOfLog(p snapshots.ProcessorStatus) bool { return p.BrokenReason == "ahead_of_log" }
+func isAheadOfLog(p snapshots.ProcessorStatus) bool { return p.IsAheadOfLog() }
 
 // explainUnavailable fills in f with the reason why the partition is unavailable, and with the
 // remediation. processors are the captured statuses of the partition's replicas.

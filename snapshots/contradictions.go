@@ -3,94 +3,11 @@ package snapshots
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
 )
-
-// WipedLogServers finds log servers that have lost older records without being marked as data-loss.
-// Both maps list, by node, the loglets of which the node lacks a copy. wiped holds the servers
-// whose log store was emptied or restored from an older copy. possiblyAbsent holds those that may
-// merely have been down while the segments were written, which is legal and which the capture
-// cannot distinguish from a lost disk.
-//
-// Sealing copies the end of a segment to all of its log servers. A server that has no record of any
-// sealed segment was wiped if it sequenced one of them, because it was running then. A single
-// segment proves nothing, since sealing does not wait for the last server, and neither do segments
-// with a replication factor of 1. Newer records do not clear a server, which may have received them
-// after the wipe.
-//
-// A server that lacks records which it sequenced in an earlier generation had acknowledged them, so
-// its disk was restored from an older copy.
-func (s *Snapshot) WipedLogServers() (wiped, possiblyAbsent map[cluster.NodeID][]cluster.LogletID) {
-	wiped, possiblyAbsent = make(map[cluster.NodeID][]cluster.LogletID), make(map[cluster.NodeID][]cluster.LogletID)
-	if s.Live == nil || len(s.Live.Loglets) == 0 {
-		return wiped, possiblyAbsent
-	}
-	hasOldRecords := make(map[cluster.NodeID]bool)
-	sequenced := make(map[cluster.NodeID]bool)
-	restored := make(map[cluster.NodeID][]cluster.LogletID)
-	for log := range s.Logs.All() {
-		lacks := make(map[cluster.NodeID]bool) // nodes that lack older records of this log
-		for i := range log.Segments {
-			segment := &log.Segments[i]
-			var withoutRecords []cluster.NodeID
-			written := false
-			for _, worker := range s.Live.logletWorkers(segment) {
-				if worker.isRestoredFromOlderCopy() {
-					restored[worker.Node.ID] = append(restored[worker.Node.ID], segment.Loglet)
-				}
-				switch {
-				case log.IsOpen(i):
-				case worker.LocalTail > 1:
-					written = written || segment.Placement.Replication.Copies() > 1
-					hasOldRecords[worker.Node.ID] = hasOldRecords[worker.Node.ID] || !lacks[worker.Node.ID]
-				case slices.Contains(segment.Placement.Nodeset, worker.Node.ID):
-					withoutRecords = append(withoutRecords, worker.Node.ID)
-				}
-			}
-			for _, id := range withoutRecords {
-				if written {
-					possiblyAbsent[id], lacks[id] = append(possiblyAbsent[id], segment.Loglet), true
-					sequenced[id] = sequenced[id] || segment.Sequencer.ID == id
-				}
-			}
-		}
-	}
-	for id, segments := range possiblyAbsent {
-		if hasOldRecords[id] || len(segments) < 2 || restored[id] != nil {
-			delete(possiblyAbsent, id)
-		} else if sequenced[id] {
-			delete(possiblyAbsent, id)
-			wiped[id] = segments
-		}
-	}
-	maps.Copy(wiped, restored)
-	return wiped, possiblyAbsent
-}
-
-// maxSequencerLag is the number of records that a healthy log server may lack although its own node
-// sequenced them: the other servers can form the write quorum for the last records.
-const maxSequencerLag = 16
-
-// isRestoredFromOlderCopy reports whether the log server lacks records that its own node sequenced
-// in an earlier generation.
-func (scanner *LogletWorker) isRestoredFromOlderCopy() bool {
-	return scanner.Sequencer.ID == scanner.Node.ID && scanner.Sequencer.Generation < scanner.Node.Generation &&
-		!scanner.RejectsWrites && scanner.GlobalTail > scanner.LocalTail+maxSequencerLag
-}
-
-// HasRestoredDisk reports whether the log store of node id was evidently restored from an older
-// copy. See WipedLogServers.
-func (s *Snapshot) HasRestoredDisk(id cluster.NodeID) bool {
-	return s.Live != nil && slices.ContainsFunc(s.Live.Loglets, func(scanner LogletWorker) bool {
-		return scanner.Node.ID == id && scanner.isRestoredFromOlderCopy()
-	})
-}
 
 // A Contradiction is a pair of incompatible statements: one in a document of the metadata store
 // (StoredPos), the other in the response of a running node (ReportedPos).

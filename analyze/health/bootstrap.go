@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -69,24 +70,38 @@ func bootstrapSource(
 	state, known := e.PartitionState(partition.ID), e.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
 	log := e.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
 	overdue, _ := e.OverdueSnapshot(partition.ID)
-	switch covered := e.SnapshotCoversTrimPoint(partition); {
-	case covered == sim.No && known && !e.Snapshot.Repository.HasPartition(partition.ID):
-		return FromNothing, message.New("the log was trimmed, and there is no snapshot")
-	case covered == sim.No:
-		return FromNothing, message.New("the log was trimmed beyond the newest snapshot")
+	data := e.Durability.Partition(partition.ID)
+	switch covered := data.CanRebuild(); {
+	case covered == durability.No:
+		return FromNothing, rebuildObstacle(e, data)
 	case overdue != nil:
 		return FromNothing, message.New("new snapshots are overdue: the snapshot repository may be unreachable")
 	case state.CannotStart || len(state.OverdueReplicas) > 0:
 		return FromNothing, message.New("a replica is trying to start, but does not become ready")
 	case scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
 		return FromNothing, message.New("the only copies of some records are on nodes that are down")
-	case covered == sim.Unknown:
+	case covered == durability.Unknown:
 		return FromUndecided, message.New("the capture does not show the newest snapshot (use restate-lint capture --snapshots BUCKET)")
-	case e.TrimPoint(partition.Log) > 0 || e.Snapshot.Repository.HasPartition(partition.ID) ||
+	case data.LastGap() != nil || e.Snapshot.Repository.HasPartition(partition.ID) ||
 		!known && leader != nil && leader.ArchivedLSN > 0:
 		return FromSnapshot, nil
 	case log == nil || e.Snapshot.Live.TrimPoint(log).Worker == nil:
 		return FromUndecided, message.New("the capture does not show the trim point of the log")
 	}
 	return FromLog, nil
+}
+
+// rebuildObstacle explains why no correct replica of a partition can be built.
+func rebuildObstacle(e *sim.Evidence, p *durability.Partition) message.Message {
+	switch destinations := e.Durability.Destinations; {
+	case p.SnapshotAheadOfLog:
+		return message.New("the newest snapshot is newer than the log")
+	case p.Missing != nil, len(p.AheadOfLog) > 0:
+		return message.New("the log has lost records")
+	case destinations == durability.DifferentDestinations:
+		return message.New("the log was trimmed, and the workers do not share a snapshot repository")
+	case destinations == durability.NoDestination, p.SnapshotLSN == 0:
+		return message.New("the log was trimmed, and there is no snapshot")
+	}
+	return message.New("the log was trimmed beyond the newest snapshot")
 }

@@ -3,6 +3,8 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -15,8 +17,7 @@ import (
 func (a *assessor) assessData() {
 	loss, st := &a.status.details.DataLoss, a.status
 	st.Data = Safe
-	wiped, possiblyWiped := a.snapshot.WipedLogServers()
-	loss.PossiblyWiped = possiblyWiped
+	loss.PossiblyWiped = a.evidence.Durability.LogStores.PossiblyEmptied
 	lostNodes := make(nodeSet)
 	if len(loss.PossiblyWiped)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
 		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) {
@@ -32,26 +33,66 @@ func (a *assessor) assessData() {
 		if unreadable(log) {
 			st.worsenData(UndecidedData)
 		}
-		a.assessLogCopies(log, wiped, lostNodes)
+		a.assessLogCopies(log, lostNodes)
 	}
-	for _, partition := range a.evidence.EffectivePartitions {
-		switch a.evidence.SnapshotCoversTrimPoint(&partition) {
-		case sim.No:
-			st.SnapshotCoverage.Missing = append(st.SnapshotCoverage.Missing, partition.ID)
-			st.worsenData(AtRisk)
-		case sim.Unknown:
-			st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, partition.ID)
-			st.worsenData(UndecidedData)
-		}
-		if slices.ContainsFunc(a.snapshot.Live.ProcessorsOf(partition.ID), func(p snapshots.ProcessorStatus) bool {
-			return p.BrokenReason == "ahead_of_log"
-		}) {
-			st.worsenData(AtRisk) // the processor applied records that the log has lost
+	if len(a.evidence.EffectivePartitions) > 0 { // otherwise a log may belong to no partition
+		for _, partition := range a.evidence.Durability.Partitions() {
+			st.addPartitionData(partition)
 		}
 	}
 	loss.Nodes = sortedIDs(lostNodes)
 	slices.Sort(loss.OpenLogs)
 	slices.Sort(st.untrimmable)
+}
+
+// dataByVerdict maps the verdicts of package durability to the values of Status.Data.
+var dataByVerdict = [...]Data{durability.Safe: Safe, durability.Undecided: UndecidedData, durability.AtRisk: AtRisk, durability.Lost: Lost}
+
+// addPartitionData adds the durability of one partition to Data, SnapshotCoverage and DataRisks.
+func (st *Status) addPartitionData(p *durability.Partition) {
+	verdict, gap := p.Verdict(), p.LastGap()
+	st.worsenData(dataByVerdict[verdict])
+	switch {
+	case verdict == durability.Safe:
+		return
+	case verdict == durability.Undecided:
+		st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, p.ID)
+		return
+	}
+	risk := DataRisk{Partition: p.ID, Data: dataByVerdict[verdict], KeepDisks: append([]cluster.NodeID{}, p.DisksToKeep()...)}
+	switch {
+	case p.SnapshotAheadOfLog:
+		risk.Cause, risk.Records = SnapshotAheadOfLog, &durability.Range{First: p.Tail + 1, Last: p.SnapshotLSN}
+	case gap != nil && gap.Covered != durability.Yes && (gap == p.Missing || len(p.AheadOfLog) == 0):
+		risk.Cause, risk.Records = RecordsTrimmed, &gap.Range
+		if gap == p.Missing {
+			risk.Cause = RecordsMissing
+		}
+		st.SnapshotCoverage.Missing = append(st.SnapshotCoverage.Missing, p.ID)
+	default:
+		risk.Cause = ReplicaAheadOfLog
+	}
+	st.DataRisks = append(st.DataRisks, risk)
+}
+
+// describeDataRisks adds the causes in DataRisks to the headline, with the disks to keep.
+func (st *Status) describeDataRisks() {
+	var keep []cluster.NodeID
+	describe := func(template message.Template, causes ...RiskCause) {
+		var partitions []cluster.PartitionID
+		for _, risk := range st.DataRisks {
+			if slices.Contains(causes, risk.Cause) {
+				partitions, keep = append(partitions, risk.Partition), append(keep, risk.KeepDisks...)
+			}
+		}
+		if len(partitions) > 0 {
+			st.addHeadline(template, message.Partitions(partitions...))
+		}
+	}
+	describe("The {log|logs} of {partition} {has|have} lost records.", RecordsMissing, ReplicaAheadOfLog)
+	describe("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.", SnapshotAheadOfLog)
+	describe("{Partition} {has|have} no usable snapshot.", RecordsTrimmed)
+	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}.")
 }
 
 // worsenData sets Data to the given value, unless it is already worse.
@@ -60,9 +101,9 @@ func (st *Status) worsenData(to Data) {
 }
 
 // assessLogCopies checks the untrimmed segments of a log for missing copies, and adds the nodes
-// that lost copies to lostNodes. wiped maps log servers to the loglets that they lost without
-// entering the storage state data-loss.
-func (a *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID][]cluster.LogletID, lostNodes nodeSet) {
+// that lost copies to lostNodes.
+func (a *assessor) assessLogCopies(log *snapshots.Log, lostNodes nodeSet) {
+	model := a.evidence.Durability
 	loss, st := &a.status.details.DataLoss, a.status
 	trimmed, untrimmable := a.evidence.TrimPoint(log.ID), false
 	for i, segment := range log.Segments {
@@ -82,9 +123,9 @@ func (a *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID]
 		}
 		lostCount, count := 0, segment.Placement.MemberCounts
 		hasUnknownMembers := count.Unknown > 0
-		if count.Lost > count.Unknown || len(wiped) > 0 {
+		if count.Lost > count.Unknown || len(model.LogStores.Damaged) > 0 {
 			for _, id := range segment.Placement.Nodeset {
-				if !a.hasCopies(id) || slices.Contains(wiped[id], segment.Loglet) {
+				if model.HasLostCopies(id, &segment) {
 					lostNodes[id] = true
 					lostCount++
 				}
@@ -99,27 +140,8 @@ func (a *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID]
 		}
 		if checker := a.evidence.QuorumChecker(segment.Placement); checker != nil && !st.dependsOnLostNodes {
 			// a node that is only down can return
-			st.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return a.hasCopies(m.Node) })
+			st.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return !model.IsMarkedLost(m.Node) })
 		}
 		st.worsenData(AtRisk)
-		if lostCount == len(segment.Placement.Nodeset) && a.hasUnappliedRecords(log.ID, segment.BaseLSN) {
-			st.worsenData(Lost)
-		}
 	}
-}
-
-// hasCopies reports false for a node whose copies of records are lost or no longer readable. It
-// reports true for a node that never existed, which lost nothing.
-func (a *assessor) hasCopies(id cluster.NodeID) bool {
-	member := a.snapshot.Nodes.Member(id)
-	return member.Class == cluster.Unknown || !member.IsLost()
-}
-
-// hasUnappliedRecords reports whether the log's partition has processors, and none of them has
-// applied a record at or after the LSN from.
-func (a *assessor) hasUnappliedRecords(log cluster.LogID, from cluster.LSN) bool {
-	processors := a.snapshot.Live.ProcessorsOf(a.evidence.PartitionOfLog(log))
-	return len(processors) > 0 && !slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
-		return p.LastAppliedLSN >= from
-	})
 }

@@ -49,15 +49,12 @@ func (a *assessor) writeHeadline() {
 	if a.status.Service == Degraded || a.status.Service == Working && !a.hasOnlyDataDirs() {
 		a.describeRedundancy()
 	}
-	switch {
-	case a.status.Data == Lost:
-		a.status.addHeadline("Log records are lost.", message.Args{})
-	case len(a.status.details.DataLoss.Nodes) > 0:
+	a.status.describeDataRisks()
+	if a.status.Data != Lost {
 		a.status.addNodesHeadline(a.status.details.DataLoss.Nodes,
 			"Some records are under-replicated: their copies on {nodes} are missing.")
-	case len(a.status.SnapshotCoverage.Missing) > 0:
-		a.status.addHeadline("{Partition} {has|have} no usable snapshot.", message.Partitions(a.status.SnapshotCoverage.Missing...))
-	case len(a.status.Headline) == 0:
+	}
+	if len(a.status.Headline) == 0 {
 		a.status.addHeadline("All logs are writable and all partitions are available.", message.Args{})
 	}
 	switch {

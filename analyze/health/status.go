@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
@@ -46,6 +47,8 @@ type Status struct {
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
 	// their logs were trimmed and no snapshot is known to cover the trimmed records.
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
+	// DataRisks lists the partitions of which no correct new replica can be built.
+	DataRisks []DataRisk `json:"data_risks,omitempty"`
 
 	evidence           *sim.Evidence
 	details            Details
@@ -75,6 +78,35 @@ type SnapshotCoverage struct {
 	Missing []cluster.PartitionID `json:"missing"`
 	Unknown []cluster.PartitionID `json:"unknown"`
 }
+
+// A DataRisk is a partition whose data is at risk or lost, with the reason.
+type DataRisk struct {
+	Partition cluster.PartitionID `json:"partition"`
+	// Data is AtRisk or Lost.
+	Data  Data      `json:"data"`
+	Cause RiskCause `json:"cause"`
+	// Records spans the affected LSNs. It is nil for ReplicaAheadOfLog, because a parked replica
+	// does not report how far it got.
+	Records *durability.Range `json:"records,omitempty"`
+	// KeepDisks are the nodes whose partition stores have, or may have, the only copies.
+	KeepDisks []cluster.NodeID `json:"keep_disks"`
+}
+
+// A RiskCause is the reason for a DataRisk.
+type RiskCause string
+
+// The values of RiskCause.
+const (
+	// RecordsTrimmed means that the log was trimmed beyond the newest usable snapshot.
+	RecordsTrimmed RiskCause = "records-trimmed"
+	// RecordsMissing means that all log servers of a segment lost records that no snapshot is known
+	// to cover.
+	RecordsMissing RiskCause = "records-missing"
+	// ReplicaAheadOfLog means that a replica applied records that the log no longer has.
+	ReplicaAheadOfLog RiskCause = "replica-ahead-of-log"
+	// SnapshotAheadOfLog means that the newest snapshot is from a history that a restore abandoned.
+	SnapshotAheadOfLog RiskCause = "snapshot-ahead-of-log"
+)
 
 // An Impact describes what becomes unavailable when nodes fail.
 type Impact struct {
@@ -228,7 +260,7 @@ const (
 	UndecidedData Data = "unknown"
 	// records are under-replicated, or in neither a log nor a snapshot
 	AtRisk Data = "at-risk"
-	// no node has a segment's records, and no partition is known to have applied them
+	// some records are in no log, no snapshot, and no present or former replica
 	Lost Data = "lost"
 )
 

@@ -142,6 +142,17 @@ const (
 	// not be stopped in the meantime.
 	VerifyNodesOnline ActionID = "verify-nodes-online"
 
+	// PreservePartitionStores applies to Args.Nodes, whose disks may have the only copies of some
+	// records of Args.Partitions, in replicas that do not run.
+	PreservePartitionStores ActionID = "preserve-partition-stores"
+	// RecallDrainedWorker applies to the draining Args.Nodes, which may have given up the last
+	// usable replica of a partition.
+	RecallDrainedWorker ActionID = "recall-drained-worker"
+	// ShareSnapshotRepository applies when a snapshot is needed, and the workers have no snapshot
+	// destination or different ones.
+	ShareSnapshotRepository ActionID = "share-snapshot-repository"
+	// AbandonSnapshots applies to Args.Partitions, whose snapshots are newer than their logs.
+	AbandonSnapshots ActionID = "abandon-snapshots"
 	// CreateMissingSnapshots applies to Args.Partitions, whose logs were trimmed beyond their
 	// newest snapshots.
 	CreateMissingSnapshots ActionID = "create-missing-snapshots"
@@ -233,6 +244,8 @@ const (
 	UnfreezePlacement ActionID = "unfreeze-placement"
 	// AwaitPartitionsMoved waits until no partition runs on Args.Nodes.
 	AwaitPartitionsMoved ActionID = "await-partitions-moved"
+	// AwaitActiveReplicas applies to Args.Partitions, whose new replicas have not caught up.
+	AwaitActiveReplicas ActionID = "await-active-replicas"
 
 	// AllowEmptyDiskBeforeTrim applies to the log servers Args.Nodes, which lost their data and
 	// without which some logs can be neither written nor trimmed.

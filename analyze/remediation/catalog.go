@@ -7,6 +7,7 @@ const (
 	keepRunningWarning    = "Keep {nodes} running until this step is done."
 	restartImpactWarning  = "While {any} restarts, {partition} {is|are} unavailable."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
+	gracefulStopWarning   = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed."
 	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
 	noRestartWarning      = "Do not restart any node until then. During a network partition, a restart takes more Restate partitions down."
 )
@@ -387,8 +388,32 @@ var catalog = []action{
 	},
 
 	{
+		id: PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
+		do:      "Back up the data on {nodes}, which may be the only copy of some records of {partition}.",
+		warning: keepDataDirsWarning,
+	},
+	{
+		id: RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
+		do:           "Make {nodes} active again. A drained worker keeps its partition stores, and resumes from them.",
+		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
+		verification: verifyAllHaveLeaders,
+	},
+	{
+		id: ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
+		do:      "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
+		warning: gracefulStopWarning,
+	},
+	{
+		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
+		do: "Set worker.snapshots.destination to a new, empty location on all workers, restart them one at a time, " +
+			"and create snapshots. The existing snapshots of {partition} are from a history that the restore abandoned.",
+		command:      "restatectl snapshots create",
+		warning:      "Until then, do not add a worker or delete a partition store: a new replica would mix both histories.",
+		verification: verifySnapshotted,
+	},
+	{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
-		do:      "Create {a new snapshot|new snapshots} of {partition}. No usable snapshot covers the records that were trimmed.",
+		do:      "Create {a new snapshot|new snapshots} of {partition}. No snapshot is known to cover the records that are no longer in the log.",
 		command: "restatectl snapshots create{partition args}",
 		warning: "Do not stop the nodes that run {partition} until the {snapshot exists|snapshots exist}: " +
 			"those nodes have the only copies of the data.",
@@ -592,6 +617,13 @@ var catalog = []action{
 		id: AwaitPartitionsMoved, phase: phaseDrain,
 		do:      "Wait until no partition runs on {nodes}.",
 		command: "restatectl partitions list",
+	},
+	{
+		id: AwaitActiveReplicas, phase: phaseDrain,
+		do:           "Wait until all replicas of {partition} are active. A draining worker gives up its replica before the new one has started.",
+		command:      "restatectl partitions list",
+		warning:      keepDataDirsWarning,
+		verification: "Every replica has the status Active.",
 	},
 
 	{

@@ -178,7 +178,8 @@ func (p *planner) restoreLostCopies() (tasks []task) {
 	} else if loss.HasUnknownMembers {
 		tasks = append(tasks, trimTasks(TrimLogs, p.snapshot, nil, p.status.CriticalNodes())...)
 	}
-	tasks = append(tasks, taskIfAny(ReplaceRestoredNode, message.Nodes(filter(loss.Nodes, p.snapshot.HasRestoredDisk)...))...)
+	restored := filter(loss.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
+	tasks = append(tasks, taskIfAny(ReplaceRestoredNode, message.Nodes(restored...))...)
 	if len(dataLost) == 0 {
 		return tasks
 	}
@@ -202,7 +203,7 @@ func (p *planner) restoreLostCopies() (tasks []task) {
 // checkPartitions returns the tasks for partitions whose state was not captured, whose snapshots
 // are missing, or whose replicas do not become ready.
 func (p *planner) checkPartitions() []task {
-	tasks := taskIfAny(CreateMissingSnapshots, message.Partitions(p.status.SnapshotCoverage.Missing...))
+	tasks := protectDataTasks(p.evidence, atRiskPartitions(p.status))
 	if len(tasks) == 0 { // otherwise the missing snapshots explain the unready replicas
 		tasks = taskIfAny(DiagnoseUnreadyReplicas, message.Nodes(p.details.UnreadyNodes...))
 	}

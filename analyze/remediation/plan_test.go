@@ -244,7 +244,7 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost := testcapture.ReadArchive(t, path, txtar.Parse(data))
-	emptied, _ := lost.WipedLogServers()
+	emptied := sim.NewEvidence(lost).Durability.LogStores.Damaged
 	if len(emptied) != 1 || remediation.Diagnose(lost).Data != health.AtRisk {
 		t.Fatalf("wiped log servers are %v, data is %s", emptied, remediation.Diagnose(lost).Data)
 	}

@@ -226,7 +226,7 @@ func (s *Scenario) availableAfterFailover(
 		starting == 0 && (state.PlacementFrozen || !c.canPlaceReplicas):
 		return No
 	}
-	return min(writable, s.evidence.canBootstrap(partition), s.logReadableIn(c, partition), s.replicaBecomesActive(c, state, !replicasStay))
+	return min(writable, s.canStartReplicaIn(c, partition, NoNode), s.replicaBecomesActive(c, state, !replicasStay))
 }
 
 // replicaBecomesActive reports whether a partition without a ready replica in component c gets one,
@@ -252,11 +252,11 @@ func (s *Scenario) mayKeepLeader(c *component, log *logState) bool {
 	return log.tail().Placement.Replication.Copies() == 1 || s.reachable != nil && len(s.withoutEachBrokenEndpoint(c)) > 0
 }
 
-// logReadableIn reports whether a new replica in component c can read all records that no snapshot
-// covers. Dead nodes may hold the only copies of some records. With a few hundred records, this
+// logReadableIn reports whether a replica in component c can read all records after the LSN
+// applied. Dead nodes may hold the only copies of some records. With a few hundred records, this
 // stopped a partition in one of two trials; more records make it more likely.
-func (s *Scenario) logReadableIn(c *component, partition *snapshots.Partition) Tristate {
-	for _, placement := range s.evidence.unarchivedPlacements(partition.ID, s.evidence.logState(partition.Log)) {
+func (s *Scenario) logReadableIn(c *component, partition *snapshots.Partition, applied cluster.LSN) Tristate {
+	for _, placement := range sealedPlacementsAfter(s.evidence.logState(partition.Log), applied) {
 		if quorum := s.evidence.quorumOf(placement); quorum != nil && !s.hasFMajorityIn(c, -1, quorum) {
 			return No
 		}

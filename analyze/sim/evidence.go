@@ -66,6 +66,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -90,6 +91,8 @@ type Evidence struct {
 	EffectivePartitions []snapshots.Partition
 	// HasLivenessData is true if at least one observation shows a node as alive.
 	HasLivenessData bool
+	// Durability describes where the records of each partition exist. It is never nil.
+	Durability *durability.Model
 
 	indexByID    map[cluster.NodeID]int // index into NodeStates
 	links        linkMatrix

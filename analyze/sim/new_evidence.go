@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -32,6 +33,10 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 	if reported := s.Observations.MetadataMembers(); len(reported) > 0 {
 		e.metadataMembers = reported
 	}
+	e.Durability = durability.New(s, func(id cluster.PartitionID, node cluster.NodeID) bool {
+		late, known := IsReplicaStartOverdue(s, id, node)
+		return !late || !known
+	})
 	e.inferLiveness()
 	e.inferRoleStates()
 	e.selector = e.newNodesetSelector()
@@ -60,9 +65,7 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 
 func (e *Evidence) newLogState(log *snapshots.Log) *logState {
 	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Snapshot.Live.NodesWithSealedTail(log)}
-	if log.Head() != nil {
-		state.trimPoint = max(e.Snapshot.Live.TrimPoint(log).LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
-	}
+	state.trimPoint = durability.TrimPoint(e.Snapshot, log)
 	sequencer := e.Node(state.tail().Sequencer.ID)
 	sequencerIsNoLogServer := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.HasRole(cluster.RoleLogServer)
 	inBackoff := e.Snapshot.Live.SequencerInBackoff(log, sequencerIsNoLogServer, func(has func(cluster.NodeID) bool) bool {

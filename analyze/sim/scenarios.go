@@ -217,7 +217,8 @@ func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *com
 // CanReplayLog reports whether a new replica of partition could read all records that no snapshot
 // covers.
 func (s *Scenario) CanReplayLog(partition *snapshots.Partition) Tristate {
-	return s.bestComponentResult(func(c *component) Tristate { return s.logReadableIn(c, partition) })
+	applied := s.evidence.Durability.Partition(partition.ID).StartOn(NoNode).ReplayAfter
+	return s.bestComponentResult(func(c *component) Tristate { return s.logReadableIn(c, partition, applied) })
 }
 
 // MetadataVoters returns the largest number of metadata servers that can work together, and the

@@ -5,19 +5,32 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
-// canBootstrap reports whether a node without local data can start partition. Such a node replays
-// the whole log if the log was never trimmed, and otherwise needs a readable snapshot that covers
-// the trim point. The availability of log servers is not considered.
-func (e *Evidence) canBootstrap(partition *snapshots.Partition) Tristate {
-	if e.TrimPoint(partition.Log) == 0 {
-		return Yes
+// tristateOfAnswer converts the answers of package durability.
+var tristateOfAnswer = [...]Tristate{durability.No: No, durability.Unknown: Unknown, durability.Yes: Yes}
+
+// CanStartReplica reports whether a replica of partition can start or catch up on a node: the
+// records that it needs exist, and the snapshot repository and the log servers can supply them. The
+// result is No if the node is down. NoNode stands for any worker without a partition store.
+func (s *Scenario) CanStartReplica(partition *snapshots.Partition, node cluster.NodeID) Tristate {
+	return s.bestComponentResult(func(c *component) Tristate { return s.canStartReplicaIn(c, partition, node) })
+}
+
+// canStartReplicaIn is CanStartReplica for a node in component c.
+func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partition, node cluster.NodeID) Tristate {
+	if node != NoNode && !c.contains(s.evidence.nodeIndex(node)) {
+		return No
 	}
-	return min(e.SnapshotCoversTrimPoint(partition), e.snapshotsReadable(partition.ID))
+	start := s.evidence.Durability.Partition(partition.ID).StartOn(node)
+	possible := tristateOfAnswer[start.Possible]
+	if start.NeedsSnapshot {
+		possible = min(possible, s.evidence.snapshotsReadable(partition.ID))
+	}
+	return min(possible, s.logReadableIn(c, partition, start.ReplayAfter))
 }
 
 // snapshotsReadable reports whether the snapshot repository can supply snapshots of a partition. An
@@ -89,54 +102,15 @@ func (e *Evidence) LeaderStatus(id cluster.PartitionID) *snapshots.ProcessorStat
 	return nil
 }
 
-// retainsOnlyLatestSnapshot reports whether all nodes are configured to retain one snapshot per
-// partition, in which case the archived LSN is that of the latest snapshot.
-func (e *Evidence) retainsOnlyLatestSnapshot() bool {
-	settings := e.Snapshot.Live.SettingsOf(snapshots.SettingSnapshotsRetained)
-	return len(settings) > 0 && !slices.ContainsFunc(settings, func(s *snapshots.Setting) bool { return s.Value != "1" })
-}
-
-// SnapshotCoversTrimPoint reports whether the latest snapshot of partition contains all records
-// that were trimmed from its log. Without a capture of the repository, the LSN of the latest
-// snapshot is bounded by the leader's archived LSN (the oldest retained snapshot) and its durable
-// LSN; the result is Unknown if the trim point lies between the two.
-func (e *Evidence) SnapshotCoversTrimPoint(partition *snapshots.Partition) Tristate {
-	trimmed := e.TrimPoint(partition.Log)
-	if latest := e.Snapshot.Repository.Get(partition.ID); trimmed == 0 || latest != nil {
-		return tristateOf(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Snapshot.SnapshotDefect(latest) == "")
-	}
-	if e.Snapshot.IsFullyCaptured(documents.SnapshotRepository) && !e.Snapshot.Repository.HasPartition(partition.ID) {
-		return No
-	}
-	switch leader := e.LeaderStatus(partition.ID); {
-	case leader == nil || leader.ArchivedLSN == cluster.InvalidLSN:
-		return Unknown
-	case leader.ArchivedLSN >= trimmed:
-		return Yes
-	// a node that is down may have created a newer snapshot
-	case slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Running != Yes }):
-	case leader.DurableLSN < trimmed || e.retainsOnlyLatestSnapshot():
-		return No
-	}
-	return Unknown
-}
-
-// unarchivedPlacements returns the placements of the sealed segments that hold records not covered
-// by any snapshot of the partition. A new replica has to read these segments.
-func (e *Evidence) unarchivedPlacements(id cluster.PartitionID, log *logState) (placements []*snapshots.Placement) {
+// sealedPlacementsAfter returns the placements of the sealed segments of log that hold records
+// after the LSN applied.
+func sealedPlacementsAfter(log *logState, applied cluster.LSN) (placements []*snapshots.Placement) {
 	if len(log.Segments) < 2 {
 		return nil
 	}
-	archived := log.trimPoint
-	if latest := e.Snapshot.Repository.Get(id); latest != nil {
-		archived = max(archived, latest.MinAppliedLSN)
-	}
-	for _, processor := range e.Snapshot.Live.ProcessorsOf(id) {
-		archived = max(archived, processor.ArchivedLSN)
-	}
 	for i := range log.Segments[:len(log.Segments)-1] {
 		segment, end := &log.Segments[i], log.Segments[i+1].BaseLSN
-		if segment.Placement != nil && segment.BaseLSN < end && archived+1 < end && !slices.Contains(placements, segment.Placement) {
+		if segment.Placement != nil && segment.BaseLSN < end && applied < end-1 && !slices.Contains(placements, segment.Placement) {
 			placements = append(placements, segment.Placement)
 		}
 	}

@@ -94,7 +94,9 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 		references: noderefs.ForNodes(s, ids...),
 	}
 	r.scenarios = r.status.Evidence().Scenarios()
+	r.data = newPartitionData(r.status.Evidence())
 	r.recordMissingEvidence()
+	r.recordMissingDataEvidence(ids)
 	if all && len(ids) > maxSimulatedRemovals {
 		r.undecided.Add("capacity", fmt.Sprintf("the cluster has more than %d nodes. Name the nodes to remove, to check whether enough "+
 			"nodes would remain", maxSimulatedRemovals))
@@ -195,8 +197,11 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 		// the removal must wait until other nodes have recovered
 		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage {
 			steps = slices.Clone(r.status.Steps)
-			// the cluster's remediation steps already include this action
-			delete(needs, remediation.CreateMissingSnapshots)
+			for _, step := range steps {
+				if step.Action.ProtectsData() { // the cluster's remediation already includes the action
+					delete(needs, step.Action)
+				}
+			}
 		} else {
 			steps = r.status.StepsBeforeRemoval(id)
 		}

@@ -24,6 +24,7 @@ type BlockerKind string
 const (
 	BlockedByOutage             BlockerKind = "outage"
 	BlockedByMissingSnapshot    BlockerKind = "snapshot-missing"
+	BlockedByInactiveReplica    BlockerKind = "replica-not-active"
 	BlockedByStorageState       BlockerKind = "storage-state"
 	BlockedByOpenNodeset        BlockerKind = "nodeset-open"
 	BlockedBySealedNodeset      BlockerKind = "nodeset-sealed"
@@ -61,6 +62,7 @@ type removalChecker struct {
 	scenarios  sim.Scenarios
 	undecided  analyze.UndecidedParts
 	references *noderefs.Index
+	data       partitionData
 	// nodes that the steps planned so far remove from the metadata cluster
 	leavingMetadata analyze.NodeList
 	// the remaining nodes are known, and few enough, to simulate a removal
@@ -101,9 +103,7 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 			b.addIf(without.Service == health.Outage, BlockedByOutage,
 				"removing the node would cause an outage: "+without.Headline.String())
 		}
-		b.addPartitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(refs.CurrentReplicaOf), func(id cluster.PartitionID) bool {
-			return !slices.Contains(r.status.SnapshotCoverage.Missing, id)
-		}), "data is at risk: no usable snapshot can replace the node's replica of")
+		r.addDataBlockers(&b, node)
 		b.addIf(node.StorageState == cluster.StorageReadWrite, BlockedByStorageState,
 			"the storage state is read-write, so the node is still selected for new segments")
 		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState == cluster.WorkerActive && !r.status.IsUnresponsive(node.ID),
@@ -253,7 +253,7 @@ func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.No
 	if _, missing := needs[remediation.ConfigureSnapshots]; missing {
 		r.scheduleRepositorySetup(needs, node.ID)
 	}
-	needs.Add(remediation.CreateMissingSnapshots, message.Partitions(r.status.SnapshotCoverage.Missing...))
+	r.planDataProtection(needs, node)
 	if len(blockers)+len(r.undecided) > 0 {
 		needs[remediation.RecheckRemovable] = thisNode
 		return needs

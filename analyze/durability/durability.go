@@ -1,0 +1,142 @@
+// Package durability determines where the data of each partition exists, and whether a new replica
+// could be built from it. The health assessment, the simulation, the rules and the planners all
+// query this one model.
+//
+// # The model
+//
+// A record of a partition can exist in three places:
+//
+//   - On a log server, until the log is trimmed or the server loses its disk.
+//   - In the newest snapshot, for the workers whose snapshot destination holds that snapshot.
+//   - In a replica: up to its applied LSN while it runs, and up to its durable LSN after a crash.
+//     A worker that leaves a replica set keeps its store, which no table shows.
+//
+// A [Gap] is a range of LSNs that is on no log server. A new replica starts from the newest
+// snapshot and replays the log, so it can be built only if the snapshot covers every gap.
+// Otherwise the data is [AtRisk]. It is [Lost] if no present or former replica can have the records
+// either. The exception is the durability mode replica-set-only, in which Restate trims what all
+// replicas have flushed: see [Partition.TrimmedByDesign].
+//
+// The model describes disks, not processes: it assumes that the disks of unresponsive nodes are
+// intact. Package sim adds which of them can be reached.
+//
+// # What the evidence proves
+//
+// These facts were measured on Restate 1.7.12 and 1.8.1.
+//
+//   - The base LSN of the next segment proves how many records a sealed segment had. A log server
+//     that reports no row for a segment may have all of them.
+//   - archived_log_lsn is a cached lower bound for the newest snapshot. It can also outlive its
+//     snapshot, so a captured repository takes precedence.
+//   - durable_log_lsn bounds only the snapshots that the same replica created. Healthy followers
+//     can be at 0, below the trim point.
+//   - A replica that is parked as ahead_of_log proves that its log has lost records.
+//   - A snapshot beyond the tail of its log proves that the cluster was restored from a backup.
+package durability
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// An Answer is a truth value of three-valued logic, ordered No < Unknown < Yes.
+type Answer int8
+
+// The values of Answer. Unknown means that the capture does not show the answer.
+const (
+	No Answer = iota
+	Unknown
+	Yes
+)
+
+// A Verdict is the safety of a partition's data.
+type Verdict int8
+
+// The values of Verdict, from best to worst.
+const (
+	Safe Verdict = iota
+	// Undecided means that the partition depends on a snapshot or a replica that the capture does not show.
+	Undecided
+	// AtRisk means that a new replica cannot be built, or would be built with wrong data.
+	AtRisk
+	// Lost means that some records are in no log, no snapshot and no replica.
+	Lost
+)
+
+// A Model holds the durability of all partitions of one capture. It is not modified after New.
+type Model struct {
+	// Mode is the effective value of worker.durability-mode.
+	Mode Mode
+	// Destinations states whether the workers share a snapshot repository.
+	Destinations Destinations
+	// Workers are the registered nodes with the worker role, in ascending order.
+	Workers []cluster.NodeID
+	// LogStores lists the log servers that lack records without being marked as data-loss.
+	LogStores LogStores
+
+	capture       *snapshots.Snapshot
+	destinationOf map[cluster.NodeID]string // by worker; "" if the worker has no destination
+	// activeDestinations are the destinations of the workers that can be given new replicas.
+	activeDestinations map[string]bool
+	retainsOneSnapshot bool // all workers keep one snapshot, so the archived LSN is the newest
+	partitions         []*Partition
+}
+
+// New builds the model for capture s. mayStillStart reports whether a replica that is in the state
+// starting has not yet had enough time to open its store.
+func New(s *snapshots.Snapshot, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) *Model {
+	m := &Model{capture: s, LogStores: inspectLogStores(s)}
+	m.readSettings()
+	metadata := s.EffectiveMetadata()
+	for partition := range metadata.Partitions.All() {
+		m.partitions = append(m.partitions, m.newPartition(partition.ID, metadata.Logs.Get(partition.Log), mayStillStart))
+	}
+	if metadata.Partitions.Len() == 0 {
+		for log := range metadata.Logs.All() {
+			m.partitions = append(m.partitions, m.newPartition(cluster.PartitionID(log.ID), log, mayStillStart))
+		}
+	}
+	return m
+}
+
+// Partitions returns all partitions in ascending order. Without a partition table, there is one
+// for each log, with the id of the log.
+func (m *Model) Partitions() []*Partition { return m.partitions }
+
+// Partition returns the partition with the given id, or a partition without gaps and replicas if
+// there is none.
+func (m *Model) Partition(id cluster.PartitionID) *Partition {
+	i, found := slices.BinarySearchFunc(m.partitions, id, func(p *Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
+	if !found {
+		return &Partition{ID: id, model: m}
+	}
+	return m.partitions[i]
+}
+
+// PartitionsWhere returns the ids of the partitions for which match is true, in ascending order.
+func (m *Model) PartitionsWhere(match func(*Partition) bool) (ids []cluster.PartitionID) {
+	for _, p := range m.partitions {
+		if match(p) {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}
+
+// A Range is a non-empty range of LSNs with inclusive bounds.
+type Range struct {
+	First cluster.LSN `json:"first_lsn"`
+	Last  cluster.LSN `json:"last_lsn"`
+}
+
+// String formats the range as "LSN 7" or "LSNs 7 to 12".
+func (r Range) String() string {
+	if r.First == r.Last {
+		return fmt.Sprintf("LSN %d", r.First)
+	}
+	return fmt.Sprintf("LSNs %d to %d", r.First, r.Last)
+}

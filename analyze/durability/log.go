@@ -1,0 +1,123 @@
+package durability
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// TrimPoint returns the highest LSN of log that capture s shows as trimmed, or 0 if there is none.
+// A segment leaves the chain once its last LSN is trimmed, so the first base LSN is evidence too.
+func TrimPoint(s *snapshots.Snapshot, log *snapshots.Log) cluster.LSN {
+	if log == nil || log.Head() == nil {
+		return 0
+	}
+	return max(s.Live.TrimPoint(log).LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
+}
+
+// sealedRange returns the LSNs of segment i that are above trimPoint. ok is false if there are
+// none, or if the segment is the last of the chain.
+func sealedRange(log *snapshots.Log, i int, trimPoint cluster.LSN) (records Range, ok bool) {
+	if i+1 == len(log.Segments) {
+		return records, false
+	}
+	base, end := log.Segments[i].BaseLSN, log.Segments[i+1].BaseLSN
+	return Range{max(base, trimPoint+1), end - 1}, base < end && trimPoint < end-1
+}
+
+// findTail returns the value for Partition.Tail.
+func (p *Partition) findTail() cluster.LSN {
+	segment := p.Log.Tail()
+	tail := max(segment.BaseLSN, cluster.OldestLSN) - 1
+	for _, server := range p.model.capture.Live.LogletWorkers(segment) {
+		if end := max(server.LocalTail, server.GlobalTail); end > 1 {
+			tail = max(tail, end.LSN(segment.BaseLSN)-1)
+		}
+	}
+	for i := range p.processors {
+		tail = max(tail, p.processors[i].LastAppliedLSN)
+	}
+	return tail
+}
+
+// findMissingRecords returns the smallest range that spans all records above trimPoint that are on
+// no log server. found is false if the capture proves no such loss.
+func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, found bool) {
+	// The chain may have been read after the log servers were queried. Their rows for a segment are
+	// final only if they are sealed, or if a later segment already existed.
+	laterSegmentReported := false
+	for i := len(p.Log.Segments) - 1; i >= 0; i-- {
+		segment := &p.Log.Segments[i]
+		if segment.Placement == nil {
+			continue
+		}
+		servers := p.model.capture.Live.LogletWorkers(segment)
+		records, ok := sealedRange(p.Log, i, trimPoint)
+		if p.Log.IsOpen(i) && len(servers) == 0 && trimPoint < cluster.MaxLSN {
+			first := max(segment.BaseLSN, trimPoint+1)
+			records, ok = Range{first, max(first, p.Tail)}, true
+		}
+		if ok {
+			if end, known := p.model.endOfCopies(segment, servers, laterSegmentReported); known && end <= records.Last {
+				missing.First, missing.Last, found = max(records.First, end), max(missing.Last, records.Last), true
+			}
+		}
+		laterSegmentReported = laterSegmentReported || len(servers) > 0
+	}
+	return missing, found
+}
+
+// endOfCopies returns the LSN after the last record of segment that any member of its nodeset has.
+// servers are the rows of the segment, which are all final if rowsAreFinal is set. known is false
+// if a member may have more records than the capture shows.
+func (m *Model) endOfCopies(segment *snapshots.Segment, servers []*snapshots.LogletWorker, rowsAreFinal bool) (end cluster.LSN, known bool) {
+	if len(servers) == 0 && segment.Placement.MemberCounts.Lost == 0 || len(segment.Placement.Nodeset) == 0 {
+		return 0, false
+	}
+	end = segment.BaseLSN
+	for _, id := range segment.Placement.Nodeset {
+		i, reported := slices.BinarySearchFunc(servers, id, func(row *snapshots.LogletWorker, id cluster.NodeID) int {
+			return cmp.Compare(row.Node.ID, id)
+		})
+		switch {
+		case reported && servers[i].LocalTail > 0 && (rowsAreFinal || servers[i].Sealed):
+			end = max(end, servers[i].LocalTail.LSN(segment.BaseLSN))
+		case reported || !m.IsMarkedLost(id):
+			return 0, false
+		}
+	}
+	return end, true
+}
+
+// lastLocalLSN returns the last LSN above trimPoint that is in a sealed segment of the local
+// provider, or 0 if there is none.
+func lastLocalLSN(log *snapshots.Log, trimPoint cluster.LSN) cluster.LSN {
+	for i := len(log.Segments) - 1; i >= 0; i-- {
+		if log.Segments[i].Kind != snapshots.Local {
+			continue
+		}
+		if records, ok := sealedRange(log, i, trimPoint); ok {
+			return records.Last
+		}
+	}
+	return 0
+}
+
+// IsMarkedLost reports whether the nodes configuration shows that a node's copies of records are
+// lost or no longer readable. It is false for a node that was never registered, which lost nothing.
+func (m *Model) IsMarkedLost(id cluster.NodeID) bool {
+	if m.capture.Nodes == nil {
+		return false
+	}
+	member := m.capture.Nodes.Member(id)
+	return member.Class != cluster.Unknown && member.IsLost()
+}
+
+// HasLostCopies reports whether a member of the segment's nodeset has lost its copies of the
+// segment's records, according to the nodes configuration or to LogStores.Damaged.
+func (m *Model) HasLostCopies(id cluster.NodeID, segment *snapshots.Segment) bool {
+	_, damaged := slices.BinarySearch(m.LogStores.Damaged[id], segment.Loglet)
+	return damaged || m.IsMarkedLost(id)
+}

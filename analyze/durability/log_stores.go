@@ -1,0 +1,117 @@
+package durability
+
+import (
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// LogStores lists the log servers that lack older records without being marked as data-loss. The
+// maps give the affected loglets of each server in ascending order.
+type LogStores struct {
+	// Damaged are the servers whose log stores were emptied, or restored from an older copy.
+	Damaged map[cluster.NodeID][]cluster.LogletID
+	// Restored marks those of the damaged servers that run on an older copy of their log store.
+	Restored map[cluster.NodeID]bool
+	// PossiblyEmptied are the servers that may merely have been down while the segments were
+	// written, which is legal and which the capture cannot distinguish from a lost disk.
+	PossiblyEmptied map[cluster.NodeID][]cluster.LogletID
+}
+
+// maxSequencerLag is the number of records that a healthy log server may lack although its own node
+// sequenced them: the other servers can form the write quorum for the last records.
+const maxSequencerLag = 16
+
+// A storeHistory collects what the rows of one log server show about its older records.
+type storeHistory struct {
+	// empty are the sealed segments that had records, of which the server has none.
+	empty []cluster.LogletID
+	// truncated are the segments of which the server lacks records that its own node sequenced.
+	truncated      []cluster.LogletID
+	sequencedEmpty bool // the node sequenced one of the segments in empty
+	hasOldRecords  bool // the server has records of a log that are older than all that it lacks
+	restored       bool // the server still knows the start of a segment in truncated
+}
+
+// inspectLogStores compares what each log server holds with what it must have held.
+//
+// A server that lacks records which its node sequenced in an earlier generation was running when
+// they were written, so it lost them. Sealing also copies the end of a segment to all of its log
+// servers. A server that has no record of any sealed segment was therefore emptied or absent, and
+// it cannot have been absent if it sequenced one of them. A single segment proves nothing, since
+// sealing does not wait for the last server, and neither do segments with a replication factor of
+// 1. Newer records do not clear a server, which may have received them after the loss.
+func inspectLogStores(s *snapshots.Snapshot) LogStores {
+	stores := LogStores{
+		Damaged:         make(map[cluster.NodeID][]cluster.LogletID),
+		Restored:        make(map[cluster.NodeID]bool),
+		PossiblyEmptied: make(map[cluster.NodeID][]cluster.LogletID),
+	}
+	if s.Live == nil || len(s.Live.Loglets) == 0 {
+		return stores
+	}
+	histories := make(map[cluster.NodeID]*storeHistory)
+	for log := range s.Logs.All() {
+		inspectLog(s, log, histories)
+	}
+	for id, h := range histories {
+		looksEmptied := !h.hasOldRecords && len(h.empty) > 1
+		switch {
+		case h.restored:
+			stores.Damaged[id], stores.Restored[id] = sortedUnion(h.truncated), true
+		case len(h.truncated) > 0, looksEmptied && h.sequencedEmpty:
+			stores.Damaged[id] = sortedUnion(h.truncated, h.empty)
+		case looksEmptied:
+			stores.PossiblyEmptied[id] = sortedUnion(h.empty)
+		}
+	}
+	return stores
+}
+
+// inspectLog adds the evidence in the rows of one log to the histories of its log servers.
+func inspectLog(s *snapshots.Snapshot, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory) {
+	trimPoint := TrimPoint(s, log)
+	lacksOlder := make(map[cluster.NodeID]bool)
+	for i := range log.Segments {
+		segment := &log.Segments[i]
+		records, isNeeded := sealedRange(log, i, trimPoint)
+		for _, row := range s.Live.LogletWorkers(segment) {
+			id := row.Node.ID
+			if histories[id] == nil {
+				histories[id] = new(storeHistory)
+			}
+			h, isMember := histories[id], slices.Contains(segment.Placement.Nodeset, id)
+			if (isNeeded || log.IsOpen(i)) && isMember && lacksOwnRecords(row, segment, records) {
+				h.truncated = append(h.truncated, segment.Loglet)
+				// An emptied store does not know the sequencer of a segment that it never wrote.
+				h.restored = h.restored || row.Sequencer.ID == id
+			}
+			switch {
+			case log.IsOpen(i):
+			case row.LocalTail > 1:
+				h.hasOldRecords = h.hasOldRecords || !lacksOlder[id]
+			case isNeeded && isMember && segment.Placement.Replication.Copies() > 1:
+				h.empty, lacksOlder[id] = append(h.empty, segment.Loglet), true
+				h.sequencedEmpty = h.sequencedEmpty || segment.Sequencer.ID == id
+			}
+		}
+	}
+}
+
+// lacksOwnRecords reports whether the log server of row lacks records of segment that its own node
+// sequenced in an earlier generation. sealed is the range of a sealed segment, and otherwise zero.
+func lacksOwnRecords(row *snapshots.LogletWorker, segment *snapshots.Segment, sealed Range) bool {
+	if segment.Sequencer.ID != row.Node.ID || segment.Sequencer.Generation >= row.Node.Generation || row.RejectsWrites || row.LocalTail == 0 {
+		return false
+	}
+	end := uint64(row.GlobalTail)
+	if sealed.Last > 0 {
+		end = uint64(sealed.Last-segment.BaseLSN) + 2
+	}
+	return end > uint64(row.LocalTail)+maxSequencerLag
+}
+
+func sortedUnion(lists ...[]cluster.LogletID) []cluster.LogletID {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}

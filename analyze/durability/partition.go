@@ -1,0 +1,299 @@
+package durability
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Partition describes where the records of one partition exist.
+type Partition struct {
+	ID cluster.PartitionID
+	// Log is the partition's log, or nil if it was not captured.
+	Log *snapshots.Log
+	// Trimmed is the trimmed start of the log, or nil if the log is not known to be trimmed.
+	Trimmed *Gap
+	// Missing spans the records above the trim point that no member of their nodeset has, from the
+	// first to the last. It is nil if the capture proves no such loss.
+	Missing *Gap
+	// SnapshotLSN is a lower bound for the LSN of the newest snapshot, or 0 if none is known.
+	SnapshotLSN cluster.LSN
+	// Tail is the highest LSN that a log server or a replica reported, or that the chain implies.
+	Tail cluster.LSN
+	// SnapshotAheadOfLog is true if the newest snapshot is beyond Tail, because the cluster was
+	// restored from an older backup. Restate then discards new snapshots. Once the log has passed
+	// the snapshot, a new replica imports it and silently mixes both histories.
+	SnapshotAheadOfLog bool
+	// AheadOfLog are the nodes whose replicas are parked because they applied records that the log
+	// no longer has, in ascending order.
+	AheadOfLog []cluster.NodeID
+	// TrimmedByDesign is true if the mode is ReplicaSetOnly, the trimmed records are the only gap,
+	// and no present or pending replica lacks them on disk. The partition then survives crashes
+	// without a snapshot, but a new replica still needs one.
+	TrimmedByDesign bool
+
+	model      *Model
+	processors []snapshots.ProcessorStatus
+	// opening marks the nodes whose replicas have not had enough time to open their stores.
+	opening map[cluster.NodeID]bool
+	// lastLocalLSN is the last untrimmed LSN in a sealed segment of the local provider, or 0.
+	lastLocalLSN cluster.LSN
+}
+
+// A Gap is a range of records that are on no log server, with the other places that may have them.
+// Its lists are in ascending order.
+type Gap struct {
+	// Range excludes the records that the newest snapshot is known to cover, unless it covers all.
+	Range
+	// Covered is whether every worker that can be given a new replica can read a usable snapshot
+	// that includes the gap.
+	Covered Answer
+	// Holders are the nodes whose replicas have applied the records.
+	Holders []cluster.NodeID
+	// Unflushed are the holders that have not flushed the records, and lose them in a crash.
+	Unflushed []cluster.NodeID
+	// PossibleHolders are up to maxPossibleHolders workers whose stores the capture does not show,
+	// such as former replicas. It is nil if Covered is Yes.
+	PossibleHolders []cluster.NodeID
+
+	lost bool // no snapshot and no replica can have the records
+}
+
+// maxPossibleHolders limits Gap.PossibleHolders, which would otherwise grow with the product of
+// partitions and workers.
+const maxPossibleHolders = 16
+
+func (m *Model) newPartition(
+	id cluster.PartitionID, log *snapshots.Log, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool,
+) *Partition {
+	p := &Partition{ID: id, Log: log, model: m, processors: m.capture.Live.ProcessorsOf(id)}
+	for i := range p.processors {
+		switch processor := &p.processors[i]; {
+		case processor.IsAheadOfLog():
+			p.AheadOfLog = append(p.AheadOfLog, processor.Node.ID)
+		case processor.ReplayStatus == cluster.ReplayStarting && mayStillStart(id, processor.Node.ID):
+			if p.opening == nil {
+				p.opening = make(map[cluster.NodeID]bool)
+			}
+			p.opening[processor.Node.ID] = true
+		}
+	}
+	if log == nil || log.Head() == nil {
+		return p
+	}
+	p.Tail = p.findTail()
+	p.readSnapshot()
+	trimPoint := TrimPoint(m.capture, log)
+	if trimPoint > 0 {
+		p.Trimmed = p.newGap(Range{cluster.OldestLSN, trimPoint}, true)
+	}
+	if missing, found := p.findMissingRecords(trimPoint); found {
+		p.Missing = p.newGap(missing, false)
+	}
+	p.lastLocalLSN = lastLocalLSN(log, trimPoint)
+	p.TrimmedByDesign = m.Mode == ReplicaSetOnly && p.Trimmed != nil && p.Missing == nil && p.allReplicasFlushed(trimPoint)
+	return p
+}
+
+// newGap determines which snapshots and replicas have the given records. trimmed is true if the
+// records were trimmed, and false if their log servers lost them.
+func (p *Partition) newGap(records Range, trimmed bool) *Gap {
+	gap := &Gap{Range: records, Covered: p.snapshotCoversForAll(records.Last)}
+	if gap.Covered != Yes && p.SnapshotLSN >= records.First && p.SnapshotLSN < records.Last {
+		gap.First = p.SnapshotLSN + 1
+	}
+	for i := range p.processors {
+		processor := &p.processors[i]
+		if processor.BrokenReason == "" && max(processor.LastAppliedLSN, processor.DurableLSN) >= records.Last {
+			gap.Holders = append(gap.Holders, processor.Node.ID)
+			if processor.DurableLSN < records.Last {
+				gap.Unflushed = append(gap.Unflushed, processor.Node.ID)
+			}
+		}
+	}
+	if gap.Covered != Yes {
+		gap.PossibleHolders = p.possibleHolders(gap, trimmed)
+		gap.lost = len(p.processors) > 0 && len(gap.Holders)+len(gap.PossibleHolders) == 0 && !p.anySnapshotMayCover(records.Last)
+	}
+	return gap
+}
+
+// possibleHolders returns the nodes that may have the records of gap although they did not report
+// them.
+func (p *Partition) possibleHolders(gap *Gap, trimmed bool) (nodes []cluster.NodeID) {
+	for i := range p.processors {
+		processor := &p.processors[i]
+		// The trim point is queried after the processors, so an active replica can appear behind it.
+		overtaken := trimmed && processor.ReplayStatus == cluster.ReplayActive
+		_, isHolder := slices.BinarySearch(gap.Holders, processor.Node.ID)
+		if !isHolder && (overtaken || processor.BrokenReason != "" || p.opening[processor.Node.ID]) {
+			nodes = append(nodes, processor.Node.ID)
+		}
+	}
+	for _, id := range p.model.Workers {
+		if len(nodes) >= maxPossibleHolders {
+			break
+		}
+		if p.processorOn(id) == nil {
+			nodes = append(nodes, id)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes[:min(len(nodes), maxPossibleHolders)]
+}
+
+// allReplicasFlushed reports whether no present or pending replica is known to lack the records up
+// to lsn on its disk.
+func (p *Partition) allReplicasFlushed(lsn cluster.LSN) bool {
+	if epoch := p.model.capture.Epoch(p.ID); epoch != nil && epoch.Current != nil && epoch.Next != nil {
+		current := slices.Sorted(slices.Values(epoch.Current.ReplicaSet))
+		for _, id := range epoch.Next.ReplicaSet {
+			if _, isCurrent := slices.BinarySearch(current, id); !isCurrent && p.processorOn(id) == nil {
+				return false
+			}
+		}
+	}
+	return !slices.ContainsFunc(p.processors, func(processor snapshots.ProcessorStatus) bool {
+		return processor.DurableLSN < lsn && !p.opening[processor.Node.ID]
+	})
+}
+
+// processorOn returns the status of the partition's replica on a node, or nil if none was reported.
+func (p *Partition) processorOn(node cluster.NodeID) *snapshots.ProcessorStatus {
+	i, found := slices.BinarySearchFunc(p.processors, node, func(processor snapshots.ProcessorStatus, node cluster.NodeID) int {
+		return cmp.Compare(processor.Node.ID, node)
+	})
+	if !found {
+		return nil
+	}
+	return &p.processors[i]
+}
+
+// IsActiveOn reports whether a node reported a replica of the partition that has caught up with the
+// log.
+func (p *Partition) IsActiveOn(node cluster.NodeID) bool {
+	processor := p.processorOn(node)
+	return processor != nil && processor.BrokenReason == "" && processor.ReplayStatus == cluster.ReplayActive
+}
+
+// TrimPoint returns the highest LSN that is known to be trimmed, or 0 if there is none.
+func (p *Partition) TrimPoint() cluster.LSN {
+	if p.Trimmed == nil {
+		return 0
+	}
+	return p.Trimmed.Last
+}
+
+// LastGap returns the gap with the highest LSNs, or nil if the log is complete. A snapshot or a
+// replica that includes this gap also includes the other one.
+func (p *Partition) LastGap() *Gap {
+	if p.Missing != nil {
+		return p.Missing
+	}
+	return p.Trimmed
+}
+
+// CanRebuild reports whether a correct replica can be built from the newest snapshot and the log,
+// on every worker that can be given a new replica.
+func (p *Partition) CanRebuild() Answer {
+	switch gap := p.LastGap(); {
+	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0:
+		return No
+	case gap != nil:
+		return gap.Covered
+	}
+	return Yes
+}
+
+// Verdict returns the safety of the partition's data. It does not consider records that have fewer
+// copies than their replication property requires; see [Model.HasLostCopies].
+func (p *Partition) Verdict() Verdict {
+	switch gap := p.LastGap(); {
+	case gap != nil && gap.lost:
+		return Lost
+	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0, p.Missing != nil && p.Missing.Covered != Yes:
+		return AtRisk
+	case gap == nil, gap.Covered == Yes, p.TrimmedByDesign && len(gap.Holders) > 0:
+		return Safe
+	case gap.Covered == Unknown, p.TrimmedByDesign:
+		return Undecided
+	}
+	return AtRisk
+}
+
+// DisksToKeep returns, in ascending order, the nodes whose partition stores have or may have
+// records that a new replica cannot get. It returns nil if the partition can be rebuilt.
+func (p *Partition) DisksToKeep() []cluster.NodeID {
+	nodes := slices.Clone(p.AheadOfLog)
+	if gap := p.LastGap(); gap != nil && gap.Covered != Yes {
+		nodes = append(nodes, gap.Holders...)
+		if len(gap.Holders) == 0 {
+			nodes = append(nodes, gap.PossibleHolders...)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// A Start describes how a replica would start, or catch up, on one node.
+type Start struct {
+	// Possible is whether all records that the replica needs exist. It does not consider whether
+	// the log servers and the snapshot repository respond.
+	Possible Answer
+	// NeedsSnapshot is true if the replica cannot start without a snapshot.
+	NeedsSnapshot bool
+	// ReplayAfter is the LSN after which the replica has to read the log.
+	ReplayAfter cluster.LSN
+}
+
+// StartOn returns how a replica of the partition would start or catch up on a node. A running
+// replica continues from its applied LSN if that is at or above the trim point, even if a newer
+// snapshot exists. Any other node is assumed to have no store, and starts from the newest snapshot.
+func (p *Partition) StartOn(node cluster.NodeID) Start {
+	processor, gap := p.processorOn(node), p.LastGap()
+	switch {
+	case processor != nil && processor.BrokenReason != "":
+		return Start{Possible: No}
+	case p.IsActiveOn(node):
+		return Start{Possible: Yes, ReplayAfter: max(processor.LastAppliedLSN, p.TrimPoint())}
+	case processor != nil && processor.ReplayStatus != cluster.ReplayStarting && processor.LastAppliedLSN >= p.TrimPoint():
+		start := Start{Possible: p.canReadLocalSegments(node, processor.LastAppliedLSN), ReplayAfter: processor.LastAppliedLSN}
+		if p.Missing != nil && start.ReplayAfter < p.Missing.Last {
+			start.Possible = No // the replica waits for the missing records instead of importing a snapshot
+		}
+		return start
+	}
+	start := Start{Possible: Yes, NeedsSnapshot: gap != nil, ReplayAfter: max(p.SnapshotLSN, p.TrimPoint())}
+	switch {
+	case p.SnapshotAheadOfLog:
+		start.Possible = No
+	case gap != nil && p.model.Destinations == DifferentDestinations:
+		start.Possible = p.snapshotCoversFor(node, gap.Last)
+	case gap != nil:
+		start.Possible = gap.Covered
+	}
+	if readable := p.canReadLocalSegments(node, start.ReplayAfter); readable != Yes {
+		start.Possible = min(start.Possible, max(readable, p.snapshotCoversFor(node, p.lastLocalLSN)))
+	}
+	if p.opening[node] {
+		start.Possible = max(start.Possible, Unknown) // the node may have a store from an earlier run
+	}
+	return start
+}
+
+// canReadLocalSegments reports whether a node can read the records after the LSN applied that are
+// in segments of the local provider. Such a segment is on one node, which the metadata does not
+// name. It is on another node if the replica of that node has read it.
+func (p *Partition) canReadLocalSegments(node cluster.NodeID, applied cluster.LSN) Answer {
+	switch {
+	case applied >= p.lastLocalLSN, len(p.model.Workers) < 2:
+		return Yes
+	case slices.ContainsFunc(p.processors, func(other snapshots.ProcessorStatus) bool {
+		return other.Node.ID != node && other.LastAppliedLSN >= p.lastLocalLSN
+	}):
+		return No
+	}
+	return Unknown
+}

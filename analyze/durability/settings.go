@@ -1,0 +1,115 @@
+package durability
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Mode is a value of worker.durability-mode, which determines how far Restate trims a log.
+type Mode string
+
+// The durability modes, each with the LSN up to which it trims.
+const (
+	// Balanced trims up to the archived LSN, once any replica has flushed it.
+	Balanced Mode = "balanced"
+	// SnapshotOnly trims up to the archived LSN.
+	SnapshotOnly Mode = "snapshot-only"
+	// SnapshotAndReplicaSet trims up to the lower of the archived LSN and the lowest durable LSN.
+	SnapshotAndReplicaSet Mode = "snapshot-and-replica-set"
+	// ReplicaSetOnly trims up to the lowest durable LSN, regardless of snapshots.
+	ReplicaSetOnly Mode = "replica-set-only"
+	// NoTrimming never trims.
+	NoTrimming Mode = "none"
+)
+
+// modes lists the modes by how far they may trim, the farthest first.
+var modes = []Mode{ReplicaSetOnly, SnapshotOnly, Balanced, SnapshotAndReplicaSet, NoTrimming}
+
+// Destinations summarizes worker.snapshots.destination over the workers that reported it.
+type Destinations int8
+
+// The values of Destinations.
+const (
+	// UnknownDestinations means that no worker reported its settings.
+	UnknownDestinations Destinations = iota
+	// NoDestination means that no worker can create or read a snapshot.
+	NoDestination
+	// SharedDestination means that every worker can read every snapshot.
+	SharedDestination
+	// DifferentDestinations means that a snapshot serves only some workers. Some of the workers may
+	// have no destination.
+	DifferentDestinations
+)
+
+// readSettings sets the fields of the model that describe the workers and their settings.
+func (m *Model) readSettings() {
+	s := m.capture
+	nodes := s.EffectiveMetadata().Nodes
+	if nodes != nil {
+		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
+			m.Workers = append(m.Workers, node.ID)
+		}
+	}
+	m.Mode = m.effectiveMode()
+	retained := m.workerSettings(snapshots.SettingSnapshotsRetained)
+	m.retainsOneSnapshot = len(retained) > 0 && !slices.ContainsFunc(retained, func(s *snapshots.Setting) bool { return s.Value != "1" })
+
+	m.destinationOf, m.activeDestinations = make(map[cluster.NodeID]string), make(map[string]bool)
+	distinct := make(map[string]bool)
+	for _, setting := range m.workerSettings(snapshots.SettingSnapshotDestination) {
+		destination := normalizeDestination(setting)
+		m.destinationOf[setting.Node], distinct[destination] = destination, true
+		if len(m.Workers) == 0 || nodes.Get(setting.Node).WorkerState != cluster.WorkerDraining {
+			m.activeDestinations[destination] = true
+		}
+	}
+	switch {
+	case len(distinct) > 1:
+		m.Destinations = DifferentDestinations
+	case distinct[""]:
+		m.Destinations = NoDestination
+	case len(distinct) == 1:
+		m.Destinations = SharedDestination
+	}
+}
+
+// workerSettings returns the values of a setting on the workers, or on all nodes if the capture
+// does not show which nodes are workers.
+func (m *Model) workerSettings(key string) []*snapshots.Setting {
+	return slices.DeleteFunc(m.capture.Live.SettingsOf(key), func(s *snapshots.Setting) bool {
+		_, isWorker := slices.BinarySearch(m.Workers, s.Node)
+		return len(m.Workers) > 0 && !isWorker
+	})
+}
+
+// normalizeDestination returns a key that is equal for equal snapshot destinations, or "" if the
+// setting is unset.
+func normalizeDestination(setting *snapshots.Setting) string {
+	if setting.IsDisabled() {
+		return ""
+	}
+	if url := strings.TrimRight(setting.Value, "/"); url != "" {
+		return url
+	}
+	return strconv.FormatUint(setting.Hash, 16) // the value was withheld as a possible secret
+}
+
+// effectiveMode returns the configured durability mode or, if the workers differ, the one that
+// trims farthest. The table config omits an unset mode. The default ignores the snapshot
+// repository: it is replica-set-only for one worker with one replica, and otherwise balanced.
+func (m *Model) effectiveMode() Mode {
+	configured := m.workerSettings(snapshots.SettingDurabilityMode)
+	for _, mode := range modes {
+		if slices.ContainsFunc(configured, func(s *snapshots.Setting) bool { return s.HasValue(string(mode)) }) {
+			return mode
+		}
+	}
+	if table := m.capture.EffectiveMetadata().Partitions; len(m.Workers) == 1 && (table == nil || table.Replication.Copies() <= 1) {
+		return ReplicaSetOnly
+	}
+	return Balanced
+}

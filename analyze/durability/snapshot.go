@@ -1,0 +1,153 @@
+package durability
+
+import (
+	"slices"
+	"time"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// readSnapshot sets SnapshotLSN and SnapshotAheadOfLog. It requires Tail.
+func (p *Partition) readSnapshot() {
+	s := p.model.capture
+	latest, archived := s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)
+	takenBeforeTail := true
+	switch {
+	case latest != nil && s.SnapshotDefect(latest) == "":
+		p.SnapshotLSN = latest.MinAppliedLSN
+		// The repository may have been captured later than the tables.
+		takenBeforeTail = archived != nil && archived.ArchivedLSN > p.Tail ||
+			s.Live != nil && !latest.CreatedAt.IsZero() && s.Live.Time.Sub(latest.CreatedAt) > maxClockDifference
+	case latest == nil && archived != nil && !p.isAbsentFromRepository():
+		p.SnapshotLSN = archived.ArchivedLSN
+	}
+	p.SnapshotAheadOfLog = p.SnapshotLSN > p.Tail && takenBeforeTail && p.isTailCurrent()
+}
+
+// maxClockDifference is the margin for comparing timestamps that different nodes produced.
+const maxClockDifference = time.Minute
+
+// isTailCurrent reports whether Tail is the actual end of the log, because the node that sequences
+// the open segment reported an active leader with its applied LSN.
+func (p *Partition) isTailCurrent() bool {
+	tail := p.Log.Tail()
+	return slices.ContainsFunc(p.processors, func(leader snapshots.ProcessorStatus) bool {
+		return leader.EffectiveMode == cluster.Leader && leader.ReplayStatus == cluster.ReplayActive &&
+			leader.LastAppliedLSN >= tail.BaseLSN && (tail.Placement == nil || tail.Sequencer.ID == leader.Node.ID)
+	})
+}
+
+// isAbsentFromRepository reports whether the whole repository was captured and has no file of the
+// partition.
+func (p *Partition) isAbsentFromRepository() bool {
+	s := p.model.capture
+	return s.IsFullyCaptured(documents.SnapshotRepository) && !s.Repository.HasPartition(p.ID)
+}
+
+// snapshotCoversForAll reports whether every worker that can be given a new replica can read a
+// usable snapshot that includes lsn.
+func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Answer {
+	switch p.model.Destinations {
+	case NoDestination:
+		return No
+	case DifferentDestinations:
+		served := 0
+		for destination := range p.destinationsWithSnapshot(lsn) {
+			if p.model.activeDestinations[destination] {
+				served++
+			}
+		}
+		switch active := p.model.activeDestinations; {
+		case served == len(active):
+		case len(active) == 1 && !active[""]: // only draining workers differ
+			return min(p.snapshotCovers(lsn), Unknown)
+		default:
+			return No
+		}
+	}
+	return p.snapshotCovers(lsn)
+}
+
+// snapshotCoversFor reports whether one worker can read a usable snapshot that includes lsn.
+func (p *Partition) snapshotCoversFor(node cluster.NodeID, lsn cluster.LSN) Answer {
+	destination, reported := p.model.destinationOf[node]
+	switch {
+	case p.model.Destinations != DifferentDestinations, !reported:
+		return p.snapshotCoversForAll(lsn)
+	case p.destinationsWithSnapshot(lsn)[destination]:
+		return p.snapshotCovers(lsn)
+	}
+	return No
+}
+
+// destinationsWithSnapshot returns the destinations of the replicas that report a snapshot that
+// includes lsn.
+func (p *Partition) destinationsWithSnapshot(lsn cluster.LSN) map[string]bool {
+	destinations := make(map[string]bool)
+	for i := range p.processors {
+		if destination := p.model.destinationOf[p.processors[i].Node.ID]; destination != "" && p.processors[i].ArchivedLSN >= lsn {
+			destinations[destination] = true
+		}
+	}
+	return destinations
+}
+
+// anySnapshotMayCover reports whether a snapshot that includes lsn may exist, even if not all
+// workers can read it.
+func (p *Partition) anySnapshotMayCover(lsn cluster.LSN) bool {
+	switch p.model.Destinations {
+	case NoDestination:
+		return p.SnapshotLSN >= lsn
+	case DifferentDestinations:
+		return true
+	}
+	return p.SnapshotLSN >= lsn || p.snapshotCovers(lsn) != No
+}
+
+// snapshotCovers reports whether the newest snapshot is usable and includes lsn, regardless of
+// which workers can read it.
+func (p *Partition) snapshotCovers(lsn cluster.LSN) Answer {
+	switch {
+	case p.SnapshotAheadOfLog:
+		return No
+	case p.SnapshotLSN >= lsn:
+		return Yes
+	case p.model.capture.Repository.Get(p.ID) != nil, p.isAbsentFromRepository(), p.noLeaderCreatedSnapshot(lsn):
+		return No
+	}
+	return Unknown
+}
+
+// noLeaderCreatedSnapshot reports whether the replicas prove that no snapshot includes lsn. Such a
+// snapshot would have been created by a node that led the partition when the log had reached lsn,
+// or later. The chain names these nodes as its sequencers. If each of them still has a replica, and
+// no replica can have created the snapshot, it does not exist.
+func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
+	if len(p.processors) == 0 || p.SnapshotLSN == 0 && p.model.Destinations == UnknownDestinations ||
+		slices.ContainsFunc(p.processors, func(replica snapshots.ProcessorStatus) bool { return p.mayHaveCreatedSnapshot(&replica, lsn) }) {
+		return false
+	}
+	if len(p.model.Workers) == 1 && p.model.capture.EffectiveMetadata().Nodes.MaxID() == 1 {
+		return true // the cluster never had another node
+	}
+	for _, segment := range slices.Backward(p.Log.Segments) {
+		if segment.Kind != snapshots.SealMarker && (segment.Placement == nil || p.processorOn(segment.Sequencer.ID) == nil) {
+			return false
+		}
+		if segment.BaseLSN <= lsn {
+			return true
+		}
+	}
+	return false // the segment that contained lsn has left the chain
+}
+
+// mayHaveCreatedSnapshot reports whether a replica may have created or imported a snapshot that
+// includes lsn, although its archived LSN is lower. Both advance the replica's durable LSN.
+func (p *Partition) mayHaveCreatedSnapshot(replica *snapshots.ProcessorStatus, lsn cluster.LSN) bool {
+	if replica.BrokenReason != "" || replica.ReplayStatus == cluster.ReplayStarting {
+		return true // the replica reports no LSNs
+	}
+	return replica.DurableLSN >= lsn && (replica.ArchivedLSN == 0 || !p.model.retainsOneSnapshot)
+}

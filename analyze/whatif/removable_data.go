@@ -1,0 +1,99 @@
+package whatif
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/wording"
+)
+
+// partitionData classifies the partitions by what they need before a worker may leave. It applies
+// to every worker, not only to the members of a replica set: a draining worker gives up its replica
+// before the new one has started, and its store may then be the last usable copy. The lists are in
+// ascending order.
+type partitionData struct {
+	// unrebuildable are the partitions of which no correct new replica can be built.
+	unrebuildable []cluster.PartitionID
+	// unproven are the partitions that need a snapshot which the capture does not show.
+	unproven []cluster.PartitionID
+	// inactive maps partitions to the members of their replica sets that are not active.
+	inactive map[cluster.PartitionID][]cluster.NodeID
+}
+
+func newPartitionData(e *sim.Evidence) partitionData {
+	canRebuild := func(want durability.Answer) []cluster.PartitionID {
+		return e.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.CanRebuild() == want })
+	}
+	data := partitionData{
+		unrebuildable: canRebuild(durability.No),
+		unproven:      canRebuild(durability.Unknown),
+		inactive:      make(map[cluster.PartitionID][]cluster.NodeID),
+	}
+	if e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0 {
+		return data
+	}
+	for _, p := range e.Durability.Partitions() {
+		for _, id := range e.PartitionState(p.ID).Replicas {
+			// A dead replica is replaced anyway, and is no replacement itself.
+			if node := e.Node(id); node != nil && node.Running != sim.No && !p.IsActiveOn(id) {
+				data.inactive[p.ID] = append(data.inactive[p.ID], id)
+			}
+		}
+	}
+	return data
+}
+
+// addDataBlockers adds the blockers that keep the partition stores of a worker in use.
+func (r *removalChecker) addDataBlockers(b *blockerSummaries, node *snapshots.Node) {
+	if !node.HasRole(cluster.RoleWorker) {
+		return
+	}
+	b.addPartitions(BlockedByMissingSnapshot, r.data.unrebuildable, "the node may have the last copy: no new replica can be built of")
+	b.addPartitions(BlockedByInactiveReplica, r.awaitedPartitions(node.ID), "a replica on another node is not active yet for")
+}
+
+// awaitedPartitions returns the partitions that have an inactive replica on a node other than
+// leaving, in ascending order.
+func (r *removalChecker) awaitedPartitions(leaving cluster.NodeID) (ids []cluster.PartitionID) {
+	for id, nodes := range r.data.inactive {
+		if slices.ContainsFunc(nodes, func(node cluster.NodeID) bool { return node != leaving }) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// recordMissingDataEvidence records what the capture lacks to show that the partition stores of the
+// workers among ids are no longer needed.
+func (r *removalChecker) recordMissingDataEvidence(ids []cluster.NodeID) {
+	if len(r.data.unproven) > 0 && r.anyNodeMatches(ids, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
+		r.undecided.Add("snapshots", "the capture does not show a snapshot from which to rebuild "+
+			wording.NounWithIDs("partition", r.data.unproven), documents.SnapshotRepository)
+	}
+}
+
+// planDataProtection adds the actions that must precede the departure of a worker. It withdraws the
+// drain while a partition cannot be rebuilt, so that the operator first has to check again.
+func (r *removalChecker) planDataProtection(needs remediation.ActionSet, node *snapshots.Node) {
+	if !node.HasRole(cluster.RoleWorker) {
+		return
+	}
+	needs.AddProtectData(r.status.Evidence(), slices.Sorted(slices.Values(slices.Concat(r.data.unrebuildable, r.data.unproven)))...)
+	if _, configures := needs[remediation.ShareSnapshotRepository]; configures {
+		delete(needs, remediation.ConfigureSnapshots)
+		delete(needs, remediation.ConfigureSnapshotsBeforeDrain)
+	}
+	if len(r.data.unrebuildable) > 0 {
+		delete(needs, remediation.DrainWorker)
+		delete(needs, remediation.AwaitPartitionsMoved)
+	} else {
+		needs.Add(remediation.AwaitActiveReplicas, message.Partitions(r.awaitedPartitions(node.ID)...))
+	}
+}

@@ -1,0 +1,53 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/wording"
+)
+
+var _ = register(lint.Rule{
+	ID:       "log-records-lost",
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []documents.Kind{documents.BifrostConfig},
+	Explains: []lint.Explanation{delaysReplica},
+	Run: func(pass *lint.Pass) {
+		if !pass.Require(pass.Snapshot.ClusterMismatch() == nil, documents.NodesConfig) {
+			return // the rows and the chains may describe different logs
+		}
+		for _, p := range pass.Health.Evidence().Durability.Partitions() {
+			f := lint.Finding{
+				Subject:      lint.Subject{Partition: &p.ID},
+				Phrase:       "has lost records from its log",
+				PluralPhrase: "have lost records from their logs",
+				Expected:     "every record in the log or in the latest snapshot",
+			}
+			switch gap := p.Missing; {
+			case gap != nil && gap.Covered != durability.Yes:
+				f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
+				f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
+				next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
+				if next < 0 {
+					next = len(p.Log.Segments)
+				}
+				f.Pos = p.Log.SegmentPos(max(next-1, 0))
+			case len(p.AheadOfLog) > 0:
+				f.Observed = "parked as ahead_of_log on " + formatNodeIDs(p.AheadOfLog)
+				f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
+					wording.ListWithVerb(p.AheadOfLog, "has", "have"))
+				processors := pass.Snapshot.Live.ProcessorsOf(p.ID)
+				f.Pos = processors[slices.IndexFunc(processors, isAheadOfLog)].Pos()
+			default:
+				continue
+			}
+			f.Steps = protectDataSteps(pass, p)
+			pass.Report(f)
+		}
+	},
+})

@@ -1,0 +1,63 @@
+package rules
+
+import (
+	"slices"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// lastReleaseWithoutDefaultInterval is the last release in which both snapshot intervals are unset
+// by default.
+var lastReleaseWithoutDefaultInterval = cluster.Release{Major: 1, Minor: 8, Patch: 1}
+
+var _ = register(lint.Rule{
+	ID:       "no-snapshot-interval",
+	Severity: lint.Warning,
+	Category: lint.Partitions,
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
+	Run: func(pass *lint.Pass) {
+		s, last := pass.Snapshot, lastReleaseWithoutDefaultInterval
+		if s.Release().AtLeast(last.Major, last.Minor, last.Patch+1) {
+			return
+		}
+		f := lint.Finding{
+			Title:    "No snapshots are created automatically: no snapshot-interval is set",
+			Expected: "snapshot-interval or snapshot-interval-num-records",
+			Why: "Up to Restate " + last.String() + ", a destination alone creates no snapshots. " +
+				"Logs that are trimmed only up to a snapshot grow until the disks are full.",
+			Steps: manualStep("Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime, snapshots.SettingSnapshotIntervalRecords),
+		}
+		if s.HasOnlySettings() {
+			for _, config := range s.Configs {
+				if !config.Mounted && settingMatches(config, snapshots.SettingSnapshotDestination, bucketURLPattern) &&
+					settingMatches(config, snapshots.SettingSnapshotIntervalTime, unsetPattern) &&
+					settingMatches(config, snapshots.SettingSnapshotIntervalRecords, unsetPattern) {
+					reportSetting(pass, config, snapshots.SettingSnapshotDestination, f)
+				}
+			}
+			return
+		}
+		if destinations := destinationsWithoutInterval(pass); len(destinations) > 0 {
+			nodes := mapSlice(destinations, func(s *snapshots.Setting) cluster.NodeID { return s.Node })
+			f.Subject, f.Pos = lint.DocumentSubject(documents.NodesConfig, "snapshots"), destinations[0].Pos()
+			f.Observed = "a destination without an interval on " + formatNodeIDs(nodes)
+			pass.Report(f)
+		}
+	},
+})
+
+// destinationsWithoutInterval returns the snapshot destinations of the running workers that have
+// neither a time interval nor a record interval. The table config omits an unset time interval, but
+// has a row for an unset record interval.
+func destinationsWithoutInterval(pass *lint.Pass) []*snapshots.Setting {
+	workers := pass.Health.Evidence().Durability.Workers
+	return filter(pass.Snapshot.Live.EnabledSettings(snapshots.SettingSnapshotDestination), func(destination *snapshots.Setting) bool {
+		_, isWorker := slices.BinarySearch(workers, destination.Node)
+		records := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalRecords)
+		time := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalTime)
+		return isWorker && records != nil && records.IsDisabled() && (time == nil || time.IsDisabled())
+	})
+}

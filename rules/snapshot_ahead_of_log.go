@@ -1,0 +1,35 @@
+package rules
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/documents"
+)
+
+var _ = register(lint.Rule{
+	ID:       "snapshot-ahead-of-log",
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveProcessors},
+	Explains: []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap", "log-records-lost")},
+	Run: func(pass *lint.Pass) {
+		s := pass.Snapshot
+		for _, p := range pass.Health.Evidence().Durability.Partitions() {
+			if !p.SnapshotAheadOfLog || !pass.Require(s.ClusterMismatch() == nil, documents.NodesConfig) {
+				continue
+			}
+			pass.Report(lint.Finding{
+				Subject:      lint.Subject{Partition: &p.ID},
+				Phrase:       "has a snapshot that is newer than its log",
+				PluralPhrase: "have snapshots that are newer than their logs",
+				Observed:     fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d", p.SnapshotLSN, p.Log.ID, p.Tail),
+				Expected:     fmt.Sprintf("a snapshot up to LSN %d or less", p.Tail),
+				Why: "The cluster was restored from an older backup. Restate discards new snapshots, and a replica that starts " +
+					"from this snapshot mixes two histories and loses acknowledged writes.",
+				Pos:   snapshotPos(s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)),
+				Steps: protectDataSteps(pass, p),
+			})
+		}
+	},
+})

@@ -1,0 +1,36 @@
+package rules
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/documents"
+)
+
+var _ = register(lint.Rule{
+	ID:       "trimmed-without-snapshot",
+	Severity: lint.Warning,
+	Category: lint.Partitions,
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Run: func(pass *lint.Pass) {
+		model := pass.Health.Evidence().Durability
+		for _, p := range model.Partitions() {
+			if !p.TrimmedByDesign || p.Trimmed.Covered == durability.Yes ||
+				!pass.Require(p.Trimmed.Covered == durability.No, documents.SnapshotRepository) {
+				continue
+			}
+			f := trimGapFinding(pass, model, p)
+			f.Title = ""
+			f.Phrase, f.PluralPhrase = "can be recovered only from a data directory", "can be recovered only from a data directory"
+			f.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, regardless of snapshots."
+			switch {
+			case model.Destinations != durability.NoDestination:
+				f.Steps = slices.Concat(manualStep("To keep the snapshots usable as a backup, set worker.durability-mode to balanced."), f.Steps)
+			case len(model.Workers) == 1:
+				f.Severity, f.Steps = lint.Note, manualStep("Back up the data directory regularly. Create snapshots before you add a worker.")
+			}
+			pass.Report(f)
+		}
+	},
+})
