@@ -35,8 +35,11 @@ type Description struct {
 	Logs       []LogDescription       `json:"logs,omitzero"` // sorted by id, without chains
 	Partitions []PartitionDescription `json:"partitions,omitzero"`
 	Services   []ServiceDescription   `json:"services,omitzero"` // sorted by name
-	Log        *LogDescription        `json:"log,omitempty"`
-	Loglet     *LogletDescription     `json:"loglet,omitempty"`
+	// Options lists the experimental and maintenance options in force, sorted by name. It is
+	// selected together with Nodes.
+	Options []OptionDescription `json:"options,omitempty"`
+	Log     *LogDescription     `json:"log,omitempty"`
+	Loglet  *LogletDescription  `json:"loglet,omitempty"`
 
 	snapshot *snapshots.Snapshot
 }

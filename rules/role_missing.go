@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -16,22 +18,21 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure")},
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if len(nodes) == 0 {
 			return
 		}
-		if isMigratingMetadata(nodes) {
+		if pass.Health.Evidence().MigratingMetadata {
 			pass.Report(lint.Finding{
-				Severity: lint.Warning,
 				Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),
 				Title:    "The metadata store is being migrated: no requests are processed",
 				Observed: "only the roles admin and metadata-server on " + wording.JoinAnd(nodes),
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
 				Pos:      nodes[0].RolesPos,
-				Steps:    manualStep("When the migration is complete, restart the nodes without --metadata-migration-mode."),
+				Steps:    stepsFor(pass, remediation.EndMetadataMigration, message.Args{}),
 			})
 			return
 		}

@@ -16,7 +16,7 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
-		if isMigratingMetadata(nodes) {
+		if pass.Health.Evidence().MigratingMetadata {
 			return
 		}
 		workers := hasWorkerStates(pass)

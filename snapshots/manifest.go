@@ -3,6 +3,7 @@ package snapshots
 import (
 	"bytes"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,6 +32,8 @@ type Manifest struct {
 	// NoSnapshots is set if the snapshot repository was listed and found empty.
 	NoSnapshots bool
 
+	finalVersions map[string]cluster.Version // see finalVersion
+
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
 	storeSlow    bool                             // a metadata store request was slow
 	// some command had no output, so its file is empty
@@ -55,6 +58,10 @@ type Request struct {
 	ErrorText string
 
 	missingNodes []cluster.NodeID // nodes whose rows are missing
+	tooLarge     bool             // the node could not read the document because of its size
+	// The request began no earlier than start, and ended no later than latestEnd. Each is zero if
+	// unknown.
+	start, latestEnd time.Time
 }
 
 // A StoreResponse is the result of reading from the metadata store through one node.
@@ -74,6 +81,10 @@ func isManifest(head []byte) bool {
 // notFoundPattern matches restatectl's error for a key or table that does not exist. Before Restate
 // 1.8, restatectl printed null for a missing key.
 var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exist|no value)\b`)
+
+// storeReadTooLargePattern matches the error of a node whose own request to the metadata store
+// exceeded its message size limit. restatectl reports its own limit without "grpc request error".
+var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message length too large`)
 
 // metadataGetPattern matches a command that reads from the metadata store, and captures the key.
 var metadataGetPattern = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
@@ -102,6 +113,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 	statusDocument := &documents.Document{Kind: kindStatus, Source: source, Complete: true}
 	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 if missing
 	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
+	m.finalVersions = parseFinalVersions(gjson.GetBytes(manifest, "final_versions"))
 	var storeRequestTimes []time.Time
 	for _, entry := range gjson.GetBytes(manifest, "asked").ForEach {
 		command, problem := entry.Get("command").String(), entry.Get("error").String()
@@ -111,6 +123,8 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			NotFound:  notFoundPattern().MatchString(problem),
 			ErrorText: text.Truncate(problem, 80),
 		}
+		request.recordTimes(entry, latency)
+		request.tooLarge = request.Failed && storeReadTooLargePattern().MatchString(problem)
 		if request.Failed {
 			_, reason := classifyError(problem)
 			m.failureReasons[reason] = true
@@ -177,6 +191,27 @@ func (m *Manifest) discardUndeliveredStoreRequests(observations []Observation) {
 	if len(m.StoreResponses) > 0 && !slices.ContainsFunc(m.StoreResponses, wasDelivered) {
 		m.StoreResponses, m.storeNotReached = nil, true
 	}
+}
+
+// recordTimes sets the bounds of the time in which the request ran, from its entry in the manifest.
+// The start time and the latency are each truncated to whole seconds.
+func (r *Request) recordTimes(entry gjson.Result, latency time.Duration) {
+	r.start, _ = time.Parse(time.RFC3339, entry.Get("at").String())
+	if !r.start.IsZero() && entry.Get("seconds").Exists() {
+		r.latestEnd = r.start.Add(latency + 2*time.Second)
+	}
+}
+
+// parseFinalVersions parses the versions that the store returned at the end of the capture, by
+// metadata key. It skips invalid values.
+func parseFinalVersions(object gjson.Result) map[string]cluster.Version {
+	versions := make(map[string]cluster.Version)
+	for _, kind := range append([]documents.Kind{documents.SchemaRegistry}, requiredDocuments...) {
+		if version, err := strconv.ParseUint(object.Get(string(kind)).Raw, 10, 32); err == nil {
+			versions[string(kind)] = cluster.Version(version)
+		}
+	}
+	return versions
 }
 
 // extractObservations returns the liveness observations implied by one command result, and adds the

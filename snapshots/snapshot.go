@@ -464,6 +464,14 @@ func (s *Snapshot) HasNoSchema() bool {
 	})
 }
 
+// HasNoPartitions reports whether the cluster was provisioned with 0 partitions, and the number has
+// not been set since.
+func (s *Snapshot) HasNoPartitions() bool {
+	table := s.EffectiveMetadata().Partitions
+	return table != nil && table.Document.Complete && table.Document.Version > 0 && table.Count == 0 && len(table.partitions) == 0 &&
+		len(s.Epochs) == 0 && !s.HasInexactNumbers(table.Document)
+}
+
 // CanReadSchema reports whether servers of the given release can decode the stored schema registry.
 // It returns true unless the capture shows otherwise.
 func (s *Snapshot) CanReadSchema(release cluster.Release) bool {

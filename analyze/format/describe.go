@@ -25,6 +25,9 @@ func (p *page) addDescription(d *analyze.Description) {
 	if d.Nodes != nil {
 		p.addNodeTable(d)
 	}
+	if len(d.Options) > 0 {
+		p.addOptionTable(d)
+	}
 	if d.Logs != nil {
 		p.addLogTable(d)
 	}
@@ -54,10 +57,12 @@ const showAllHint = "--all shows them"
 
 func (p *page) addSources(d *analyze.Description) {
 	p.addSection("documents")
-	addTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "STORE", "REMARK"}, d.Sources, func(s *analyze.SourceDescription) []string {
-		remark := cmp.Or(textIf(s.SupersededBy != "", "superseded by "+s.SupersededBy.String()), textIf(!s.Complete, "incomplete"))
-		return formatCells(s.Kind, formatNonZero(cluster.Version(s.Version)), wording.GroupDigits(int(s.Bytes)), s.Source, s.Store, remark)
-	}, showAllHint)
+	addTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "STORE", "REMARK"}, d.Sources,
+		func(s *analyze.SourceDescription) []string {
+			remark := cmp.Or(textIf(s.SupersededBy != "", "superseded by "+s.SupersededBy.String()), textIf(!s.Complete, "incomplete"))
+			return formatCells(s.Kind, formatNonZero(cluster.Version(s.Version)), wording.GroupDigits(int(s.Bytes)),
+				s.Source, s.Store, remark)
+		}, showAllHint)
 	if len(d.Stores) == 0 {
 		return
 	}
@@ -77,7 +82,8 @@ func (p *page) addSources(d *analyze.Description) {
 }
 
 func metadataServerRow(m *analyze.MetadataServerDescription) []string {
-	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.OtherCluster, "belongs to another cluster"), textIf(m.Diverged, "diverged"),
+	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.OtherCluster, "belongs to another cluster"),
+		textIf(m.Diverged, "diverged"),
 		textIf(m.EntriesBehind > 0, fmt.Sprint(m.EntriesBehind, " behind")), textIf(m.TornWAL, "last write torn"),
 		textIf(m.Standby, "standby"))
 	return formatCells(m.Directory, formatNonZero(m.Node), m.NodeName, m.ClusterName, m.LastEntry, m.Term,
@@ -93,6 +99,13 @@ func (p *page) addDocumentTitle(title string, kind documents.Kind, documents []a
 		}
 	}
 	p.addSection(title)
+}
+
+func (p *page) addOptionTable(d *analyze.Description) {
+	p.addSection("experimental and maintenance options")
+	addTable(p, []string{"OPTION", "KIND", "NODES", "FILES"}, d.Options, func(o *analyze.OptionDescription) []string {
+		return formatCells(o.Name, o.Kind, wording.Join(o.Nodes, ","), wording.Join(o.Files, ","))
+	}, showAllHint)
 }
 
 func (p *page) addNodeTable(d *analyze.Description) {

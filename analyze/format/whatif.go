@@ -34,10 +34,16 @@ func WhatIf(r *whatif.WhatIf) Answer {
 	})
 }
 
-// addRestartAdvice states whether the selected nodes can be restarted safely. It adds nothing if
-// one of them is unhealthy, the cluster has an outage, or the capture lacks the evidence.
+// addRestartAdvice states whether the selected nodes can be restarted safely. Unless the metadata
+// store forbids it, it adds nothing if one of them is unhealthy, the cluster has an outage, or the
+// capture lacks the evidence.
 func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 	nodes := wording.JoinAnd(r.AssumedDown)
+	if r.ForbidsRestart() {
+		p.addBlankLine()
+		p.addLine("Do not restart " + nodes + ": the metadata store cannot start a node.")
+		return
+	}
 	isUnhealthy := func(node cluster.NodeID) bool {
 		return slices.Contains(r.Before.Unresponsive, node) ||
 			slices.ContainsFunc(r.Before.Impaired, func(weak health.Impairment) bool { return weak.Node == node })

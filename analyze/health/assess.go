@@ -34,10 +34,13 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
+		StoreDefects:     e.Snapshot.StoreDefects(),
 		evidence:         e,
 	}
 	_, listed := e.EffectiveNodes.UnreadableIDs()
 	switch {
+	case len(st.StoreDefects) > 0 && (e.Snapshot.Nodes == nil || st.HasStoreDefect(snapshots.StoreForeign)):
+		st.describeStoreDefects()
 	case e.Snapshot.Nodes == nil:
 		st.assessWithoutNodes(e.Snapshot)
 	case e.Snapshot.ClusterMismatch() != nil:

@@ -263,11 +263,17 @@ func (a *assessor) overallService() Service {
 	unready, _ := a.unreadyReplicas()
 	st := a.status
 	switch {
+	case a.snapshot.HasNoPartitions() || a.evidence.MigratingMetadata:
+		return Outage
 	case st.Metadata.State == Stopped || len(st.Logs.Stopped)+len(st.Partitions.Stopped) > 0 || a.status.Basis == SingleObserver:
 		return Outage
 	case st.Metadata.State == Undecided || st.Logs.Total == 0 ||
 		len(st.Logs.Undecided)+len(st.Partitions.Undecided)+len(a.missingDataDirs()) > 0:
 		return UndecidedService
+	case a.mayLackServices():
+		return UndecidedService
+	case st.hasLostStoreContents():
+		return Degraded
 	case len(a.sealedLogs()) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return Degraded

@@ -54,6 +54,8 @@ type Details struct {
 	BackoffLogs []cluster.LogID
 	// SealedLogs are the logs whose next write has to open a new segment.
 	SealedLogs []cluster.LogID
+	// DisabledSchedulers are the nodes that are up and run with worker.disable-scheduler.
+	DisabledSchedulers []cluster.NodeID
 	// UnreadableDocuments are the documents in the metadata store that no server can decode.
 	UnreadableDocuments []documents.Kind
 	// ExternalStore names the metadata store outside the cluster, such as "etcd". It is empty if
@@ -172,6 +174,7 @@ func (a *assessor) recordDetails() {
 	d.UnreadyNodes, _ = a.unreadyReplicas()
 	d.BackoffLogs = a.backoffLogs()
 	d.SealedLogs = a.sealedLogs()
+	d.DisabledSchedulers = a.disabledSchedulers()
 	d.UnreadableDocuments = a.unreadableDocuments()
 	d.ExternalStore = a.externalStoreName()
 	d.UnjoinedPeers = a.unjoinedPeerAddresses()

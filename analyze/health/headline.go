@@ -31,10 +31,8 @@ func (a *assessor) writeHeadline() {
 			message.Nodes(a.evidence.NodeStates[0].ID))
 	}
 	a.status.addHeadline(a.mainProblem())
-	for _, kind := range a.unreadableDocuments() {
-		a.status.addHeadline("The {document} in the metadata store is unreadable. All servers use an older cached copy.",
-			message.Args{Document: kind})
-	}
+	a.describeDisabledSchedulers()
+	a.status.describeStoreDefects()
 	a.describeUnresponsiveNodes()
 	if nodes, partitions := a.unreadyReplicas(); len(nodes) > 0 {
 		a.status.addHeadline("{Partition} {has|have} no ready replica on {nodes}.", message.Args{Nodes: nodes, Partitions: partitions})
@@ -46,7 +44,7 @@ func (a *assessor) writeHeadline() {
 	}),
 		"{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")
 	a.status.addNodesHeadline(a.isolatedSequencers(), "{nodes} cannot reach enough log servers.")
-	if a.status.Service == Degraded || a.status.Service == Working && !a.hasOnlyDataDirs() {
+	if !a.status.hasLostStoreContents() && (a.status.Service == Degraded || a.status.Service == Working && !a.hasOnlyDataDirs()) {
 		a.describeRedundancy()
 	}
 	a.status.describeDataRisks()
@@ -170,7 +168,7 @@ func (a *assessor) describeRedundancy() {
 // node can fail only if no other evidence casts doubt on that.
 func (a *assessor) describeFaultTolerance() {
 	switch {
-	case a.status.Data == AtRisk || a.status.Data == Lost || len(a.unreadableDocuments()) > 0 ||
+	case a.status.Data == AtRisk || a.status.Data == Lost || len(a.status.StoreDefects) > 0 ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return
 	case a.hasUnknownPlacement, a.status.Basis == Observed && (a.snapshot.Live == nil || len(a.snapshot.Live.Processors) == 0):
@@ -234,6 +232,10 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 	storeUnresponsive := a.status.Metadata.State == Stopped && a.snapshot.Manifest.MetadataStoreUnresponsive() &&
 		a.status.Metadata.Members == 0
 	switch {
+	case a.evidence.MigratingMetadata:
+		template = "The cluster serves no requests: all nodes run in metadata migration mode."
+	case a.snapshot.HasNoPartitions():
+		template = "The cluster has no partitions, so it serves no requests."
 	case a.status.Basis == SingleObserver:
 		return a.observedOutage()
 	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
@@ -261,6 +263,8 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
 		return "The log data of {nodes} is missing from the capture, so it cannot be checked.", message.Nodes(a.missingDataDirs()...)
+	case a.mayLackServices():
+		template = "A node that restarted recently may have no services."
 	case a.status.Service == UndecidedService && a.status.PartitionsUnobserved && len(logs.Undecided)+len(partitions.Undecided) == 0:
 		template = partitionsUnobservedText
 	case a.status.Service == UndecidedService:

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -49,6 +50,9 @@ type Status struct {
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
 	// DataRisks lists the partitions of which no correct new replica can be built.
 	DataRisks []DataRisk `json:"data_risks,omitempty"`
+	// StoreDefects are the reasons why the metadata store cannot start a node. While there is one,
+	// no node may be restarted.
+	StoreDefects []snapshots.StoreDefect `json:"store_defects,omitempty"`
 
 	evidence           *sim.Evidence
 	details            Details

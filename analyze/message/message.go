@@ -254,6 +254,7 @@ var cachedDocuments = map[documents.Kind]struct{ name, table string }{
 	documents.NodesConfig:    {"nodes configuration", "nodes"},
 	documents.BifrostConfig:  {"log metadata", "logs"},
 	documents.PartitionTable: {"partition table", "partitions"},
+	documents.SchemaRegistry: {name: "schema registry"}, // no table shows it
 }
 
 // describeNetworkPartition returns a sentence that names the components in Groups.

@@ -19,6 +19,18 @@ const (
 	captureAtOtherAddress ActionID = "capture-at-other-address"
 	// captureThroughSocket applies when the cluster uses TLS and restatectl does not support it.
 	captureThroughSocket ActionID = "capture-through-socket"
+	// saveNodeState and reconnectOriginalStore apply to a metadata store that is outdated, belongs
+	// to another cluster, or lacks a document.
+	saveNodeState          ActionID = "save-node-state"
+	reconnectOriginalStore ActionID = "restore-store-contents"
+	// shrinkStoredDocument applies to Args.Document if it is too large for the nodes to read.
+	shrinkStoredDocument ActionID = "shrink-stored-document"
+	// EndMetadataMigration applies while all nodes run in metadata migration mode.
+	EndMetadataMigration ActionID = "end-metadata-migration"
+	// SetPartitionCount applies to a cluster that was provisioned with 0 partitions.
+	SetPartitionCount ActionID = "set-partition-count"
+	// EnableScheduler applies to the Args.Nodes that run with worker.disable-scheduler.
+	EnableScheduler ActionID = "enable-scheduler"
 	// joinExistingCluster applies to an unprovisioned server.
 	joinExistingCluster ActionID = "join-existing-cluster"
 	// startRemainingNodes applies to a server that waits for a metadata quorum.

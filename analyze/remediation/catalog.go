@@ -9,6 +9,7 @@ const (
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
 	gracefulStopWarning   = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed."
 	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
+	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart any node until then. During a network partition, a restart takes more Restate partitions down."
 )
 
@@ -68,6 +69,28 @@ var catalog = []action{
 		id: RepairStoredDocument, phase: phasePreserve,
 		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
 			"Send them the saved file and this capture.",
+	},
+	{
+		id: saveNodeState, phase: phasePreserve,
+		do: "Keep this capture, and back up the metadata store as it is now. " +
+			"The capture holds metadata that may exist nowhere else but in the memory of the running nodes.",
+		warning: "Do not restart any node until the metadata store is repaired. " + neverProvisionWarning,
+		risk:    RiskRestart,
+	},
+	{
+		id: reconnectOriginalStore, phase: phasePreserve,
+		do: "Find out whether the metadata store was restored from a backup, replaced or edited. " +
+			"If its latest contents still exist, put them back. Otherwise send this capture to Restate's developers, " +
+			"and ask how to repair the store.",
+		verification: "A new capture shows no defect of the metadata store.",
+	},
+	{
+		id: shrinkStoredDocument, phase: phasePreserve,
+		do: "Reduce the size of the {document} through a node that has been running since it was smaller: " +
+			"remove unused deployments from the schema registry, or trim the logs. If there is no such node, ask Restate's developers.",
+		warning:      "Do not restart any node until the {document} can be read again.",
+		verification: "`restatectl metadata get --key {}` prints the document.",
+		risk:         RiskRestart,
 	},
 
 	{
@@ -168,6 +191,17 @@ var catalog = []action{
 		verification: verifyNoneOffline,
 	},
 
+	{
+		id: EndMetadataMigration, phase: phaseFixConfiguration,
+		do: "When the migration is complete, restart the nodes without --metadata-migration-mode.",
+	},
+	{
+		id: SetPartitionCount, phase: phaseFixConfiguration,
+		do:           "Set the number of partitions. Replace COUNT with that number.",
+		command:      "restatectl config set --num-partitions COUNT",
+		warning:      "The number of partitions cannot be changed afterwards.",
+		verification: verifyAllHaveLeaders,
+	},
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "If the server that now runs as {nodes} still has the data directory of {other nodes} in its base-dir, " +
@@ -420,6 +454,11 @@ var catalog = []action{
 		verification: verifySnapshotted,
 	},
 
+	{
+		id: EnableScheduler, phase: phaseRepairNodes,
+		do:           "Remove worker.disable-scheduler from the configuration of {nodes}, then restart one node at a time.",
+		verification: "Requests get a response again.",
+	},
 	{
 		id: DiagnoseCrashLoop, phase: phaseRepairNodes,
 		do: "Look for the cause of the crash loop in the server {log|logs} of {nodes}. " +

@@ -22,13 +22,14 @@ func Plan(status *health.Status) []Step {
 		return steps
 	}
 	s, details := status.Evidence().Snapshot, status.Details()
+	steps = append(steps, StoreRepairSteps(s, status.StoreDefects...)...)
 	if !details.Assessed {
 		return append(steps, planWithoutCluster(s, details)...)
 	}
 	p := newPlanner(status)
 	if details.HealthyDataDirs {
 		all := p.nodesWhere(func(*sim.Node) bool { return true })
-		steps = ActionSet{StartNodes: message.Nodes(all...), VerifyNodesOnline: {}}.Steps(s)
+		steps = append(steps, ActionSet{StartNodes: message.Nodes(all...), VerifyNodesOnline: {}}.Steps(s)...)
 	}
 	return append(steps, p.plan()...)
 }
@@ -105,11 +106,9 @@ func (p *planner) plan() (steps []Step) {
 		probe := message.Args{Nodes: p.status.Unresponsive, Text: p.details.UnjoinedPeers[0]}
 		return ActionSet{probeOtherServers: probe, keepOneCluster: {}}.Steps(p.snapshot)
 	}
-	for _, kind := range p.details.UnreadableDocuments {
-		steps = append(steps, RepairDocumentSteps(p.snapshot, kind)...)
-	}
 	tasks := slices.Concat(
 		taskIfAny(CollectDataDirs, message.Nodes(p.details.MissingDataDirs...)),
+		p.resumeWork(),
 		p.repairImpairedNodes(),
 		p.redirectRequests(),
 		p.restoreMetadataStore(),
@@ -122,7 +121,7 @@ func (p *planner) plan() (steps []Step) {
 		p.checkPossiblyWipedNodes(),
 	)
 	c := cautions{mustKeepRunning: p.details.MustKeepRunning, restartImpact: p.restartImpact()}
-	steps = append(steps, buildSteps(p.snapshot, tasks, c)...)
+	steps = buildSteps(p.snapshot, tasks, c)
 	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Undecided) > 0 {
 		return ActionSet{AwaitNewLeaders: {}}.Steps(p.snapshot) // a failover may be in progress
 	}

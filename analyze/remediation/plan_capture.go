@@ -1,9 +1,12 @@
 package remediation
 
 import (
+	"slices"
+
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/wording"
 )
 
@@ -51,6 +54,10 @@ func planFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) (s
 	var args message.Args
 	if m := s.Manifest; m != nil && len(m.Addresses) > 0 && message.IsShellSafeAddress(string(m.Addresses[0])) {
 		args.Text = " --address " + string(m.Addresses[0])
+	}
+	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is damaged.
+	if slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
+		actions = filter(actions, func(id ActionID) bool { return id != provisionCluster })
 	}
 	for _, id := range actions {
 		steps = append(steps, ActionSet{id: args}.Steps(s)...)

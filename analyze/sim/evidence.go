@@ -93,6 +93,9 @@ type Evidence struct {
 	HasLivenessData bool
 	// Durability describes where the records of each partition exist. It is never nil.
 	Durability *durability.Model
+	// MigratingMetadata is true if all nodes run in metadata migration mode, in which they have
+	// only the roles admin and metadata-server.
+	MigratingMetadata bool
 
 	indexByID    map[cluster.NodeID]int // index into NodeStates
 	links        linkMatrix
@@ -102,13 +105,14 @@ type Evidence struct {
 	uncertainLinks map[[2]int]bool
 	// aliveByGossipOnly marks the nodes that some peer cannot connect to but does not consider
 	// dead. For such a node, being considered alive does not prove that a link works.
-	aliveByGossipOnly  []bool
-	hasFlakyNode       bool             // some node responds only intermittently
-	metadataMembers    []cluster.NodeID // voters of the metadata store
-	release            cluster.Release
-	logs               map[cluster.LogID]*logState
-	sequencerInBackoff map[cluster.LogID]bool // logs whose sequencer waits to retry an append
-	partitionStates    map[cluster.PartitionID]*PartitionState
+	aliveByGossipOnly    []bool
+	hasFlakyNode         bool             // some node responds only intermittently
+	hasDisabledScheduler bool             // some node has Node.SchedulerDisabled
+	metadataMembers      []cluster.NodeID // voters of the metadata store
+	release              cluster.Release
+	logs                 map[cluster.LogID]*logState
+	sequencerInBackoff   map[cluster.LogID]bool // logs whose sequencer waits to retry an append
+	partitionStates      map[cluster.PartitionID]*PartitionState
 	// nodes that reported the status of their partition processors
 	reportedProcessors map[cluster.NodeID]bool
 	quorums            map[*snapshots.Placement]*nodesetQuorum
@@ -165,6 +169,9 @@ type Node struct {
 	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
 	// dead nodes, while one server that has not joined the cluster responds there.
 	AddressHeldByUnjoinedServer bool
+	// SchedulerDisabled is true if the node runs with the maintenance option
+	// worker.disable-scheduler, so that the partitions that it leads run no invocation.
+	SchedulerDisabled bool
 
 	recentlyStarted bool // observations of the node may predate its start
 }

@@ -39,6 +39,7 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 	})
 	e.inferLiveness()
 	e.inferRoleStates()
+	e.inferMaintenanceModes()
 	e.selector = e.newNodesetSelector()
 	if s.Live != nil {
 		for i := range s.Live.Processors {

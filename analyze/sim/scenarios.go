@@ -173,10 +173,10 @@ func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
 	}
 	return s.bestComponentResult(func(c *component) Tristate {
 		found := s.partitionAvailableIn(c, &s.evidence.EffectivePartitions[i])
-		if s.unmodified || s.reachable == nil || s.isPlacementIndependent(c, &s.evidence.EffectivePartitions[i], found) {
-			return found
+		if !s.unmodified && s.reachable != nil && !s.isPlacementIndependent(c, &s.evidence.EffectivePartitions[i], found) {
+			found = Unknown
 		}
-		return Unknown
+		return min(found, s.runsInvocationsIn(c, id))
 	})
 }
 

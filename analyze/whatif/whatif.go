@@ -76,6 +76,10 @@ func (w *WhatIf) CausesOutage() bool {
 	return w.After.Service == health.Outage || w.After.Service == health.UndecidedService && needed
 }
 
+// ForbidsRestart reports whether the selected nodes could not start again after they stop, because
+// the metadata store has a defect.
+func (w *WhatIf) ForbidsRestart() bool { return len(w.Before.StoreDefects) > 0 }
+
 // restartPrerequisites returns the steps of the findings that forbid restarting the selected nodes,
 // except those already in w.Before.Steps.
 func restartPrerequisites(findings []lint.Finding, w *WhatIf) (steps []remediation.Step) {

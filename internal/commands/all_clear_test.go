@@ -45,6 +45,16 @@ var allClearChecks = []allClearCheck{
 	},
 	// A single node at generation 6 got two new peers eight seconds ago, and never exited by itself.
 	{command: "check false-outage-after-growing/grown.tar.gz", exit: []int{0, 1}, never: []string{outagePattern, `crash-looping`}},
+	// The schema registry had 5.0 MB in etcd. After a restart the node had no services.
+	{
+		command: "check etcd-schema-unreadable/restarted.tar.gz",
+		exit:    []int{1}, says: []string{`schema.registry in the metadata store is too large`}, never: []string{allClearPattern},
+	},
+	// The same etcd, with the registry replaced by a small one that is padded to 5.0 MB.
+	{
+		command: "check etcd-schema-unreadable/range.json.gz",
+		exit:    []int{1}, says: []string{`schema.registry in the metadata store is too large`, `Do not restart any node`},
+	},
 	// A single node got two new peers a minute ago. Both partitions served requests.
 	{
 		command: "check false-outage-after-growing/a-minute-later.tar.gz",
@@ -55,6 +65,35 @@ var allClearChecks = []allClearCheck{
 		command: "check healthy-1.3/capture.tar.gz",
 		exit:    []int{0}, says: []string{`3 nodes`},
 		never: []string{`failed to respond`, `node-query-failed`, `2 of 3`, `Missing:[^.]*bifrost_config`},
+	},
+	// The cluster was provisioned with 0 partitions, and 0 of 24 requests got a response.
+	{
+		command: "check no-partitions/capture.tar.gz",
+		exit:    []int{1}, says: []string{outagePattern, `--num-partitions`, `no partitions`},
+	},
+	// worker.disable-scheduler was left on, and 0 of 24 requests got a response.
+	{
+		command: "check scheduler-disabled/capture.tar.gz",
+		exit:    []int{1}, says: []string{outagePattern, `4 of 4 partitions`, `Remove worker.disable-scheduler`},
+	},
+	{command: "check --all scheduler-disabled/restate.toml", exit: []int{0}, says: []string{`disable-scheduler is a maintenance option`}},
+	{
+		command: "describe scheduler-disabled/capture.tar.gz",
+		exit:    []int{0}, says: []string{`worker.disable-scheduler maintenance N\d,N\d,N\d`}, never: []string{`disable-telemetry`},
+	},
+	// etcd was restored from a backup. After the next restart no request got a response.
+	{
+		command: "check store-behind-the-nodes/etcd-restored.tar.gz",
+		exit:    []int{1}, says: []string{`metadata store is older`, `Do not restart any node`}, never: []string{allClearPattern},
+	},
+	{
+		command: "whatif --without N1 store-behind-the-nodes/etcd-restored.tar.gz",
+		exit:    []int{1}, says: []string{`Do not restart N1: the metadata store`},
+	},
+	// etcd was restored from before three changes to a service. Every registration failed.
+	{
+		command: "check store-behind-the-nodes/etcd-restored-schema.tar.gz",
+		exit:    []int{1}, says: []string{`metadata store is older`, `version 8, not 11`}, never: []string{allClearPattern},
 	},
 }
 

@@ -66,6 +66,13 @@ capture() {
 	record_metadata nodes_config &
 	record_table nodes
 	wait
+
+	# Read the versions again. The documents may have changed while the tables were queried, but a
+	# store that is still behind the nodes now was restored from a backup or replaced.
+	for key in nodes_config bifrost_config partition_table schema_registry; do
+		record_final_version "$key" &
+	done
+	wait
 	files
 }
 
@@ -158,6 +165,15 @@ record() {
 record_metadata() (
 	unset RESTATECTL_ADDRESS
 	if [ -n "$store" ]; then record "metadata/$1.json" restatectl $single_address_flag "$store" metadata get --key "$1"; fi
+)
+
+# record_final_version KEY adds the current version of a document to the manifest. It adds nothing
+# if the document cannot be read.
+record_final_version() (
+	unset RESTATECTL_ADDRESS
+	if [ -z "$store" ]; then exit; fi
+	timeout 10 restatectl $single_address_flag "$store" metadata get --key "$1" </dev/null 2>/dev/null |
+		sed -n "s/^  \"version\": \([0-9]\{1,10\}\),\{0,1\}\$/\"$1\": \1/p" >>"$work/versions"
 )
 
 # record_epochs fetches the epoch metadata of all partitions, 16 at a time: there may be thousands.
@@ -344,6 +360,7 @@ main() {
 		 "restate_version": $(json_string "$(restate-server --version 2>/dev/null </dev/null)"),
 		 "address": $(json_string "$RESTATECTL_ADDRESS"),
 		 "node": "$node",
+		 "final_versions": {$(sort "$work/versions" 2>/dev/null | tr '\n' , | sed 's/,$//; s/,/, /g')},
 		 "asked": [
 		$(sort "$work/requests" | sed '$s/,$//')
 		 ]

@@ -183,6 +183,8 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 			for _, want := range []string{
 				`"restatectl_version": "restatectl 1.8.1"`,
 				`"node": "N2"`,
+				`"final_versions": {"bifrost_config": `,
+				`, "nodes_config": `,
 				`"exit": 1, "error": "invalid TOML"}`,
 				`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
 				`http://alone:5122/ metadata get --key nodes_config", "at": `,

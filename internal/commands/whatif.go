@@ -65,5 +65,6 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	if err != nil {
 		return analysisError(s, "--without", err)
 	}
+	c.raiseExitCodeIf(a.ForbidsRestart(), exitFindings)
 	return answer(format.WhatIf(a), a.CausesOutage(), whatif.HasUndecidedParts(a.After))
 }

@@ -1,0 +1,91 @@
+package analyze
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// An OptionDescription describes an experimental or maintenance option that is in force. It omits
+// the value, which may be a secret.
+type OptionDescription struct {
+	// Name is the full name of the setting, such as "worker.disable-scheduler".
+	Name text.Untrusted `json:"name"`
+	Kind OptionKind     `json:"kind"`
+	// Nodes are the nodes that run with the option, in ascending order.
+	Nodes []cluster.NodeID `json:"nodes,omitempty"`
+	// Files are the configuration files that set the option.
+	Files []text.Untrusted `json:"files,omitempty"`
+}
+
+// An OptionKind is the reason why an option is listed.
+type OptionKind string
+
+// The values of OptionKind. A maintenance option suspends a part of the normal operation.
+const (
+	ExperimentalOption OptionKind = "experimental"
+	MaintenanceOption  OptionKind = "maintenance"
+)
+
+// permanentSwitches are the options that disable a feature as a lasting choice, not for
+// maintenance.
+var permanentSwitches = []string{
+	"disable-compression", "disable-config-sql-table", "disable-controlled-idempotent-sharding", "disable-eager-state",
+	"disable-prometheus", "disable-telemetry", "disable-web-ui",
+}
+
+// classifyOption returns the kind of the setting with the given full name, or "" for an ordinary
+// setting. It goes by Restate's naming conventions, so that it also finds options of newer
+// releases.
+func classifyOption(name string) OptionKind {
+	key := name[strings.LastIndexByte(name, '.')+1:]
+	switch {
+	case strings.Contains(name, "headers."): // the keys of this table are chosen by the user
+	case strings.Contains(name, "experimental"):
+		return ExperimentalOption
+	case strings.HasPrefix(key, "disable") && !slices.Contains(permanentSwitches, key), key == "rocksdb-disable-auto-compactions",
+		strings.Contains(key, "maintenance"), strings.HasSuffix(key, "migration-mode"):
+		return MaintenanceOption
+	}
+	return ""
+}
+
+// describeOptions returns the experimental and maintenance options that running nodes report or
+// configuration files set, sorted by name.
+func describeOptions(e *sim.Evidence) (described []OptionDescription) {
+	byName := make(map[string]*OptionDescription)
+	option := func(name string) *OptionDescription {
+		if byName[name] == nil {
+			byName[name] = &OptionDescription{Name: text.CloneUntrusted(name), Kind: classifyOption(name)}
+		}
+		return byName[name]
+	}
+	if live := e.Snapshot.Live; live != nil {
+		for i := range live.Settings {
+			if setting := &live.Settings[i]; !setting.IsDisabled() && classifyOption(setting.Key) != "" {
+				option(setting.Key).Nodes = append(option(setting.Key).Nodes, setting.Node)
+			}
+		}
+	}
+	// a flag, which the roles reveal
+	if migration := "metadata-migration-mode"; e.MigratingMetadata && byName[migration] == nil {
+		for i := range e.NodeStates {
+			option(migration).Nodes = append(option(migration).Nodes, e.NodeStates[i].ID)
+		}
+	}
+	for _, config := range e.Snapshot.Configs {
+		for name, value := range config.All() {
+			if value != false && classifyOption(name) != "" && !slices.Contains(option(name).Files, config.Source.Name) {
+				option(name).Files = append(option(name).Files, config.Source.Name)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		described = append(described, *byName[name])
+	}
+	return described
+}

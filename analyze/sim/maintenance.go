@@ -1,0 +1,73 @@
+package sim
+
+import (
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// inferMaintenanceModes finds the options in force that stop all work although every node is
+// healthy.
+func (e *Evidence) inferMaintenanceModes() {
+	for _, setting := range e.Snapshot.Live.SettingsOf(snapshots.SettingDisableScheduler) {
+		if node := e.Node(setting.Node); node != nil && setting.Value == "true" {
+			node.SchedulerDisabled, e.hasDisabledScheduler = true, true
+		}
+	}
+	e.MigratingMetadata = len(e.NodeStates) > 0 && !slices.ContainsFunc(e.NodeStates, func(n Node) bool {
+		return len(n.Roles) != 2 || !n.HasRole(cluster.RoleAdmin) || !n.HasRole(cluster.RoleMetadataServer)
+	})
+}
+
+// runsInvocationsIn reports whether maintenance options let the leader of a partition in component
+// c run invocations. If the captured leader is not in c, every node that may take over counts.
+// Measured with Restate 1.8.1: with worker.disable-scheduler, 0 of 24 requests got a response.
+func (s *Scenario) runsInvocationsIn(c *component, id cluster.PartitionID) Tristate {
+	if s.evidence.MigratingMetadata {
+		return No
+	}
+	if !s.evidence.hasDisabledScheduler {
+		return Yes
+	}
+	enabled, disabled := false, false
+	for _, node := range s.possibleLeaders(c, s.evidence.PartitionState(id)) {
+		enabled, disabled = enabled || !node.SchedulerDisabled, disabled || node.SchedulerDisabled
+	}
+	switch {
+	case !disabled:
+		return Yes
+	case enabled || !s.evidence.usesScheduler(id):
+		return Unknown
+	}
+	return No
+}
+
+// possibleLeaders returns the nodes of component c that may lead a partition once failover has
+// finished: its leader, or else its replicas, or else all workers.
+func (s *Scenario) possibleLeaders(c *component, state *PartitionState) (nodes []*Node) {
+	for _, ids := range [][]cluster.NodeID{{state.Leader}, state.Replicas} {
+		for _, id := range ids {
+			if c.contains(s.evidence.nodeIndex(id)) {
+				nodes = append(nodes, s.evidence.Node(id))
+			}
+		}
+		if len(nodes) > 0 {
+			return nodes
+		}
+	}
+	for i := range s.evidence.NodeStates {
+		if node := &s.evidence.NodeStates[i]; c.contains(i) && node.HasRole(cluster.RoleWorker) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// usesScheduler reports whether a partition is known to be like those on which the effect of
+// worker.disable-scheduler was measured: it runs on Restate 1.8 or has the feature vqueues.
+func (e *Evidence) usesScheduler(id cluster.PartitionID) bool {
+	return e.release.AtLeast(1, 8, 0) || slices.ContainsFunc(e.Snapshot.Live.ProcessorsOf(id), func(p snapshots.ProcessorStatus) bool {
+		return slices.Contains(p.Features, "vqueues")
+	})
+}

@@ -1,0 +1,79 @@
+package rules
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+)
+
+var _ = register(lint.Rule{
+	ID:       "metadata-store-unusable",
+	Severity: lint.Error,
+	Category: lint.Metadata,
+	Urgency:  lint.Urgency{InHeadline: true},
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "node-id-reused")},
+	Run: func(pass *lint.Pass) {
+		s := pass.Snapshot
+		pass.Require(s.Nodes != nil, documents.NodesConfig)
+		for _, defect := range pass.Health.StoreDefects {
+			if defect.Kind != snapshots.StoreDocumentUndecodable { // metadata-corrupt and key-ranges-broken locate the cause
+				f := storeDefectFinding(&defect)
+				f.Steps = remediation.StoreRepairSteps(s, defect)
+				pass.Report(f)
+			}
+		}
+		if len(pass.Health.StoreDefects) > 0 {
+			return
+		}
+		for _, defect := range s.SuspectedStoreDefects() {
+			f := storeDefectFinding(&defect)
+			f.Severity = lint.Warning
+			f.Title = fmt.Sprintf("The metadata store may hold an older %s than the nodes use", defect.Key)
+			f.Why = "Either the document changed during the capture, or the store was restored from a backup."
+			f.Steps = []lint.Step{{
+				Do:      message.New("Read the document again. Its version must be at least {}.", defect.Used),
+				Command: metadataGetCommand(defect.Key),
+				Warning: message.New("Do not restart any node until you have checked the version."),
+				Risk:    remediation.RiskRestart,
+			}}
+			pass.Report(f)
+		}
+	},
+})
+
+// storeDefectFinding returns the finding for a defect of the metadata store, without steps.
+func storeDefectFinding(defect *snapshots.StoreDefect) lint.Finding {
+	f := lint.Finding{Subject: lint.Subject{Document: defect.Key}, Pos: defect.Pos}
+	if defect.UsedPos.File != "" {
+		f.AddRelated(defect.UsedPos, "the value that a node reported")
+	}
+	switch defect.Kind {
+	case snapshots.StoreOutdated:
+		counter := "version"
+		if defect.Document == documents.EpochMetadata {
+			counter = "leader epoch"
+		}
+		f.Title = fmt.Sprintf("The metadata store holds an older %s than the nodes use: %s %d, not %d", defect.Key, counter,
+			defect.Stored, defect.Used)
+		f.Observed, f.Expected = fmt.Sprintf("%s %d in the store", counter, defect.Stored), fmt.Sprintf("at least %s %d", counter, defect.Used)
+		f.Why = "The store was restored from a backup or replaced. A node that restarts continues from the old metadata."
+	case snapshots.StoreForeign:
+		f.Title = "The metadata store belongs to another cluster than the running nodes"
+		f.Observed, f.Expected = "a nodes_config that contradicts the running nodes", "the metadata of this cluster"
+		f.Why = "A node that restarts does not find its own cluster in the store."
+	case snapshots.StoreLacksDocument:
+		f.Title = defect.Key + " is missing from the metadata store"
+		f.Observed, f.Expected = "the key does not exist", "the document that the cluster has been using"
+		f.Why = "Running nodes keep using their cached copy. A node that restarts has none."
+	case snapshots.StoreDocumentTooLarge:
+		f.Title = defect.Key + " is too large for the nodes to read from the metadata store"
+		f.Observed = "a document above the message size limit"
+		f.Expected = "at most " + formatMiB(snapshots.EtcdReadLimit) + " in etcd"
+		f.Why = "Running nodes keep using their cached copy. A node that restarts has none."
+	}
+	return f
+}

@@ -1,0 +1,292 @@
+package snapshots
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/text"
+)
+
+// A StoreDefectKind is a reason why the metadata store cannot start a node. The values appear in
+// JSON reports.
+type StoreDefectKind string
+
+// The values of StoreDefectKind.
+const (
+	// StoreOutdated means that the store holds an older version of a document than the nodes use.
+	// Versions never decrease, so the store was restored from a backup or replaced.
+	StoreOutdated StoreDefectKind = "outdated"
+	// StoreForeign means that the stored nodes configuration belongs to another cluster than the
+	// running nodes.
+	StoreForeign StoreDefectKind = "foreign"
+	// StoreLacksDocument means that a document that the cluster needs does not exist in the store.
+	StoreLacksDocument StoreDefectKind = "absent"
+	// StoreDocumentTooLarge means that a document exceeds what the nodes can read from the store.
+	StoreDocumentTooLarge StoreDefectKind = "too-large"
+	// StoreDocumentUndecodable means that no server can decode a document. See
+	// Snapshot.IsUndecodable.
+	StoreDocumentUndecodable StoreDefectKind = "undecodable"
+)
+
+// EtcdReadLimit is the size in bytes of the largest document that Restate reads from etcd. It can
+// write a larger one if etcd accepts it. Measured with Restate 1.7.12 and 1.8.1: after a restart,
+// a node with a schema registry of 5.0 MB had no services.
+const EtcdReadLimit = 4 << 20
+
+// A StoreDefect is a document of the metadata store from which a node cannot start correctly.
+// Running nodes keep using their cached copies, so the defect does most of its harm at a restart.
+type StoreDefect struct {
+	Kind     StoreDefectKind `json:"kind"`
+	Document documents.Kind  `json:"document"`
+	// Stored and Used are the versions in the store and on the nodes. They are set for
+	// StoreOutdated only. For epoch metadata they are leader epochs.
+	Stored uint64 `json:"stored_version,omitempty"`
+	Used   uint64 `json:"used_version,omitempty"`
+	// Key is the metadata key, which differs from Document for epoch metadata.
+	Key string `json:"-"`
+	// Pos is the position of the stored document or, if it was not captured, of the best evidence.
+	// UsedPos is the row in which a node contradicts the store, or zero.
+	Pos     text.Position `json:"-"`
+	UsedPos text.Position `json:"-"`
+}
+
+// requiredDocuments are the documents that every provisioned cluster has in its metadata store.
+var requiredDocuments = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
+
+// StoreDefects returns the defects of the metadata store that the capture proves, at most one for
+// each kind of document.
+func (s *Snapshot) StoreDefects() (defects []StoreDefect) {
+	if len(s.Documents) == 0 {
+		return nil
+	}
+	if mismatch := s.ClusterMismatch(); mismatch != nil {
+		// Only one run of the capture script rules out that the operator mixed the files.
+		if s.Manifest.successfulRequest(string(documents.NodesConfig)) == nil || !s.matchesFinalVersion(s.Nodes.Document) {
+			return nil
+		}
+		return []StoreDefect{{Kind: StoreForeign, Document: documents.NodesConfig, Key: string(documents.NodesConfig),
+			Pos: mismatch.StoredPos, UsedPos: mismatch.ReportedPos}}
+	}
+	leads := s.versionLeads()
+	for _, kind := range slices.Concat(requiredDocuments, []documents.Kind{documents.SchemaRegistry, documents.EpochMetadata}) {
+		defect := StoreDefect{Document: kind, Key: string(kind)}
+		lead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
+		switch required := slices.Contains(requiredDocuments, kind); {
+		case required && s.isAbsentFromProvisionedStore(kind):
+			defect.Kind = StoreLacksDocument
+		case s.isTooLargeToRead(kind):
+			defect.Kind = StoreDocumentTooLarge
+		case lead >= 0:
+			defect = leads[lead].StoreDefect
+		case required && s.IsUndecodable(kind):
+			defect.Kind = StoreDocumentUndecodable
+		default:
+			continue
+		}
+		defect.Pos = cmp.Or(defect.Pos, s.documentPos(kind))
+		defects = append(defects, defect)
+	}
+	return defects
+}
+
+// documentPos returns the position of the document of the given kind or, if it was not captured,
+// the start of the file that records its absence.
+func (s *Snapshot) documentPos(kind documents.Kind) text.Position {
+	if d := s.Document(kind); d != nil {
+		return d.Pos(d.Offset, "")
+	}
+	source := s.Documents[0].Source.Name
+	if i := slices.IndexFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" }); i >= 0 {
+		source = s.Gaps[i].Source
+	}
+	return text.Position{File: source, Line: 1, Column: 1}
+}
+
+// SuspectedStoreDefects returns the documents that only operators change and of which the nodes
+// use a newer version than the captured one, if the capture cannot show which was read first.
+// Documents that Restate changes by itself are left out: nodes of healthy clusters are often a few
+// versions ahead of the captured bifrost_config.
+func (s *Snapshot) SuspectedStoreDefects() (defects []StoreDefect) {
+	if s.ClusterMismatch() != nil {
+		return nil
+	}
+	for _, lead := range s.versionLeads() {
+		if !lead.proven && isChangedByOperators(lead.Document) {
+			defects = append(defects, lead.StoreDefect)
+		}
+	}
+	return defects
+}
+
+func isChangedByOperators(kind documents.Kind) bool {
+	return kind == documents.SchemaRegistry || kind == documents.PartitionTable
+}
+
+// matchesFinalVersion reports whether d is compatible with the version that the store returned at
+// the end of the capture. It returns true if the capture did not read the version again.
+func (s *Snapshot) matchesFinalVersion(d *documents.Document) bool {
+	final, reread := s.Manifest.finalVersion(d.Key())
+	return !reread || final >= d.Version
+}
+
+// isKeyAbsent reports whether the store is known not to have the document of the given kind.
+func (s *Snapshot) isKeyAbsent(kind documents.Kind) bool {
+	final, _ := s.Manifest.finalVersion(string(kind))
+	return final == 0 && s.Document(kind) == nil &&
+		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
+}
+
+// isAbsentFromProvisionedStore reports whether the store lacks a document although the cluster has
+// been in use. Provisioning writes the required documents one after the other, so the presence of
+// another one is not enough: a node must use the document, or a partition must have had a leader.
+func (s *Snapshot) isAbsentFromProvisionedStore(kind documents.Kind) bool {
+	return s.isKeyAbsent(kind) && (s.Live.ReportedVersion(kind) != nil || len(s.Epochs) > 0 || s.Schema != nil || s.Logs.Len() > 0)
+}
+
+// isTooLargeToRead reports whether a node failed to read the document because of its size, or a
+// copy of etcd shows that it would.
+func (s *Snapshot) isTooLargeToRead(kind documents.Kind) bool {
+	if s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return r.Kind == kind && r.tooLarge }) {
+		return true
+	}
+	return slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
+		return (store.Kind == stores.EtcdSnapshot || store.Kind == stores.EtcdRange) &&
+			slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(kind) && len(v.Payload) > EtcdReadLimit })
+	})
+}
+
+// A versionLead is a document of which a node uses a newer version than the store returned.
+type versionLead struct {
+	StoreDefect
+	// proven is false if the document may have changed between the two reads.
+	proven bool
+}
+
+// A nodeView is the version of a document that a row of a SQL table shows in use.
+type nodeView struct {
+	version uint64
+	table   documents.Kind
+	pos     func() text.Position
+	// age is how long the node had been using the version at least.
+	age time.Duration
+}
+
+// versionLeads compares the stored documents with the versions that the nodes use.
+func (s *Snapshot) versionLeads() (leads []versionLead) {
+	if s.Live == nil {
+		return nil
+	}
+	compare := func(kind documents.Kind, view nodeView) {
+		if d := s.Document(kind); d != nil && d.Version > 0 && !s.HasInexactNumbers(d) {
+			leads = s.appendLead(leads, StoreDefect{Kind: StoreOutdated, Document: kind, Key: d.Key(), Stored: uint64(d.Version)}, d, view)
+		} else if kind == documents.SchemaRegistry && s.isKeyAbsent(kind) {
+			leads = s.appendLead(leads, StoreDefect{Kind: StoreLacksDocument, Document: kind, Key: string(kind)}, nil, view)
+		}
+	}
+	for i, table := range []documents.Kind{documents.LiveNodes, documents.LiveLogs, documents.LivePartitions} {
+		if used := s.Live.ReportedVersion(requiredDocuments[i]); used != nil {
+			compare(requiredDocuments[i], nodeView{version: uint64(used.Version), table: table, pos: used.Pos})
+		}
+	}
+	// A processor learns schema versions and leader epochs from records, so it has known them for
+	// as long as it has been idle.
+	schema, epochLead := nodeView{}, false
+	for i := range s.Live.Processors {
+		p := &s.Live.Processors[i]
+		view := nodeView{version: uint64(p.SchemaVersion), table: documents.LiveProcessors, pos: p.Pos, age: p.IdleDuration}
+		if cmp.Or(cmp.Compare(view.version, schema.version), cmp.Compare(view.age, schema.age)) > 0 {
+			schema = view
+		}
+		epoch := s.epochs[p.Partition]
+		if !epochLead && epoch != nil && epoch.Epoch > 0 && p.LeaderEpoch > epoch.Epoch {
+			view.version = uint64(p.LeaderEpoch)
+			defect := StoreDefect{
+				Kind:     StoreOutdated,
+				Document: documents.EpochMetadata,
+				Key:      epoch.Document.Key(),
+				Stored:   uint64(epoch.Epoch),
+			}
+			leads, epochLead = s.appendLead(leads, defect, epoch.Document, view), true
+		}
+	}
+	compare(documents.SchemaRegistry, schema)
+	return leads
+}
+
+// appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
+// proves the defect. stored is the captured document, or nil if the store lacks it.
+func (s *Snapshot) appendLead(leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView) []versionLead {
+	final, reread := s.Manifest.finalVersion(defect.Key)
+	if reread {
+		defect.Stored = uint64(final)
+	}
+	if view.version <= defect.Stored {
+		return leads
+	}
+	defect.Used, defect.UsedPos, defect.Pos = view.version, view.pos(), view.pos()
+	if stored != nil {
+		defect.Pos = stored.Pos(stored.Offset, "")
+	}
+	return append(leads, versionLead{defect, reread || s.rulesOutRace(&defect, view)})
+}
+
+// maxOperatorRace is the longest time between two reads in which an operator is assumed to change
+// a document at most once.
+const maxOperatorRace = 10 * time.Second
+
+// rulesOutRace reports whether a capture that did not read the versions again still shows that the
+// nodes' lead is not a change between the two reads.
+func (s *Snapshot) rulesOutRace(defect *StoreDefect, view nodeView) bool {
+	read, query := s.Manifest.answeredRequest(defect.Key), s.Manifest.successfulRequest(string(view.table))
+	if read == nil || query == nil || read.start.IsZero() || query.latestEnd.IsZero() {
+		return false
+	}
+	// the longest time after the read at which the node may have adopted its version
+	window := query.latestEnd.Add(-view.age).Sub(read.start)
+	switch {
+	case window <= 0:
+		return true
+	case defect.Document == documents.NodesConfig:
+		// The script probes all nodes before it reads the nodes configuration.
+		return slices.ContainsFunc(s.Live.observations, func(o Observation) bool {
+			node := s.Nodes.Get(o.Target.ID)
+			return o.Observer != 0 && node != nil && node.Generation.Generation > 0 && o.Target.Generation > node.Generation.Generation
+		})
+	}
+	return isChangedByOperators(defect.Document) && window <= maxOperatorRace && defect.Used-defect.Stored > 1
+}
+
+// finalVersion returns the version of a document that the store held after all SQL queries had
+// ended, or 0 if it lacked the key. reread is false if the capture did not read the version again.
+// The receiver may be nil.
+func (m *Manifest) finalVersion(key string) (version cluster.Version, reread bool) {
+	if m != nil {
+		version, reread = m.finalVersions[key]
+	}
+	return version, reread
+}
+
+// answeredRequest returns the request for key if it succeeded or found that the key does not exist,
+// and otherwise nil. The receiver may be nil.
+func (m *Manifest) answeredRequest(key string) *Request {
+	if m == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(m.Requests, func(r Request) bool { return r.Key == key && (!r.Failed || r.NotFound) }); i >= 0 {
+		return &m.Requests[i]
+	}
+	return nil
+}
+
+// successfulRequest returns the request for key if it succeeded, and otherwise nil. The receiver
+// may be nil.
+func (m *Manifest) successfulRequest(key string) *Request {
+	if request := m.answeredRequest(key); request != nil && !request.Failed {
+		return request
+	}
+	return nil
+}
