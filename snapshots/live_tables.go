@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -99,7 +100,10 @@ func (l *LiveState) addProcessor(c *rowCells) bool {
 	if !isNode || !isPartition {
 		return false
 	}
-	reported := c.time("updated_at")
+	reported, storageFeatures := c.time("updated_at"), c.stringList("enabled_storage_features")
+	if version := text.Uint[uint64](c.Cell("storage_version")); version > 0 {
+		storageFeatures = append(storageFeatures, "storage-version-"+strconv.FormatUint(version, 10))
+	}
 	l.Processors = append(l.Processors, ProcessorStatus{
 		rowRef:          c.rowRef,
 		Partition:       partition,
@@ -108,6 +112,7 @@ func (l *LiveState) addProcessor(c *rowCells) bool {
 		ReplayStatus:    cluster.ReplayStatus(c.Cell("replay_status").LowerWord()),
 		BrokenReason:    c.Cell("broken_reason").LowerWord(),
 		Features:        c.stringList("enabled_features"),
+		StorageFeatures: storageFeatures,
 		LeaderEpoch:     decodeLeaderEpoch(c.Cell("leader_epoch")),
 		LastAppliedLSN:  text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
 		DurableLSN:      text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),

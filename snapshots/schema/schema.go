@@ -27,6 +27,9 @@ type Registry struct {
 	Deployments []Deployment
 	// Subscriptions is sorted by id.
 	Subscriptions []Subscription
+	// KafkaClusters lists the Kafka clusters that were created through the admin API (since Restate
+	// 1.7), sorted by name. Those of restate.toml are not part of the registry.
+	KafkaClusters []KafkaCluster
 	// Secrets lists the suspected secrets in subscriptions and Kafka clusters.
 	Secrets []Secret
 
@@ -75,7 +78,15 @@ type Subscription struct {
 	// Service and Handler identify the handler that receives the records. They are "" if the sink
 	// cannot be decoded.
 	Service, Handler text.Untrusted
-	Pos              text.Position
+	// KafkaCluster names the source of the records. It is "" if the source cannot be decoded.
+	KafkaCluster text.Untrusted
+	Pos          text.Position
+}
+
+// A KafkaCluster is a named source of records for subscriptions.
+type KafkaCluster struct {
+	Name text.Untrusted
+	Pos  text.Position
 }
 
 // A Secret describes where the registry seems to contain a secret. The secret value is not kept.
@@ -174,6 +185,7 @@ func Decode(d *documents.RawDocument) *Registry {
 	})
 	slices.SortStableFunc(r.Deployments, func(a, b Deployment) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortStableFunc(r.Subscriptions, func(a, b Subscription) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortStableFunc(r.KafkaClusters, func(a, b KafkaCluster) int { return cmp.Compare(a.Name, b.Name) })
 	sortSecrets(r.Secrets)
 	for i := range d.Anomalies {
 		if o := &d.Anomalies[i]; o.Kind == text.InvalidValue || o.Kind == text.UnknownValue {
@@ -299,6 +311,7 @@ func (r *Registry) addSubscription(v text.Value) bool {
 	}
 	s := Subscription{ID: cmp.Or(id, text.CloneUntrusted(body.Get("id").Str)), Pos: body.Pos()}
 	s.Service, s.Handler = decodeSink(body.Get("sink"), 0)
+	s.KafkaCluster = text.CloneUntrusted(body.Get("source.Kafka.cluster").Str)
 	r.Secrets = append(r.Secrets, findSecretFields(body.Find("metadata"), "property", "subscription "+s.ID.String())...)
 	r.Subscriptions = append(r.Subscriptions, s)
 	return true
@@ -336,6 +349,7 @@ func (r *Registry) addKafkaCluster(v text.Value) bool {
 	if name == "" {
 		return false
 	}
+	r.KafkaClusters = append(r.KafkaClusters, KafkaCluster{name, body.Pos()})
 	r.Secrets = append(r.Secrets, findSecretFields(body.Find("properties"), "property", "Kafka cluster "+name.String())...)
 	return true
 }
