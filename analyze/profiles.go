@@ -33,13 +33,6 @@ var builtinProfiles = []Profile{
 		Show:    "note",
 	},
 	{
-		Name:    "pre-upgrade",
-		Summary: "validate a cluster before restarting its nodes: warnings fail the check",
-		Skip:    []string{"ghost-node", "node-keeps-restarting"},
-		FailOn:  "warning",
-		Show:    "warning",
-	},
-	{
 		Name:    "ci",
 		Summary: "check the metadata in a CI job: errors and missing documents fail the check",
 		Documents: []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -30,7 +31,6 @@ var _ = register(lint.Rule{
 		releases := groupBy(running, func(n *snapshots.Node) cluster.Release { return n.Release })
 		first, last := running[0], releases[len(releases)-1][0]
 		oldest, newest := first.Release, last.Release
-		behind := slices.Concat(releases[:len(releases)-1]...)
 		runs := mapSlice(truncateList(releases), func(of []*snapshots.Node) string {
 			return fmt.Sprint(wording.ListWithVerb(of, "runs ", "run "), of[0].Release)
 		})
@@ -41,17 +41,13 @@ var _ = register(lint.Rule{
 			Expected: "one release on all nodes",
 			Pos:      first.ReleasePos,
 			Related:  lint.RelatedAt(last.ReleasePos, "%v runs %v", last.ID, newest),
-			Steps: []lint.Step{restartStep(pass,
-				message.New("Upgrade {} to {}{}.", wording.JoinAnd(behind), newest, rollingRestartSuffix(behind)), behind...)},
+			Steps:    skewSteps(pass, running),
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
 				oldest, strings.Join(nodes.Features, ", "))
 			f.AddRelated(nodes.FeaturesPos, "the features of the cluster")
-			old := releases[0]
-			f.Steps = []lint.Step{restartStep(pass,
-				message.New("Restart {} with Restate 1.7 or later{}.", wording.JoinAnd(old), rollingRestartSuffix(old)), old...)}
 		case newest.Major != oldest.Major || apart > 1:
 			f.Why = "These releases may be incompatible, and older nodes can delete cluster settings."
 		case apart == 1:
@@ -73,3 +69,25 @@ var _ = register(lint.Rule{
 		pass.Report(f)
 	},
 })
+
+// skewSteps returns the steps that bring the oldest of the running nodes one release closer to the
+// newest. running must be sorted by release.
+func skewSteps(pass *lint.Pass, running []*snapshots.Node) []lint.Step {
+	oldest, newest := running[0].Release, running[len(running)-1].Release
+	next := compat.NextRelease(oldest, newest)
+	behind := filter(running, func(n *snapshots.Node) bool { return n.Release.Compare(next) < 0 })
+	caution := ""
+	if len(pass.Snapshot.Nodes.Features) == 0 && !oldest.AtLeast(1, 7, 0) && newest.AtLeast(1, 7, 0) {
+		caution = fmt.Sprintf(" If Restate 1.7 or newer provisioned the cluster, %v has erased its features: "+
+			"once the newer nodes restart, requests with an idempotency key can run twice.", oldest)
+	}
+	sentence := message.New("Upgrade {} to {}{}.{}", wording.JoinAnd(behind), next, rollingRestartSuffix(behind), caution)
+	upgrade := restartStep(pass, sentence, behind...)
+	if next == newest {
+		return []lint.Step{upgrade}
+	}
+	return []lint.Step{upgrade, {
+		Do:      message.New("Leave the newer nodes as they are. Capture the cluster again, and check the next upgrade."),
+		Command: message.New("restate-lint upgrade --to {} CAPTURE", newest),
+	}}
+}

@@ -9,7 +9,7 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Upgrade formats an upgrade report: the verdict, the steps, and then the reasons. Call r.Locate
+// Upgrade formats an upgrade report: the verdict, what prevents a "go", the steps, and the warnings. Call r.Locate
 // first, so that positions have line numbers.
 func Upgrade(r *upgrade.Report) Answer { return jsonAnswerCase(r, (*page).addUpgrade) }
 
@@ -27,9 +27,12 @@ func (p *page) addUpgrade(r *upgrade.Report) {
 
 func upgradeVerdict(r *upgrade.Report) richText {
 	colour, verdict := greenStyle, string(r.Verdict)
-	if r.Verdict == upgrade.VerdictNoGo {
+	switch {
+	case r.Verdict == upgrade.VerdictNoGo:
 		colour = boldRedStyle
-	} else if len(r.Undecided) > 0 {
+	case r.Verdict == upgrade.VerdictUnknown:
+		colour = boldMagentaStyle
+	case len(r.Undecided) > 0:
 		verdict += ", as far as the capture shows"
 	}
 	request := ": upgrade to " + r.To.String()
@@ -46,11 +49,15 @@ func (p *page) addUpgradeDetails(r *upgrade.Report) {
 	if len(r.Steps) == 0 && r.Verdict == upgrade.VerdictGo {
 		p.addParagraph("All nodes already run ", cmp.Or(r.To, r.RollbackTo).String(), ".")
 	}
-	p.addStepsSection("Steps", r.Steps)
 	for _, item := range r.Blockers {
-		item.Steps = nil // the steps of blockers are already listed above
+		item.Steps = nil // the steps of blockers are listed below
 		p.addUpgradeItem(boldRedStyle.span("blocker"), item)
 	}
+	for _, item := range r.Unknown {
+		item.Steps = nil
+		p.addUpgradeItem(boldMagentaStyle.span("unknown"), item)
+	}
+	p.addStepsSection("Steps", r.Steps)
 	for _, item := range r.Warnings {
 		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool {
 			return slices.ContainsFunc(r.Steps, step.Equal)

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -139,7 +140,21 @@ func Compare(before, after *State) *Difference {
 	})
 	d.addFindings(before, after)
 	d.IdentityWarning = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
+	if d.IdentityWarning == "" {
+		d.addLostFeatures(before.storedNodes, after.storedNodes)
+	}
 	return d
+}
+
+// addLostFeatures adds a finding if the cluster lost features. No rule can report that, because a
+// single capture does not show it. Either argument may be nil.
+func (d *Difference) addLostFeatures(before, after *snapshots.NodesConfiguration) {
+	if before == nil || after == nil {
+		return
+	}
+	if f := upgrade.LostFeaturesFinding(before, after); f != nil {
+		d.Findings = slices.Insert(d.Findings, 0, FindingChange{FindingNew, f.Fingerprint, f.Severity, f.Title, f})
+	}
 }
 
 // editedSegments returns a change for each segment whose nodeset differs between two versions of a

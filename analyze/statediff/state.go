@@ -36,6 +36,9 @@ type State struct {
 
 	// outcomes maps rule ids to their outcomes. It is nil for a State read from a golden file.
 	outcomes map[string]analyze.Outcome
+	// storedNodes is the nodes configuration from the metadata store, or nil if it was not captured
+	// completely.
+	storedNodes *snapshots.NodesConfiguration
 	// recentRestart is set if some node had been up for less than restartSettleTime.
 	recentRestart bool
 }
@@ -60,6 +63,9 @@ func StateOf(r *analyze.Result) *State {
 		return state
 	}
 	metadata := r.Snapshot.EffectiveMetadata()
+	if s := r.Snapshot; s.IsFullyCaptured(documents.NodesConfig) && !s.IsFromCache(documents.NodesConfig) {
+		state.storedNodes = s.Nodes
+	}
 	state.addStatus(r.Health)
 	state.addClusterFacts(r.Snapshot, &metadata)
 	if metadata.Nodes != nil {

@@ -8,6 +8,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -37,10 +39,7 @@ type detector func(*snapshots.Snapshot) detection
 // the configuration that running nodes report.
 func settingEnabled(setting string) detector {
 	return func(s *snapshots.Snapshot) (a detection) {
-		// nodes with a restate.toml; a file without a node name applies to all nodes
-		named := make(map[text.Untrusted]bool)
 		for _, c := range s.Configs {
-			named[c.NodeName] = true
 			if c.Has(setting) && !c.IsDisabled(setting) {
 				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 			}
@@ -48,24 +47,58 @@ func settingEnabled(setting string) detector {
 		for _, found := range s.Live.EnabledSettings(setting) {
 			a.add(found.Pos(), "%v runs with %s", found.Node, setting)
 		}
-		lacking := func(node *snapshots.Node) bool { return !named[node.Name] && !named[""] }
-		if !s.IsFullyCaptured(documents.LiveConfig) && (len(named) == 0 || slices.ContainsFunc(registeredNodes(s), lacking)) {
-			a.missing = "sql/config, or restate.toml of every node"
-		}
+		a.missing = missingSettings(s)
 		return a
 	}
+}
+
+// nodesWithoutLiveSettings returns the registered nodes that satisfy include and have no row in the
+// table config.
+func nodesWithoutLiveSettings(s *snapshots.Snapshot, include func(*snapshots.Node) bool) []*snapshots.Node {
+	reported := make(map[cluster.NodeID]bool)
+	for i := 0; s.Live != nil && i < len(s.Live.Settings); i++ {
+		reported[s.Live.Settings[i].Node] = true
+	}
+	return s.Nodes.Registered(func(node *snapshots.Node) bool { return !reported[node.ID] && include(node) })
+}
+
+// missingSettings names the documents that would show the settings of all nodes, or returns "" if
+// the capture has them.
+func missingSettings(s *snapshots.Snapshot) string {
+	// nodes with a restate.toml; a file without a node name applies to all nodes
+	named := make(map[text.Untrusted]bool)
+	for _, c := range s.Configs {
+		named[c.NodeName] = true
+	}
+	overridden := slices.ContainsFunc(s.EnvOverrides, isExperimental)
+	lacking := nodesWithoutLiveSettings(s, func(node *snapshots.Node) bool { return overridden || !named[node.Name] && !named[""] })
+	if len(lacking) > 0 || len(named) == 0 && !s.IsFullyCaptured(documents.LiveConfig) {
+		return "sql/config, or restate.toml of every node"
+	}
+	return ""
+}
+
+// processorsBy groups the partition processors by each of the names that namesOf returns.
+func processorsBy(s *snapshots.Snapshot, namesOf func(*snapshots.ProcessorStatus) []string) map[string][]*snapshots.ProcessorStatus {
+	processors := make(map[string][]*snapshots.ProcessorStatus)
+	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
+		for _, name := range namesOf(&s.Live.Processors[i]) {
+			processors[name] = append(processors[name], &s.Live.Processors[i])
+		}
+	}
+	return processors
 }
 
 // processorsByFeature returns the partition processors that have each feature enabled, keyed by
 // feature name.
 func processorsByFeature(s *snapshots.Snapshot) map[string][]*snapshots.ProcessorStatus {
-	processors := make(map[string][]*snapshots.ProcessorStatus)
-	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
-		for _, feature := range s.Live.Processors[i].Features {
-			processors[feature] = append(processors[feature], &s.Live.Processors[i])
-		}
-	}
-	return processors
+	return processorsBy(s, func(p *snapshots.ProcessorStatus) []string { return p.Features })
+}
+
+// withDeclaration returns the detection with the observation that --uses names id.
+func (a detection) withDeclaration(id string) detection {
+	a.add(text.Position{}, "--uses declares that %s is in use", id)
+	return a
 }
 
 // withProcessors returns the detection with an observation added for each partition processor.
@@ -74,14 +107,6 @@ func (a detection) withProcessors(processors []*snapshots.ProcessorStatus) detec
 		a.add(p.Pos(), "partition %d on %v", p.Partition, p.Node.ID)
 	}
 	return a
-}
-
-// featureOrSettingEnabled returns a detector for partitions that have feature, and for the setting
-// that would enable it.
-func featureOrSettingEnabled(feature, setting string) detector {
-	return func(s *snapshots.Snapshot) detection {
-		return settingEnabled(setting)(s).withProcessors(processorsByFeature(s)[feature])
-	}
 }
 
 // settingContains returns a detector for a setting whose value in some restate.toml contains part.
@@ -106,15 +131,6 @@ func dataDirContains(entry string) detector {
 		}
 		return a
 	}
-}
-
-func detectClusterFeatures(s *snapshots.Snapshot) (a detection) {
-	if s.Nodes == nil || s.IsFromCache(documents.NodesConfig) {
-		a.missing = "nodes_config"
-	} else if len(s.Nodes.Features) > 0 {
-		a.add(s.Nodes.FeaturesPos, "%s", strings.Join(s.Nodes.Features, ", "))
-	}
-	return a
 }
 
 func detectMultiDBLayout(s *snapshots.Snapshot) (a detection) {
@@ -199,6 +215,39 @@ func detectUnmigratedPartitions(s *snapshots.Snapshot) (a detection) {
 	return a
 }
 
+// detectPendingMigration is like detectUnmigratedPartitions, but assumes a pending migration if the
+// capture does not list the partitions.
+func detectPendingMigration(s *snapshots.Snapshot) (a detection) {
+	if s.Partitions == nil && !s.CompactSchema {
+		a.add(text.Position{}, "the capture does not show whether the partitions have migrated")
+		return a
+	}
+	return detectUnmigratedPartitions(s)
+}
+
+// detectRegisteredKafkaClusters finds Kafka clusters in the schema registry.
+func detectRegisteredKafkaClusters(s *snapshots.Snapshot) (a detection) {
+	if s.Registry == nil {
+		if !s.HasNoSchema() {
+			a.missing = string(documents.SchemaRegistry)
+		}
+		return a
+	}
+	for _, kafka := range s.Registry.KafkaClusters {
+		a.add(kafka.Pos, "Kafka cluster %s", kafka.Name)
+	}
+	return a
+}
+
+// mayUseProtocol7 reports whether a deployment supports service protocol 7, or the deployments are
+// unknown.
+func mayUseProtocol7(s *snapshots.Snapshot) bool {
+	if s.Registry == nil {
+		return !s.HasNoSchema()
+	}
+	return slices.ContainsFunc(s.Registry.Deployments, func(d schema.Deployment) bool { return d.MaxProtocol == 0 || d.MaxProtocol >= 7 })
+}
+
 // detectOldProtocols finds deployments that support service protocol 3 or older, which Restate 1.8
 // dropped.
 func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
@@ -213,15 +262,18 @@ func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
 	return a
 }
 
-// detectCustomInvocationLimit finds a limit of concurrent invocations other than the defaults of
-// Restate 1.7 and 1.8.
+// detectCustomInvocationLimit finds a limit of concurrent invocations that the operator has set.
+// Running nodes also report the defaults of Restate 1.7 and 1.8, so those values count only if a
+// restate.toml or the environment sets them.
 func detectCustomInvocationLimit(s *snapshots.Snapshot) (a detection) {
 	const limit = "worker.invoker.concurrent-invocations-limit"
 	if !s.IsFullyCaptured(documents.LiveConfig) {
 		return settingEnabled(limit)(s)
 	}
 	for _, setting := range s.Live.EnabledSettings(limit) {
-		if setting.Value != "1000" && setting.Value != "24000" {
+		isInFile := func(c *serverconfig.Server) bool { return c.FormatValue(limit) == setting.Value }
+		isDefault := setting.Value == "1000" || setting.Value == "24000"
+		if !isDefault || slices.ContainsFunc(s.Configs, isInFile) || slices.Contains(s.EnvOverrides, limit) {
 			a.add(setting.Pos(), "%s on %v", setting.Value, setting.Node)
 		}
 	}
@@ -245,7 +297,7 @@ func detectPendingCompactSchema(s *snapshots.Snapshot) (a detection) {
 	if s.CompactSchema {
 		return a
 	}
-	a = settingEnabled("experimental-enable-schema-bilrost-encoding")(s)
+	a = settingEnabled(compactSchemaOption)(s)
 	for _, node := range registeredNodes(s) {
 		if node.Release.AtLeast(1, 9, 0) {
 			a.add(node.ReleasePos, "%v runs Restate %v", node.ID, node.Release)

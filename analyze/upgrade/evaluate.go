@@ -11,11 +11,16 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
+
+// newerPatchID is the id of the warning that a target is judged as an older patch.
+const newerPatchID = "newer-patch"
 
 // ErrUnknownRelease is returned by Evaluate if neither the capture nor the request shows which
 // release the cluster runs.
@@ -25,10 +30,11 @@ var ErrUnknownRelease = errors.New("the capture does not show which release the 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
 	*snapshots.Snapshot
-	status  *remediation.Diagnosis
-	request Request
-	report  *Report
-	nodes   []*snapshots.Node
+	status   *remediation.Diagnosis
+	request  Request
+	report   *Report
+	nodes    []*snapshots.Node
+	features []usage // the result of featureUsages
 	// oldest and newest are the range of releases that the nodes run now. newestEver also includes
 	// releases that ran earlier, according to the cluster markers.
 	oldest, newest, newestEver cluster.Release
@@ -48,10 +54,11 @@ type evaluator struct {
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
 	request.rules = checks
 	e := &evaluator{Snapshot: s, status: remediation.Diagnose(s), missingVqueues: nodesMissingVqueuesSetting(s),
-		request: request, nodes: registeredNodes(s), report: &Report{
+		request: request, nodes: registeredNodes(s), features: featureUsages(s), report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
-			Running:     []ReleaseGroup{}, Blockers: []Reason{}, Warnings: []Reason{}, Undecided: []Reason{}, Steps: []remediation.Step{},
+			Running:     []ReleaseGroup{}, Steps: []remediation.Step{},
+			Blockers: []Reason{}, Unknown: []Reason{}, Warnings: []Reason{}, Undecided: []Reason{},
 		}}
 	e.determineReleases()
 	if e.oldest.IsZero() {
@@ -60,10 +67,11 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 	if err := e.validateRequest(); err != nil {
 		return nil, err
 	}
+	e.report.checked = analyze.Check(s, checks, analyze.Options{Settings: request.Settings})
 	report, other := e.report, *e.report
 	e.evaluate()
 	// mixed minor releases: also evaluate the opposite direction
-	if !isSameMinor(e.oldest, e.newest) {
+	if !compat.IsSameMinor(e.oldest, e.newest) {
 		e.request.To, e.request.RollbackTo = cluster.Release{}, e.oldest
 		if request.To.IsZero() {
 			e.request.To, e.request.RollbackTo = e.newest, cluster.Release{}
@@ -87,9 +95,9 @@ func (e *evaluator) determineReleases() {
 	}
 	assumed := fallback.IsZero()
 	if assumed && len(e.nodes) > 0 {
-		fallback = release1x(5, 0) // the first release that creates a cluster fingerprint
+		fallback = compat.Release(5, 0) // the first release that creates a cluster fingerprint
 		if e.Nodes.Fingerprint == 0 {
-			fallback = release1x(4, 0)
+			fallback = compat.Release(4, 0)
 		}
 	}
 	runs := make(map[cluster.Release]ReleaseGroup)
@@ -115,6 +123,9 @@ func (e *evaluator) runningReleases() (a detection) {
 	for _, run := range e.report.Running {
 		a.add(text.Position{}, "%v", run)
 	}
+	if len(a.observed) == 0 {
+		a.add(text.Position{}, "the cluster runs %v", e.oldest)
+	}
 	return a
 }
 
@@ -126,7 +137,8 @@ func maxRelease(a, b cluster.Release) cluster.Release {
 }
 
 // validateRequest returns an error if the request names no release, upgrades to an older release,
-// or rolls back to a newer one.
+// or rolls back to a newer one. If the nodes are too far apart for a direct upgrade, the older ones
+// may upgrade to an intermediate release.
 func (e *evaluator) validateRequest() error {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
 	switch {
@@ -134,7 +146,7 @@ func (e *evaluator) validateRequest() error {
 		return errors.New("specify a release to upgrade to or to roll back to")
 	case !to.IsZero() && to.Compare(rollbackTo) < 0:
 		return fmt.Errorf("cannot roll back to %v: it is newer than %v", rollbackTo, to)
-	case !to.IsZero() && to.Compare(e.newest) < 0:
+	case !to.IsZero() && to.Compare(e.newest) < 0 && (to.Compare(e.oldest) <= 0 || compat.NextRelease(e.oldest, e.newest) == e.newest):
 		return fmt.Errorf("the cluster already runs %v: use --rollback-to to check a rollback to %v", e.newest, to)
 	case to.IsZero() && rollbackTo.Compare(e.newest) > 0:
 		return fmt.Errorf("%v is newer than %v, which the cluster runs: use --to to check an upgrade", rollbackTo, e.newest)
@@ -148,15 +160,40 @@ func (e *evaluator) evaluate() {
 	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(e.oldest) && e.CanReadSchema(to) &&
 		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
 	e.checkClusterStatus()
+	e.checkEvidence()
+	e.listUncapturedUsages()
 	if to.IsZero() {
 		e.checkRules(rollbackTo)
 		e.evaluateRollback()
 	} else {
 		e.evaluateUpgrade()
 	}
-	e.report.Verdict = VerdictGo
-	if len(e.report.Blockers) > 0 || e.request.RequireComplete && len(e.report.Undecided) > 0 {
+	switch {
+	case len(e.report.Blockers) > 0:
 		e.report.Verdict = VerdictNoGo
+	case len(e.report.Unknown) > 0:
+		e.report.Verdict = VerdictUnknown
+	default:
+		e.report.Verdict = VerdictGo
+	}
+}
+
+// finishChecks runs the checks that depend on all others. Call it before adding steps.
+func (e *evaluator) finishChecks() {
+	var judgements []Reason
+	for _, release := range slices.Compact([]cluster.Release{e.request.RollbackTo, e.newest, e.request.To}) {
+		if judged := compat.JudgedAs(release); judged != release {
+			appendReason(&judgements, Reason{
+				Check: upgradeBlockedID, GateID: newerPatchID,
+				Message: fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, so read its release notes.", release, judged),
+			})
+		}
+	}
+	e.report.Warnings = slices.Insert(e.report.Warnings, 0, judgements...)
+	if e.request.RequireComplete && len(e.report.Undecided) > 0 {
+		appendReason(&e.report.Unknown, Reason{
+			Check: upgradeBlockedID, GateID: "incomplete", Message: "--require-complete is set, and some checks lack evidence.",
+		})
 	}
 }
 
@@ -175,6 +212,9 @@ func (e *evaluator) checkClusterStatus() {
 	case e.upgradeEndsOutage:
 	case now.Service == health.Outage, len(now.Unresponsive)+len(now.Impaired) > 0, now.Data == health.AtRisk, now.Data == health.Lost:
 		appendReason(&e.report.Blockers, item)
+	case now.Service == health.UndecidedService && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
+		item.Steps = slices.Concat(item.Steps, captureAgainSteps)
+		appendReason(&e.report.Unknown, item)
 	case now.Service == health.UndecidedService, now.Basis == health.Configuration:
 		item.Missing = "sql/nodes, sql/partition_state"
 		appendReason(&e.report.Undecided, item)
@@ -214,32 +254,51 @@ func appendReason(items *[]Reason, item Reason) {
 	*items = append(*items, item)
 }
 
+// newReason returns the reason for a gate, with the observations of a.
+func newReason(g *gate, check string, a detection) Reason {
+	files := slices.CompactFunc(slices.Clone(a.positions), func(a, b text.Position) bool { return a.File == b.File })
+	return Reason{
+		Check: check, GateID: g.id, Message: g.message, Steps: g.steps, Evidence: g.evidence,
+		Observed: wording.JoinAnd(a.observed), Locations: files[:min(len(files), maxLocations)],
+		oldestAllowed: g.oldestAllowed, isFollowUp: g.isFollowUp,
+	}
+}
+
 // reportGate reports a gate as a blocker or warning if the detection has observations, and as
-// undecided if a blocking gate lacks evidence.
+// undecided if a blocking gate or a rollback gate lacks evidence.
 func (e *evaluator) reportGate(g *gate, check string, a detection) {
-	item := Reason{Check: check, GateID: g.id, Message: g.message, Steps: g.steps, Evidence: g.evidence, oldestAllowed: g.oldestAllowed}
+	item := newReason(g, check, a)
 	switch {
+	case len(a.observed) > 0 && g.isBlocker:
+		appendReason(&e.report.Blockers, item)
 	case len(a.observed) > 0:
-		files := slices.CompactFunc(a.positions, func(a, b text.Position) bool { return a.File == b.File })
-		item.Observed, item.Locations = wording.JoinAnd(a.observed), files[:min(len(files), maxLocations)]
-		if g.isBlocker {
-			appendReason(&e.report.Blockers, item)
-		} else {
-			appendReason(&e.report.Warnings, item)
-		}
-	case a.missing != "" && g.isBlocker:
+		appendReason(&e.report.Warnings, item)
+	case a.missing != "" && (g.isBlocker || check == noRollbackID):
 		item.Missing, item.Steps = a.missing, nil
 		appendReason(&e.report.Undecided, item)
 	}
 }
 
-// checkRules runs the lint rules for the target release. Errors become blockers. Warnings are
-// reported only if the target release introduces or aggravates them.
+// reportUnknown reports a gate as unknown if the detection has observations, unless the report
+// already has the same message.
+func (e *evaluator) reportUnknown(check string, a detection, g *gate) {
+	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.Unknown, func(r Reason) bool { return r.Message == g.message }) {
+		appendReason(&e.report.Unknown, newReason(g, check, a))
+	}
+}
+
+// isStuckReplica reports whether f is about a replica that does not start. After a restart, other
+// replicas may fail for the same reason.
+func isStuckReplica(f *lint.Finding) bool {
+	return f.Rule == "replica-not-ready" && f.Subject.Node != nil
+}
+
+// checkRules runs the lint rules for the target release. Errors and stuck replicas become blockers.
+// Warnings are reported only if the target release introduces or aggravates them.
 func (e *evaluator) checkRules(target cluster.Release) {
-	current := analyze.Check(e.Snapshot, e.request.rules, analyze.Options{Settings: e.request.Settings})
-	atTarget := analyze.Check(e.Snapshot, e.request.rules, analyze.Options{Settings: e.request.Settings, Target: target})
+	atTarget := analyze.Check(e.Snapshot, e.request.rules, analyze.Options{Settings: e.request.Settings, Target: compat.JudgedAs(target)})
 	before := make(map[string]lint.Severity)
-	for _, p := range current.Problems() {
+	for _, p := range e.report.checked.Problems() {
 		for _, f := range p.Effects {
 			before[f.Fingerprint] = max(before[f.Fingerprint], f.Severity)
 		}
@@ -247,6 +306,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 	}
 	for _, p := range atTarget.Problems() {
 		f := p.Causes[0]
+		stopsReplica := slices.ContainsFunc(slices.Concat(p.Causes, p.Effects), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
 		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, Steps: f.Steps}
 		if more := len(p.Causes) - 1; more > 0 {
@@ -256,7 +316,8 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		// resolved by the restarts, or reported by a gate
 		case f.Rule == "version-skew" || f.Rule == "schema-unreadable" && (e.CanReadSchema(target) || e.request.To.IsZero()):
 		case p.Outage && len(e.report.Blockers) > 0: // already reported by checkClusterStatus
-		case p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
+		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
+			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
 			appendReason(&e.report.Blockers, item)
 		case p.Severity == lint.Warning && worse:
 			appendReason(&e.report.Warnings, item)
@@ -286,68 +347,109 @@ func (e *evaluator) checkRules(target cluster.Release) {
 // evaluateUpgrade evaluates the next upgrade on the path to the target. If intermediate releases
 // are required, the last step is to capture and evaluate again.
 func (e *evaluator) evaluateUpgrade() {
-	to, next := lookupRelease(e.request.To), e.request.To
-	if to.latestPatch.IsZero() {
-		e.reportUnknownRelease(upgradeBlockedID, next)
+	to, next := e.request.To, compat.NextRelease(e.oldest, e.request.To)
+	e.checkKnownRelease(upgradeBlockedID, to)
+	if to.Compare(e.newest) >= 0 && compat.IsKnown(to) {
+		e.checkKnownRelease(upgradeBlockedID, maxRelease(e.newestEver, to))
 	}
-	if e.oldest.Compare(to.minUpgradeFrom) < 0 {
-		// find the newest release that can start on the current data
-		for _, r := range knownReleases {
-			if r.minUpgradeFrom.Compare(e.oldest) <= 0 {
-				next = r.latestPatch
-			}
-		}
-		g := gate{
-			id: "skips-release", isBlocker: true,
-			evidence: "Restate documentation, upgrading: one minor release at a time; cluster_marker.rs",
-			message: fmt.Sprintf("Restate %v cannot start on data from %v. All nodes must run %v or newer first.",
-				e.request.To, e.oldest, to.minUpgradeFrom),
-		}
-		e.reportGate(&g, upgradeBlockedID, e.runningReleases())
+	switch {
+	case !compat.IsKnown(to):
+	case next == to:
+		e.checkMarkers(to)
+	default:
+		e.reportSkippedRelease()
 	}
 	e.checkRules(next)
-	e.checkPartitionFeatures(upgradeBlockedID, next)
+	e.checkCompatibility(upgradeBlockedID, next, maxRelease(e.newest, next))
+	e.checkOptionUpgrades(next)
 	for i := range upgradeGates {
 		if g := &upgradeGates[i]; e.oldest.Compare(g.since) < 0 && g.since.Compare(next) <= 0 {
 			e.reportGate(g, upgradeBlockedID, g.detect(e.Snapshot))
 		}
 	}
+	e.report.RollbackOutlook = e.rollbackOutlook()
 	if !e.request.RollbackTo.IsZero() {
-		e.evaluateRollback()
+		e.checkRollback()
 	}
-	e.report.RollbackOutlook = e.rollbackOutlook(to)
-	e.addRemediationSteps(e.report.Blockers)
+	e.finishChecks()
+	e.addRemediationSteps(slices.Concat(e.report.Blockers, e.report.Unknown))
 	nodes := e.nodesToRestart(next)
 	switch {
-	case len(nodes) == 0 && len(e.nodes) > 0:
-		e.report.Warnings = []Reason{} // no node restarts, so the warnings do not apply
+	case len(nodes) == 0 && len(e.nodes) > 0: // no node restarts, so the warnings do not apply
+		e.report.Warnings = slices.DeleteFunc(e.report.Warnings, func(r Reason) bool { return r.GateID != newerPatchID })
 		return
 	case e.upgradeEndsOutage:
 		e.report.Steps = append(e.report.Steps, e.status.Steps...)
-	case !e.CanReadSchema(next): // no partition would start on that release
+	// partitions might not start on that release
+	case !e.CanReadSchema(next), len(e.report.Unknown) > 0:
 		return
 	default:
-		if !isSameMinor(e.oldest, next) {
-			e.report.Steps = append(e.report.Steps, lookupRelease(next).preparationSteps...)
+		if !compat.IsSameMinor(e.oldest, next) {
+			e.report.Steps = append(e.report.Steps, preparationSteps[next.Minor]...)
 		}
-		e.addRemediationSteps(slices.DeleteFunc(slices.Clone(e.report.Warnings), func(i Reason) bool { return i.Check == noRollbackID }))
+		warnings := func(isFollowUp bool) []Reason {
+			return slices.DeleteFunc(slices.Clone(e.report.Warnings), func(r Reason) bool {
+				return r.Check == noRollbackID || r.isFollowUp != isFollowUp
+			})
+		}
+		e.addRemediationSteps(warnings(false))
 		e.addRestartStep(nodes, next)
+		e.addRemediationSteps(warnings(true))
 	}
-	if next != e.request.To {
+	if next != to {
 		e.report.Steps = append(e.report.Steps, remediation.Step{
 			Do:      message.New("Capture the cluster again, and check the next upgrade."),
-			Command: message.New("restate-lint upgrade --to {} CAPTURE", e.request.To),
+			Command: message.New("restate-lint upgrade --to {} CAPTURE", to),
 		})
 	}
 }
 
+// reportSkippedRelease blocks an upgrade that needs an intermediate release.
+func (e *evaluator) reportSkippedRelease() {
+	to := e.request.To
+	required := compat.Lookup(to).MinUpgradeFrom
+	g := gate{
+		id: "skips-release", isBlocker: true,
+		evidence: "Restate documentation, upgrading: one minor release at a time; cluster_marker.rs",
+		message:  fmt.Sprintf("Restate %v cannot start on data from %v. All nodes must run %v or newer first.", to, e.oldest, required),
+	}
+	if compat.IsSameMinor(e.oldest, required) {
+		g.evidence = fmt.Sprintf("Restate release notes %d.%d.0; not measured", to.Major, to.Minor)
+		g.message = fmt.Sprintf("The release notes require %v or newer on all nodes before an upgrade to %v. "+
+			"The server does not enforce this when it starts.", required, to)
+	}
+	e.reportGate(&g, upgradeBlockedID, e.runningReleases())
+}
+
+// checkMarkers blocks an upgrade if target refuses the cluster marker of a data directory, although
+// the releases that the nodes report would allow it.
+func (e *evaluator) checkMarkers(target cluster.Release) {
+	var refused detection
+	for _, marker := range e.Markers {
+		at, last := lint.DocumentPos(marker.Document), maxRelease(marker.MaxRelease, marker.CurrentRelease)
+		switch {
+		case target.Compare(marker.MinCompatibleRelease) < 0:
+			refused.add(at, "%s requires %v or newer", marker.Document.Source.Name, marker.MinCompatibleRelease)
+		case last.Major == target.Major && last.Minor < target.Minor-1:
+			refused.add(at, "%s was last used by %v", marker.Document.Source.Name, last)
+		}
+	}
+	e.reportGate(&gate{
+		id: "marker-refused", isBlocker: true, evidence: "cluster_marker.rs",
+		message: fmt.Sprintf("Restate %v refuses to start on a data directory, because of its cluster marker.", target),
+		steps: []remediation.Step{{Do: message.New("Find the node that uses this data directory. " +
+			"Run a release on it that accepts the marker, and upgrade one minor release at a time.")}},
+	}, upgradeBlockedID, refused)
+}
+
 // nodesToRestart returns the nodes that must restart to reach target. Nodes on the newest release
-// come last, because older nodes may be unable to take over their work.
+// come last, because older nodes may be unable to take over their work. An upgrade leaves nodes
+// alone that are already past target.
 func (e *evaluator) nodesToRestart(target cluster.Release) (ids []cluster.NodeID) {
 	upgrade := !e.request.To.IsZero()
 	for _, run := range e.report.Running {
 		for _, id := range run.Nodes {
-			if run.Release.Compare(target) > 0 || upgrade && run.Release != target || !upgrade && e.missingVqueues[id] {
+			if order := run.Release.Compare(target); upgrade && order < 0 || !upgrade && (order > 0 || e.missingVqueues[id]) {
 				ids = append(ids, id)
 			}
 		}
@@ -391,88 +493,70 @@ func (e *evaluator) addRemediationSteps(items []Reason) {
 	}
 }
 
-// evaluateRollback decides whether the cluster can return to Request.RollbackTo after running its
-// newest release, or Request.To.
+// evaluateRollback evaluates a rollback from the running releases to Request.RollbackTo.
 func (e *evaluator) evaluateRollback() {
-	target, newest := e.request.RollbackTo, maxRelease(e.newestEver, e.request.To)
-	oldest := e.oldestCompatibleRelease(newest)
-	g := gate{
-		id:        "too-far-back",
-		isBlocker: true,
-		evidence:  "cluster_marker.rs: min_forward_compatible_version, by the newest release that ever ran",
-	}
-	switch {
-	case lookupRelease(newest).latestPatch.IsZero():
-		e.reportUnknownRelease(noRollbackID, newest)
-	case target.Compare(oldest) < 0:
-		g.message = fmt.Sprintf("Restate %v is too old for a rollback. "+
-			"The oldest release that can start on the data is %v.", target, oldest)
-		g.steps, g.oldestAllowed = []remediation.Step{{Do: message.New("Choose {} as the rollback target.",
-			lookupRelease(oldest).latestPatch)}}, oldest
-		e.reportGate(&g, noRollbackID, e.runningReleases())
-	}
-	for _, g := range rollbackGates {
-		if target.Compare(g.since) >= 0 || g.since.Compare(newest) > 0 {
-			continue
-		}
-		if g.steps == nil {
-			stay := fmt.Sprintf("%d.%d", g.since.Major, g.since.Minor)
-			if g.since.Patch > 0 {
-				stay = g.since.String()
-			}
-			g.steps, g.oldestAllowed = []remediation.Step{{Do: message.New("Stay on {} or newer.", stay)}}, g.since
-		}
-		e.reportGate(&g, noRollbackID, e.detectOrDeclared(&g))
-	}
-	e.checkPartitionFeatures(noRollbackID, target)
-	if !e.request.To.IsZero() {
-		return
-	}
-	e.addRemediationSteps(e.report.Blockers)
-	if nodes := e.nodesToRestart(target); len(e.report.Blockers) == 0 && (len(nodes) > 0 || len(e.nodes) == 0) {
+	target := e.request.RollbackTo
+	e.checkRollback()
+	e.finishChecks()
+	obstacles := slices.Concat(e.report.Blockers, e.report.Unknown)
+	e.addRemediationSteps(obstacles)
+	if nodes := e.nodesToRestart(target); len(obstacles) == 0 && (len(nodes) > 0 || len(e.nodes) == 0) {
 		e.addRemediationSteps(e.report.Warnings)
-		if isSameMinor(target, release1x(7, 0)) && (newest.Compare(release1x(8, 0)) >= 0 || len(e.missingVqueues) > 0) {
+		if compat.IsSameMinor(target, compat.Release(7, 0)) && (e.newestEver.AtLeast(1, 8, 0) || len(e.missingVqueues) > 0) {
 			e.report.Steps = append(e.report.Steps, enableVqueuesStep)
 		}
 		e.addRestartStep(nodes, target)
 	}
 }
 
-// checkPartitionFeatures adds a blocker for each enabled partition feature that target does not
-// support, or that is unknown to restate-lint.
-func (e *evaluator) checkPartitionFeatures(check string, target cluster.Release) {
-	processors := processorsByFeature(e.Snapshot)
-	for _, name := range slices.Sorted(maps.Keys(processors)) {
-		feature, known := partitionFeatures[name]
-		reported := feature.gateID != "" &&
-			slices.ContainsFunc(e.report.Blockers, func(i Reason) bool { return i.GateID == feature.gateID })
-		if reported || known && target.Compare(feature.since) >= 0 {
+// checkRollback checks whether the cluster can return to Request.RollbackTo after running its
+// newest release, or Request.To.
+func (e *evaluator) checkRollback() {
+	target, newest := e.request.RollbackTo, maxRelease(e.newestEver, e.request.To)
+	e.checkKnownRelease(noRollbackID, newest)
+	e.checkKnownRelease(noRollbackID, target)
+	if oldest, isEnforced := e.oldestCompatibleRelease(target, newest); target.Compare(oldest) < 0 {
+		g := gate{
+			id: "too-far-back", isBlocker: true, oldestAllowed: oldest,
+			evidence: "cluster_marker.rs: min_forward_compatible_version, by the newest release that ever ran",
+			message:  fmt.Sprintf("Restate %v is too old for a rollback. It refuses to start on the data. Use %v or newer.", target, oldest),
+			steps: []remediation.Step{{
+				Do: message.New("Choose {} as the rollback target.", maxRelease(oldest, compat.Lookup(oldest).LatestPatch)),
+			}},
+		}
+		if !isEnforced {
+			g.evidence = fmt.Sprintf("Restate release notes %d.%d.0; not measured", newest.Major, newest.Minor)
+			g.message = fmt.Sprintf("Restate %v is too old for a rollback. The release notes require %v or newer.", target, oldest)
+		}
+		e.reportGate(&g, noRollbackID, e.runningReleases())
+	}
+	e.checkCompatibility(noRollbackID, target, newest)
+	for _, g := range rollbackGates {
+		if target.Compare(g.since) >= 0 || g.since.Compare(newest) > 0 {
 			continue
 		}
-		g := gate{
-			id: "partition-feature", isBlocker: true, evidence: "enabled_features in sql/partition_state",
-			message: fmt.Sprintf("Partitions use the feature %s, which Restate %v does not support. It was added in %v.", name,
-				target, feature.since),
-			steps: []remediation.Step{{Do: message.New("Use Restate {} or newer.", feature.since)}}, oldestAllowed: feature.since,
+		if g.steps == nil {
+			g.steps, g.oldestAllowed = stayOnSteps(g.since), g.since
 		}
-		if !known {
-			g.message = fmt.Sprintf("Partitions use the feature %s. This version of restate-lint does not know which "+
-				"releases support it.", name)
-			g.steps = []remediation.Step{{Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.", name)}}
-		}
-		e.reportGate(&g, check, detection{}.withProcessors(processors[name]))
+		e.reportGate(&g, noRollbackID, e.detectOrDeclared(&g))
+	}
+	if target.Compare(compat.Lookup(newest).MinRollbackTo) >= 0 {
+		e.listEarlierOptions(noRollbackID, target, func(option compat.KnownOption, limit compat.Limit) bool {
+			return e.mayPreventRollback(option, limit, target)
+		})
 	}
 }
 
-// reportUnknownRelease reports as undecided that restate-lint does not know the requirements of
-// release.
-func (e *evaluator) reportUnknownRelease(check string, release cluster.Release) {
-	g := gate{
-		id:        "unknown-release",
-		isBlocker: true,
-		message:   fmt.Sprintf("This version of restate-lint does not know Restate %v.", release),
+// checkKnownRelease reports as unknown that restate-lint does not know the minor release of
+// release, if that is so.
+func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
+	if !compat.IsKnown(release) {
+		e.reportUnknown(check, e.runningReleases(), &gate{
+			id:      "unknown-release",
+			message: fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.", release.Major, release.Minor),
+			steps:   []remediation.Step{{Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
+		})
 	}
-	e.reportGate(&g, check, detection{missing: "a newer restate-lint"})
 }
 
 // detectOrDeclared runs the gate's detector and merges in what the operator declared in
@@ -480,38 +564,44 @@ func (e *evaluator) reportUnknownRelease(check string, release cluster.Release) 
 func (e *evaluator) detectOrDeclared(g *gate) detection {
 	a := g.detect(e.Snapshot)
 	if slices.Contains(e.request.UsedFeatures, g.id) {
-		a.add(text.Position{}, "--uses declares that %s is in use", g.id)
+		a = a.withDeclaration(g.id)
 	} else if slices.Contains(e.request.UsedFeatures, NoFeature) {
 		a.missing = ""
 	}
 	return a
 }
 
-// oldestCompatibleRelease returns the oldest release that can start on data that newest has
-// written.
-func (e *evaluator) oldestCompatibleRelease(newest cluster.Release) (oldest cluster.Release) {
-	oldest = lookupRelease(newest).minRollbackTo
+// oldestCompatibleRelease returns the oldest release that may run on data that newest has written.
+// isEnforced is set if target would refuse to start, as opposed to being ruled out by the release
+// notes alone.
+func (e *evaluator) oldestCompatibleRelease(target, newest cluster.Release) (oldest cluster.Release, isEnforced bool) {
+	oldest = compat.Lookup(newest).MinRollbackTo
+	isEnforced = !compat.IsSameMinor(target, oldest)
 	for _, marker := range e.Markers {
-		if !isSameMinor(marker.MinCompatibleRelease, oldest) {
-			oldest = maxRelease(oldest, marker.MinCompatibleRelease)
-		}
+		oldest = maxRelease(oldest, marker.MinCompatibleRelease)
+		isEnforced = isEnforced || target.Compare(marker.MinCompatibleRelease) < 0
 	}
-	return oldest
+	return oldest, isEnforced
 }
 
 // rollbackOutlook describes whether the cluster could return to the previous minor release after
-// upgrading. It returns "" if there is no such release, or if a partition feature already blocks
-// the upgrade.
-func (e *evaluator) rollbackOutlook(to minorRelease) string {
-	target := lookupRelease(to.minRollbackTo).latestPatch
-	if target.IsZero() || slices.ContainsFunc(e.report.Blockers, func(i Reason) bool { return i.GateID == "partition-feature" }) {
+// upgrading. It returns "" if there is no such release, or if the target may not support the
+// cluster's features either.
+func (e *evaluator) rollbackOutlook() string {
+	to := e.request.To
+	target := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
+	isDoubtful := func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }
+	if target.IsZero() || slices.ContainsFunc(e.features, isDoubtful) {
 		return ""
 	}
 	trial := *e
 	trial.request.RollbackTo, trial.report = target, &Report{Running: e.report.Running}
-	trial.evaluateRollback()
-	if len(trial.report.Blockers) > 0 {
+	trial.checkRollback()
+	switch {
+	case len(trial.report.Blockers) > 0:
 		return fmt.Sprintf("not possible to %d.%d. %s", target.Major, target.Minor, trial.report.Blockers[0].Message)
+	case len(trial.report.Unknown) > 0:
+		return fmt.Sprintf("unknown for %v. %s", target, trial.report.Unknown[0].Message)
 	}
-	return fmt.Sprintf("possible to %v%s", target, to.rollbackCondition)
+	return fmt.Sprintf("possible to %v%s", target, rollbackConditions[to.Minor])
 }

@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -51,15 +52,15 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 		}
 	}
 	var text strings.Builder
-	places := make(map[string]string)
+	places, known := make(map[string]string), compat.KnownReleases()
 	for _, s := range all {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
-		for i, release := range knownReleases {
-			for _, request := range []Request{{RollbackTo: release.latestPatch}, {To: release.latestPatch}} {
+		for i, release := range known {
+			for _, request := range []Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
 				report, err := Evaluate("test", s, rules.All(), request)
 				if err != nil || report.To.IsZero() &&
-					(i+1 == len(knownReleases) ||
-						!strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", knownReleases[i+1].latestPatch.Minor))) {
+					(i+1 == len(known) ||
+						!strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", known[i+1].LatestPatch.Minor))) {
 					continue
 				}
 				if encoded, err := json.Marshal(report); err != nil || bytes.Contains(encoded, []byte(`":null`)) {
@@ -89,12 +90,13 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 // cluster status, which have their own golden files.
 func summarizeReport(r *Report, now *remediation.Diagnosis) string {
 	var text strings.Builder
-	for mark, items := range [][]Reason{r.Blockers, r.Warnings} {
+	for mark, items := range [][]Reason{r.Blockers, r.Warnings, r.Unknown} {
 		for _, item := range items {
 			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "health" {
 				item.Observed = item.Message // only these messages vary between captures
 			}
-			fmt.Fprintf(&text, "  %s %s: %s\n", []string{"blocker", "warning"}[mark], cmp.Or(item.GateID, item.Check), item.Observed)
+			fmt.Fprintf(&text, "  %s %s: %s\n", []string{"blocker", "warning", "unknown"}[mark],
+				cmp.Or(item.GateID, item.Check), item.Observed)
 		}
 	}
 	if len(r.Undecided) > 0 {

@@ -1,8 +1,8 @@
 // Package upgrade decides from a capture whether a Restate cluster can be upgraded or rolled back
-// to a given release. Evaluate combines the cluster's health, the lint rules and release-specific
-// gates into a Report, which package format prints.
+// to a given release. Evaluate combines the cluster's health, the lint rules, the limits of
+// features and options, and release-specific gates into a Report, which package format prints.
 //
-// The constraints of each release are in releases.go. Add new Restate releases there.
+// Package compat has the releases and the measured limits. gates.go has all other conditions.
 package upgrade
 
 import (
@@ -11,8 +11,11 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -33,7 +36,8 @@ type Request struct {
 	From cluster.Release
 	// UsedFeatures declares features that are in use although the capture may not show them. See
 	// FeatureNames and NoFeature.
-	UsedFeatures    []string
+	UsedFeatures []string
+	// RequireComplete makes the verdict unknown if anything could not be checked.
 	RequireComplete bool
 	rules           []*lint.Rule
 	// Settings are the options of rules, keyed by rule id. Severity overrides and suppressions
@@ -48,6 +52,9 @@ type Verdict string
 const (
 	VerdictGo   Verdict = "go"
 	VerdictNoGo Verdict = "no-go"
+	// VerdictUnknown means that nothing is known to block the change, but it is not known to be
+	// safe.
+	VerdictUnknown Verdict = "unknown"
 )
 
 // A Report is the verdict on an upgrade or rollback, with its reasons and steps. Its JSON form
@@ -67,8 +74,11 @@ type Report struct {
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
 	RollbackOutlook string   `json:"rollback_outlook,omitempty"`
 	Blockers        []Reason `json:"blockers"`
-	Warnings        []Reason `json:"warnings"`
-	Undecided       []Reason `json:"undecided"`
+	// Unknown lists what prevents a "go" without being known to fail.
+	Unknown  []Reason `json:"unknown"`
+	Warnings []Reason `json:"warnings"`
+	// Undecided lists the checks whose evidence was never captured. They do not affect the verdict.
+	Undecided []Reason `json:"undecided"`
 	// Steps are the operator's actions in order: first those that clear the blockers, then the
 	// restarts. The list is empty if there is nothing to do.
 	Steps []remediation.Step `json:"steps"`
@@ -78,6 +88,8 @@ type Report struct {
 
 	// CrashedRules has the id and panic message of each rule that crashed.
 	CrashedRules []string `json:"-"`
+
+	checked *analyze.Result // the result of the lint rules for the running releases
 }
 
 // A ReleaseGroup is a Restate release and the nodes that run it.
@@ -104,7 +116,7 @@ func (r ReleaseGroup) String() string {
 // MarshalText encodes the group as its String form.
 func (r ReleaseGroup) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// A Reason is one blocker, warning or undecided check in a Report.
+// A Reason is one blocker, unknown, warning or undecided check in a Report.
 type Reason struct {
 	// Check is the id of a lint rule, or of one of GateRules. In the latter case, GateID identifies
 	// the specific gate.
@@ -119,6 +131,7 @@ type Reason struct {
 	Steps     []remediation.Step `json:"steps"`
 	Evidence  string             `json:"evidence,omitempty"`
 
+	isFollowUp    bool            // the steps are taken after the restarts
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
 }
 
@@ -127,7 +140,7 @@ type Reason struct {
 func (r *Report) Locate() error {
 	var all []*text.Position
 	for ; r != nil; r = r.Alternative {
-		for _, items := range [][]Reason{r.Blockers, r.Warnings, r.Undecided} {
+		for _, items := range [][]Reason{r.Blockers, r.Unknown, r.Warnings, r.Undecided} {
 			for i := range items {
 				for k := range items[i].Locations {
 					all = append(all, &items[i].Locations[k])
@@ -146,16 +159,43 @@ const gateCategory lint.Category = "upgrade"
 const (
 	upgradeBlockedID = "upgrade-blocked"
 	noRollbackID     = "no-way-back"
+	featuresLostID   = "cluster-features-lost"
 )
 
-// GateRules returns the rules that document the upgrade and rollback gates, sorted by id. They have
-// no check function of their own.
+// LostFeaturesFinding returns the finding for the cluster features that before has and after lacks,
+// or nil if there are none. Both must be nodes configurations from the metadata store of one
+// cluster, before being the earlier one.
+func LostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Finding {
+	kept := slices.Sorted(slices.Values(after.Features))
+	lost := slices.DeleteFunc(slices.Clone(before.Features), func(name string) bool {
+		_, found := slices.BinarySearch(kept, name)
+		return found
+	})
+	if len(lost) == 0 {
+		return nil
+	}
+	f := &lint.Finding{
+		Rule: featuresLostID, Severity: lint.Error, Subject: lint.DocumentSubject(documents.NodesConfig, "features"),
+		Title:    "The cluster lost " + wording.JoinAnd(lost) + ": requests with an idempotency key can run twice",
+		Observed: wording.Count(len(after.Features), "feature"), Expected: "the features of the earlier capture",
+		Why: "A node with Restate 1.6 or older erases the features when it joins. Deduplication ends when the other nodes restart.",
+		Pos: after.FeaturesPos,
+		Steps: []lint.Step{{Do: message.New("Avoid restarting nodes, and stop clients from repeating earlier requests. " +
+			"Ask Restate's developers how to restore the features.")}},
+	}
+	f.Message, f.Fingerprint = f.FullMessage(), f.Rule+"@"+f.Subject.Key()
+	return f
+}
+
+// GateRules returns the rules that document the upgrade and rollback gates and LostFeaturesFinding,
+// sorted by id. They have no check function of their own.
 func GateRules() []*lint.Rule { return slices.Clone(gateRules) }
 
 //go:embed docs
 var docs embed.FS
 
 var gateRules = []*lint.Rule{
+	lint.WithDocs(docs, lint.Rule{ID: featuresLostID, Severity: lint.Error, Category: gateCategory}),
 	lint.WithDocs(docs, lint.Rule{ID: noRollbackID, Severity: lint.Warning, Category: gateCategory}),
 	lint.WithDocs(docs, lint.Rule{ID: upgradeBlockedID, Severity: lint.Error, Category: gateCategory}),
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -56,7 +57,7 @@ func mustParseTarget(t testing.TB, text string) (r cluster.Release) {
 	t.Helper()
 	if text != "" {
 		var err error
-		if r, err = ParseTarget(text); err != nil {
+		if r, err = compat.ParseTarget(text); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -192,52 +193,40 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 	table := [2]string{"partition_table.json",
 		`{"version":1,"num_partitions":1,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`}
 	documents := map[string][2]string{
-		"local-metadata-store": {"data.txt", "data/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\n"},
-		"snapshots-to-files":   toml("[worker.snapshots]\ndestination = \"file:///snapshots\"\n"),
-		"vqueues-migration":    table,
-		"invocations-limit":    toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
+		"local-metadata-store":  {"data.txt", "data/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\n"},
+		"snapshots-to-files":    toml("[worker.snapshots]\ndestination = \"file:///snapshots\"\n"),
+		"state-changes-dropped": table,
+		"backing-off-hidden":    table,
+		"kafka-clusters": {"schema_registry.json",
+			`{"version":2,"deployments_v2":[],"subscriptions":[],"kafka_clusters":[{"name":"k"}]}`},
+		"vqueues-migration": table,
+		"invocations-limit": toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
 		"old-protocols": {"schema_registry.json",
 			`{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
-		"kafka-batch-ingestion": {"sql-config.json",
-			`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"experimental-kafka-batch-ingestion","value":"true"}]`},
 		"latest-json-v2": {"0/latest.json",
 			`{"version":"V2","partition_id":0,"cluster_name":"c","node_name":"n1","created_at":"2026-11-23T02:14:01Z","snapshot_id":"snap_1","min_applied_lsn":10,"path":"x","latest_snapshot_id":"snap_1","retained_snapshots":[]}`},
-		"cluster-features": {"nodes_config.json",
-			strings.Replace(singleNodeFiles("1.7.12")["nodes_config.json"], `"version": 5`,
-				`"version": 5, "features": ["controlled-idempotent-sharding"]`, 1)},
 		"multi-db-layout": {".cluster-marker",
 			`{"cluster_name":"c","max_version":"1.7.12","current_version":"1.7.12","min_forward_compatible_version":"1.6.0","use_multi_db_layout":true}`},
-		"protocol-7": toml("experimental-enable-protocol-v7 = true\n"),
-		"vqueues": {"sql-partition_state.json",
-			`[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"]}]`},
-		"unique-random-seeds":    toml("experimental-enable-unique-random-seeds = true\n"),
 		"partition-policies":     epoch(`"placement_policy":{"freeze":{"reason":"x"}}`),
-		"vqueues-skip-completed": toml("experimental-enable-vqueues-migration-skip-completed = true\n"),
-		"vqueue-cleanup":         toml("experimental-enable-vqueue-obsolete-cleanup = true\n"),
 		"schema-in-bilrost":      {"schema_registry.json.stderr", "failed reading codec: unknown discriminant '8'"},
 		"schema-in-bilrost-soon": toml("experimental-enable-schema-bilrost-encoding = true\n"),
-		"state-mutation-cleanup": toml("experimental-enable-inconsistent-state-mutation-cleanup = true\n"),
-		"preflight-signals":      toml("experimental-enable-preflight-signal-recording = true\n"),
 		"grace-period": {"partition_table.json",
 			`{"version":1,"num_partitions":1,"replication":{"limit":"{node: 2}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`},
 		"journal-v1-option": toml("experimental-enable-retire-journal-v1 = true\n"),
 		"journal-v1": {"schema_registry.json",
 			`{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
-		"journal-v1-retired": {"sql-partition_state.json",
-			`[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["journal_v1_retired"]}]`},
-		"invocation-creation-seq": toml("experimental-enable-invocation-creation-seq = true\n"),
 	}
 	before := func(r cluster.Release) cluster.Release {
 		if r.Patch > 0 {
-			return release1x(r.Minor, r.Patch-1)
+			return compat.Release(r.Minor, r.Patch-1)
 		}
-		return knownReleases[r.Minor-6].latestPatch
+		return compat.KnownReleases()[r.Minor-6].LatestPatch
 	}
 	var text strings.Builder
 	for i, h := range slices.Concat(upgradeGates, rollbackGates) {
 		older, document := before(h.since), documents[h.id]
 		running, there, past := older, Request{To: h.since}, Request{
-			To:   maxRelease(lookupRelease(h.since).latestPatch, h.since),
+			To:   maxRelease(compat.Lookup(h.since).LatestPatch, h.since),
 			From: h.since,
 		}
 		if i >= len(upgradeGates) {
@@ -245,7 +234,13 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		}
 		met := func(running cluster.Release, request Request, with bool) *Reason {
 			files := singleNodeFiles(running.String())
-			if with {
+			// without a partition table, some gates assume a pending migration
+			if document == table {
+				files[table[0]] = table[1]
+				if !with {
+					files["sql-partition_state.json"] = processorRow(`"enabled_features":["vqueues"]`)
+				}
+			} else if with {
 				files[document[0]] = strings.ReplaceAll(document[1], "1.7.12", running.String())
 			}
 			report, err := Evaluate("test", snapshotOf(t, files), rules.All(), request)
@@ -281,8 +276,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "gates", []byte(text.String()))
 }
 
-// A partition feature that the target release does not support, or may not support, blocks both
-// upgrades and rollbacks.
+// A partition feature that the target release does not support blocks both upgrades and rollbacks.
 func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 	for _, c := range []struct {
 		running, feature, to, back string
@@ -292,10 +286,8 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 		{"1.8.1", "unique_random_seeds", "", "1.7", ""},
 		{"1.8.1", "unique_random_seeds", "", "1.6", "unique random seeds"},
 		{"1.8.1", "journal_v1_retired", "", "1.7", "journal_v1_retired"},
-		{"1.8.1", "byte_offsets", "", "1.7.12", "byte_offsets, which Restate 1.7.12 does not support. It was added in 1.8.2"},
-		{"1.7.12", "byte_offsets", "1.8.1", "", "byte_offsets, which Restate 1.8.1 does not support"},
-		{"1.7.12", "tomorrow", "1.8.1", "", "tomorrow. This version of restate-lint does not know"},
-		{"1.8.1", "tomorrow", "", "1.7", "tomorrow"},
+		{"1.8.1", "byte_offsets", "", "1.7.12", "Restate 1.7.12 does not support the partition feature byte_offsets"},
+		{"1.7.12", "byte_offsets", "1.8.1", "", "Restate 1.8.1 does not support the partition feature byte_offsets"},
 		{"1.8.2", "journal_v1_retired", "", "1.8.1", "retired journal v1"},
 		{"1.9.0", "journal_v1_retired", "", "1.8.1", "retired journal v1"},
 	} {
@@ -316,8 +308,9 @@ func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.14 if "},
 		// a feature that 1.7.3 does not support
 		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.14 if "},
-		{"1.8.1", "preflight_signal_recording", "1.8", "not possible to 1.7. Signals are recorded"},
-		{"1.6.0", "journal_v2", "1.6", "not possible to 1.5. Partitions use the feature journal_v2, which Restate 1.5.3 does not support"},
+		{"1.8.1", "preflight_signal_recording", "1.8",
+			"not possible to 1.7. Restate 1.7.14 does not support the partition feature preflight"},
+		{"1.6.0", "journal_v2", "1.6", "not possible to 1.5. Restate 1.5.3 does not support the partition feature journal_v2"},
 		{"1.8.1", "byte_offsets", "1.8", ""},
 		{"1.8.1", "tomorrow", "1.8", ""},
 	} {
@@ -340,7 +333,8 @@ func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 }
 
 func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
-	const probes = "Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.\n\n"
+	const probes = "Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.\n\n" +
+		"Change alerts and queries that look for backing-off to use the table sys_vqueues.\n\n"
 	for _, c := range []struct {
 		running, to string
 		want        Verdict
@@ -373,20 +367,22 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 }
 
 // An old restate-lint may be run during an upgrade to a release that it does not know.
-func TestEvaluate_UnknownReleaseIsUndecided(t *testing.T) {
+func TestEvaluate_UnknownReleaseIsUnknown(t *testing.T) {
 	for _, running := range []string{"1.4.0", "1.8.1", "1.9.0", "2.0.0"} {
 		s := snapshotOf(t, map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[
-[1,{"Node":{"name":"a","binary_version":"` + running + `"}}],[2,{"Node":{"name":"b","binary_version":"1.8.1"}}]]}`})
-		for _, request := range []Request{{RollbackTo: release1x(8, 1)}, {RollbackTo: release1x(7, 14)},
-			{To: release1x(8, 1)}, {To: release1x(10, 0)}, {To: release1x(10, 0), RollbackTo: release1x(8, 1)}} {
+[1,{"Node":{"name":"a","current_generation":[1,1],"binary_version":"` + running +
+			`"}}],[2,{"Node":{"name":"b","current_generation":[2,1],"binary_version":"1.8.1"}}]]}`})
+		for _, request := range []Request{{RollbackTo: compat.Release(8, 1)}, {RollbackTo: compat.Release(7, 14)},
+			{To: compat.Release(8, 1)}, {To: compat.Release(10, 0)}, {To: compat.Release(10, 0), RollbackTo: compat.Release(8, 1)}} {
 			report, err := Evaluate("test", s, rules.All(), request)
 			if err != nil {
 				continue // the request is invalid for this cluster
 			}
 			for _, r := range []*Report{report, report.Alternative} {
 				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" ||
-					r.To.IsZero() && running > "1.9") && !slices.Contains(reasonIDs(r.Undecided), "unknown-release") {
-					t.Errorf("%s to %s, or back to %s: undecided is %q", running, r.To, r.RollbackTo, reasonIDs(r.Undecided))
+					r.To.IsZero() && running > "1.9") &&
+					(r.Verdict == VerdictGo || !slices.Contains(reasonIDs(r.Unknown), "unknown-release")) {
+					t.Errorf("%s to %s, or back to %s: unknown is %q", running, r.To, r.RollbackTo, reasonIDs(r.Unknown))
 				}
 			}
 		}
@@ -397,11 +393,11 @@ func TestEvaluate_RejectsInvalidRequests(t *testing.T) {
 	for want, request := range map[string]Request{
 		"specify a release to upgrade to or to roll back to": {},
 		"cannot roll back to 1.8.1: it is newer than 1.7.13": {
-			To:         release1x(7, 13),
-			RollbackTo: release1x(8, 1),
+			To:         compat.Release(7, 13),
+			RollbackTo: compat.Release(8, 1),
 		},
-		"the cluster already runs 1.7.12: use --rollback-to to check a rollback to 1.7.3":  {To: release1x(7, 3)},
-		"1.8.1 is newer than 1.7.12, which the cluster runs: use --to to check an upgrade": {RollbackTo: release1x(8, 1)},
+		"the cluster already runs 1.7.12: use --rollback-to to check a rollback to 1.7.3":  {To: compat.Release(7, 3)},
+		"1.8.1 is newer than 1.7.12, which the cluster runs: use --to to check an upgrade": {RollbackTo: compat.Release(8, 1)},
 	} {
 		if report, err := Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
 			t.Errorf("%+v, %v, want %s", report, err, want)
@@ -430,7 +426,7 @@ func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
 func TestEvaluate_FromOverridesInferredRelease(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
-	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: release1x(5, 3), To: release1x(6, 2)})
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: compat.Release(5, 3), To: compat.Release(6, 2)})
 	if err != nil || wording.Join(report.Running, ";") != "1.5.3 on N1" {
 		t.Errorf("%v, and runs %q", err, report.Running)
 	}
@@ -454,39 +450,19 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 	}
 }
 
-func TestParseTarget(t *testing.T) {
-	for text, want := range map[string]string{
-		"1.9": "does not know", "1.8.2": "does not know", "2.0": "does not know", "v1.9.0": "does not know",
-		"1.4": "only Restate 1.5 and newer",
-		"1.x": "is not a release such as", "": "is not a release such as", "1.8.1.1": "is not a release such as",
-	} {
-		if release, err := ParseTarget(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, %v", text, release, err)
-		}
-	}
-	for text, want := range map[string]cluster.Release{
-		"1.8":    release1x(8, 1),
-		"v1.8":   release1x(8, 1),
-		"v1.8.1": release1x(8, 1),
-		"1.7.3":  release1x(7, 3),
-		"1.7":    release1x(7, 14),
-	} {
-		if release, err := ParseTarget(text); err != nil || release != want {
-			t.Errorf("%q: %v, %v", text, release, err)
-		}
-	}
-}
-
 func TestEvaluate_RequiresKnownRunningRelease(t *testing.T) {
 	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`}
-	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12)}); !errors.Is(err, ErrUnknownRelease) {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(7, 12)}); !errors.Is(err, ErrUnknownRelease) {
 		t.Errorf("%v, %+v", err, report)
 	}
-	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12), From: release1x(6, 2)}); err != nil || !strings.HasPrefix(stepsText(report), "Restart all nodes with Restate 1.7.12") {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{
+		To:   compat.Release(7, 12),
+		From: compat.Release(6, 2),
+	}); err != nil || !strings.HasPrefix(stepsText(report), "Restart all nodes with Restate 1.7.12") {
 		t.Errorf("%v, %+v", err, report)
 	}
 	files[".cluster-marker"] = `{"cluster_name":"c","max_version":"1.6.2","current_version":"1.6.2"}`
-	if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12)}); err != nil {
+	if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(7, 12)}); err != nil {
 		t.Error(err)
 	}
 }
@@ -501,30 +477,30 @@ func TestRollback_SettingsUndecidedUntilEveryNodeHasConfig(t *testing.T) {
 		for i, name := range c.names {
 			files[fmt.Sprintf("config/%d/restate.toml", i)] = fmt.Sprintf("cluster-name = \"c\"\nnode-name = %q\n", name)
 		}
-		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(reasonIDs(report.Undecided), "protocol-7") == c.known {
+		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(reasonIDs(report.Undecided), "options") == c.known {
 			t.Errorf("with those of %q: undecided is %q", c.names, reasonIDs(report.Undecided))
 		}
 	}
 }
 
-// Missing evidence blocks only with RequireComplete. Features that the operator declares count as
-// evidence.
+// Missing evidence prevents a "go" only with RequireComplete. Features that the operator declares
+// count as evidence.
 func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 	s := snapshotOf(t, singleNodeFiles("1.7.12"))
 	for _, c := range []struct {
 		request Request
 		want    Verdict
 	}{
-		{Request{RollbackTo: release1x(6, 2)}, VerdictGo},
-		{Request{RollbackTo: release1x(6, 2), RequireComplete: true}, VerdictNoGo},
-		{Request{RollbackTo: release1x(6, 2), UsedFeatures: []string{"vqueues"}}, VerdictNoGo},
-		{Request{RollbackTo: release1x(6, 2), UsedFeatures: []string{NoFeature}}, VerdictGo},
+		{Request{RollbackTo: compat.Release(6, 2)}, VerdictGo},
+		{Request{RollbackTo: compat.Release(6, 2), RequireComplete: true}, VerdictUnknown},
+		{Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{"vqueues"}}, VerdictNoGo},
+		{Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{NoFeature}}, VerdictGo},
 	} {
 		report, err := Evaluate("test", s, rules.All(), c.request)
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
 		}
-		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "protocol-7") {
+		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "options") {
 			t.Errorf("%+v: %q", c.request, reasonIDs(report.Undecided))
 		}
 	}
@@ -550,7 +526,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		report, err := Evaluate("test", s, rules.All(), Request{To: release1x(8, 1)})
+		report, err := Evaluate("test", s, rules.All(), Request{To: compat.Release(8, 1)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -612,7 +588,7 @@ func FuzzEvaluate(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte, minor uint8) {
 		s, _ := load.Read("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
-		target := release1x(int(minor), 0)
+		target := compat.Release(int(minor), 0)
 		for _, request := range []Request{{To: target}, {RollbackTo: target}, {To: target, RollbackTo: target}} {
 			_, _ = Evaluate("test", s, rules.All(), request)
 		}

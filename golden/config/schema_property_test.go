@@ -81,7 +81,7 @@ func drawConfiguration(t *rapid.T) any {
 	entity := mostlyValid(t, "entity", valuePool{"**", "log/*/segment/[0-9]", "log/{1,2}"}, valuePool{"[", `x\`})
 	return drawObject(t, "file", map[string]func() any{
 		"version": mostlyValid(t, "version", valuePool{1}, valuePool{2}),
-		"profile": mostlyValid(t, "profile", valuePool{"ci", "pre-upgrade"}, valuePool{"nightly", "cy"}),
+		"profile": mostlyValid(t, "profile", valuePool{"ci", "post-mortem"}, valuePool{"nightly", "cy"}),
 		"rules": func() any {
 			return drawObject(t, "rules", map[string]func() any{
 				"trim-gap": severity,

@@ -3,7 +3,7 @@
 
 version: 1
 
-# The default profile, used without --profile: post-mortem, pre-upgrade, ci, or a profile defined below.
+# The default profile, used without --profile: post-mortem, ci, or a profile defined below.
 # profile: ci
 
 # Severities (error, warning, note, off) and options of rules. "restate-lint explain RULE" lists the options.

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
 	"restate-lint/rules/spelling"
 	"restate-lint/snapshots/cluster"
@@ -16,24 +17,27 @@ import (
 
 func upgradeCommand() commandSpec {
 	var request upgrade.Request
-	flags := answerFlags(
-		parsedFlag("to", "the target `RELEASE` of the upgrade", &request.To, upgrade.ParseTarget),
-		parsedFlag("from", "the `RELEASE` that the cluster runs, if the capture does not show it", &request.From, upgrade.ParseTarget),
+	var root string
+	flags := formatFlags(format.Formats(),
+		parsedFlag("to", "the target `RELEASE` of the upgrade", &request.To, compat.ParseTarget),
+		parsedFlag("from", "the `RELEASE` that the cluster runs, if the capture does not show it", &request.From, compat.ParseTarget),
 		parsedFlag("rollback-to", "check a rollback to `RELEASE`: from the release of --to, or else from the running release",
-			&request.RollbackTo, upgrade.ParseTarget),
+			&request.RollbackTo, compat.ParseTarget),
 		newListFlag("uses", "declare that the cluster uses the features `FEATURE,...`: "+strings.Join(upgrade.FeatureNames(), ", ")+
 			". Add \"none\" to declare that it uses no others"),
-		boolFlag("require-complete", "report no-go if anything could not be checked"),
+		boolFlag("require-complete", "report unknown if anything could not be checked"),
+		rootFlag(&root),
 	)
 	return commandSpec{
 		name:      "upgrade",
 		argsUsage: "--to RELEASE CAPTURE",
 		flags:     withConfigFlags(flags...),
-		run:       func(c *invocation) error { return runUpgrade(c, request) },
+		run:       func(c *invocation) error { return runUpgrade(c, request, root) },
 	}
 }
 
-func runUpgrade(c *invocation, request upgrade.Request) error {
+// runUpgrade implements the upgrade command. root is the value of --root, and may be empty.
+func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	request.UsedFeatures, request.RequireComplete = c.StringSlice("uses"), c.Bool("require-complete")
 	known := append(upgrade.FeatureNames(), upgrade.NoFeature)
 	var errs *multierror.Error
@@ -64,14 +68,41 @@ func runUpgrade(c *invocation, request upgrade.Request) error {
 	if err != nil {
 		return analysisError(s, "", err)
 	}
-	c.raiseExitCodeIf(len(report.Blockers) > 0, exitFindings)
-	// "no-go" only because evidence is missing
-	c.raiseExitCodeIf(len(report.Blockers) == 0 && report.Verdict == upgrade.VerdictNoGo, exitUnreadable)
+	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictNoGo, exitFindings)
+	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, exitUnreadable)
 	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	for _, crash := range report.CrashedRules {
 		c.raiseExitCode(exitCrashed)
 		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Sanitize(crash))
 	}
 	c.reportIOError(fileError(string(s.Name), report.Locate()))
-	return c.writeAnswer(format.Upgrade(report))
+	return c.writeUpgradeReport(report, root)
+}
+
+// writeUpgradeReport writes report to all outputs. The formats for CI systems receive its reasons
+// as findings.
+func (c *invocation) writeUpgradeReport(report *upgrade.Report, root string) error {
+	options := format.Options{Tool: toolInfo, Text: c.textStyle(), Rules: slices.Concat(rules.All(), upgrade.GateRules())}
+	options.Text.MinSeverity = lint.Note
+	if err := c.openOutputs(options); err != nil {
+		return err
+	}
+	answer, result := format.Upgrade(report), report.AsResult()
+	result.Path, result.Archive = reportPaths(root, c.inputs[0])
+	if root == "" {
+		result.LocalPath = localPath(c.inputs[0])
+	}
+	var total format.Tally
+	total.Add(result)
+	c.printSummaryIfRedirected(answer.Summary)
+	var errs *multierror.Error
+	for _, o := range c.outputs {
+		if o.format.WriteAnswer != nil {
+			errs = multierror.Append(errs, o.format.WriteAnswer(o.writer, o.options, answer))
+			continue
+		}
+		printer := o.format.NewPrinter(o.writer, o.options)
+		errs = multierror.Append(errs, printer.Result(result), printer.End(&total))
+	}
+	return errs.ErrorOrNil()
 }

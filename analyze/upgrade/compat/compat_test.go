@@ -1,0 +1,138 @@
+package compat
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/snapshots/cluster"
+)
+
+func mustParse(t *testing.T, text string) cluster.Release {
+	t.Helper()
+	release, err := cluster.ParseRelease(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return release
+}
+
+func TestParseTarget(t *testing.T) {
+	for text, want := range map[string]string{
+		"1.8": "1.8.1", "v1.8": "1.8.1", "v1.8.1": "1.8.1", "1.7.3": "1.7.3", "1.7": "1.7.14", "latest": "1.8.1",
+		"1.8.2": "1.8.2", "1.9": "1.9.0", "2.0": "2.0.0", "1.4": "1.4.0",
+	} {
+		if release, err := ParseTarget(text); err != nil || release.String() != want {
+			t.Errorf("%q: %v, %v", text, release, err)
+		}
+	}
+	for text, want := range map[string]string{
+		"1.9": "does not know", "2.0": "does not know", "v1.9.0": "does not know", "1.4": "It knows 1.5 to 1.8.1",
+		"1.x": "is not a release such as", "": "is not a release such as", "1.8.1.1": "is not a release such as",
+	} {
+		if release, err := ParseKnownTarget(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, %v", text, release, err)
+		}
+	}
+}
+
+func TestJudgedAs_AppliesOnlyToNewerPatches(t *testing.T) {
+	for release, want := range map[string]string{
+		"1.8.2":  "1.8.1",
+		"1.7.15": "1.7.14",
+		"1.7.5":  "1.7.5",
+		"1.8.0":  "1.8.0",
+		"1.9.1":  "1.9.1",
+	} {
+		if got := JudgedAs(mustParse(t, release)); got.String() != want {
+			t.Errorf("%s is judged as %v, want %s", release, got, want)
+		}
+	}
+}
+
+func TestNextRelease_SkipsNoRelease(t *testing.T) {
+	for _, path := range []string{
+		"1.3.2 1.4.0 1.5.3 1.6.2 1.7.14 1.8.1 1.9.0 1.10.3", "1.7.2 1.7.14 1.8.0", "1.7.3 1.8.2", "1.6.1 1.7.2", "1.7.2 1.7.4",
+	} {
+		releases := strings.Fields(path)
+		for i, from := range releases[:len(releases)-1] {
+			if next := NextRelease(mustParse(t, from), mustParse(t, releases[len(releases)-1])); next.String() != releases[i+1] {
+				t.Errorf("%s: after %s comes %v", path, from, next)
+			}
+		}
+	}
+}
+
+func TestLimit_Support(t *testing.T) {
+	allScoped := []string{"scoped-promises-and-state-tables", "scoped-promises-table", "scoped-state-table"}
+	for name, c := range map[string]struct {
+		limit                           Limit
+		unsupported, unknown, supported string
+	}{
+		"measured and documented": {FeatureLimit(PartitionFeature, "vqueues"), "1.6.2", "", "1.7.0 1.7.2 1.8.1"},
+		"only documented":         {FeatureLimit(PartitionFeature, "byte_offsets"), "1.8.1", "", "1.8.2"},
+		"only measured":           {OptionLimit("experimental-enable-migrate-scoped-tables", Release(7, 6)), "1.6.2", "1.7.1", "1.7.2"},
+		"one table":               {StorageLimit(allScoped[2:]), "1.6.2 1.7.8", "", "1.7.9"},
+		"both tables":             {StorageLimit(allScoped), "1.6.2", "1.7.2 1.7.8", "1.7.9"},
+		"unmeasured combination":  {StorageLimit(append(allScoped, "vqueue-metadata-cleanup-v1")), "1.7.9", "", "1.7.10"},
+		"unknown storage feature": {StorageLimit(append(allScoped, "tomorrow")), "", "1.6.2 1.8.1", ""},
+		"wrong kind":              {FeatureLimit(ClusterFeature, "vqueues"), "", "1.6.2 1.8.1", ""},
+		"unknown option":          {OptionLimit("experimental-enable-tomorrow", Release(8, 1)), "", "1.6.2 1.8.1", ""},
+	} {
+		for want, targets := range map[Support]string{Unsupported: c.unsupported, Unknown: c.unknown, Supported: c.supported} {
+			for target := range strings.FieldsSeq(targets) {
+				if got := c.limit.Support(mustParse(t, target)); got != want {
+					t.Errorf("%s, %s: %v, want %v", name, target, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestLimit_EvidenceMarksUnmeasuredAnswers(t *testing.T) {
+	limit := FeatureLimit(PartitionFeature, "preflight_invocation_termination_retention")
+	for target, isMeasured := range map[string]bool{"1.7.6": true, "1.7.7": false} {
+		if evidence := limit.Evidence(mustParse(t, target)); strings.Contains(evidence, "not measured") == isMeasured {
+			t.Errorf("%s: %s", target, evidence)
+		}
+	}
+}
+
+// The limits are derived from the table, and must never allow a release that failed in it.
+func TestLimits_RejectEveryMeasuredFailure(t *testing.T) {
+	failures := 0
+	for _, r := range measured().where((*row).hasRun) {
+		var limits []Limit
+		for _, kind := range []Kind{ClusterFeature, PartitionFeature} {
+			for _, name := range r.features[kind] {
+				limits = append(limits, FeatureLimit(kind, name))
+			}
+		}
+		if names := r.features[StorageFeature]; len(names) > 0 {
+			limits = append(limits, StorageLimit(names))
+		}
+		for _, option := range r.options {
+			limits = append(limits, OptionLimit(option, r.release))
+		}
+		for _, tried := range r.trials {
+			if tried.works() || tried.release.Compare(r.release) > 0 || tried.release.Compare(Lookup(r.release).MinRollbackTo) < 0 {
+				continue
+			}
+			failures++
+			if !slices.ContainsFunc(limits, func(l Limit) bool { return l.Support(tried.release) != Supported }) {
+				t.Errorf("%v with %q: %s, but all limits allow it", r.release, r.options, tried.describe())
+			}
+		}
+	}
+	if failures == 0 {
+		t.Error("the table has no failures")
+	}
+}
+
+func TestParseTable_RejectsMalformedRows(t *testing.T) {
+	for _, row := range []string{"1.8.1\t1.8.1\t-", "x\t1.8.1\t-\t-\t-\t-\t1.8.1=works"} {
+		if _, err := parseTable("header\n" + row); err == nil {
+			t.Errorf("%q is accepted", row)
+		}
+	}
+}

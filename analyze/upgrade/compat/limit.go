@@ -1,0 +1,225 @@
+package compat
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/cluster"
+)
+
+// A Kind is a kind of name that can restrict the releases that a cluster can run.
+type Kind string
+
+// The kinds of names. The values are used in sentences.
+const (
+	ClusterFeature   Kind = "cluster feature"   // features in nodes_config
+	PartitionFeature Kind = "partition feature" // enabled_features in partition_state
+	StorageFeature   Kind = "storage feature"   // enabled_storage_features in partition_state
+	Option           Kind = "experimental option"
+)
+
+// Support is the answer to whether a release supports a feature or option.
+type Support int
+
+// The answers of Limit.Support.
+const (
+	Unknown Support = iota
+	Supported
+	Unsupported
+)
+
+// A Limit describes which releases can run on data that was written with a feature or option. The
+// zero value means that nothing is known.
+type Limit struct {
+	// ID identifies the limit in reports. An option shares it with the feature that it enables, if
+	// the release notes connect the two.
+	ID string
+	// Consequence describes what older releases do, in whole sentences. It may be empty.
+	Consequence string
+	// Traces are the partition and storage features that an option enables. They stay visible after
+	// the option is disabled.
+	Traces []string
+	// IsAmbiguous is set if clusters with the same features were measured to have different limits.
+	IsAmbiguous bool
+
+	// works is the oldest release on which all measurements worked, and failure the newest release
+	// on which all failed. Either may be zero.
+	works   cluster.Release
+	failure trial
+	// since and source are those of the documented limit, if there is one.
+	since  cluster.Release
+	source string
+}
+
+// IsKnown reports whether the feature or option was measured or is documented.
+func (l Limit) IsKnown() bool { return l.ID != "" }
+
+// IsDocumented reports whether Restate's release notes or source code state the limit.
+func (l Limit) IsDocumented() bool { return !l.since.IsZero() }
+
+// Support reports whether target can run on the data. If the measurement and the documentation
+// disagree, the stricter one applies. For a release that was not measured, the documentation
+// decides.
+func (l Limit) Support(target cluster.Release) Support {
+	switch {
+	case target.Compare(l.since) < 0, target.Compare(l.failure.release) <= 0:
+		return Unsupported
+	case !l.works.IsZero() && target.Compare(l.works) >= 0, l.IsDocumented() && l.failure.release.Compare(l.since) < 0:
+		return Supported
+	}
+	return Unknown
+}
+
+// Oldest returns the oldest release that is known to support the feature or option, or the zero
+// value if there is none.
+func (l Limit) Oldest() cluster.Release {
+	if l.IsDocumented() && l.Support(l.since) == Supported {
+		return l.since
+	}
+	return l.works
+}
+
+// Evidence names the sources of the answer for target, and marks an answer that was not measured.
+func (l Limit) Evidence(target cluster.Release) string {
+	var results []string
+	if !l.failure.release.IsZero() {
+		results = append(results, l.failure.describe())
+	}
+	if !l.works.IsZero() {
+		results = append(results, fmt.Sprint(l.works, " works"))
+	}
+	measurement := "measured: " + strings.Join(results, ", ")
+	switch {
+	case !l.IsDocumented():
+		return measurement
+	case target.Compare(l.failure.release) > 0:
+		return l.source + "; not measured"
+	}
+	return measurement + "; " + l.source
+}
+
+// withDocumentation returns l with the documented limit that satisfies match, if there is one.
+func (l Limit) withDocumentation(match func(documentedLimit) bool) Limit {
+	if i := slices.IndexFunc(documentedLimits, match); i >= 0 {
+		d := documentedLimits[i]
+		l.ID, l.Consequence, l.since, l.source = d.id, d.consequence, d.since, d.source
+	}
+	return l
+}
+
+// FeatureLimit returns the limit of a single feature. Other features may have stopped a
+// measurement, so the one that allowed the longest rollback applies. For storage features, use
+// StorageLimit.
+func FeatureLimit(kind Kind, name string) (l Limit) {
+	if rows := measured().where(func(r *row) bool { return r.hasRun() && slices.Contains(r.features[kind], name) }); len(rows) > 0 {
+		best, _ := rows.extremes()
+		l.ID = strings.ReplaceAll(name, "_", "-")
+		l.works, l.failure = best.bounds()
+	}
+	return l.withDocumentation(func(d documentedLimit) bool {
+		return d.feature == name && name != "" && kind != StorageFeature && (kind == ClusterFeature) == d.isClusterWide
+	})
+}
+
+// StorageLimit returns the limit of a partition that has exactly the given storage features, in
+// ascending order. The limit depends on the combination, and on the order of the migrations, which
+// a capture does not show. A combination that was not measured gets the strictest limit of its
+// features. If one of them is unknown, so is the limit.
+func StorageLimit(names []string) Limit {
+	t := measured()
+	// A newly provisioned cluster is left out, because its cluster features restrict it as well.
+	rows := t.where(func(r *row) bool {
+		return r.hasRun() && r.origin != r.release && len(t.addedFeatures(r, StorageFeature)) > 0
+	})
+	groups := []table{rows.where(func(r *row) bool { return slices.Equal(r.features[StorageFeature], names) })}
+	isMeasured := len(groups[0]) > 0
+	if !isMeasured {
+		groups = nil
+		for _, name := range names {
+			groups = append(groups, rows.where(func(r *row) bool { return slices.Contains(r.features[StorageFeature], name) }))
+		}
+	}
+	l := Limit{ID: "storage-features"}
+	for _, group := range groups {
+		if len(group) == 0 {
+			return Limit{}
+		}
+		best, worst := group.extremes()
+		oldest, failure := best.bounds()
+		works, _ := worst.bounds()
+		if works.Compare(l.works) > 0 {
+			l.works, l.IsAmbiguous = works, isMeasured && oldest != works
+		}
+		if failure.release.Compare(l.failure.release) > 0 {
+			l.failure = failure
+		}
+	}
+	return l
+}
+
+// optionRows returns the measurements of option that are closest to the release running: those of
+// that release, else those of its minor release, else all.
+func optionRows(option string, running cluster.Release) table {
+	rows := measured().where(func(r *row) bool { return r.isAbout(option) && r.hasRun() })
+	for _, closer := range []table{
+		rows.where(func(r *row) bool { return IsSameMinor(r.release, running) }),
+		rows.where(func(r *row) bool { return r.release == running }),
+	} {
+		if len(closer) > 0 {
+			rows = closer
+		}
+	}
+	return rows
+}
+
+// OptionLimit returns the limit of data that the release running wrote with an experimental option.
+func OptionLimit(option string, running cluster.Release) (l Limit) {
+	if rows := optionRows(option, running); len(rows) > 0 {
+		_, worst := rows.extremes()
+		_, short, _ := strings.Cut(option, "experimental-")
+		l.ID = strings.TrimPrefix(short, "enable-")
+		l.works, l.failure = worst.bounds()
+		l.Traces = slices.Concat(measured().addedFeatures(worst, PartitionFeature), measured().addedFeatures(worst, StorageFeature))
+	}
+	return l.withDocumentation(func(d documentedLimit) bool {
+		// Restate 1.6 has an earlier option of the same name as one that 1.7 documents.
+		return d.option == option && option != "" && (l.works.IsZero() || running.Compare(d.since) >= 0)
+	})
+}
+
+// UpgradeFailure describes the measured failure of an upgrade from the minor release of from, with
+// option enabled, to the minor release of to. It returns "" if no such upgrade failed.
+func UpgradeFailure(option string, from, to cluster.Release) string {
+	for _, r := range measured().where(func(r *row) bool { return r.isAbout(option) && IsSameMinor(r.release, from) }) {
+		if last := r.trials[len(r.trials)-1]; r.hasRun() && !last.works() && !IsSameMinor(from, to) && IsSameMinor(last.release, to) {
+			return fmt.Sprintf("measured: after %v with this option, %s", r.release, last.describe())
+		}
+	}
+	return ""
+}
+
+// Options returns the names of all experimental options that were measured or are documented, in
+// ascending order, with the oldest release that reads each.
+func Options() []KnownOption {
+	var options []KnownOption
+	for _, r := range measured() {
+		for _, name := range r.options {
+			options = append(options, KnownOption{name, r.release})
+		}
+	}
+	for _, d := range documentedLimits {
+		if d.option != "" {
+			options = append(options, KnownOption{d.option, d.since})
+		}
+	}
+	slices.SortFunc(options, func(a, b KnownOption) int { return cmp.Or(cmp.Compare(a.Name, b.Name), a.Since.Compare(b.Since)) })
+	return slices.CompactFunc(options, func(a, b KnownOption) bool { return a.Name == b.Name })
+}
+
+// A KnownOption is an experimental option, and the oldest release that is known to read it.
+type KnownOption struct {
+	Name  string
+	Since cluster.Release
+}

@@ -1,0 +1,142 @@
+package compat
+
+import (
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"restate-lint/snapshots/cluster"
+)
+
+// tableText has one row for each measured data directory. The columns are the release that ran
+// last, the release that provisioned the cluster, the experimental options, the resulting cluster,
+// partition and storage features, and the outcome on each release that was tried afterwards.
+//
+//go:embed table.tsv
+var tableText string
+
+// A trial is the outcome of running one release on a measured data directory.
+type trial struct {
+	release cluster.Release
+	// outcome is "works", "exits", "stalls", or "loses-" followed by what was lost.
+	outcome string
+}
+
+func (t trial) works() bool { return t.outcome == "works" }
+
+// describe returns the outcome of a failed trial as a clause, such as "1.6.2 exits".
+func (t trial) describe() string {
+	if t.outcome == "stalls" {
+		return fmt.Sprintf("no partition runs on %v", t.release)
+	}
+	return fmt.Sprint(t.release, " ", strings.ReplaceAll(t.outcome, "-", " "))
+}
+
+// A row is one row of the table.
+type row struct {
+	release, origin cluster.Release
+	// options were enabled together, unless isStaged is set: then some were enabled by an earlier
+	// start of the server.
+	options  []string
+	isStaged bool
+	features map[Kind][]string // each sorted
+	trials   []trial           // in ascending order of release
+}
+
+// bounds returns the oldest release that works on the data of r, and the failed trial of the
+// release before it, if there is one. If not even r.release works, oldest is zero.
+func (r *row) bounds() (oldest cluster.Release, failure trial) {
+	for _, t := range slices.Backward(r.trials) {
+		switch {
+		case t.release.Compare(r.release) > 0:
+		case t.works():
+			oldest = t.release
+		default:
+			return oldest, t
+		}
+	}
+	return oldest, trial{}
+}
+
+// hasRun reports whether r.release itself worked with the options. If it did not, the row shows
+// nothing about other releases.
+func (r *row) hasRun() bool { return slices.Contains(r.trials, trial{r.release, "works"}) }
+
+// isAbout reports whether r measures option. The options before the last are prerequisites.
+func (r *row) isAbout(option string) bool {
+	return !r.isStaged && len(r.options) > 0 && r.options[len(r.options)-1] == option
+}
+
+// A table is a list of measurements in ascending order of release.
+type table []*row
+
+var measured = sync.OnceValue(func() table {
+	t, err := parseTable(tableText)
+	if err != nil {
+		panic(err) // the table is embedded, and the tests parse it
+	}
+	return t
+})
+
+func parseTable(text string) (t table, err error) {
+	list := func(cell string) []string {
+		return slices.DeleteFunc(strings.Split(cell, ","), func(name string) bool { return name == "-" })
+	}
+	release := func(cell string) cluster.Release {
+		r, parseErr := cluster.ParseRelease(cell)
+		if parseErr != nil {
+			err = fmt.Errorf("compatibility table: %w", parseErr)
+		}
+		return r
+	}
+	for _, line := range strings.Split(strings.TrimSpace(text), "\n")[1:] {
+		cells := strings.Split(strings.TrimSpace(line), "\t")
+		if len(cells) != 7 {
+			return nil, fmt.Errorf("compatibility table: %q does not have 7 columns", line)
+		}
+		stages := strings.Split(cells[2], " then ")
+		r := &row{
+			release: release(cells[0]), origin: release(cells[1]), options: list(stages[len(stages)-1]), isStaged: len(stages) > 1,
+			features: map[Kind][]string{ClusterFeature: list(cells[3]), PartitionFeature: list(cells[4]), StorageFeature: list(cells[5])},
+		}
+		for result := range strings.FieldsSeq(cells[6]) {
+			tried, outcome, _ := strings.Cut(result, "=")
+			r.trials = append(r.trials, trial{release(tried), outcome})
+		}
+		t = append(t, r)
+	}
+	return t, err
+}
+
+// where returns the rows that satisfy keep.
+func (t table) where(keep func(*row) bool) table {
+	return slices.DeleteFunc(slices.Clone(t), func(r *row) bool { return !keep(r) })
+}
+
+// addedFeatures returns the features of the given kind that r has because of its last option: those
+// that the same measurement without that option lacks. For a row without options it returns all.
+func (t table) addedFeatures(r *row, kind Kind) []string {
+	added := slices.Clone(r.features[kind])
+	if len(r.options) == 0 {
+		return added
+	}
+	for _, other := range t {
+		if other.release == r.release && other.origin == r.origin && slices.Equal(other.options, r.options[:len(r.options)-1]) {
+			added = slices.DeleteFunc(added, func(name string) bool { return slices.Contains(other.features[kind], name) })
+		}
+	}
+	return added
+}
+
+// extremes returns the rows that allow the longest and the shortest rollback. t must not be empty,
+// and every row must have run.
+func (t table) extremes() (best, worst *row) {
+	byOldest := func(a, b *row) int {
+		oldestA, _ := a.bounds()
+		oldestB, _ := b.bounds()
+		return oldestA.Compare(oldestB)
+	}
+	return slices.MinFunc(t, byOldest), slices.MaxFunc(t, byOldest)
+}

@@ -1,0 +1,299 @@
+package upgrade
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
+)
+
+// A usage is a feature or an experimental option that the cluster uses.
+type usage struct {
+	kind compat.Kind
+	// names has one name, except for a combination of storage features.
+	names []string
+	limit compat.Limit
+	detection
+}
+
+// String returns a phrase such as "the partition feature vqueues".
+func (u usage) String() string {
+	if len(u.names) > 1 {
+		return fmt.Sprintf("the %ss %s", u.kind, wording.JoinAnd(u.names))
+	}
+	return fmt.Sprintf("the %s %s", u.kind, u.names[0])
+}
+
+// maxUsages limits the names of one kind that a report lists. It is far more than all known names,
+// so a capture that exceeds it still has unknown names among those listed.
+const maxUsages = 100
+
+func firstKeys[V any](m map[string]V) []string {
+	keys := slices.Sorted(maps.Keys(m))
+	return keys[:min(len(keys), maxUsages)]
+}
+
+// featureUsages returns the cluster, partition and storage features in the capture.
+func featureUsages(s *snapshots.Snapshot) (usages []usage) {
+	add := func(kind compat.Kind, name string, found detection) {
+		usages = append(usages, usage{kind, []string{name}, compat.FeatureLimit(kind, name), found})
+	}
+	if s.Nodes != nil {
+		features := make(map[string]bool)
+		for _, name := range s.Nodes.Features {
+			features[name] = true
+		}
+		for _, name := range firstKeys(features) {
+			add(compat.ClusterFeature, name, detection{observed: []string{name}, positions: []text.Position{s.Nodes.FeaturesPos}})
+		}
+	}
+	byFeature := processorsByFeature(s)
+	for _, name := range firstKeys(byFeature) {
+		add(compat.PartitionFeature, name, detection{}.withProcessors(byFeature[name]))
+	}
+	byStorage := processorsBy(s, func(p *snapshots.ProcessorStatus) []string { return p.StorageFeatures })
+	for _, name := range firstKeys(byStorage) {
+		if !compat.FeatureLimit(compat.StorageFeature, name).IsKnown() {
+			add(compat.StorageFeature, name, detection{}.withProcessors(byStorage[name]))
+		}
+	}
+	combinations := processorsBy(s, func(p *snapshots.ProcessorStatus) []string {
+		return []string{strings.Join(slices.Compact(slices.Sorted(slices.Values(p.StorageFeatures))), "\n")}
+	})
+	delete(combinations, "")
+	for _, combination := range firstKeys(combinations) {
+		names := strings.Split(combination, "\n")
+		if !slices.ContainsFunc(names, func(name string) bool { return !compat.FeatureLimit(compat.StorageFeature, name).IsKnown() }) {
+			found := detection{}.withProcessors(combinations[combination])
+			usages = append(usages, usage{compat.StorageFeature, names, compat.StorageLimit(names), found})
+		}
+	}
+	return usages
+}
+
+// isExperimental reports whether setting is the name of an experimental option. Servers ignore the
+// table common, although release notes show it.
+func isExperimental(setting string) bool {
+	return strings.Contains("."+setting, ".experimental-") && !strings.HasPrefix(setting, "common.")
+}
+
+// enabledOptions returns the evidence for each experimental option that a restate.toml or a running
+// node enables, keyed by name.
+func enabledOptions(s *snapshots.Snapshot) map[string]detection {
+	options := make(map[string]detection)
+	add := func(name string, at text.Position, format string, source any) {
+		name = text.Untrusted(name).String()
+		found := options[name]
+		found.add(at, format, source, name)
+		options[name] = found
+	}
+	for _, c := range s.Configs {
+		for name := range c.All() {
+			if isExperimental(name) && !c.IsDisabled(name) {
+				add(name, c.Pos(name), "%s sets %s", c.Source.Name)
+			}
+		}
+	}
+	for i := 0; s.Live != nil && i < len(s.Live.Settings); i++ {
+		if setting := &s.Live.Settings[i]; isExperimental(setting.Key) && !setting.IsDisabled() {
+			add(setting.Key, setting.Pos(), "%v runs with %s", setting.Node)
+		}
+	}
+	return options
+}
+
+// usedOptions is like enabledOptions, but includes the options that the operator declares.
+func (e *evaluator) usedOptions() map[string]detection {
+	options := enabledOptions(e.Snapshot)
+	for _, option := range compat.Options() {
+		if id := compat.OptionLimit(option.Name, e.newestEver).ID; slices.Contains(e.request.UsedFeatures, id) {
+			options[option.Name] = options[option.Name].withDeclaration(id)
+		}
+	}
+	return options
+}
+
+// optionUsages returns the usages of those usedOptions that a release up to newest can have acted
+// on. An option is left out if the features that it
+// enables are visible, because those are the better evidence.
+func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
+	found, known := e.usedOptions(), make(map[string]cluster.Release)
+	for _, option := range compat.Options() {
+		known[option.Name] = option.Since
+	}
+	for _, name := range firstKeys(found) {
+		limit, setting := compat.OptionLimit(name, newest), serverconfig.LookupSetting(name)
+		switch {
+		// harmless until the registry changes, which has its own gates
+		case name == compactSchemaOption:
+		case setting == nil && known[name].Compare(newest) > 0, setting != nil && !isReadByAny(setting, compat.Release(0, 0), newest):
+		case setting != nil && !limit.IsKnown() && !isReadByAny(setting, e.oldest, newest):
+		case len(limit.Traces) > 0 && !slices.ContainsFunc(limit.Traces, func(trace string) bool { return !e.hasFeature(trace) }):
+		default:
+			usages = append(usages, usage{compat.Option, []string{name}, limit, found[name]})
+		}
+	}
+	return usages
+}
+
+// isReadByAny reports whether a release from oldest to newest may read setting.
+func isReadByAny(setting *serverconfig.Setting, oldest, newest cluster.Release) bool {
+	return setting.IsReadBy(oldest) || setting.IsReadBy(newest) || oldest.Compare(setting.Since) < 0 && setting.Since.Compare(newest) < 0
+}
+
+// hasFeature reports whether the capture shows a feature of any kind with the given name.
+func (e *evaluator) hasFeature(name string) bool {
+	return slices.ContainsFunc(e.features, func(u usage) bool { return slices.Contains(u.names, name) })
+}
+
+// checkCompatibility requires that target is known to support every feature and experimental option
+// in use. newest is the newest release that will have run before target does. Reasons are reported
+// under the rule id check.
+func (e *evaluator) checkCompatibility(check string, target, newest cluster.Release) {
+	for _, u := range slices.Concat(e.features, e.optionUsages(newest)) {
+		g := gate{id: u.limit.ID, evidence: u.limit.Evidence(target), oldestAllowed: u.limit.Oldest()}
+		if !g.oldestAllowed.IsZero() {
+			g.steps = stayOnSteps(g.oldestAllowed)
+		}
+		support := u.limit.Support(target)
+		switch {
+		case !u.limit.IsKnown():
+			e.reportUnknown(check, u.detection, &gate{
+				id:      "unknown-feature",
+				message: fmt.Sprintf("The cluster uses %v. This version of restate-lint does not know which releases support it.", u),
+				steps: []remediation.Step{{Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
+					u.names[0])}},
+			})
+		case target.Compare(newest) >= 0 && (u.kind == compat.Option || support == compat.Unknown):
+			// The cluster already runs with it, and target is no older.
+		case support == compat.Unsupported:
+			g.isBlocker = true
+			g.message = strings.TrimSpace(fmt.Sprintf("Restate %v does not support %v. %s", target, u, u.limit.Consequence))
+			if !slices.ContainsFunc(e.report.Blockers, func(r Reason) bool { return r.GateID == g.id }) {
+				e.reportGate(&g, check, u.detection)
+			}
+		// the release itself is a blocker
+		case target.Compare(compat.Lookup(newest).MinRollbackTo) < 0:
+		case support == compat.Unknown:
+			g.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v can run on its data.", u, target)
+			if u.limit.IsAmbiguous {
+				g.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the order of the "+
+					"migrations, which a capture does not show.", u, target)
+			}
+			e.reportUnknown(check, u.detection, &g)
+		case u.kind == compat.Option && !u.limit.IsDocumented() && !serverconfig.LookupSetting(u.names[0]).IsReadBy(target):
+			appendReason(&e.report.Undecided, Reason{
+				Check: check, GateID: g.id, Evidence: g.evidence, Missing: "a test of the rollback with your own workload",
+				Message: fmt.Sprintf("Data that only %s creates. The rollback was measured with state, promises and plain invocations.",
+					u.names[0]),
+			})
+		}
+	}
+}
+
+// checkOptionUpgrades blocks an upgrade to target that was measured to fail with an experimental
+// option that the cluster uses.
+func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
+	options := e.usedOptions()
+	for _, name := range firstKeys(options) {
+		if failure := compat.UpgradeFailure(name, e.oldest, target); failure != "" {
+			e.reportGate(&gate{
+				id: "option-not-upgradable", isBlocker: true, evidence: failure,
+				message: fmt.Sprintf("Restate %v cannot continue with data that %v wrote with %s.", target, e.oldest, name),
+				steps:   []remediation.Step{{Do: message.New("Ask Restate's developers how to migrate a cluster that uses {}.", name)}},
+			}, upgradeBlockedID, options[name])
+		}
+	}
+	e.listEarlierOptions(upgradeBlockedID, target, func(option compat.KnownOption, _ compat.Limit) bool {
+		return compat.UpgradeFailure(option.Name, e.oldest, target) != ""
+	})
+}
+
+// listUncapturedUsages lists as not checked the sources of features and options that the capture
+// lacks, unless the operator declares that nothing else is in use.
+func (e *evaluator) listUncapturedUsages() {
+	if slices.Contains(e.request.UsedFeatures, NoFeature) {
+		return
+	}
+	add := func(id, subject, missing string) {
+		appendReason(&e.report.Undecided, Reason{Check: upgradeBlockedID, GateID: id, Message: subject, Missing: missing})
+	}
+	if e.newestEver.AtLeast(1, 7, 0) && (e.Nodes == nil || e.IsFromCache(documents.NodesConfig)) {
+		add("cluster-features", "The features of the cluster.", string(documents.NodesConfig))
+	}
+	if e.newestEver.AtLeast(1, 7, 0) && e.Document(documents.LiveProcessors) == nil {
+		add("partition-features", "The features and storage features of the partitions.", string(documents.LiveProcessors))
+	}
+	if missing := missingSettings(e.Snapshot); missing != "" {
+		add("options", "The experimental options of the nodes.", missing)
+	}
+}
+
+// listEarlierOptions lists as not checked the options that are not in use now, but that would be a
+// problem for target if they were ever enabled. isProblem reports that for one option.
+func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isProblem func(compat.KnownOption, compat.Limit) bool) {
+	if slices.Contains(e.request.UsedFeatures, NoFeature) {
+		return
+	}
+	used := e.usedOptions()
+	var names, ids []string
+	for _, option := range compat.Options() {
+		_, isUsed := used[option.Name]
+		if limit := compat.OptionLimit(option.Name, e.newestEver); !isUsed && isProblem(option, limit) {
+			names, ids = append(names, option.Name), append(ids, limit.ID)
+		}
+	}
+	if len(names) > 0 {
+		appendReason(&e.report.Undecided, Reason{
+			Check: check, GateID: "earlier-options",
+			Message: fmt.Sprintf("Whether one of these options was ever enabled, which can make the data unusable for Restate %v: %s.",
+				target, strings.Join(names, ", ")),
+			Missing: fmt.Sprintf("--uses %s if so, otherwise --uses %s", strings.Join(ids, ","), NoFeature),
+		})
+	}
+}
+
+// mayPreventRollback reports whether option would prevent a rollback to target if it was ever
+// enabled, without the capture showing that.
+func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.Limit, target cluster.Release) bool {
+	switch {
+	case option.Name == compactSchemaOption, option.Name == protocol7Option && !mayUseProtocol7(e.Snapshot):
+		return false
+	case option.Since.Compare(e.newestEver) > 0, target.Compare(e.newestEver) >= 0:
+		return false
+	// an older node would omit the traces
+	case len(limit.Traces) > 0 && option.Since.Compare(e.oldest) <= 0:
+		return false
+	}
+	return limit.Support(target) != compat.Supported
+}
+
+// stayOnSteps returns the step for a limit that only a newer target avoids.
+func stayOnSteps(oldest cluster.Release) []remediation.Step {
+	return []remediation.Step{{Do: message.New("Stay on {} or newer.", strings.TrimSuffix(oldest.String(), ".0"))}}
+}
+
+// FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending
+// order.
+func FeatureNames() (names []string) {
+	for _, g := range rollbackGates {
+		names = append(names, g.id)
+	}
+	known := compat.KnownReleases()
+	for _, option := range compat.Options() {
+		if option.Name != compactSchemaOption {
+			names = append(names, compat.OptionLimit(option.Name, known[len(known)-1].LatestPatch).ID)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}

@@ -1,0 +1,185 @@
+package upgrade
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/rules"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+const unknownName = "experimental-enable-tomorrow"
+
+// unknownNameAdders each add unknownName to one place of a capture. They return false if the
+// capture lacks that place.
+var unknownNameAdders = map[string]func(*snapshots.Snapshot) bool{
+	"cluster feature": func(s *snapshots.Snapshot) bool {
+		if s.Nodes != nil {
+			s.Nodes.Features = append(s.Nodes.Features, unknownName)
+		}
+		return s.Nodes != nil
+	},
+	"partition feature": changeLastProcessor(func(p *snapshots.ProcessorStatus) { p.Features = append(p.Features, unknownName) }),
+	"storage feature": changeLastProcessor(func(p *snapshots.ProcessorStatus) {
+		p.StorageFeatures = append(p.StorageFeatures, unknownName)
+	}),
+	"running option": func(s *snapshots.Snapshot) bool {
+		if s.Live == nil || len(s.Live.Settings) == 0 {
+			return false
+		}
+		setting := s.Live.Settings[0]
+		setting.Key, setting.Value = "worker."+unknownName, "true"
+		s.Live.Settings = append(s.Live.Settings, setting)
+		slices.SortStableFunc(s.Live.Settings, func(a, b snapshots.Setting) int { return strings.Compare(a.Key, b.Key) })
+		return true
+	},
+	"option in a file": func(s *snapshots.Snapshot) bool {
+		s.Configs = append(s.Configs, serverconfig.ParseFile(&text.Source{Name: "restate.toml"}, []byte(unknownName+" = true\n")))
+		return true
+	},
+}
+
+func changeLastProcessor(change func(*snapshots.ProcessorStatus)) func(*snapshots.Snapshot) bool {
+	return func(s *snapshots.Snapshot) bool {
+		if s.Live == nil || len(s.Live.Processors) == 0 {
+			return false
+		}
+		change(&s.Live.Processors[len(s.Live.Processors)-1])
+		return true
+	}
+}
+
+// No rules are run, because they could only hide a "go" that the gate itself must prevent.
+func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
+	paths, _ := filepath.Glob("../health/testdata/captures/*.txtar")
+	changed := make(map[string]int) // by adder
+	for i, path := range paths {
+		if testing.Short() && i%4 != 0 {
+			continue
+		}
+		files := capturedFiles(t, strings.TrimSuffix(filepath.Base(path), ".txtar"))
+		files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
+		for place, add := range unknownNameAdders {
+			s := snapshotOf(t, files)
+			if !add(s) {
+				continue
+			}
+			for _, known := range compat.KnownReleases() {
+				for _, request := range []Request{{To: known.LatestPatch},
+					{RollbackTo: known.LatestPatch, UsedFeatures: []string{NoFeature}}} {
+					report, _ := Evaluate("test", s, nil, request)
+					for ; report != nil; report = report.Alternative {
+						changed[place]++
+						isNamed := slices.ContainsFunc(report.Unknown, func(r Reason) bool {
+							return strings.Contains(r.Message, unknownName)
+						})
+						if report.Verdict == VerdictGo || !isNamed {
+							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.Unknown)
+						}
+					}
+				}
+			}
+		}
+	}
+	if len(changed) != len(unknownNameAdders) {
+		t.Errorf("only these places were tested: %v", changed)
+	}
+}
+
+func processorRow(columns string) string {
+	return `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active",` + columns + `}]`
+}
+
+func markerFile(last, minCompatible string) string {
+	return fmt.Sprintf(`{"cluster_name":"c","max_version":%q,"current_version":%[1]q,"min_forward_compatible_version":%q}`, last, minCompatible)
+}
+
+// Each case adds one file to a single node, and expects one reason, or "go".
+func TestEvaluate_JudgesFeaturesOptionsAndMarkers(t *testing.T) {
+	const toml, processors = "restate.toml", "sql-partition_state.json"
+	option := func(name string) string { return "cluster-name = \"c\"\nexperimental-" + name + " = true\n" }
+	for _, c := range []struct {
+		running, to, back, file, content string
+		want                             Verdict
+		reason                           string
+	}{
+		{"1.6.2", "", "1.5", toml, option("kafka-batch-ingestion"), VerdictNoGo, "kafka-batch-ingestion"},
+		{"1.6.2", "", "1.5", toml, option("shuffler-batch-ingestion"), VerdictUnknown, "shuffler-batch-ingestion"},
+		{"1.6.2", "1.7", "", toml, option("shuffler-batch-ingestion"), VerdictGo, ""},
+		{"1.6.2", "1.7", "", toml, option("enable-vqueues"), VerdictNoGo, "option-not-upgradable"},
+		{"1.7.6", "", "1.6", toml, option("enable-migrate-scoped-tables"), VerdictNoGo, "migrate-scoped-tables"},
+		{"1.7.6", "", "1.6", processors, processorRow(`"storage_version":2`), VerdictNoGo, "storage-features"},
+		{"1.7.6", "", "1.6", processors, processorRow(`"storage_version":1`), VerdictGo, ""},
+		{"1.7.6", "1.8", "", processors, processorRow(`"storage_version":9`), VerdictUnknown, "unknown-feature"},
+		{"1.7.12", "", "1.6", toml, option("enable-protocol-v7"), VerdictNoGo, "protocol-7"},
+		{"1.7.12", "", "1.7.2", toml, option("enable-protocol-v7"), VerdictGo, ""},
+		{"1.7.12", "", "1.6", toml, option("enable-unique-random-seeds"), VerdictNoGo, "unique-random-seeds"},
+		{"1.7.12", "", "1.6", processors, processorRow(`"enabled_features":["vqueues"]`), VerdictNoGo, "vqueues"},
+		{"1.7.12", "", "1.7.4", toml, option("enable-vqueues-migration-skip-completed"), VerdictNoGo, "vqueues-skip-completed"},
+		{"1.7.12", "", "1.7.9", toml, option("enable-vqueue-obsolete-cleanup"), VerdictNoGo, "vqueue-cleanup"},
+		{"1.7.12", "", "1.7.9", processors, processorRow(`"enabled_storage_features":["vqueue-metadata-cleanup-v1"]`),
+			VerdictNoGo, "storage-features"},
+		{"1.7.12", "1.8", "", toml, option("enable-vqueue-obsolete-cleanup"), VerdictGo, ""},
+		{"1.7.12", "", "1.7.8", toml, option("enable-scoped-state-table-migration"), VerdictNoGo, "scoped-state-table-migration"},
+		// 1.7 ignores it
+		{"1.7.12", "", "1.7.10", toml, option("enable-preflight-signal-recording"), VerdictGo, ""},
+		{"1.7.12", "1.8", "1.7", toml, option("enable-preflight-signal-recording"), VerdictNoGo, "preflight-signals"},
+		{"1.8.1", "", "1.7", toml, option("enable-inconsistent-state-mutation-cleanup"), VerdictNoGo, "state-mutation-cleanup"},
+		{"1.8.1", "", "1.8.0", toml, option("enable-preflight-signal-recording"), VerdictNoGo, "preflight-signals"},
+		{"1.9.0", "", "1.8", toml, option("enable-invocation-creation-seq"), VerdictNoGo, "invocation-creation-seq"},
+		{"1.7.12", "1.8", "", ".cluster-marker", markerFile("1.6.2", "1.5.0"), VerdictNoGo, "marker-refused"},
+		{"1.7.12", "1.7.14", "", ".cluster-marker", markerFile("1.9.0", "1.8.0"), VerdictNoGo, "marker-refused"},
+		{"1.7.12", "", "1.7.4", ".cluster-marker", markerFile("1.7.12", "1.7.9"), VerdictNoGo, "too-far-back"},
+		{"1.7.12", "1.8", "", "partition_table.json", `{"version":1,"num_partitions":1,"partitions":[[0,`,
+			VerdictUnknown, "failed-evidence"},
+	} {
+		files := singleNodeFiles(c.running)
+		without := mustEvaluate(t, files, c.to, c.back)
+		files[c.file] = c.content
+		report := mustEvaluate(t, files, c.to, c.back)
+		hasReason := func(r *Report) bool {
+			return slices.Contains(reasonIDs(slices.Concat(r.Blockers, r.Unknown)), c.reason)
+		}
+		if report.Verdict != c.want || c.reason != "" && (!hasReason(report) || hasReason(without)) {
+			t.Errorf("%+v: %s, blockers %q, unknown %q", c, report.Verdict, reasonIDs(report.Blockers), reasonIDs(report.Unknown))
+		}
+	}
+}
+
+// A replica that does not start is only a warning in check, and a failed request only a gap.
+func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
+	healthy := capturedFiles(t, "healthy-3node-1.7.12")
+	const processors = "restatectl/sql-partition_state.json"
+	for name, c := range map[string]struct {
+		change func(files map[string]string)
+		want   Verdict
+	}{
+		"unchanged": {func(map[string]string) {}, VerdictGo},
+		"parked replica": {func(files map[string]string) {
+			files[processors] = strings.Replace(files[processors], `"effective_mode":"Follower"`,
+				`"effective_mode":"Follower","broken_reason":"ahead_of_log"`, 1)
+		}, VerdictNoGo},
+		"failed query": {func(files map[string]string) {
+			delete(files, processors)
+			files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","restatectl_version":"restatectl 1.7.12","asked":[
+{"command":"restatectl sql --json SELECT * FROM partition_state","seconds":3,"exit":1,"error":"Error: timed out"}]}`
+		}, VerdictUnknown},
+		"settings of one node only": {func(files map[string]string) {
+			files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
+		}, VerdictUnknown},
+	} {
+		files := maps.Clone(healthy)
+		c.change(files)
+		report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(8, 1)})
+		if err != nil || report.Verdict != c.want {
+			t.Errorf("%s: %v, %+v", name, err, report)
+		}
+	}
+}

@@ -1,0 +1,194 @@
+package upgrade
+
+import (
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/snapshots/cluster"
+)
+
+// Experimental options that have gates or conditions of their own.
+const (
+	compactSchemaOption = "experimental-enable-schema-bilrost-encoding"
+	protocol7Option     = "experimental-enable-protocol-v7"
+)
+
+// rollbackConditions has a clause for each minor release 1.x, keyed by x, that is printed after the
+// release to which it can be rolled back.
+var rollbackConditions = map[int]string{
+	7: " unless features of 1.7 are in use",
+	8: " if all nodes set experimental-enable-vqueues = true",
+}
+
+// preparationSteps has the steps to take before the first node runs the minor release 1.x, keyed by
+// x.
+var preparationSteps = map[int][]remediation.Step{
+	8: {{Do: message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.")}},
+}
+
+// enableVqueuesStep is required before rolling back to Restate 1.7 after 1.8 has run.
+var enableVqueuesStep = remediation.Step{
+	Do: message.New("Set experimental-enable-vqueues = true in restate.toml on all nodes, because Restate 1.8 has migrated partitions to " +
+		"vqueues. If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."),
+	Warning: message.New("Do not start Restate 1.7 without this setting."),
+}
+
+// A gate is a release-specific condition that blocks, or warns about, an upgrade or a rollback.
+type gate struct {
+	id string
+	// since is the release that introduced the gate. The gate applies to an upgrade that reaches
+	// this release, or to a rollback to an older one.
+	since     cluster.Release
+	isBlocker bool
+	message   string
+	detect    detector
+	// for a rollback gate, nil means that the only remedy is to stay on the release since
+	steps []remediation.Step
+	// isFollowUp is set if the steps are taken after the restarts.
+	isFollowUp    bool
+	evidence      string
+	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
+}
+
+// upgradeGates are the gates that apply to upgrades.
+var upgradeGates = []gate{
+	{
+		id: "local-metadata-store", since: compat.Release(6, 0), isBlocker: true, detect: dataDirContains("local-metadata-store"),
+		message: "A data directory still contains the old local metadata store. Restate 1.6 does not start with that store.",
+		steps: []remediation.Step{
+			{Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
+				"This migrates the metadata.")},
+			{Do: message.New("Move the local-metadata-store directory out of the data directory.")},
+		},
+		evidence: "restatedev/restate #4040, #4041; not measured",
+	},
+	{
+		id: "snapshots-to-files", since: compat.Release(6, 0), isBlocker: true,
+		detect:   settingContains("worker.snapshots.destination", "file://"),
+		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
+		steps:    []remediation.Step{{Do: message.New("Set worker.snapshots.destination to an object store in restate.toml.")}},
+		evidence: "Restate release notes 1.6.0; not measured",
+	},
+	{
+		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectUnmigratedPartitions,
+		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
+			"The partition is unavailable during the migration, which takes long if it stores many invocations.",
+		steps: []remediation.Step{
+			{
+				Do:      message.New("Count the invocations to migrate."),
+				Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
+			},
+			{
+				Do: message.New("If a partition has more than 10 million invocations, upgrade in two stages. " +
+					"First run 1.7.11 or newer with experimental-enable-vqueues = true and " +
+					"experimental-enable-vqueues-migration-skip-completed = true on all nodes. " +
+					"Continue to 1.8 when most completed invocations have expired."),
+				Command: message.New(`restate sql "SELECT count(*), max(completed_at + completion_retention) FROM sys_invocation_status WHERE vqueue_id IS NULL AND status = 'completed'"`),
+			},
+		},
+		evidence: "Restate release notes 1.8.0; not measured",
+	},
+	{
+		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
+		message: "The migration drops state changes from the admin API that are still waiting for a locked virtual object. " +
+			"No table lists them beforehand, so make no state changes until the upgrade is complete.",
+		steps: []remediation.Step{{Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
+			"and repeat the state change for each object that is named.")}},
+		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
+	},
+	{
+		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration,
+		message:  "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, and without last_failure.",
+		steps:    []remediation.Step{{Do: message.New("Change alerts and queries that look for backing-off to use the table sys_vqueues.")}},
+		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
+	},
+	{
+		id: "invocations-limit", since: compat.Release(8, 0), detect: detectCustomInvocationLimit,
+		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node instead of each partition.",
+		steps: []remediation.Step{{Do: message.New("Multiply the limit by the number of partitions on a node, or remove the setting. " +
+			"The default is 24000.")}},
+		evidence: "Restate release notes 1.8.0; not measured",
+	},
+	{
+		id: "old-protocols", since: compat.Release(8, 0), detect: detectOldProtocols,
+		message: "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
+		steps: []remediation.Step{{
+			Do:      message.New("List the invocations that use service protocol 3 or older. Wait for them to complete, or cancel them."),
+			Command: message.New(`restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`),
+		}},
+		evidence: "Restate release notes 1.8.0; not measured",
+	},
+	{
+		id: "grace-period", since: compat.Release(8, 2), detect: detectReplicatedPartitions,
+		message: "When a node fails, its partitions get new replicas after 5 minutes instead of within seconds.",
+		steps: []remediation.Step{{Do: message.New("If you need new replicas immediately, set admin.reconfiguration-grace-period = " +
+			"\"0s\" in restate.toml.")}},
+		evidence: "restatedev/restate #5667; not measured",
+	},
+	{
+		id: "journal-v1-option", since: compat.Release(8, 2), detect: settingEnabled("experimental-enable-retire-journal-v1"),
+		message:  "With experimental-enable-retire-journal-v1, " + journalV1Consequence,
+		steps:    drainOldInvocationsSteps,
+		evidence: "restatedev/restate #3184; not measured",
+	},
+	{
+		id: "journal-v1", since: compat.Release(9, 0), detect: detectOldProtocols,
+		message:  "On 1.9, " + journalV1Consequence,
+		steps:    drainOldInvocationsSteps,
+		evidence: "restatedev/restate #3184; not measured",
+	},
+}
+
+const journalV1Consequence = "every unfinished invocation that started with service protocol 3 or older is permanently terminated."
+
+var drainOldInvocationsSteps = []remediation.Step{{
+	Do: message.New("List the affected invocations. Wait for them to complete, or cancel them."),
+	Command: message.New(`restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation ` +
+		`WHERE status != 'completed' AND pinned_service_protocol_version < 4"`),
+}}
+
+// rollbackGates are the gates that apply to rollbacks, apart from the limits of features and
+// experimental options, which package compat has. Their ids are values of the --uses flag.
+var rollbackGates = []gate{
+	{
+		id: "latest-json-v2", since: compat.Release(6, 0), isBlocker: true, detect: detectV2SnapshotPointers,
+		message:  "The snapshot repository uses the V2 format of latest.json. Older releases cannot find the latest snapshots.",
+		evidence: "Restate release notes 1.7.0; not measured",
+	},
+	{
+		id: "multi-db-layout", since: compat.Release(7, 0), isBlocker: true, detect: detectMultiDBLayout,
+		message:  "Each partition has its own database. Older releases ignore these databases and start empty.",
+		evidence: "restatedev/restate #4789; not measured",
+	},
+	{
+		id: "kafka-clusters", since: compat.Release(7, 0), detect: detectRegisteredKafkaClusters,
+		message: "Older releases ignore Kafka clusters that were created through the admin API, so their subscriptions stop. " +
+			"The next change to the schema registry erases these Kafka clusters permanently.",
+		steps: []remediation.Step{{Do: message.New("Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] " +
+			"in the restate.toml that the older release will use.")}},
+		evidence: "observed in a rollback from 1.7.12 to 1.6.2",
+	},
+	{
+		id: "partition-policies", since: compat.Release(7, 3), detect: detectPartitionPolicies,
+		message: "Partition leaders or replicas are frozen or pinned. Older releases discard these policies.",
+		steps: []remediation.Step{{
+			Do:      message.New("Write down the partition policies, and set them again after the next upgrade."),
+			Command: message.New("restatectl partitions list"),
+		}},
+		evidence: "Restate release notes 1.7.0, 1.7.3; restatedev/restate #5137; not measured",
+	},
+	{
+		id: "schema-in-bilrost", since: compat.Release(8, 0), isBlocker: true, detect: detectCompactSchema,
+		message:  "The schema registry is stored in the encoding of 1.8. Older releases cannot read it, so no partition would start.",
+		evidence: "Restate 1.8.1 with this encoding, then all nodes on 1.7.12: no partition started until all ran 1.8.1 again",
+	},
+	{
+		id: "schema-in-bilrost-soon", since: compat.Release(8, 0), isBlocker: true, detect: detectPendingCompactSchema,
+		message: "The next change to the schema registry will store it in the encoding of 1.8, which older releases cannot read.",
+		steps: []remediation.Step{
+			{Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes.")},
+			captureAgainSteps[0],
+		},
+		evidence: "Restate release notes 1.8.0; not measured",
+	},
+}

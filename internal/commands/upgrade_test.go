@@ -1,0 +1,130 @@
+package commands_test
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/testcapture"
+)
+
+// upgradeCaptures has captures of real clusters from before and after a change of release.
+const upgradeCaptures = "testdata/upgrade/captures.tar.zst"
+
+// upgradeChecks are runs of the program on upgradeCaptures. The comment on a check states what
+// happened when the change was made. An argument with a slash is a path in the archive. In says and
+// never, each space also matches a line break.
+var upgradeChecks = []struct {
+	command     string
+	exit        int
+	says, never []string
+}{
+	// An empty node of 1.6.2 joined a cluster of 1.8.1. After a restart, repeated requests ran twice.
+	{
+		command: "diff cluster-features-erased/before cluster-features-erased/after",
+		exit:    1, says: []string{`error The cluster lost controlled-idempotent-sharding`},
+	},
+	{command: "diff cluster-features-erased/after cluster-features-erased/after", never: []string{`The cluster lost`}},
+	{command: "check cluster-features-erased/joined", exit: 1, says: []string{`idempotency key can run twice`}},
+	// 1.8.1 started on the data of 1.7.2. Only the release notes ask for 1.7.3.
+	{
+		command: "upgrade --to 1.8.1 from-1.7.2/before",
+		exit:    1, says: []string{`release notes require 1\.7\.3`, `not measured`}, never: []string{`cannot start on data`},
+	},
+	// 1.8.1 refused the data directory of 1.6.2.
+	{
+		command: "upgrade --to 1.8 go-from-marker/cluster-marker.json",
+		exit:    1, says: []string{`^no-go`, `cannot start on data`, `with Restate 1\.7\.14`},
+	},
+	// restate.toml sets the old default, which then applied to the node instead of each partition.
+	{command: "upgrade --to 1.8.1 limit-set-to-old-default/before", says: []string{`concurrent-invocations-limit applies`}},
+	// 1.6.2 could not decode retained invocations of protocol 7, although all had completed.
+	{
+		command: "upgrade --rollback-to 1.6.2 rollback-after-protocol-7/option-on",
+		exit:    1, says: []string{`even if they have completed`, `Stay on 1\.7 or newer`}, never: []string{`status != 'completed'`},
+	},
+	{
+		command: "upgrade --rollback-to 1.6.2 rollback-after-protocol-7/option-off",
+		says:    []string{`(?s)Not checked.*experimental-enable-protocol-v7`},
+	},
+	{command: "upgrade --rollback-to 1.6.2 --uses protocol-7 rollback-after-protocol-7/option-off", exit: 1},
+	// No partition started in the first three cases. The fourth worked, with the same features.
+	{command: "upgrade --rollback-to 1.6.2 rollback-after-scoped-tables/both-to-1.6", exit: 1, says: []string{`blocker .* scoped`}},
+	{command: "upgrade --rollback-to 1.7.6 rollback-after-scoped-tables/state-only", exit: 1, says: []string{`scoped-state-table`}},
+	{command: "upgrade --rollback-to 1.7.6 rollback-after-scoped-tables/one-then-both", exit: 3, says: []string{`^unknown`, `scoped`}},
+	{
+		command: "upgrade --rollback-to 1.7.6 rollback-after-scoped-tables/both-at-once",
+		exit:    3, says: []string{`order of the migrations`}, never: []string{`Restart N1`},
+	},
+	{command: "upgrade --rollback-to 1.7.9 rollback-after-scoped-tables/one-then-both", says: []string{`^go`, `Restart N1`}},
+	// 1.6.2 erased the Kafka cluster. In the last capture it was removed from restate.toml instead.
+	{command: "upgrade --rollback-to 1.6.2 rollback-with-kafka-cluster/before", says: []string{`(?s)Copy each Kafka cluster.*Restart N1`}},
+	{command: "check rollback-with-kafka-cluster/before", never: []string{`subscription-dangling`}},
+	{command: "check rollback-with-kafka-cluster/after", says: []string{`subscription-dangling`}},
+	{command: "check rollback-with-kafka-cluster/taken-out-of-toml", says: []string{`subscription-dangling`}},
+	// Nodes of 1.6.2 and 1.8.1 were in one cluster. 1.8.1 exited on the data of the old node.
+	{
+		command: "check skew-advice-skips-a-release/new-node",
+		exit:    1,
+		says:    []string{`Upgrade N1 to 1\.7\.14`},
+		never:   []string{`N1 to 1\.8`},
+	},
+	{command: "upgrade --to 1.7.12 skew-advice-skips-a-release/new-node", says: []string{`Restart N1 with Restate 1\.7\.12`}},
+	{
+		command: "upgrade --to 1.8.1 skew-advice-skips-a-release/old-node",
+		exit:    1, says: []string{`(?s)blocker.*Steps.*Restart N2 with Restate 1\.7\.14`},
+	},
+	// The migration dropped a state change that waited for a locked object.
+	{
+		command: "upgrade --to 1.8.1 upgrade-drops-state-change/before",
+		says:    []string{`drops state changes`, `backing-off`, `(?s)Restart N1.*Ignoring inboxed state mutation`},
+		never:   []string{`concurrent-invocations-limit applies`, `judged as`},
+	},
+	{command: "upgrade --to 1.8.2 upgrade-drops-state-change/before", says: []string{`^go`, `judged as 1\.8\.1`}},
+	{command: "upgrade --to 1.9 upgrade-drops-state-change/before", exit: 3, says: []string{`^unknown`}, never: []string{`Restart N1`}},
+	{command: "check --to 1.8 upgrade-drops-state-change/before", exit: 2, says: []string{`restate-lint upgrade --to 1\.8\.1`}},
+}
+
+func TestUpgrade_MatchesRealChanges(t *testing.T) {
+	dir := testcapture.Extract(t, upgradeCaptures)
+	for _, check := range upgradeChecks {
+		t.Run(check.command, func(t *testing.T) {
+			args := strings.Fields(check.command)
+			for i, arg := range args {
+				if strings.Contains(arg, "/") {
+					args[i] = filepath.Join(dir, arg)
+				}
+			}
+			code, stdout, stderr := runCLI(t, nil, args...)
+			if int(code) != check.exit {
+				t.Errorf("exit code %d, want %d", code, check.exit)
+			}
+			for _, pattern := range slices.Concat(check.says, check.never) {
+				if want := slices.Contains(check.says, pattern); matchesWrapped(pattern, stdout+stderr) != want {
+					t.Errorf("the output matches %q: %v, want %v", pattern, !want, want)
+				}
+			}
+			if t.Failed() {
+				t.Log(stdout + stderr)
+			}
+		})
+	}
+}
+
+// Every format for CI systems passes for "go" alone, and the exit code does not depend on the
+// format.
+func TestUpgrade_CIFormatsFollowVerdict(t *testing.T) {
+	capture := filepath.Join(testcapture.Extract(t, upgradeCaptures), "rollback-after-scoped-tables", "one-then-both")
+	for format, failure := range map[string]string{
+		"sarif": `"level": "error",\s+"locations"`, "junit": `<failure`, "github": `::error`, "ndjson": `"severity":"error"`,
+		"gitlab": `"severity": "critical"`,
+	} {
+		for target, want := range map[string]int{"1.7.9": 0, "1.6.2": 1, "1.7.6": 3} {
+			code, stdout, _ := runCLI(t, nil, "upgrade", "--rollback-to", target, "--format", format, capture)
+			if int(code) != want || stdout == "" || matchesWrapped(failure, stdout) != (want != 0) {
+				t.Errorf("%s, rollback to %s: exit code %d, want %d:\n%s", format, target, code, want, stdout)
+			}
+		}
+	}
+}
