@@ -314,7 +314,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 		switch {
 		// resolved by the restarts, or reported by a gate
-		case f.Rule == "version-skew" || f.Rule == "schema-unreadable" && (e.CanReadSchema(target) || e.request.To.IsZero()):
+		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema && (e.CanReadSchema(target) || e.request.To.IsZero()):
 		case p.Outage && len(e.report.Blockers) > 0: // already reported by checkClusterStatus
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
