@@ -451,7 +451,8 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 }
 
 func TestEvaluate_RequiresKnownRunningRelease(t *testing.T) {
-	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`}
+	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":1,
+"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`}
 	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(7, 12)}); !errors.Is(err, ErrUnknownRelease) {
 		t.Errorf("%v, %+v", err, report)
 	}
