@@ -34,7 +34,8 @@ func describeHolders(gap *durability.Gap) string {
 		return fmt.Sprintf("Keep the %s of %s, the only known %s of %v.", wording.Plural(len(gap.Holders), "disk", "disks"),
 			wording.JoinAnd(gap.Holders), wording.Plural(len(gap.Holders), "copy", "copies"), gap.Range)
 	case len(gap.PossibleHolders) > 0:
-		return fmt.Sprintf("No replica reports %v, but a partition store on %s may have them.", gap.Range, wording.JoinOr(gap.PossibleHolders))
+		return fmt.Sprintf("No replica reports %v, but a partition store on %s may have them.", gap.Range,
+			wording.JoinOr(gap.PossibleHolders))
 	}
 	return fmt.Sprintf("No replica is known to have %v.", gap.Range)
 }

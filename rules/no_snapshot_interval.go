@@ -28,7 +28,8 @@ var _ = register(lint.Rule{
 			Expected: "snapshot-interval or snapshot-interval-num-records",
 			Why: "Up to Restate " + last.String() + ", a destination alone creates no snapshots. " +
 				"Logs that are trimmed only up to a snapshot grow until the disks are full.",
-			Steps: manualStep("Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime, snapshots.SettingSnapshotIntervalRecords),
+			Steps: manualStep("Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime,
+				snapshots.SettingSnapshotIntervalRecords),
 		}
 		if s.HasOnlySettings() {
 			for _, config := range s.Configs {

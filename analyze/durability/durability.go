@@ -79,6 +79,7 @@ type Model struct {
 	LogStores LogStores
 
 	capture       *snapshots.Snapshot
+	draining      map[cluster.NodeID]bool   // by worker
 	destinationOf map[cluster.NodeID]string // by worker; "" if the worker has no destination
 	// activeDestinations are the destinations of the workers that can be given new replicas.
 	activeDestinations map[string]bool

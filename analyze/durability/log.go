@@ -72,7 +72,9 @@ func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, fo
 // endOfCopies returns the LSN after the last record of segment that any member of its nodeset has.
 // servers are the rows of the segment, which are all final if rowsAreFinal is set. known is false
 // if a member may have more records than the capture shows.
-func (m *Model) endOfCopies(segment *snapshots.Segment, servers []*snapshots.LogletWorker, rowsAreFinal bool) (end cluster.LSN, known bool) {
+func (m *Model) endOfCopies(
+	segment *snapshots.Segment, servers []*snapshots.LogletWorker, rowsAreFinal bool,
+) (end cluster.LSN, known bool) {
 	if len(servers) == 0 && segment.Placement.MemberCounts.Lost == 0 || len(segment.Placement.Nodeset) == 0 {
 		return 0, false
 	}

@@ -102,7 +102,8 @@ func inspectLog(s *snapshots.Snapshot, log *snapshots.Log, histories map[cluster
 // lacksOwnRecords reports whether the log server of row lacks records of segment that its own node
 // sequenced in an earlier generation. sealed is the range of a sealed segment, and otherwise zero.
 func lacksOwnRecords(row *snapshots.LogletWorker, segment *snapshots.Segment, sealed Range) bool {
-	if segment.Sequencer.ID != row.Node.ID || segment.Sequencer.Generation >= row.Node.Generation || row.RejectsWrites || row.LocalTail == 0 {
+	if segment.Sequencer.ID != row.Node.ID || segment.Sequencer.Generation >= row.Node.Generation ||
+		row.RejectsWrites || row.LocalTail == 0 {
 		return false
 	}
 	end := uint64(row.GlobalTail)

@@ -91,6 +91,9 @@ func (m *Model) newPartition(
 	}
 	if missing, found := p.findMissingRecords(trimPoint); found {
 		p.Missing = p.newGap(missing, false)
+		if missing.Last >= log.Tail().BaseLSN { // the open segment may have had later records too
+			p.Missing.Covered = min(p.Missing.Covered, Unknown)
+		}
 	}
 	p.lastLocalLSN = lastLocalLSN(log, trimPoint)
 	p.TrimmedByDesign = m.Mode == ReplicaSetOnly && p.Trimmed != nil && p.Missing == nil && p.allReplicasFlushed(trimPoint)
@@ -224,13 +227,16 @@ func (p *Partition) Verdict() Verdict {
 }
 
 // DisksToKeep returns, in ascending order, the nodes whose partition stores have or may have
-// records that a new replica cannot get. It returns nil if the partition can be rebuilt.
+// records that a new replica cannot get. Possible holders are included if they are draining, or if
+// no replica has the records. It returns nil if the partition can be rebuilt.
 func (p *Partition) DisksToKeep() []cluster.NodeID {
 	nodes := slices.Clone(p.AheadOfLog)
 	if gap := p.LastGap(); gap != nil && gap.Covered != Yes {
 		nodes = append(nodes, gap.Holders...)
-		if len(gap.Holders) == 0 {
-			nodes = append(nodes, gap.PossibleHolders...)
+		for _, id := range gap.PossibleHolders {
+			if len(gap.Holders) == 0 || p.model.draining[id] {
+				nodes = append(nodes, id)
+			}
 		}
 	}
 	slices.Sort(nodes)

@@ -47,11 +47,10 @@ const (
 
 // readSettings sets the fields of the model that describe the workers and their settings.
 func (m *Model) readSettings() {
-	s := m.capture
-	nodes := s.EffectiveMetadata().Nodes
-	if nodes != nil {
+	m.draining = make(map[cluster.NodeID]bool)
+	if nodes := m.capture.EffectiveMetadata().Nodes; nodes != nil {
 		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
-			m.Workers = append(m.Workers, node.ID)
+			m.Workers, m.draining[node.ID] = append(m.Workers, node.ID), node.WorkerState == cluster.WorkerDraining
 		}
 	}
 	m.Mode = m.effectiveMode()
@@ -63,7 +62,7 @@ func (m *Model) readSettings() {
 	for _, setting := range m.workerSettings(snapshots.SettingSnapshotDestination) {
 		destination := normalizeDestination(setting)
 		m.destinationOf[setting.Node], distinct[destination] = destination, true
-		if len(m.Workers) == 0 || nodes.Get(setting.Node).WorkerState != cluster.WorkerDraining {
+		if !m.draining[setting.Node] {
 			m.activeDestinations[destination] = true
 		}
 	}

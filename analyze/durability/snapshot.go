@@ -144,9 +144,10 @@ func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 }
 
 // mayHaveCreatedSnapshot reports whether a replica may have created or imported a snapshot that
-// includes lsn, although its archived LSN is lower. Both advance the replica's durable LSN.
+// includes lsn, although its archived LSN is lower. Both advance the replica's durable LSN. A
+// replica that is stuck in the state starting would have started from such a snapshot.
 func (p *Partition) mayHaveCreatedSnapshot(replica *snapshots.ProcessorStatus, lsn cluster.LSN) bool {
-	if replica.BrokenReason != "" || replica.ReplayStatus == cluster.ReplayStarting {
+	if replica.BrokenReason != "" || p.opening[replica.Node.ID] {
 		return true // the replica reports no LSNs
 	}
 	return replica.DurableLSN >= lsn && (replica.ArchivedLSN == 0 || !p.model.retainsOneSnapshot)

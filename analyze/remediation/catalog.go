@@ -2,12 +2,13 @@ package remediation
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning     = "Never start a node with an empty data directory: its records would be lost."
-	onlyWithDataWarning   = "Run this command only if the old data is in place. Otherwise records are lost."
-	keepRunningWarning    = "Keep {nodes} running until this step is done."
-	restartImpactWarning  = "While {any} restarts, {partition} {is|are} unavailable."
-	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning   = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed."
+	neverEmptyWarning    = "Never start a node with an empty data directory: its records would be lost."
+	onlyWithDataWarning  = "Run this command only if the old data is in place. Otherwise records are lost."
+	keepRunningWarning   = "Keep {nodes} running until this step is done."
+	restartImpactWarning = "While {any} restarts, {partition} {is|are} unavailable."
+	keepDataDirsWarning  = "Do not delete any data directory: it may hold the only copy of the data."
+	gracefulStopWarning  = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed. " +
+		"A partition is unavailable while its only usable replica restarts."
 	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart any node until then. During a network partition, a restart takes more Restate partitions down."

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -92,7 +93,11 @@ func (p *planner) killCrashingInvocations(stopped []cluster.PartitionID) (tasks 
 // start.
 func (p *planner) diagnoseFailedStarts(stopped []cluster.PartitionID) []task {
 	s := p.snapshot
-	failing := filter(stopped, func(id cluster.PartitionID) bool { return p.evidence.PartitionState(id).CannotStart })
+	failing := filter(stopped, func(id cluster.PartitionID) bool {
+		gap := p.evidence.Durability.Partition(id).LastGap()
+		isExplained := gap != nil && gap.Covered == durability.No && !p.details.ForeignSnapshots // see protectDataTasks
+		return p.evidence.PartitionState(id).CannotStart && !isExplained
+	})
 	switch {
 	case len(failing) == 0:
 		return nil

@@ -1,0 +1,193 @@
+package durability_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+)
+
+// A world is the true state of a cluster with one partition, including what a capture cannot show.
+// Node ids start at 1, and N1 leads the partition.
+type world struct {
+	nodes     int
+	mode      string // worker.durability-mode, or "" for the default
+	segments  []segment
+	trimPoint int
+	// dataLoss marks the log servers that are in the storage state data-loss.
+	dataLoss map[int]bool
+	// replicas are the stores in the replica set, and formerStores the LSNs of all other stores.
+	replicas     map[int]store
+	formerStores map[int]int
+
+	hasRepository      bool
+	repositoryCaptured bool
+	snapshot           int // LSN of the newest snapshot, or 0
+	archived           int // LSN that the leader reports as archived, or 0
+}
+
+// A segment has the LSNs from base to end-1. The last segment of a world is open.
+type segment struct {
+	base, end, sequencer int
+	// stored maps each member of the nodeset to the number of records that it has, from base on.
+	stored map[int]int
+}
+
+type store struct{ applied, durable int }
+
+func (w *world) tail() int { return w.segments[len(w.segments)-1].end - 1 }
+
+// isInLog reports whether some log server can supply the record with the given LSN.
+func (w *world) isInLog(lsn int) bool {
+	return lsn > w.trimPoint && slices.ContainsFunc(w.segments, func(s segment) bool {
+		for node, stored := range s.stored {
+			if !w.dataLoss[node] && s.base <= lsn && lsn < s.base+stored {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// judge is the oracle. It looks up every record, and reports whether a new replica could be built
+// and whether a record exists nowhere.
+func (w *world) judge() (rebuildable, lost bool) {
+	rebuildable = true
+	for lsn := w.snapshot + 1; lsn <= w.tail(); lsn++ {
+		if w.isInLog(lsn) {
+			continue
+		}
+		inStore := false
+		for node := 1; node <= w.nodes; node++ {
+			inStore = inStore || max(w.replicas[node].applied, w.formerStores[node]) >= lsn
+		}
+		rebuildable, lost = false, lost || !inStore
+	}
+	return rebuildable, lost
+}
+
+type object = map[string]any
+
+func row(node int, columns object) object {
+	columns["plain_node_id"], columns["gen_node_id"] = fmt.Sprintf("N%d", node), fmt.Sprintf("N%d:2", node)
+	return columns
+}
+
+// capture returns what a capture of the world shows.
+func (w *world) capture(t *testing.T) *snapshots.Snapshot {
+	t.Helper()
+	encode := func(value any) []byte {
+		data, err := json.Marshal(value)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return data
+	}
+	var chain, loglets []any
+	for i, s := range w.segments {
+		if s.end-1 <= w.trimPoint && i+1 < len(w.segments) {
+			continue // a trimmed segment leaves the chain
+		}
+		var nodeset []int
+		trimmed := max(w.trimPoint-s.base+1, 0)
+		for node := 1; node <= w.nodes; node++ {
+			stored, isMember := s.stored[node]
+			if isMember {
+				nodeset = append(nodeset, node)
+			}
+			if isMember && !w.dataLoss[node] {
+				loglets = append(loglets, row(node, object{
+					"loglet_id": fmt.Sprint("0_", i), "local_tail": stored + 1, "known_global_tail": s.end - s.base + 1,
+					"trim_point": min(trimmed, stored), "is_sealed": i+1 < len(w.segments),
+				}))
+			}
+		}
+		params := object{
+			"loglet_id": i, "sequencer": fmt.Sprintf("N%d:1", s.sequencer),
+			"replication": object{"node": min(w.nodes, 2)}, "nodeset": nodeset,
+		}
+		chain = append(chain, []any{s.base, object{"index": i, "kind": "replicated", "params": string(encode(params))}})
+	}
+	archive := new(txtar.Archive)
+	add := func(name string, value any) {
+		archive.Files = append(archive.Files, txtar.File{Name: name, Data: encode(value)})
+	}
+	names := object{}
+	for node := 1; node <= w.nodes; node++ {
+		names[fmt.Sprint("n", node)] = node
+	}
+	add("nodes_config.json", object{"version": 5, "cluster_name": "c", "name_lookup": names, "nodes": w.nodeEntries()})
+	add("bifrost_config.json", object{"version": 7, "logs": []any{[]any{0, object{"chain": chain}}}})
+	add("partition_table.json", object{"version": 1, "num_partitions": 1, "partitions": []any{
+		[]any{0, object{"key_range": object{"start": 0, "end": ^uint64(0)}, "log_id": 0}},
+	}})
+	add("sql-partition_state.json", w.processorRows())
+	add("sql-config.json", w.settingRows())
+	if len(loglets) > 0 {
+		add("sql-loglet_workers.json", loglets)
+	}
+	if w.repositoryCaptured && w.snapshot > 0 {
+		add("snapshots/0/latest.json", object{
+			"version": "V1", "partition_id": 0, "cluster_name": "c", "node_name": "n1", "created_at": "2026-01-01T00:00:00Z",
+			"snapshot_id": "snap_1", "min_applied_lsn": w.snapshot, "path": fmt.Sprintf("lsn_%020d-snap_1", w.snapshot),
+		})
+	}
+	return testcapture.ReadArchive(t, "world", archive)
+}
+
+func (w *world) nodeEntries() (entries []any) {
+	for node := 1; node <= w.nodes; node++ {
+		state := "read-write"
+		if w.dataLoss[node] {
+			state = "data-loss"
+		}
+		entries = append(entries, []any{node, object{"Node": object{
+			"name": fmt.Sprint("n", node), "address": fmt.Sprintf("http://n%d:5122/", node), "current_generation": []int{node, 2},
+			"binary_version": "1.8.1", "roles": []string{"admin", "worker", "log-server", "http-ingress"},
+			"log_server_config": object{"storage_state": state}, "worker_config": object{"worker_state": "active"},
+		}}})
+	}
+	return entries
+}
+
+func (w *world) processorRows() (rows []any) {
+	for node := 1; node <= w.nodes; node++ {
+		replica, isReplica := w.replicas[node]
+		columns := object{
+			"partition_id": 0, "effective_mode": "follower", "replay_status": "active",
+			"applied_log_lsn": replica.applied, "durable_log_lsn": replica.durable,
+		}
+		switch {
+		case !isReplica:
+			continue
+		case replica.applied == 0 && w.trimPoint > 0:
+			columns["replay_status"] = "starting"
+		case replica.applied < w.tail():
+			columns["replay_status"] = "catching_up"
+		case node == 1:
+			columns["effective_mode"], columns["archived_log_lsn"] = "leader", w.archived
+		}
+		rows = append(rows, row(node, columns))
+	}
+	return rows
+}
+
+func (w *world) settingRows() (rows []any) {
+	destination := "null"
+	if w.hasRepository {
+		destination = "s3://bucket/snapshots"
+	}
+	for node := 1; node <= w.nodes; node++ {
+		rows = append(rows, row(node, object{"key": snapshots.SettingSnapshotDestination, "value": destination}),
+			row(node, object{"key": snapshots.SettingSnapshotsRetained, "value": "1"}))
+		if w.mode != "" {
+			rows = append(rows, row(node, object{"key": snapshots.SettingDurabilityMode, "value": w.mode}))
+		}
+	}
+	return rows
+}
