@@ -53,12 +53,25 @@ func (p *page) addVerdict(r *analyze.Result) {
 		c.Topic == health.TopicDataDirs || c.Service == health.UndecidedService && r.Verdict.Severity < lint.Error
 	if statusRank(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 && informative {
 		p.addStatusRows(currentStatusRows(c))
+		p.addUnknownReasons(c.UnknownReasons)
 	}
 }
 
 func (p *page) addStatusRows(list []statusRow) {
 	p.addBlankLine()
 	p.addBlock(block{Kind: statusBlock, StatusRows: list})
+}
+
+// addUnknownReasons adds a line for each reason why the state of a part of the cluster is unknown.
+func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
+	if len(reasons) > 0 {
+		p.addBlankLine()
+	}
+	for _, r := range reasons {
+		parts := joinNonEmpty("; ", textIf(r.Metadata, "metadata"), textIf(len(r.Logs) > 0, wording.NounWithIDs("log", r.Logs)),
+			textIf(len(r.Partitions) > 0, wording.NounWithIDs("partition", r.Partitions)))
+		p.addItem(2, 0, "", "Unknown ("+parts+"): "+r.Reason.String())
+	}
 }
 
 // currentStatusRows returns the status rows for the metadata store, logs, partitions and data. A

@@ -24,6 +24,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 			p.addLabelledVerdict("Current state", r.Current)
 		}
 		p.addStatusRows(availabilityRows(r.Before, r.After))
+		p.addUnknownReasons(r.After.UnknownReasons)
 		p.addStepsSection("Remediation for the current state", r.Before.Steps)
 		p.addRestartAdvice(r)
 		if r.After.Service == health.Outage && r.Before.Service != health.Outage {

@@ -100,6 +100,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	a.isEvenSplit = len(groups) > 1 && e.CompareGroups(groups[0], groups[1]) == 0
 	a.findImpairedNodes(assumedDown)
 	a.assessAvailability()
+	a.explainUnknownStates()
 	st.PartitionsUnobserved = e.HasLivenessData && st.Partitions.Total > 0 &&
 		(e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
 	if living := a.upNodes(anyNode); !a.hasAssumedFailures && len(living) > 0 && a.isOutageOneSided() {

@@ -50,6 +50,8 @@ type Status struct {
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
 	// DataRisks lists the partitions of which no correct new replica can be built.
 	DataRisks []DataRisk `json:"data_risks,omitempty"`
+	// UnknownReasons explain the states Undecided in Metadata, Logs and Partitions.
+	UnknownReasons []UnknownReason `json:"unknown_reasons,omitempty"`
 	// StoreDefects are the reasons why the metadata store cannot start a node. While there is one,
 	// no node may be restarted.
 	StoreDefects []snapshots.StoreDefect `json:"store_defects,omitempty"`

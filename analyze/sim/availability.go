@@ -41,11 +41,11 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 		if log.Seal != nil && log.Seal.Permanent {
 			return No
 		}
-		return min(c.metadataQuorum, s.nextSegmentWritable(c, log))
+		return s.canExtend(c, log)
 	// the segment is on one node, which the metadata does not name
 	case snapshots.Local, snapshots.InMemory:
 		if slices.Contains(s.running, false) {
-			return Unknown
+			return s.decide(ruleLocalLoglet, Unknown)
 		}
 		return Yes
 	}
@@ -53,17 +53,23 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	// the sequencer gives up once a log server has sealed
 	sealing := slices.ContainsFunc(log.sealedOn, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) })
 	switch {
-	// or the backoff is an artifact of log servers that responded at different times
-	case quorum == nil, s.evidence.sequencerInBackoff[log.ID] && s.evidence.hasFlakyNode:
-		return Unknown
+	case quorum == nil:
+		return s.decide(ruleNodesetNotCaptured, Unknown)
+	case s.evidence.sequencerInBackoff[log.ID] && s.evidence.hasFlakyNode:
+		return s.decide(ruleUnreliableBackoff, Unknown)
 	case s.evidence.sequencerInBackoff[log.ID]:
 		return No
 	case !sealing && s.hasWriteQuorumIn(c, s.sequencerIndex(c, tail), quorum):
 		return s.staysWritable(c, log, quorum)
 	case sealing && s.hasFMajorityIn(c, -1, quorum), quorum.needsNewNodeset && s.canSealTail(c, tail):
-		return min(c.metadataQuorum, s.nextSegmentWritable(c, log))
+		return s.canExtend(c, log)
 	}
 	return No
+}
+
+// canExtend reports whether component c can give log a new segment and write to it.
+func (s *Scenario) canExtend(c *component, log *logState) Tristate {
+	return min(s.metadataQuorumOf(c), s.decide(ruleNextSegment, s.nextSegmentWritable(c, log)))
 }
 
 // staysWritable reports whether log, whose open segment has a write quorum in component c, is still
@@ -76,9 +82,9 @@ func (s *Scenario) staysWritable(c *component, log *logState, quorum *nodesetQuo
 	case c.canPlaceSegment == Unknown && !quorum.needsNewNodeset:
 		return Yes
 	case c.metadataQuorum == Unknown:
-		return max(s.nextSegmentWritable(c, log), Unknown)
+		return max(s.nextSegmentWritable(c, log), s.metadataQuorumOf(c))
 	}
-	return s.nextSegmentWritable(c, log)
+	return s.canExtend(c, log)
 }
 
 // sequencerIndex returns the node index of the sequencer of tail, or -1 if the sequencer is outside
@@ -104,19 +110,19 @@ func (s *Scenario) canSealTail(c *component, tail *snapshots.Segment) bool {
 // sequencer of its log.
 func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Partition) Tristate {
 	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
-	if s.isReportedFrom(c, state) {
-		if state.CannotStart || state.Stalled || s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode {
-			return No
-		}
-		if s.unmodified && state.dualLeaders {
-			return Unknown
-		}
-		if state.awaitsLeader {
-			return min(s.predictAvailability(c, partition), Unknown)
-		}
-		if state.recentlyApplied && s.unmodified && c.hasIngress {
-			return Yes
-		}
+	reportedFailure := state.CannotStart || state.Stalled || s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode
+	switch reported := s.isReportedFrom(c, state); {
+	case !reported && (reportedFailure || state.awaitsLeader):
+		return min(s.predictAvailability(c, partition), s.decide(ruleReportersFailed, Yes))
+	case !reported:
+	case reportedFailure:
+		return No
+	case s.unmodified && state.dualLeaders:
+		return s.decide(ruleDualLeaders, Unknown)
+	case state.awaitsLeader:
+		return min(s.predictAvailability(c, partition), s.decide(ruleAwaitsLeader, Unknown))
+	case state.recentlyApplied && s.unmodified && c.hasIngress:
+		return Yes
 	}
 	return s.predictAvailability(c, partition)
 }
@@ -124,8 +130,7 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 // predictAvailability is partitionAvailableIn without the observations that settle the question.
 func (s *Scenario) predictAvailability(c *component, partition *snapshots.Partition) Tristate {
 	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
-	tail := log.tail()
-	leader, sequencer := s.evidence.nodeIndex(state.Leader), s.evidence.nodeIndex(tail.Sequencer.ID)
+	leader := s.evidence.nodeIndex(state.Leader)
 	writable := s.logWritableIn(c, log)
 	if writable == No || !c.hasIngress {
 		return No
@@ -134,21 +139,32 @@ func (s *Scenario) predictAvailability(c *component, partition *snapshots.Partit
 	if state.Leader == NoNode && !state.AllReplicasQueried {
 		leaderAlive = Unknown
 	}
-	withoutFailover := min(writable, leaderAlive)
-	if leaderAlive == Yes && tail.Placement != nil && sequencer != leader && len(s.evidence.metadataMembers) > 0 {
-		withoutFailover = No
+	switch c.metadataQuorum {
+	case Yes:
+		return s.availableAfterFailover(c, partition, state, writable, leaderAlive)
+	case No:
+		return s.availableWithoutFailover(log, state, writable, leaderAlive)
 	}
-	if s.hasContestedLeadership(state) {
-		withoutFailover = Unknown
+	withFailover := s.availableAfterFailover(c, partition, state, writable, leaderAlive)
+	if withFailover != s.availableWithoutFailover(log, state, writable, leaderAlive) {
+		return s.metadataQuorumOf(c)
 	}
-	withFailover := s.availableAfterFailover(c, partition, state, writable, leaderAlive, s.canSealTail(c, tail))
+	return withFailover
+}
+
+// availableWithoutFailover reports whether a partition serves requests while no metadata can be
+// changed, so that neither its leader nor its sequencer moves.
+func (s *Scenario) availableWithoutFailover(log *logState, state *PartitionState, writable, leaderAlive Tristate) Tristate {
+	tail := log.tail()
 	switch {
-	case c.metadataQuorum == Yes:
-		return withFailover
-	case c.metadataQuorum == No || withoutFailover == withFailover:
-		return withoutFailover
+	case s.hasContestedLeadership(state):
+		return s.decide(ruleContestedLeadership, Unknown)
+	case leaderAlive == Yes && tail.Placement != nil && tail.Sequencer.ID != state.Leader && len(s.evidence.metadataMembers) > 0:
+		return s.decide(ruleNoQuorumNoFailover, No)
+	case leaderAlive == Unknown:
+		return s.decide(ruleLeaderNotCaptured, Unknown)
 	}
-	return Unknown
+	return min(writable, s.decide(ruleNoQuorumNoFailover, leaderAlive))
 }
 
 // hasContestedLeadership reports whether a partition has a replica on an admin node with clock
@@ -168,65 +184,6 @@ func (s *Scenario) hasContestedLeadership(state *PartitionState) bool {
 func (s *Scenario) isReportedFrom(c *component, state *PartitionState) bool {
 	return len(state.reportingNodes) == 0 ||
 		slices.ContainsFunc(state.reportingNodes, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) })
-}
-
-// availableAfterFailover reports whether partition serves requests in component c once the cluster
-// controller has finished moving leaders and replicas.
-func (s *Scenario) availableAfterFailover(
-	c *component, partition *snapshots.Partition, state *PartitionState, writable, leaderAlive Tristate, canSeal bool,
-) Tristate {
-	log := s.evidence.logState(partition.Log)
-	leader, sequencer := s.evidence.nodeIndex(state.Leader), s.evidence.nodeIndex(log.tail().Sequencer.ID)
-	ready := 0
-	starting := 0
-	dead := 0
-	withoutMetadata := 0 // replicas that cannot reach the metadata store
-	for _, id := range state.Replicas {
-		switch {
-		case !c.contains(s.evidence.nodeIndex(id)):
-			dead++
-		case slices.Contains(state.StartingReplicas, id), s.evidence.Node(id).Starting:
-			starting++
-		case s.evidence.Node(id).MetadataStoreUnreachable:
-			withoutMetadata++
-		default:
-			ready++
-		}
-	}
-	// a sequencer that is no longer registered has already been replaced
-	sequencerDown := sequencer >= 0 && !c.contains(sequencer)
-	sequencerUnreachable := c.contains(leader) && c.contains(sequencer) && !s.canConnect(leader, sequencer)
-	// no replica is replaced, so the log is not reconfigured
-	replicasStay := dead == 0 || !c.hasController || state.PlacementFrozen || !c.canPlaceReplicas
-	switch {
-	// the log can be neither written nor extended with a new segment
-	case !canSeal && (sequencerDown || sequencerUnreachable):
-		return No
-	case !canSeal && dead > 0 && ready > 0 && s.failoverRace && c.hasController && !c.canPlaceReplicas &&
-		!state.PlacementFrozen && !state.LeadershipFrozen:
-		return min(writable, Unknown)
-	case leaderAlive == Yes && (canSeal || replicasStay):
-		return writable
-	case leaderAlive == No && ready > 0 && c.hasController && !state.LeadershipFrozen && !c.canPlaceReplicas && !sequencerDown:
-		return writable // another replica takes over without reconfiguring the log
-	case !canSeal && leaderAlive == Yes && s.mayKeepLeader(c, log):
-		return Unknown
-	case !canSeal && leaderAlive != Unknown:
-		return No
-	case !c.hasController || state.LeadershipFrozen:
-		return min(writable, leaderAlive)
-	case ready > 0:
-		return writable
-	// these replicas cannot lead, and are not replaced because they are alive
-	case withoutMetadata > 0:
-		return No
-	case !state.ReplicasKnown || !canSeal:
-		return Unknown
-	case len(state.OverdueReplicas) > 0 && s.evidence.TrimPoint(partition.Log) > 0,
-		starting == 0 && (state.PlacementFrozen || !c.canPlaceReplicas):
-		return No
-	}
-	return min(writable, s.canStartReplicaIn(c, partition, NoNode), s.replicaBecomesActive(c, state, !replicasStay))
 }
 
 // replicaBecomesActive reports whether a partition without a ready replica in component c gets one,

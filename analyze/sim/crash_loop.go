@@ -14,6 +14,14 @@ const (
 	crashLoopMaxUptime   = time.Minute
 )
 
+// markCrashLoops sets Node.CrashLooping.
+func (e *Evidence) markCrashLoops() {
+	crashLooping := e.crashLoopingNodes()
+	for i := range e.NodeStates {
+		e.NodeStates[i].CrashLooping = crashLooping[e.NodeStates[i].ID]
+	}
+}
+
 // crashLoopingNodes returns the nodes that exit soon after each start. A single restart during the
 // capture is not enough, because the previous process may have run for days.
 func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {

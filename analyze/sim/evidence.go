@@ -19,6 +19,16 @@
 // they disagree. [Scenarios.Without], [Scenarios.AfterRemoval] and [Scenarios.AfterRepair] derive
 // hypothetical clusters without changing the original.
 //
+// # Rules
+//
+// Each inference and each case of the failover model is a [Rule], with a name, a source and the
+// releases that it was measured on. The tables are inferences and failoverCases. Inferences never
+// modify the observations that they start from. [Scenarios.WhyUnknown] returns the rules that made
+// a result unknown.
+//
+// In a fully connected cluster, a further node failure never improves a result, except by a rule
+// with [Rule.MayImprove].
+//
 // # When a partition is available
 //
 // A partition needs a node that accepts requests, and a writable log: the open segment has a write
@@ -43,8 +53,10 @@
 //
 //   - Observation outranks inference: a partition that reported progress is available, and a
 //     metadata store that responded has a quorum.
-//   - A result that holds in both extreme scenarios holds in all scenarios between them. This was
-//     checked exhaustively for 99 measured clusters, but is not proven.
+//   - A result that holds in both extreme scenarios holds in all scenarios between them. A test
+//     checks this for the captures of real clusters, but it is not proven.
+//   - Flakiness and clock skew affect all links of a node alike. A sequencer with only some working
+//     links could be worse off than one that is isolated, and the extremes would not show that.
 //   - A link without observations works, unless the reverse link or gossip shows otherwise.
 //   - Time skew and crash loops are recognized by thresholds, which are documented at their
 //     constants.
@@ -98,11 +110,13 @@ type Evidence struct {
 	MigratingMetadata bool
 
 	indexByID    map[cluster.NodeID]int // index into NodeStates
-	links        linkMatrix
+	observed     *observed
+	links        linkMatrix   // the observed links, completed and corrected by inferences
 	connectivity [][]Tristate // connectivity[i][j] is whether node i can connect to node j.
-	// uncertainLinks are the directed links, as pairs of node indexes, whose state is in doubt, for
-	// example because a request failed for an unknown reason.
-	uncertainLinks map[[2]int]bool
+	// uncertainLinks holds the directed links, as pairs of node indexes, whose state is in doubt.
+	uncertainLinks map[[2]int]linkDoubt
+	// doubts are the reasons for all unknown states of nodes and links, in which scenarios differ.
+	doubts []Reason
 	// aliveByGossipOnly marks the nodes that some peer cannot connect to but does not consider
 	// dead. For such a node, being considered alive does not prove that a link works.
 	aliveByGossipOnly    []bool
@@ -174,6 +188,7 @@ type Node struct {
 	SchedulerDisabled bool
 
 	recentlyStarted bool // observations of the node may predate its start
+	replaced        bool // the node is dead, and another server responds at its address
 }
 
 // logState is the metadata of a log together with its observed runtime state.
@@ -241,6 +256,12 @@ func (e *Evidence) Release() cluster.Release { return e.release }
 type link struct {
 	canConnect     Tristate // whether the source can connect to the target
 	considersAlive Tristate // whether the source considers the target alive
+}
+
+// A linkDoubt is the reason why the state of a link is unknown.
+type linkDoubt struct {
+	rule *Rule
+	node int // index of the end of the link that is in doubt
 }
 
 // A linkMatrix holds the links between all nodes, indexed by source and then target. It is nil for

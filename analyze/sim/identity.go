@@ -46,15 +46,15 @@ func (e *Evidence) concernsPreviousProcess(observation *snapshots.Observation) b
 
 // markJustStartedNodes marks as starting the nodes that consider themselves dead. Seen with Restate
 // 1.7.12, one second after a start; a node with clock skew considers itself alive. It skips the
-// nodes in replaced and those that a peer cannot connect to, whose addresses may lead elsewhere.
-func (e *Evidence) markJustStartedNodes(replaced map[cluster.NodeID]bool) {
+// replaced nodes and those that a peer cannot connect to, whose addresses may lead elsewhere.
+func (e *Evidence) markJustStartedNodes() {
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		observations := e.Snapshot.Observations.ForTarget(node.ID)
 		deadInOwnView := slices.ContainsFunc(observations, func(o snapshots.Observation) bool {
 			return o.FromOwnAddress && o.State == snapshots.Dead
 		})
-		if deadInOwnView && !e.isUnreachedByPeer(i) && !replaced[node.ID] {
+		if deadInOwnView && !e.isUnreachedByPeer(i) && !node.replaced {
 			node.ConsidersItselfDead, node.Starting, node.recentlyStarted = true, true, true
 		}
 	}

@@ -15,86 +15,14 @@ import (
 // of it.
 const gossipSettleTime = 15 * time.Second
 
-// nodeSignals collects the liveness signals that a capture contains for one node.
-type nodeSignals struct {
-	responded                  bool  // the node itself responded to a request
-	reportedPeers              bool  // the node reported which peers it can reach
-	reportedDown               bool  // a peer considers the node dead or could not connect
-	clientConnectFailed        bool  // restatectl could not connect to the node
-	reachedByUnknownPeer       bool  // an unidentified peer reached the node
-	unreachableFromUnknownPeer bool  // an unidentified peer could not reach the node
-	droppedConnectionsFrom     []int // indexes of peers whose connection closed before the response
-}
-
-// inferLiveness derives from the observations which nodes are running and which can connect to
-// which.
-func (e *Evidence) inferLiveness() {
-	signals := make([]nodeSignals, len(e.NodeStates))
-	for _, id := range e.nodesWithOwnRows() {
-		if i := e.nodeIndex(id); i >= 0 {
-			signals[i].responded = true
-		}
-	}
-	if len(e.NodeStates) <= maxNodesForLinkMatrix {
-		e.links = make(linkMatrix, len(e.NodeStates))
-		for i := range e.links {
-			e.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
-		}
-	}
-	e.markUnjoinedServers()
-	replaced := e.replacedNodes()
-	for _, id := range e.Snapshot.Manifest.RelayingNodes() {
-		if i := e.nodeIndex(id); i >= 0 && !replaced[id] {
-			signals[i].responded = true
-		}
-	}
-	failedDuringCapture := make(map[[2]int]bool) // links that failed while the capture was taken
-	for i := range e.Snapshot.Observations {
-		observation := &e.Snapshot.Observations[i]
-		target := e.nodeIndex(observation.Target.ID)
-		if target < 0 || replaced[observation.Observer] || observation.State.IsRunning() && replaced[observation.Target.ID] {
-			continue
-		}
-		e.HasLivenessData = e.HasLivenessData || observation.State.IsRunning()
-		staleGeneration := observation.Target.Generation != 0 && observation.Target.Generation < e.NodeStates[target].Generation.Generation
-		e.recordNodeObservation(&signals[target], target, observation, staleGeneration)
-		observer := e.nodeIndex(observation.Observer)
-		if observer >= 0 && observer != target && e.links != nil && !staleGeneration {
-			e.links[observer][target].applyObservation(observation)
-			if observation.Reason == snapshots.UnknownReason {
-				e.uncertainLinks[[2]int{observer, target}] = true
-			}
-			if observation.Reason == snapshots.ConnectionClosed && !slices.Contains(signals[target].droppedConnectionsFrom, observer) {
-				signals[target].droppedConnectionsFrom = append(signals[target].droppedConnectionsFrom, observer)
-			}
-			if observation.State == snapshots.Offline && observation.Direct &&
-				observation.Reason != snapshots.Throttled && observation.Reason != snapshots.TimedOut {
-				failedDuringCapture[[2]int{observer, target}] = failedDuringCapture[[2]int{observer, target}] ||
-					!e.concernsPreviousProcess(observation)
-			}
-		}
-	}
-	e.markJustStartedNodes(replaced)
-	e.markReusedGenerations()
-	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !isLoopback(string(n.Address)) })
-	for i := range e.NodeStates {
-		e.inferNodeLiveness(&e.NodeStates[i], &signals[i], singleHost || replaced[e.NodeStates[i].ID])
-	}
-	e.markLossyNodes(signals)
-	e.inferUnobservedLinks(signals, failedDuringCapture)
-	e.propagateGossip()
-	e.detectClockSkew()
-	e.discountIsolatedViews()
-	e.buildConnectivity()
-}
-
-// replacedNodes returns the dead nodes whose address now belongs to a live node, as happens when a
-// server is renamed, or to an unjoined server. Responses from that address describe the new server.
-func (e *Evidence) replacedNodes() map[cluster.NodeID]bool {
-	var dead []*snapshots.Node
+// markReplacedNodes finds the dead nodes whose address now belongs to a live node, as happens when
+// a server is renamed, or to an unjoined server. Responses from that address describe the new
+// server.
+func (e *Evidence) markReplacedNodes() {
+	var dead []*Node
 	living := make(map[text.Untrusted]bool)
 	for i := range e.NodeStates {
-		node := e.NodeStates[i].Node
+		node := &e.NodeStates[i]
 		switch now := e.Snapshot.Live.Node(node.ID); {
 		case now == nil || node.Address == "":
 		case now.State.IsRunning():
@@ -103,91 +31,20 @@ func (e *Evidence) replacedNodes() map[cluster.NodeID]bool {
 			dead = append(dead, node)
 		}
 	}
-	ids := make(map[cluster.NodeID]bool)
 	for _, node := range dead {
-		if living[node.Address] || e.Node(node.ID).AddressHeldByUnjoinedServer {
-			ids[node.ID] = true
+		node.replaced = living[node.Address] || node.AddressHeldByUnjoinedServer
+	}
+}
+
+// inferRunningNodes decides for each node whether it is running.
+func (e *Evidence) inferRunningNodes() {
+	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !isLoopback(string(n.Address)) })
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
+		e.inferNodeLiveness(node, e.observed.nodes[i], singleHost || node.replaced)
+		if node.Running == Unknown {
+			e.doubts = addReason(e.doubts, ruleUnresponsiveNode, node.ID)
 		}
-	}
-	return ids
-}
-
-// nodesWithOwnRows returns the nodes that contributed rows to the processor, loglet or settings
-// tables. Only a node itself produces these rows, so they prove that it responded.
-func (e *Evidence) nodesWithOwnRows() (ids []cluster.NodeID) {
-	if e.Snapshot.Live == nil {
-		return nil
-	}
-	for i := range e.Snapshot.Live.Processors {
-		ids = append(ids, e.Snapshot.Live.Processors[i].Node.ID)
-	}
-	for i := range e.Snapshot.Live.Loglets {
-		ids = append(ids, e.Snapshot.Live.Loglets[i].Node.ID)
-	}
-	for i := range e.Snapshot.Live.Settings {
-		ids = append(ids, e.Snapshot.Live.Settings[i].Node)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
-// recordNodeObservation adds one observation to the signals and state of the node at index target.
-// staleGeneration means that the observation is of an earlier generation of the node.
-func (e *Evidence) recordNodeObservation(signals *nodeSignals, target int, observation *snapshots.Observation, staleGeneration bool) {
-	node := &e.NodeStates[target]
-	knownObserver := e.nodeIndex(observation.Observer) >= 0
-	self := knownObserver && observation.Observer == observation.Target.ID
-	node.Starting = node.Starting || observation.Reason == snapshots.NotReady
-	node.UnexplainedFailure = node.UnexplainedFailure || observation.Reason == snapshots.UnknownReason
-	node.recentlyStarted = node.recentlyStarted || node.Starting || observation.Uptime > 0 && observation.Uptime < gossipSettleTime
-	switch {
-	case observation.FromClient && observation.State == snapshots.Offline:
-		signals.clientConnectFailed = true
-	case observation.FromClient && observation.State.IsRunning(), self && observation.State.IsRunning():
-		signals.responded = true
-		signals.reportedPeers = signals.reportedPeers || self && observation.Direct
-	case observation.Direct && observation.State.IsRunning():
-		signals.responded, signals.reachedByUnknownPeer = true, signals.reachedByUnknownPeer || !knownObserver
-	case staleGeneration:
-	case observation.State == snapshots.Dead:
-		signals.reportedDown = true
-	case observation.State == snapshots.Offline && !knownObserver:
-		signals.reportedDown, signals.unreachableFromUnknownPeer = true, true
-	}
-	if (observation.FromClient || !staleGeneration) && reasonSpecificity(observation.Reason) > reasonSpecificity(node.FailureReason) {
-		node.FailureReason = observation.Reason
-	}
-}
-
-// reasonSpecificity ranks failure reasons by how well they explain why a node did not respond.
-// Repeated requests can fail for different reasons, and the highest rank is kept.
-func reasonSpecificity(reason snapshots.FailureReason) int {
-	switch reason {
-	case "":
-		return 0
-	case snapshots.Throttled:
-		return 1
-	case snapshots.ConnectionRefused, snapshots.ShutDown: // the process has exited
-		return 3
-	}
-	return 2
-}
-
-// applyObservation updates the link with an observation that its source made of its target.
-func (l *link) applyObservation(observation *snapshots.Observation) {
-	switch {
-	// the connection succeeded, so the fault is in the target, not the link
-	case observation.Reason == snapshots.TimedOut, observation.Reason == snapshots.ConnectionClosed:
-	case observation.State == snapshots.Offline:
-		l.canConnect = No
-	case observation.Direct:
-		if observation.State.IsRunning() && l.canConnect == Unknown {
-			l.canConnect = Yes
-		}
-	case observation.State == snapshots.Dead:
-		l.considersAlive = No
-	case observation.State.IsRunning() && l.considersAlive == Unknown:
-		l.considersAlive = Yes
 	}
 }
 
@@ -195,12 +52,11 @@ func (l *link) applyObservation(observation *snapshots.Observation) {
 // network partition. It counts as down only after a refused connection, a graceful shutdown, a
 // request that timed out on an open connection, or the loss of its storage, or if singleHost rules
 // out a network partition.
-func (e *Evidence) inferNodeLiveness(node *Node, signals *nodeSignals, singleHost bool) {
-	unreached := slices.ContainsFunc(e.links, func(outgoing []link) bool { return outgoing[e.nodeIndex(node.ID)].canConnect == No })
-	if unreached {
-		// restatectl queried, or ran next to, a node that cannot reach this one
-		signals.clientConnectFailed, signals.unreachableFromUnknownPeer = signals.clientConnectFailed && !signals.responded, false
-	}
+func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost bool) {
+	unreached := e.isUnreachedByPeer(e.nodeIndex(node.ID))
+	// If a peer cannot reach the node, restatectl queried that peer or ran next to it.
+	clientFailed := signals.clientConnectFailed && !(unreached && signals.responded)
+	unknownPeerFailed := signals.unreachableFromUnknownPeer && !unreached
 	storageLost := node.StorageState == cluster.StorageDataLoss || node.StorageState == cluster.StorageGone
 	dead := signals.reportedDown || storageLost
 	live := e.Snapshot.Live.Node(node.ID)
@@ -214,24 +70,24 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals *nodeSignals, singleHos
 	case node.recentlyStarted:
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case signals.responded:
-		node.Flaky, node.UnreachableFromClient = signals.unreachableFromUnknownPeer && signals.reachedByUnknownPeer ||
-			signals.clientConnectFailed && e.Snapshot.Manifest.IsMetadataStoreSlow(), signals.clientConnectFailed
-		e.hasFlakyNode = e.hasFlakyNode || signals.unreachableFromUnknownPeer && signals.reachedByUnknownPeer
+		node.Flaky, node.UnreachableFromClient = unknownPeerFailed && signals.reachedByUnknownPeer ||
+			clientFailed && e.Snapshot.Manifest.IsMetadataStoreSlow(), clientFailed
+		e.hasFlakyNode = e.hasFlakyNode || unknownPeerFailed && signals.reachedByUnknownPeer
 	case dead && (storageLost || singleHost || provenDown):
 		node.Running = No
 	case dead:
 		node.Running = Unknown
-	case !unreached && (signals.clientConnectFailed || signals.unreachableFromUnknownPeer):
-		node.Flaky = signals.unreachableFromUnknownPeer || e.Snapshot.Manifest.IsMetadataStoreSlow()
-		node.UnreachableFromClient = signals.clientConnectFailed
+	case !unreached && (clientFailed || unknownPeerFailed):
+		node.Flaky = unknownPeerFailed || e.Snapshot.Manifest.IsMetadataStoreSlow()
+		node.UnreachableFromClient = clientFailed
 	}
 }
 
 // markLossyNodes marks as flaky the running nodes to which the most peers' connections closed
 // before the response. Measured with Restate 1.8.1: this is the only symptom of a node whose
 // network drops large packets, and such a node adds no redundancy.
-func (e *Evidence) markLossyNodes(signals []nodeSignals) {
-	maxDropped := 1
+func (e *Evidence) markLossyNodes() {
+	signals, maxDropped := e.observed.nodes, 1
 	for i := range e.NodeStates {
 		if e.NodeStates[i].Running == Yes && !e.NodeStates[i].recentlyStarted {
 			maxDropped = max(maxDropped, len(signals[i].droppedConnectionsFrom))
@@ -244,7 +100,13 @@ func (e *Evidence) markLossyNodes(signals []nodeSignals) {
 }
 
 // inferUnobservedLinks fills in the links for which the capture has no current, direct observation.
-func (e *Evidence) inferUnobservedLinks(signals []nodeSignals, failedDuringCapture map[[2]int]bool) {
+func (e *Evidence) inferUnobservedLinks() {
+	signals, failedDuringCapture := e.observed.nodes, e.observed.failedLinks
+	// a failure that a known peer reported explains that of an unidentified one
+	unknownPeerFailed := make([]bool, len(e.links))
+	for j := range e.links {
+		unknownPeerFailed[j] = signals[j].unreachableFromUnknownPeer && !e.isUnreachedByPeer(j)
+	}
 	for i := range e.links {
 		for j := range e.links {
 			forward := &e.links[i][j]
@@ -254,12 +116,12 @@ func (e *Evidence) inferUnobservedLinks(signals []nodeSignals, failedDuringCaptu
 			case (e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted) &&
 				!failedDuringCapture[[2]int{i, j}] && !failedDuringCapture[[2]int{j, i}]:
 				*forward = link{Yes, Yes} // the observations predate the node's start
-			case e.uncertainLinks[[2]int{i, j}]:
+			case e.observed.unexplainedLinks[[2]int{i, j}]:
 				forward.canConnect = min(forward.canConnect, Unknown)
 			// the source listed all peers that it cannot reach
 			case signals[i].reportedPeers && forward.canConnect != No:
 				forward.canConnect = Yes
-			case forward.canConnect == Unknown && signals[j].unreachableFromUnknownPeer &&
+			case forward.canConnect == Unknown && unknownPeerFailed[j] &&
 				!signals[j].reachedByUnknownPeer && e.NodeStates[j].Running == Yes && signals[i].reachedByUnknownPeer &&
 				!e.NodeStates[i].Flaky && forward.considersAlive != Yes:
 				// the node that produced the status output is among the nodes that it reached
@@ -336,7 +198,7 @@ func (e *Evidence) detectClockSkew() {
 				}
 				forward.considersAlive = Yes
 				if !known || ahead > maxHarmlessClockLead {
-					forward.canConnect, e.uncertainLinks[pair] = Unknown, true
+					forward.canConnect, e.uncertainLinks[pair] = Unknown, linkDoubt{ruleClockSkew, i}
 				}
 			}
 		}
@@ -363,7 +225,7 @@ func (e *Evidence) discountIsolatedViews() {
 		}
 		for _, j := range connected {
 			for _, pair := range [][2]int{{i, j}, {j, i}} {
-				e.links[pair[0]][pair[1]], e.uncertainLinks[pair] = link{Unknown, Yes}, true
+				e.links[pair[0]][pair[1]], e.uncertainLinks[pair] = link{Unknown, Yes}, linkDoubt{ruleIsolatedView, i}
 			}
 		}
 	}
@@ -435,36 +297,46 @@ func (e *Evidence) buildConnectivity() {
 	for from := range e.links {
 		e.connectivity[from] = make([]Tristate, len(e.links))
 		for to := range e.links {
-			e.connectivity[from][to] = e.inferConnectivity(from, to)
+			connects, doubt := e.inferConnectivity(from, to)
 			// no broken link explains the failed request
-			if !hasBrokenLink && from != to && e.NodeStates[to].UnexplainedFailure {
-				e.connectivity[from][to] = min(e.connectivity[from][to], Unknown)
+			if connects == Yes && !hasBrokenLink && from != to && e.NodeStates[to].UnexplainedFailure {
+				connects, doubt = Unknown, linkDoubt{ruleDirectObservation, to}
+			}
+			e.connectivity[from][to] = connects
+			if connects == Unknown {
+				e.doubts = addReason(e.doubts, doubt.rule, e.NodeStates[doubt.node].ID)
 			}
 		}
 	}
 }
 
 // inferConnectivity reports whether node from can connect to node to. A link without observations
-// is assumed to be broken if the reverse link is, since most network faults are symmetric.
-func (e *Evidence) inferConnectivity(from, to int) Tristate {
+// is assumed to be broken if the reverse link is, since most network faults are symmetric. doubt is
+// the reason if connects is Unknown.
+func (e *Evidence) inferConnectivity(from, to int) (connects Tristate, doubt linkDoubt) {
 	forward, reverse := e.links[from][to], e.links[to][from]
 	switch {
 	case from == to:
-		return Yes
+		return Yes, doubt
 	// only one side considers the other dead, and no connection failed
 	case forward == link{Unknown, No} && reverse.considersAlive == Yes && reverse.canConnect != No:
-		return Unknown
+		return Unknown, linkDoubt{ruleSharedGossip, to}
 	case forward.canConnect == No, forward.canConnect == Unknown &&
 		(reverse.canConnect == No || forward.considersAlive == No), forward == link{Unknown, Unknown} && reverse == link{Unknown, No}:
-		return No
+		return No, doubt
 	// if an unresponsive node runs at all, it is behind a network partition
 	case (e.NodeStates[from].Running == Unknown) != (e.NodeStates[to].Running == Unknown):
-		return No
-	case e.NodeStates[from].Flaky, e.NodeStates[to].Flaky,
-		forward.canConnect == Unknown && (e.aliveByGossipOnly[to] || e.uncertainLinks[[2]int{from, to}]):
-		return Unknown
+		return No, doubt
+	case e.NodeStates[from].Flaky:
+		return Unknown, linkDoubt{ruleLossyNode, from}
+	case e.NodeStates[to].Flaky:
+		return Unknown, linkDoubt{ruleLossyNode, to}
+	case forward.canConnect == Unknown && e.uncertainLinks[[2]int{from, to}].rule != nil:
+		return Unknown, e.uncertainLinks[[2]int{from, to}]
+	case forward.canConnect == Unknown && e.aliveByGossipOnly[to]:
+		return Unknown, linkDoubt{ruleSymmetricFault, to}
 	}
-	return Yes
+	return Yes, doubt
 }
 
 // considersDead reports whether the failure detector of observer considers target dead.

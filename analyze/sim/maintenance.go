@@ -36,9 +36,9 @@ func (s *Scenario) runsInvocationsIn(c *component, id cluster.PartitionID) Trist
 	}
 	switch {
 	case !disabled:
-		return Yes
+		return s.decide(ruleMaintenanceMode, Yes)
 	case enabled || !s.evidence.usesScheduler(id):
-		return Unknown
+		return s.decide(ruleMaintenanceMode, Unknown)
 	}
 	return No
 }

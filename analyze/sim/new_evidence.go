@@ -10,14 +10,17 @@ import (
 
 // NewEvidence infers the state of the nodes, links, logs and partitions from the capture s. If s
 // has no nodes configuration, the evidence has no nodes.
-func NewEvidence(s *snapshots.Snapshot) *Evidence {
+func NewEvidence(s *snapshots.Snapshot) *Evidence { return inferEvidence(s, inferences) }
+
+// inferEvidence returns the evidence that the given inferences derive from the capture s.
+func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 	effective := s.EffectiveMetadata()
 	e := &Evidence{
 		Snapshot: s, EffectiveNodes: effective.Nodes, release: s.Release(),
 		logs: make(map[cluster.LogID]*logState), partitionStates: make(map[cluster.PartitionID]*PartitionState),
 		quorums:   make(map[*snapshots.Placement]*nodesetQuorum),
 		indexByID: make(map[cluster.NodeID]int), reportedProcessors: make(map[cluster.NodeID]bool),
-		uncertainLinks: make(map[[2]int]bool), sequencerInBackoff: make(map[cluster.LogID]bool),
+		uncertainLinks: make(map[[2]int]linkDoubt), sequencerInBackoff: make(map[cluster.LogID]bool),
 	}
 	if e.EffectiveNodes == nil {
 		e.EffectiveNodes = new(snapshots.NodesConfiguration)
@@ -37,9 +40,9 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 		late, known := IsReplicaStartOverdue(s, id, node)
 		return !late || !known
 	})
-	e.inferLiveness()
-	e.inferRoleStates()
-	e.inferMaintenanceModes()
+	for _, step := range steps {
+		step.apply(e)
+	}
 	e.selector = e.newNodesetSelector()
 	if s.Live != nil {
 		for i := range s.Live.Processors {
@@ -86,20 +89,22 @@ func (e *Evidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 	return i >= 0 && i < len(e.aliveByGossipOnly) && e.aliveByGossipOnly[i] && e.NodeStates[i].Running == Yes && !e.reportedProcessors[id]
 }
 
-// inferRoleStates determines for each node whether it is crash-looping, votes in the metadata
+// inferRoleStates determines for each node whether it votes in the metadata
 // store, reaches an external metadata store, and accepts records.
 func (e *Evidence) inferRoleStates() {
-	crashLooping, reportedMembers := e.crashLoopingNodes(), e.Snapshot.Observations.MetadataMembers()
+	reportedMembers := e.Snapshot.Observations.MetadataMembers()
 	// During a metadata migration, all nodes run without their other roles.
 	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		node.CrashLooping = crashLooping[node.ID]
 		member := node.IsMetadataMember() && (len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID))
 		node.Voting = tristateOf(!node.Starting && member && node.HasRole(cluster.RoleMetadataServer) &&
 			!e.Snapshot.Observations.IsStandby(node.ID))
 		if e.Snapshot.Observations.IsMetadataServerUnresponsive(node.ID) || e.Snapshot.Observations.HasUnparsedStatus(node.ID) {
 			node.Voting = min(node.Voting, Unknown)
+		}
+		if node.Voting == Unknown {
+			e.doubts = addReason(e.doubts, ruleRoleState, node.ID)
 		}
 		node.MetadataStoreUnreachable = len(e.metadataMembers) == 0 &&
 			slices.Contains(e.Snapshot.Manifest.NodesWithoutStoreAccess(), node.ID)

@@ -32,6 +32,8 @@ type Scenario struct {
 	// two runs of the same failure left different partitions unavailable.
 	failoverRace bool
 	repair       Repair
+	// decisions collects the decisions of a traced query. It is nil otherwise.
+	decisions *[]decision
 }
 
 // A component is a set of running nodes that consider each other alive, directly or through others.

@@ -14,7 +14,7 @@ type Scenarios []*Scenario
 // Scenarios returns the pessimistic scenario, in which unresponsive nodes are down and uncertain
 // links are broken, and the optimistic one, in which all of them work. If nothing is uncertain, it
 // returns one scenario. A result that holds in both is assumed to hold in all scenarios between
-// them, which was checked exhaustively for 99 measured clusters.
+// them, which a test checks for the captures of real clusters.
 func (e *Evidence) Scenarios() Scenarios {
 	uncertain := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Running == Unknown || n.Voting == Unknown }) ||
 		slices.ContainsFunc(e.connectivity, func(outgoing []Tristate) bool { return slices.Contains(outgoing, Unknown) })
@@ -141,12 +141,17 @@ func (s *Scenario) bestComponentResult(query func(*component) Tristate) Tristate
 
 // HasMetadataQuorum reports whether some component can commit metadata changes.
 func (s *Scenario) HasMetadataQuorum() Tristate {
-	return s.bestComponentResult(func(c *component) Tristate { return c.metadataQuorum })
+	return s.bestComponentResult(func(c *component) Tristate { return s.metadataQuorumOf(c) })
+}
+
+// metadataQuorumOf reports whether component c can commit metadata changes.
+func (s *Scenario) metadataQuorumOf(c *component) Tristate {
+	return s.decide(ruleQuorumNotCaptured, c.metadataQuorum)
 }
 
 // CanPlaceSegment reports whether some component has enough log servers for a new log segment.
 func (s *Scenario) CanPlaceSegment() Tristate {
-	return s.bestComponentResult(func(c *component) Tristate { return c.canPlaceSegment })
+	return s.bestComponentResult(func(c *component) Tristate { return s.decide(ruleNextSegment, c.canPlaceSegment) })
 }
 
 // CanPlaceReplicas reports whether some component has enough workers for a new replica set.
@@ -169,12 +174,12 @@ func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
 	i, known := slices.BinarySearchFunc(s.evidence.EffectivePartitions, id,
 		func(p snapshots.Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
 	if !known {
-		return Unknown
+		return s.decide(rulePartitionNotCaptured, Unknown)
 	}
 	return s.bestComponentResult(func(c *component) Tristate {
 		found := s.partitionAvailableIn(c, &s.evidence.EffectivePartitions[i])
 		if !s.unmodified && s.reachable != nil && !s.isPlacementIndependent(c, &s.evidence.EffectivePartitions[i], found) {
-			found = Unknown
+			found = s.decide(ruleLeaderPlacement, Unknown)
 		}
 		return min(found, s.runsInvocationsIn(c, id))
 	})
@@ -188,10 +193,12 @@ func (s *Scenario) isPlacementIndependent(c *component, partition *snapshots.Par
 	if len(rest) == 0 {
 		return true
 	}
-	fullyConnected := *s
+	untraced := *s
+	untraced.decisions = nil
+	fullyConnected := untraced
 	fullyConnected.reachable = nil
 	return len(rest) <= maxBrokenLinkEndpoints && fullyConnected.partitionAvailableIn(c, partition) == found &&
-		!slices.ContainsFunc(rest, func(c component) bool { return s.partitionAvailableIn(&c, partition) != found })
+		!slices.ContainsFunc(rest, func(c component) bool { return untraced.partitionAvailableIn(&c, partition) != found })
 }
 
 // HasWriteQuorum reports whether, in some component, the writable members of placement's nodeset
@@ -209,7 +216,7 @@ func (s *Scenario) CanSeal(placement *snapshots.Placement) Tristate {
 func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *component, from int, quorum *nodesetQuorum) bool) Tristate {
 	quorum := s.evidence.quorumOf(placement)
 	if quorum == nil {
-		return Unknown
+		return s.decide(ruleNodesetNotCaptured, Unknown)
 	}
 	return s.bestComponentResult(func(c *component) Tristate { return tristateOf(holds(c, -1, quorum)) })
 }

@@ -17,3 +17,6 @@ func tristateOf(is bool) Tristate {
 	}
 	return No
 }
+
+// String returns "no", "unknown" or "yes".
+func (t Tristate) String() string { return [...]string{No: "no", Unknown: "unknown", Yes: "yes"}[t] }

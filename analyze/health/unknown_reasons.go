@@ -1,0 +1,67 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+)
+
+// An UnknownReason explains why the state of the metadata store, or of some logs or partitions, is
+// unknown.
+type UnknownReason struct {
+	// Rule is the name of the rule of the model that gave no answer. See sim.Rule.
+	Rule string `json:"rule"`
+	// Reason is a sentence for the operator.
+	Reason message.Message `json:"reason"`
+	// MeasuredOn lists the Restate releases on which the rule was measured, if any.
+	MeasuredOn []string `json:"measured_on,omitempty"`
+	// Metadata, Logs and Partitions are the parts of the cluster that the reason applies to. The
+	// ids are in ascending order.
+	Metadata   bool                  `json:"metadata,omitempty"`
+	Logs       []cluster.LogID       `json:"logs,omitempty"`
+	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+}
+
+// ruleIsolatedReplica is the only reason for an unknown state that the assessment adds to those of
+// the simulation.
+var ruleIsolatedReplica = &sim.Rule{
+	Name:   "isolated-replica",
+	Source: "A replica may become leader at any time, and then has to write to the log.",
+	Doubt:  "{nodes} cannot reach enough log servers, and may take over the partition at any time.",
+}
+
+// explainUnknownStates sets Status.UnknownReasons, after the states of the metadata store and of
+// all logs and partitions have been determined.
+func (a *assessor) explainUnknownStates() {
+	st, scenarios := a.status, a.status.details.Scenarios
+	record := func(reasons []sim.Reason, addPart func(*UnknownReason)) {
+		for _, reason := range reasons {
+			i := slices.IndexFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == reason.Rule.Name })
+			if i < 0 {
+				sentence := message.Nodes(reason.Nodes...).Expand(message.Template(reason.Rule.Doubt), a.evidence.EffectiveNodes)
+				i = len(st.UnknownReasons)
+				st.UnknownReasons = append(st.UnknownReasons,
+					UnknownReason{Rule: reason.Rule.Name, Reason: sentence, MeasuredOn: reason.Rule.MeasuredOn})
+			}
+			addPart(&st.UnknownReasons[i])
+		}
+	}
+	if st.Metadata.State == Undecided {
+		record(scenarios.WhyUnknown((*sim.Scenario).HasMetadataQuorum), func(r *UnknownReason) { r.Metadata = true })
+	}
+	for _, id := range st.Logs.Undecided {
+		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(id) })
+		record(reasons, func(r *UnknownReason) { r.Logs = append(r.Logs, id) })
+	}
+	isolated := a.isolatedSequencers()
+	isIsolated := func(id cluster.NodeID) bool { return slices.Contains(isolated, id) }
+	for _, id := range st.Partitions.Undecided {
+		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) })
+		if slices.ContainsFunc(a.evidence.PartitionState(id).Replicas, isIsolated) {
+			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})
+		}
+		record(reasons, func(r *UnknownReason) { r.Partitions = append(r.Partitions, id) })
+	}
+}

@@ -1,0 +1,259 @@
+package sim
+
+import (
+	"slices"
+
+	"restate-lint/snapshots"
+)
+
+// failoverFacts are the facts about one partition in one component that decide how its failover
+// ends.
+type failoverFacts struct {
+	// leaderAlive is whether the captured leader runs in the component.
+	leaderAlive Tristate
+	// ready, starting, dead and withoutMetadata count the replicas by state. The last are alive,
+	// but cannot reach the metadata store.
+	ready, starting, dead, withoutMetadata int
+
+	replicasKnown        bool // the capture has the replica set
+	canSeal              bool // the open segment has an f-majority
+	sequencerDown        bool // the sequencer is registered, and not in the component
+	sequencerUnreachable bool // the leader cannot connect to the sequencer
+	hasController        bool // an admin node runs
+	canPlaceReplicas     bool // there are enough workers for a new replica set
+	placementFrozen      bool
+	leadershipFrozen     bool
+	failoverRace         bool // see Scenario.failoverRace
+	mayKeepLeader        bool // see Scenario.mayKeepLeader; set only if canSeal is false
+	snapshotUnusable     bool // the log is trimmed, and a replica is overdue
+}
+
+// replicasStay reports whether no replica is replaced, so that the log is not reconfigured.
+func (f failoverFacts) replicasStay() bool {
+	return f.dead == 0 || !f.hasController || f.placementFrozen || !f.canPlaceReplicas
+}
+
+// A failoverCase is one way in which a failover ends.
+type failoverCase struct {
+	rule    *Rule
+	applies func(failoverFacts) bool
+	// limit is the best availability that the case allows. The log must be writable in any case.
+	limit Tristate
+}
+
+// trialsSource is the source of the cases that were derived from the trials as a whole.
+const trialsSource = "52 trials that killed 1 to 4 nodes of clusters of 3 to 6 nodes, with 428 partition results."
+
+// failoverCases lists the cases in order of precedence: the first one that applies decides. The
+// last one always applies.
+var failoverCases = []failoverCase{
+	{
+		// The log can be neither written nor extended with a new segment.
+		rule:    &Rule{Name: "sequencer-lost", MeasuredOn: on181, Source: trialsSource},
+		applies: func(f failoverFacts) bool { return !f.canSeal && (f.sequencerDown || f.sequencerUnreachable) },
+		limit:   No,
+	},
+	{
+		rule: &Rule{
+			Name: "failover-race", MeasuredOn: on181, MayImprove: true,
+			Source: "Two runs of the same simultaneous failure left different partitions unavailable.",
+			Doubt:  "The outcome depends on which of the failures the cluster controller detects first.",
+		},
+		applies: func(f failoverFacts) bool {
+			return !f.canSeal && f.dead > 0 && f.ready > 0 && f.failoverRace && f.hasController && !f.canPlaceReplicas &&
+				!f.placementFrozen && !f.leadershipFrozen
+		},
+		limit: Unknown,
+	},
+	{
+		rule:    &Rule{Name: "leader-stays", MeasuredOn: on181, Source: trialsSource},
+		applies: func(f failoverFacts) bool { return f.leaderAlive == Yes && (f.canSeal || f.dead == 0) },
+		limit:   Yes,
+	},
+	{
+		// Replacing the dead replica would seal the log, but the controller cannot replace it.
+		rule:    &Rule{Name: "dead-replica-stays", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
+		applies: func(f failoverFacts) bool { return f.leaderAlive == Yes && f.replicasStay() },
+		limit:   Yes,
+	},
+	{
+		// Another replica takes over without reconfiguring the log.
+		rule: &Rule{Name: "takeover-without-seal", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
+		applies: func(f failoverFacts) bool {
+			return f.leaderAlive == No && f.ready > 0 && f.hasController && !f.leadershipFrozen && !f.canPlaceReplicas && !f.sequencerDown
+		},
+		limit: Yes,
+	},
+	{
+		rule: &Rule{
+			Name: "leader-may-stay", MeasuredOn: on181,
+			Source: "A new replica never took over behind a broken link, nor with logs that keep a single copy of each record.",
+			Doubt:  "The log cannot be sealed, so the partition is available only until a new replica takes over.",
+		},
+		applies: func(f failoverFacts) bool { return !f.canSeal && f.leaderAlive == Yes && f.mayKeepLeader },
+		limit:   Unknown,
+	},
+	{
+		// The new leader has to seal the log, and never finishes.
+		rule:    &Rule{Name: "seal-blocks-failover", MeasuredOn: on181, Source: trialsSource},
+		applies: func(f failoverFacts) bool { return !f.canSeal && f.leaderAlive != Unknown },
+		limit:   No,
+	},
+	{
+		rule:    &Rule{Name: "no-election", MeasuredOn: on181, Source: "4 partition results of trials that left no admin node."},
+		applies: func(f failoverFacts) bool { return (!f.hasController || f.leadershipFrozen) && f.leaderAlive == No },
+		limit:   No,
+	},
+	{
+		rule:    ruleLeaderNotCaptured,
+		applies: func(f failoverFacts) bool { return !f.hasController || f.leadershipFrozen },
+		limit:   Unknown,
+	},
+	{
+		rule:    &Rule{Name: "ready-replica-leads", MeasuredOn: on181, Source: trialsSource},
+		applies: func(f failoverFacts) bool { return f.ready > 0 },
+		limit:   Yes,
+	},
+	{
+		rule: &Rule{
+			Name: "replicas-without-metadata", MeasuredOn: on181, MayImprove: true,
+			Source: "Replicas that could not reach etcd did not take over, and were not replaced because they were alive.",
+		},
+		applies: func(f failoverFacts) bool { return f.withoutMetadata > 0 },
+		limit:   No,
+	},
+	{
+		rule: &Rule{
+			Name: "replicas-not-captured", Source: "The epoch metadata is optional in a capture.",
+			Doubt: "The capture does not show which nodes run or lead the partition.",
+		},
+		applies: func(f failoverFacts) bool { return !f.replicasKnown || !f.canSeal },
+		limit:   Unknown,
+	},
+	{
+		rule:    &Rule{Name: "snapshot-unusable", MeasuredOn: on181, Source: "5 partition results of trials with an unusable snapshot."},
+		applies: func(f failoverFacts) bool { return f.snapshotUnusable },
+		limit:   No,
+	},
+	{
+		rule:    &Rule{Name: "no-replacement", MeasuredOn: on181, Source: trialsSource},
+		applies: func(f failoverFacts) bool { return f.starting == 0 && (f.placementFrozen || !f.canPlaceReplicas) },
+		limit:   No,
+	},
+	{rule: ruleNewReplica, applies: func(failoverFacts) bool { return true }, limit: Yes},
+}
+
+// matchFailoverCase returns the first case that applies to f.
+func matchFailoverCase(f failoverFacts) *failoverCase {
+	return &failoverCases[slices.IndexFunc(failoverCases, func(c failoverCase) bool { return c.applies(f) })]
+}
+
+// The rules by which queries decide, apart from those that only failoverCases uses.
+var (
+	ruleNewReplica = &Rule{
+		Name: "new-replica", MeasuredOn: on181, Source: trialsSource,
+		Doubt: "The partition needs a new replica, and the capture does not show whether one can start.",
+	}
+	ruleLeaderNotCaptured = &Rule{
+		Name: "leader-not-captured", Source: "A replica that did not report its status may be the leader.",
+		Doubt: "No new leader can be elected, and the capture does not show which node leads the partition.",
+	}
+	ruleNoQuorumNoFailover = &Rule{
+		Name: "no-quorum-no-failover", MeasuredOn: on181, Source: trialsSource, MayImprove: true,
+	}
+	ruleContestedLeadership = &Rule{
+		Name: "contested-leadership", MeasuredOn: on181,
+		Source: "An admin node with clock skew elected other leaders than its peers, so that leaders changed every second.",
+		Doubt:  "An admin node with clock skew keeps changing the leader of the partition.",
+	}
+	ruleDualLeaders = &Rule{
+		Name: "dual-leaders", MeasuredOn: on181,
+		Source: "Two leaders, of which one considered the other dead, kept taking the log from each other.",
+		Doubt:  "Two nodes claim to lead the partition.",
+	}
+	ruleAwaitsLeader = &Rule{
+		Name: "awaits-leader", Source: "A partition whose running replicas all reported, and none as leader, may be between two leaders.",
+		Doubt: "The partition has no leader, and the capture does not show whether a replica is about to take over.",
+	}
+	ruleReportersFailed = &Rule{
+		Name: "reporters-failed", MayImprove: true,
+		Source: "The state that a replica reported ends with its process, and a new replica may not share its fault.",
+	}
+	ruleLeaderPlacement = &Rule{
+		Name: "leader-placement", Source: "The model does not predict where leaders and sequencers move.",
+		Doubt: "A link is broken, so the outcome depends on which nodes take over.",
+	}
+	rulePartitionNotCaptured = &Rule{
+		Name: "partition-not-captured", Source: "The partition table is optional in a capture.",
+		Doubt: "The partition is not in the captured partition table.",
+	}
+	ruleQuorumNotCaptured = &Rule{
+		Name: "voters-unreadable", Source: "A node whose entry is unreadable may be a metadata server.",
+		Doubt: "Unreadable entries of the nodes configuration may be metadata servers.",
+	}
+	ruleNextSegment = &Rule{
+		Name: "next-segment", Source: "Cached metadata lacks the default provider, and Restate breaks ties between log servers by a hash.",
+		Doubt: "The log needs a new segment, and the capture does not show which log servers it would get.",
+	}
+	ruleLocalLoglet = &Rule{
+		Name: "local-loglet", Source: "The metadata does not name the node that stores a local or in-memory segment.",
+		Doubt: "The log is stored on a single node, which may be one that is down.",
+	}
+	ruleNodesetNotCaptured = &Rule{
+		Name: "nodeset-not-captured", Source: "The log metadata may be missing or damaged in a capture.",
+		Doubt: "The nodeset of the log is missing from the capture or unreadable.",
+	}
+	ruleUnreliableBackoff = &Rule{
+		Name: "unreliable-backoff", Source: "Log servers that respond at different times report different tails.",
+		Doubt: "The sequencer seems to be waiting, but a node that responds intermittently can give that impression.",
+	}
+)
+
+// availableAfterFailover reports whether partition serves requests in component c once the cluster
+// controller has finished moving leaders and replicas.
+func (s *Scenario) availableAfterFailover(
+	c *component, partition *snapshots.Partition, state *PartitionState, writable, leaderAlive Tristate,
+) Tristate {
+	f := s.gatherFailoverFacts(c, partition, state)
+	f.leaderAlive = leaderAlive
+	matched := matchFailoverCase(f)
+	limit := matched.limit
+	if matched.rule == ruleNewReplica {
+		limit = min(s.canStartReplicaIn(c, partition, NoNode), s.replicaBecomesActive(c, state, !f.replicasStay()))
+	}
+	return min(writable, s.decide(matched.rule, limit))
+}
+
+// gatherFailoverFacts returns the facts about partition in component c, except leaderAlive.
+func (s *Scenario) gatherFailoverFacts(c *component, partition *snapshots.Partition, state *PartitionState) failoverFacts {
+	e := s.evidence
+	log := e.logState(partition.Log)
+	leader, sequencer := e.nodeIndex(state.Leader), e.nodeIndex(log.tail().Sequencer.ID)
+	f := failoverFacts{
+		replicasKnown: state.ReplicasKnown,
+		canSeal:       s.canSealTail(c, log.tail()),
+		// a sequencer that is no longer registered has already been replaced
+		sequencerDown:        sequencer >= 0 && !c.contains(sequencer),
+		sequencerUnreachable: c.contains(leader) && c.contains(sequencer) && !s.canConnect(leader, sequencer),
+		hasController:        c.hasController,
+		canPlaceReplicas:     c.canPlaceReplicas,
+		placementFrozen:      state.PlacementFrozen,
+		leadershipFrozen:     state.LeadershipFrozen,
+		failoverRace:         s.failoverRace,
+		snapshotUnusable:     len(state.OverdueReplicas) > 0 && log.trimPoint > 0,
+	}
+	f.mayKeepLeader = !f.canSeal && s.mayKeepLeader(c, log)
+	for _, id := range state.Replicas {
+		switch {
+		case !c.contains(e.nodeIndex(id)):
+			f.dead++
+		case slices.Contains(state.StartingReplicas, id), e.Node(id).Starting:
+			f.starting++
+		case e.Node(id).MetadataStoreUnreachable:
+			f.withoutMetadata++
+		default:
+			f.ready++
+		}
+	}
+	return f
+}

@@ -1,0 +1,155 @@
+package sim
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+func TestFailoverCases(t *testing.T) {
+	// Each row changes a partition whose leader and second replica run in a healthy cluster.
+	leaderDies := func(f *failoverFacts) { f.leaderAlive, f.ready, f.dead = No, 1, 1 }
+	followerDies := func(f *failoverFacts) { f.ready, f.dead = 1, 1 }
+	bothDie := func(f *failoverFacts) { f.leaderAlive, f.ready, f.dead = No, 0, 2 }
+	unsealable := func(f *failoverFacts) { f.canSeal = false }
+	tooFewWorkers := func(f *failoverFacts) { f.canPlaceReplicas = false }
+	noAdmin := func(f *failoverFacts) { f.hasController = false }
+	placementFrozen := func(f *failoverFacts) { f.placementFrozen = true }
+	race := func(f *failoverFacts) { f.failoverRace = true }
+	type changes = []func(*failoverFacts)
+	tested := make(map[string]bool)
+	for i, row := range []struct {
+		rule    string
+		want    Tristate
+		changes changes
+	}{
+		{"sequencer-lost", No, changes{leaderDies, unsealable, tooFewWorkers, func(f *failoverFacts) { f.sequencerDown = true }}},
+		{"sequencer-lost", No, changes{unsealable, func(f *failoverFacts) { f.sequencerUnreachable = true }}},
+		{"failover-race", Unknown, changes{followerDies, unsealable, tooFewWorkers, race}},
+		{"leader-stays", Yes, nil},
+		{"leader-stays", Yes, changes{unsealable}},
+		{"leader-stays", Yes, changes{followerDies, noAdmin}},
+		{"dead-replica-stays", Yes, changes{followerDies, unsealable, tooFewWorkers}},
+		{"dead-replica-stays", Yes, changes{followerDies, unsealable, noAdmin}},
+		{"dead-replica-stays", Yes, changes{followerDies, unsealable, tooFewWorkers, race, placementFrozen}},
+		{"takeover-without-seal", Yes, changes{leaderDies, unsealable, tooFewWorkers}},
+		{"leader-may-stay", Unknown, changes{followerDies, unsealable, func(f *failoverFacts) { f.mayKeepLeader = true }}},
+		{"seal-blocks-failover", No, changes{followerDies, unsealable}},
+		{"seal-blocks-failover", No, changes{leaderDies, unsealable}},
+		{"no-election", No, changes{leaderDies, noAdmin}},
+		{"no-election", No, changes{leaderDies, func(f *failoverFacts) { f.leadershipFrozen = true }}},
+		{"leader-not-captured", Unknown, changes{noAdmin, func(f *failoverFacts) { f.leaderAlive = Unknown }}},
+		{"ready-replica-leads", Yes, changes{leaderDies}},
+		{"replicas-without-metadata", No, changes{leaderDies, func(f *failoverFacts) { f.ready, f.withoutMetadata = 0, 1 }}},
+		{"replicas-not-captured", Unknown, changes{bothDie, func(f *failoverFacts) { f.dead, f.replicasKnown = 0, false }}},
+		{"snapshot-unusable", No, changes{bothDie, func(f *failoverFacts) { f.snapshotUnusable = true }}},
+		{"no-replacement", No, changes{bothDie, tooFewWorkers}},
+		{"no-replacement", No, changes{bothDie, placementFrozen}},
+		{"new-replica", Yes, changes{bothDie}},
+		{"new-replica", Yes, changes{bothDie, tooFewWorkers, func(f *failoverFacts) { f.dead, f.starting = 1, 1 }}},
+	} {
+		f := failoverFacts{leaderAlive: Yes, ready: 2, replicasKnown: true, canSeal: true, hasController: true, canPlaceReplicas: true}
+		for _, change := range row.changes {
+			change(&f)
+		}
+		if got := matchFailoverCase(f); got.rule.Name != row.rule || got.limit != row.want {
+			t.Errorf("row %d: %s gives %v, want %s and %v", i, got.rule.Name, got.limit, row.rule, row.want)
+		}
+		tested[row.rule] = true
+	}
+	for _, c := range failoverCases {
+		if !tested[c.rule.Name] || c.rule.Source == "" || c.limit == Unknown && c.rule.Doubt == "" {
+			t.Errorf("%s lacks a row, a source or a sentence for its unknown result", c.rule.Name)
+		}
+	}
+}
+
+// Each row changes the evidence of a healthy cluster of three nodes so that one rule decides
+// whether partition 0 is available.
+func TestQueryRules(t *testing.T) {
+	// A subject is partition 0 with its log. The others are the nodes that do not lead it.
+	type subject struct {
+		*Evidence
+		state  *PartitionState
+		log    *logState
+		others []cluster.NodeID
+	}
+	replaceTail := func(s subject, tail snapshots.Segment) {
+		s.log.Log = &snapshots.Log{Segments: []snapshots.Segment{tail}}
+	}
+	type nodes = []cluster.NodeID
+	for _, row := range []struct {
+		rule *Rule
+		want Tristate
+		// prepare returns the nodes that fail.
+		prepare func(s subject) nodes
+	}{
+		{ruleNoQuorumNoFailover, Yes, func(s subject) nodes {
+			tail := *s.log.tail()
+			tail.Placement = new(*tail.Placement)
+			tail.Placement.Replication, _ = cluster.ParseReplication("1")
+			replaceTail(s, tail)
+			return s.others
+		}},
+		{ruleLeaderNotCaptured, Unknown, func(s subject) nodes {
+			s.metadataMembers, s.state.Leader, s.state.AllReplicasQueried = nodes{1, 2, 3, 4, 5, 6}, NoNode, false
+			return nil
+		}},
+		{ruleContestedLeadership, Unknown, func(s subject) nodes {
+			s.metadataMembers, s.Node(s.state.Leader).ClockSkewed = nodes{1, 2, 3, 4, 5, 6}, true
+			return nil
+		}},
+		{ruleDualLeaders, Unknown, func(s subject) nodes { s.state.dualLeaders = true; return nil }},
+		{ruleAwaitsLeader, Unknown, func(s subject) nodes { s.state.awaitsLeader = true; return nil }},
+		{ruleReportersFailed, Yes, func(s subject) nodes {
+			s.state.Stalled, s.state.reportingNodes = true, nodes{s.state.Leader}
+			return nodes{s.state.Leader}
+		}},
+		{ruleNewReplica, Unknown, func(s subject) nodes {
+			s.state.Replicas, s.state.StartingReplicas = nodes{s.state.Leader, s.others[0]}, s.others[:1]
+			s.state.OverdueReplicas = s.others[:1]
+			return nodes{s.state.Leader}
+		}},
+		{ruleLeaderPlacement, Unknown, func(s subject) nodes {
+			i, j := s.nodeIndex(s.state.Leader), s.nodeIndex(s.others[0])
+			s.connectivity[i][j] = No
+			return s.others[1:]
+		}},
+		{rulePartitionNotCaptured, Unknown, func(s subject) nodes { s.EffectivePartitions = nil; return nil }},
+		{ruleQuorumNotCaptured, Unknown, func(s subject) nodes {
+			s.EffectiveNodes = s.EffectiveNodes.WithNodes(&snapshots.Node{ID: 9, Unreadable: true})
+			return nodes{s.state.Leader}
+		}},
+		{ruleNextSegment, Unknown, func(s subject) nodes {
+			replaceTail(s, snapshots.Segment{Kind: snapshots.SealMarker})
+			s.Snapshot.Logs.DefaultProvider, s.selector = nil, nil
+			return nil
+		}},
+		{ruleLocalLoglet, Unknown, func(s subject) nodes { replaceTail(s, snapshots.Segment{Kind: snapshots.Local}); return s.others[:1] }},
+		{ruleNodesetNotCaptured, Unknown, func(s subject) nodes { replaceTail(s, snapshots.Segment{}); return nil }},
+		{ruleUnreliableBackoff, Unknown, func(s subject) nodes { s.sequencerInBackoff[0], s.hasFlakyNode = true, true; return nil }},
+		{ruleMaintenanceMode, Unknown, func(s subject) nodes {
+			s.state.Replicas, s.hasDisabledScheduler, s.Node(s.others[0]).SchedulerDisabled = nodes{1, 2, 3}, true, true
+			return nodes{s.state.Leader}
+		}},
+	} {
+		t.Run(row.rule.Name, func(t *testing.T) {
+			e := NewEvidence(testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar"))
+			e.Snapshot.Manifest = nil // its responses would prove a metadata quorum
+			s := subject{Evidence: e, state: e.PartitionState(0), log: e.logState(0)}
+			s.state.recentlyApplied = false
+			s.others = slices.DeleteFunc(nodes{1, 2, 3}, func(id cluster.NodeID) bool { return id == s.state.Leader })
+			failing := row.prepare(s)
+			got, decisions := e.Scenarios().Without(failing...)[0].trace(func(s *Scenario) Tristate { return s.PartitionAvailable(0) })
+			if applied := slices.Contains(decisions, decision{row.rule, row.want}); got != row.want || !applied {
+				t.Errorf("got %v (by this rule: %t), want %v", got, applied, row.want)
+			}
+			if row.rule.Source == "" || row.want == Unknown && row.rule.Doubt == "" {
+				t.Error("the rule lacks a source or a sentence for its unknown result")
+			}
+		})
+	}
+}

@@ -1,0 +1,182 @@
+package sim
+
+import (
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// observed holds the observations of a capture by node and by link, indexed like
+// Evidence.NodeStates. It is never modified after collectObservations has returned it: inferences
+// write to Evidence.NodeStates and Evidence.links instead.
+type observed struct {
+	nodes []nodeSignals
+	links linkMatrix
+	// failedLinks are the directed links on which a connection failed during the capture, and
+	// unexplainedLinks those on which a request failed for an unknown reason.
+	failedLinks, unexplainedLinks map[[2]int]bool
+	anyRunning                    bool // some observation shows a node as alive
+}
+
+// nodeSignals collects the liveness signals that a capture contains for one node.
+type nodeSignals struct {
+	responded                  bool  // the node itself responded to a request
+	reportedPeers              bool  // the node reported which peers it can reach
+	reportedDown               bool  // a peer considers the node dead or could not connect
+	clientConnectFailed        bool  // restatectl could not connect to the node
+	reachedByUnknownPeer       bool  // an unidentified peer reached the node
+	unreachableFromUnknownPeer bool  // an unidentified peer could not reach the node
+	starting                   bool  // the node responded that it is not ready
+	recentlyStarted            bool  // the node is starting, or its uptime is short
+	unexplainedFailure         bool  // a request to the node failed for an unknown reason
+	droppedConnectionsFrom     []int // indexes of peers whose connection closed before the response
+	// failureReason is the most specific reason why the node did not respond.
+	failureReason snapshots.FailureReason
+}
+
+// collectObservations sorts the observations of the capture by node and by link. It skips the
+// responses from the address of a replaced node, which describe another server.
+func (e *Evidence) collectObservations() *observed {
+	o := &observed{
+		nodes:       make([]nodeSignals, len(e.NodeStates)),
+		failedLinks: make(map[[2]int]bool), unexplainedLinks: make(map[[2]int]bool),
+	}
+	if len(e.NodeStates) <= maxNodesForLinkMatrix {
+		o.links = make(linkMatrix, len(e.NodeStates))
+		for i := range o.links {
+			o.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
+		}
+	}
+	isReplaced := func(i int) bool { return i >= 0 && e.NodeStates[i].replaced }
+	for _, id := range e.nodesWithOwnRows() {
+		if i := e.nodeIndex(id); i >= 0 {
+			o.nodes[i].responded = true
+		}
+	}
+	for _, id := range e.Snapshot.Manifest.RelayingNodes() {
+		if i := e.nodeIndex(id); i >= 0 && !isReplaced(i) {
+			o.nodes[i].responded = true
+		}
+	}
+	for i := range e.Snapshot.Observations {
+		observation := &e.Snapshot.Observations[i]
+		observer, target := e.nodeIndex(observation.Observer), e.nodeIndex(observation.Target.ID)
+		if target < 0 || isReplaced(observer) || observation.State.IsRunning() && isReplaced(target) {
+			continue
+		}
+		o.anyRunning = o.anyRunning || observation.State.IsRunning()
+		staleGeneration := observation.Target.Generation != 0 && observation.Target.Generation < e.NodeStates[target].Generation.Generation
+		signals := &o.nodes[target]
+		signals.add(observation, observer >= 0, staleGeneration)
+		if observer < 0 || observer == target || o.links == nil || staleGeneration {
+			continue
+		}
+		o.links[observer][target].applyObservation(observation)
+		if observation.Reason == snapshots.UnknownReason {
+			o.unexplainedLinks[[2]int{observer, target}] = true
+		}
+		if observation.Reason == snapshots.ConnectionClosed && !slices.Contains(signals.droppedConnectionsFrom, observer) {
+			signals.droppedConnectionsFrom = append(signals.droppedConnectionsFrom, observer)
+		}
+		if observation.State == snapshots.Offline && observation.Direct && observation.Reason != snapshots.Throttled &&
+			observation.Reason != snapshots.TimedOut && !e.concernsPreviousProcess(observation) {
+			o.failedLinks[[2]int{observer, target}] = true
+		}
+	}
+	return o
+}
+
+// adoptObservations initializes the states of nodes and links with copies of what was observed.
+func (e *Evidence) adoptObservations() {
+	e.observed = e.collectObservations()
+	e.HasLivenessData = e.observed.anyRunning
+	for i, signals := range e.observed.nodes {
+		node := &e.NodeStates[i]
+		node.Starting, node.recentlyStarted = signals.starting, signals.recentlyStarted
+		node.UnexplainedFailure, node.FailureReason = signals.unexplainedFailure, signals.failureReason
+	}
+	for _, outgoing := range e.observed.links {
+		e.links = append(e.links, slices.Clone(outgoing))
+	}
+	for pair := range e.observed.unexplainedLinks {
+		e.uncertainLinks[pair] = linkDoubt{ruleDirectObservation, pair[1]}
+	}
+}
+
+// nodesWithOwnRows returns the nodes that contributed rows to the processor, loglet or settings
+// tables. Only a node itself produces these rows, so they prove that it responded.
+func (e *Evidence) nodesWithOwnRows() (ids []cluster.NodeID) {
+	if e.Snapshot.Live == nil {
+		return nil
+	}
+	for i := range e.Snapshot.Live.Processors {
+		ids = append(ids, e.Snapshot.Live.Processors[i].Node.ID)
+	}
+	for i := range e.Snapshot.Live.Loglets {
+		ids = append(ids, e.Snapshot.Live.Loglets[i].Node.ID)
+	}
+	for i := range e.Snapshot.Live.Settings {
+		ids = append(ids, e.Snapshot.Live.Settings[i].Node)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// add records one observation of the node. knownObserver is whether a registered node made it, and
+// staleGeneration whether it is of an earlier generation of the node.
+func (signals *nodeSignals) add(observation *snapshots.Observation, knownObserver, staleGeneration bool) {
+	self := knownObserver && observation.Observer == observation.Target.ID
+	signals.starting = signals.starting || observation.Reason == snapshots.NotReady
+	signals.unexplainedFailure = signals.unexplainedFailure || observation.Reason == snapshots.UnknownReason
+	signals.recentlyStarted = signals.recentlyStarted || signals.starting || observation.Uptime > 0 && observation.Uptime < gossipSettleTime
+	switch {
+	case observation.FromClient && observation.State == snapshots.Offline:
+		signals.clientConnectFailed = true
+	case observation.FromClient && observation.State.IsRunning(), self && observation.State.IsRunning():
+		signals.responded = true
+		signals.reportedPeers = signals.reportedPeers || self && observation.Direct
+	case observation.Direct && observation.State.IsRunning():
+		signals.responded, signals.reachedByUnknownPeer = true, signals.reachedByUnknownPeer || !knownObserver
+	case staleGeneration:
+	case observation.State == snapshots.Dead:
+		signals.reportedDown = true
+	case observation.State == snapshots.Offline && !knownObserver:
+		signals.reportedDown, signals.unreachableFromUnknownPeer = true, true
+	}
+	if (observation.FromClient || !staleGeneration) && reasonSpecificity(observation.Reason) > reasonSpecificity(signals.failureReason) {
+		signals.failureReason = observation.Reason
+	}
+}
+
+// reasonSpecificity ranks failure reasons by how well they explain why a node did not respond.
+// Repeated requests can fail for different reasons, and the highest rank is kept.
+func reasonSpecificity(reason snapshots.FailureReason) int {
+	switch reason {
+	case "":
+		return 0
+	case snapshots.Throttled:
+		return 1
+	case snapshots.ConnectionRefused, snapshots.ShutDown: // the process has exited
+		return 3
+	}
+	return 2
+}
+
+// applyObservation updates the link with an observation that its source made of its target.
+func (l *link) applyObservation(observation *snapshots.Observation) {
+	switch {
+	// the connection succeeded, so the fault is in the target, not the link
+	case observation.Reason == snapshots.TimedOut, observation.Reason == snapshots.ConnectionClosed:
+	case observation.State == snapshots.Offline:
+		l.canConnect = No
+	case observation.Direct:
+		if observation.State.IsRunning() && l.canConnect == Unknown {
+			l.canConnect = Yes
+		}
+	case observation.State == snapshots.Dead:
+		l.considersAlive = No
+	case observation.State.IsRunning() && l.considersAlive == Unknown:
+		l.considersAlive = Yes
+	}
+}
