@@ -159,7 +159,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !w.CausesOutage() {
+	if w.Answer == whatif.Yes {
 		t.Errorf("N1 may stop: %s", w.After.Headline)
 	}
 }

@@ -49,6 +49,8 @@ func StatusSeverity(status *health.Status) lint.Severity {
 	switch {
 	case status.Basis == health.Settings:
 		return 0 // only configuration files were checked, so there is no cluster to rank
+	case len(status.LostEvidence) > 0:
+		return max(service[status.Service], data[status.Data], lint.Note)
 	case status.IsDataIntact():
 		return service[status.Service]
 	}

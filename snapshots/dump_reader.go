@@ -112,10 +112,12 @@ func (d *dumpReader) readTables(tables *resultReader) error {
 				problem := v.String()
 				d.observations = append(d.observations, parsePartialResults(d.source, at, problem)...)
 				key := documents.LivePrefix + text.Untrusted(name).String()
-				d.manifest.Requests = append(d.manifest.Requests, Request{
+				request := Request{
 					Key: key, Kind: documents.Kind(key), Failed: true, NotFound: notFoundPattern().MatchString(problem),
 					ErrorText: text.Truncate(problem, 80),
-				})
+				}
+				d.manifest.Requests = append(d.manifest.Requests, request)
+				d.manifest.addFailure(FailedRequest{Kind: request.Kind}, request, problem)
 			}),
 		})
 	})

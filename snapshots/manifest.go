@@ -43,6 +43,8 @@ type Manifest struct {
 	failureReasons map[FailureReason]bool
 	// restatectl could connect to no advertised address, so no request reached the metadata store
 	storeNotReached bool
+	failedRequests  []FailedRequest
+	lostRows        map[lostRows]bool
 }
 
 // A Request is the outcome of asking restatectl for one document or table.
@@ -88,6 +90,9 @@ var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message leng
 
 // metadataGetPattern matches a command that reads from the metadata store, and captures the key.
 var metadataGetPattern = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
+
+// selectAllPrefix begins a command that queries a whole table.
+const selectAllPrefix = "restatectl sql --json SELECT * FROM "
 
 // nodeProbePattern matches the two queries that `restate-lint capture` sends to each node, and
 // captures the node id and the marker column. The seen_by query asks for the node's view of
@@ -135,6 +140,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			// other commands only read files
 			m.anySucceeded = m.anySucceeded || problem == "" && strings.HasPrefix(command, "restatectl ")
 		}
+		m.recordFailure(request, entry)
 		if len(observations) < text.MaxElements {
 			observations = append(observations, m.extractObservations(&request, entry, statusDocument)...)
 		}
@@ -147,7 +153,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 				continue
 			}
 			request.Key, request.Kind = key[1], documents.KindOf(key[1])
-		} else if query, ok := strings.CutPrefix(command, "restatectl sql --json SELECT * FROM "); ok {
+		} else if query, ok := strings.CutPrefix(command, selectAllPrefix); ok {
 			table, _, _ := strings.Cut(query, " ")
 			request.Key, request.Kind = documents.LivePrefix+table, documents.Kind(documents.LivePrefix+table)
 		}
@@ -356,6 +362,15 @@ func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
 			gap.Reason, gap.Cause = "restatectl failed: "+request.ErrorText, documents.FailedRequest
 		}
 		gaps = append(gaps, gap)
+	}
+	for _, failed := range m.failedRequests {
+		if failed.Kind == StatusRequest && m.anySucceeded {
+			gaps = append(gaps, documents.Gap{
+				Key: "restatectl status", Kind: kindStatus, Source: source,
+				Reason: "restatectl failed: " + failed.ErrorText, Cause: documents.FailedRequest,
+			})
+			break
+		}
 	}
 	// the capture stops querying a store that is unresponsive or out of reach
 	for _, kind := range documents.ExpectedKinds {

@@ -121,6 +121,14 @@ func (s Observations) IsStandby(id cluster.NodeID) bool {
 	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsStandby })
 }
 
+// ShowsMetadataRole reports whether the metadata server of node id reported that it is a voter or
+// on standby.
+func (s Observations) ShowsMetadataRole(id cluster.NodeID) bool {
+	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool {
+		return observation.State.IsRunning() && (observation.IsMetadataMember || observation.IsStandby)
+	})
+}
+
 // HasUnparsedStatus reports whether a status row of node id could not be parsed and no other row
 // shows the node as a metadata member. The row may have reported it as a standby.
 func (s Observations) HasUnparsedStatus(id cluster.NodeID) bool {

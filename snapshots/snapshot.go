@@ -137,6 +137,7 @@ func (s *Snapshot) finalize() {
 		s.Observations = append(s.Observations, s.Live.collectObservations()...)
 		s.Live.finalize()
 	}
+	s.dropTransientFailures()
 	s.Observations.finalize(queriedNode)
 	if s.Manifest != nil && s.Manifest.NoSnapshots {
 		s.ensureRepository() // creates an empty repository

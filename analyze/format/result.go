@@ -146,7 +146,7 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
 		case gap.Kind == "status":
 			kindsByReason[reason] = nil
-		case gap.Cause == documents.StoreUnresponsive, gap.Cause == documents.FailedRequest && documents.Kind(gap.Kind).IsLive():
+		case gap.Cause == documents.StoreUnresponsive, gap.Cause == documents.FailedRequest && documents.KindOf(gap.Kind) == "":
 			reason += ". Could not be read: "
 			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
 		default:

@@ -108,8 +108,12 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 		return statusRow{Name: "data", State: "at risk", WorstState: health.NoRedundancy}
 	case c.Data == health.Lost:
 		return statusRow{Name: "data", State: "records lost", WorstState: health.Stopped}
-	case !c.IsDataIntact():
-		return statusRow{Name: "data", State: "unknown"}
+	case c.Data == health.UndecidedData:
+		detail := c.DescribeLostEvidence(health.ClaimDataSafe)
+		if unknown := c.SnapshotCoverage.Unknown; detail == "" && len(unknown) > 0 {
+			detail = "snapshots not checked: " + wording.NounWithIDs("partition", unknown)
+		}
+		return statusRow{Name: "data", State: "unknown", Detail: detail}
 	}
 	disks := wording.Plural(len(c.Unresponsive), "disk of ", "disks of ") + wording.JoinAnd(c.Unresponsive) +
 		wording.Plural(len(c.Unresponsive), " is intact", " are intact")

@@ -37,7 +37,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 
 // addRestartAdvice states whether the selected nodes can be restarted safely. Unless the metadata
 // store forbids it, it adds nothing if one of them is unhealthy, the cluster has an outage, or the
-// capture lacks the evidence.
+// capture has no live state.
 func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 	nodes := wording.JoinAnd(r.AssumedDown)
 	if r.ForbidsRestart() {
@@ -49,6 +49,11 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 		return slices.Contains(r.Before.Unresponsive, node) ||
 			slices.ContainsFunc(r.Before.Impaired, func(weak health.Impairment) bool { return weak.Node == node })
 	}
+	if r.Answer == whatif.Unknown && !slices.ContainsFunc(r.AssumedDown, isUnhealthy) {
+		p.addBlankLine()
+		p.addLine("It is unknown whether " + nodes + " can be restarted safely.")
+		return
+	}
 	if slices.ContainsFunc(r.AssumedDown, isUnhealthy) || r.Before.Basis != health.Observed ||
 		r.Before.Service == health.Outage || whatif.HasUndecidedParts(r.After) {
 		return
@@ -59,6 +64,8 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 		p.addLine("Complete the steps above before you restart " + nodes + ".")
 	case r.After.Service == health.Outage:
 		p.addLine("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage.")
+	case r.Answer == whatif.No:
+		p.addLine("Do not restart " + nodes + " while data is at risk.")
 	case len(r.PausedPartitions) > 0:
 		p.addLine("Restart " + nodes + " one at a time: " + wording.NounWithIDs("partition", r.PausedPartitions) +
 			wording.Plural(len(r.PausedPartitions), " has", " have") + " no other replicas and would be temporarily unavailable.")

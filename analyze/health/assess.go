@@ -43,6 +43,7 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 		st.describeStoreDefects()
 	case e.Snapshot.Nodes == nil:
 		st.assessWithoutNodes(e.Snapshot)
+		st.LostEvidence = st.findLostEvidence()
 	case e.Snapshot.ClusterMismatch() != nil:
 		st.Headline = message.New("The capture mixes documents of two clusters, so neither cluster can be assessed.")
 		st.details.MixedClusters = true
@@ -83,6 +84,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		snapshot:            e.Snapshot,
 		evidence:            e,
 		status:              st,
+		assumedDown:         assumedDown,
 		unresponsive:        make(nodeSet),
 		scenariosByLostNode: make(map[cluster.NodeID]sim.Scenarios),
 	}
@@ -99,6 +101,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	}
 	a.isEvenSplit = len(groups) > 1 && e.CompareGroups(groups[0], groups[1]) == 0
 	a.findImpairedNodes(assumedDown)
+	st.LostEvidence = st.findLostEvidence()
 	a.assessAvailability()
 	a.explainUnknownStates()
 	st.PartitionsUnobserved = e.HasLivenessData && st.Partitions.Total > 0 &&
@@ -110,6 +113,11 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		}
 	}
 	a.assessData()
+	if st.Data == Safe && st.LacksEvidence(ClaimDataSafe) {
+		st.Data = UndecidedData
+	}
+	a.withdrawUnprovenOutage()
+	a.withdrawUnsupportedStates()
 	st.Service = a.overallService()
 	a.recordDetails()
 	a.writeHeadline()

@@ -21,14 +21,16 @@ type assessor struct {
 	snapshot *snapshots.Snapshot
 	evidence *sim.Evidence
 	status   *Status
+	// assumedDown are the nodes that the caller assumed to have failed.
+	assumedDown []cluster.NodeID
 	// unresponsive is Status.Unresponsive as a set.
 	unresponsive       nodeSet
 	hasAssumedFailures bool // the caller assumed a running node to be down
 	// scenariosByLostNode caches the results of scenariosWithout.
 	scenariosByLostNode map[cluster.NodeID]sim.Scenarios
 	simulations         int
-	// isEvenSplit is true if there is a network partition, and no evidence singles out one component
-	// as the cluster from which the others are isolated.
+	// isEvenSplit is true if there is a network partition, and no evidence singles out one
+	// component as the cluster from which the others are isolated.
 	isEvenSplit         bool
 	hasUnknownPlacement bool // the replicas of some partition are unknown
 }
@@ -267,7 +269,7 @@ func (a *assessor) overallService() Service {
 		return Outage
 	case st.Metadata.State == Stopped || len(st.Logs.Stopped)+len(st.Partitions.Stopped) > 0 || a.status.Basis == SingleObserver:
 		return Outage
-	case st.Metadata.State == Undecided || st.Logs.Total == 0 ||
+	case st.Metadata.State == Undecided || st.Logs.Total == 0 || len(a.lostAvailabilityEvidence()) > 0 ||
 		len(st.Logs.Undecided)+len(st.Partitions.Undecided)+len(a.missingDataDirs()) > 0:
 		return UndecidedService
 	case a.mayLackServices():

@@ -44,6 +44,7 @@ func (a *assessor) writeHeadline() {
 	}),
 		"{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")
 	a.status.addNodesHeadline(a.isolatedSequencers(), "{nodes} cannot reach enough log servers.")
+	a.describeUnknownClaims()
 	if !a.status.hasLostStoreContents() && (a.status.Service == Degraded || a.status.Service == Working && !a.hasOnlyDataDirs()) {
 		a.describeRedundancy()
 	}
@@ -169,6 +170,7 @@ func (a *assessor) describeRedundancy() {
 func (a *assessor) describeFaultTolerance() {
 	switch {
 	case a.status.Data == AtRisk || a.status.Data == Lost || len(a.status.StoreDefects) > 0 ||
+		a.status.LacksEvidence(ClaimFaultTolerant) ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return
 	case a.hasUnknownPlacement, a.status.Basis == Observed && (a.snapshot.Live == nil || len(a.snapshot.Live.Processors) == 0):
@@ -259,6 +261,12 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 			"Some nodes may be down although their peers still consider them alive."
 	case a.status.Metadata.State == Stopped:
 		template = "The metadata store has no quorum, so the cluster cannot be reconfigured."
+	case len(a.lostAvailabilityEvidence()) > 0:
+		template = "The capture does not show whether the cluster is available: {}."
+		if a.hasAssumedFailures {
+			template = "The capture does not show whether the cluster would stay available: {}."
+		}
+		return template, message.Args{Text: describeAll(a.lostAvailabilityEvidence())}
 	case a.status.Metadata.State == Undecided:
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:

@@ -55,6 +55,8 @@ type Status struct {
 	// StoreDefects are the reasons why the metadata store cannot start a node. While there is one,
 	// no node may be restarted.
 	StoreDefects []snapshots.StoreDefect `json:"store_defects,omitempty"`
+	// LostEvidence lists the failed requests of the capture that leave a Claim unknown.
+	LostEvidence []LostEvidence `json:"lost_evidence,omitempty"`
 
 	evidence           *sim.Evidence
 	details            Details
@@ -146,7 +148,7 @@ func (st *Status) Evidence() *sim.Evidence { return st.evidence }
 // IsDataIntact reports whether nothing indicates that records are lost or at risk. Unknown snapshot
 // coverage counts as intact, because few captures include the snapshot repository.
 func (st *Status) IsDataIntact() bool {
-	return st.Data == Safe || st.Data == UndecidedData && len(st.SnapshotCoverage.Unknown) > 0
+	return st.Data == Safe || st.Data == UndecidedData && len(st.SnapshotCoverage.Unknown) > 0 && !st.LacksEvidence(ClaimDataSafe)
 }
 
 // A Topic classifies the first sentence of a headline.

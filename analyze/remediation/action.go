@@ -39,6 +39,7 @@ const (
 	phaseTrim                                   // create snapshots and drop old segments
 	phaseRejoinAfterTrim                        // start wiped nodes once their records are obsolete
 	phaseRemove                                 // stop and remove departing nodes
+	phaseRecapture                              // obtain the evidence that the capture lost
 )
 
 // An action is an entry of the catalog: the templates of a step, and its place in a plan.

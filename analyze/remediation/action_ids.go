@@ -17,6 +17,8 @@ const (
 	killHungServer ActionID = "kill-hung-server"
 	// captureAtOtherAddress applies when the capture may have used the wrong address.
 	captureAtOtherAddress ActionID = "capture-at-other-address"
+	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown.
+	RepeatRequest ActionID = "repeat-request"
 	// captureThroughSocket applies when the cluster uses TLS and restatectl does not support it.
 	captureThroughSocket ActionID = "capture-through-socket"
 	// saveNodeState and reconnectOriginalStore apply to a metadata store that is outdated, belongs

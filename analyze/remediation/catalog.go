@@ -787,4 +787,9 @@ var catalog = []action{
 		do:      "Remove {nodes} from the cluster.",
 		command: "restatectl nodes remove --nodes {ids}",
 	},
+	{
+		id: RepeatRequest, phase: phaseRecapture,
+		do:           "Repeat {}. Capture the cluster again once the request succeeds.",
+		verification: "The command prints neither an error nor \"WARNING (partial results)\".",
+	},
 }

@@ -24,14 +24,14 @@ func Plan(status *health.Status) []Step {
 	s, details := status.Evidence().Snapshot, status.Details()
 	steps = append(steps, StoreRepairSteps(s, status.StoreDefects...)...)
 	if !details.Assessed {
-		return append(steps, planWithoutCluster(s, details)...)
+		return append(append(steps, planWithoutCluster(s, details)...), RepeatSteps(s, status.LostEvidence)...)
 	}
 	p := newPlanner(status)
 	if details.HealthyDataDirs {
 		all := p.nodesWhere(func(*sim.Node) bool { return true })
 		steps = append(steps, ActionSet{StartNodes: message.Nodes(all...), VerifyNodesOnline: {}}.Steps(s)...)
 	}
-	return append(steps, p.plan()...)
+	return append(append(steps, p.plan()...), RepeatSteps(s, status.LostEvidence)...)
 }
 
 // A planner holds the inputs of Plan, and is not modified after newPlanner. Each of its methods
@@ -122,7 +122,7 @@ func (p *planner) plan() (steps []Step) {
 	)
 	c := cautions{mustKeepRunning: p.details.MustKeepRunning, restartImpact: p.restartImpact()}
 	steps = buildSteps(p.snapshot, tasks, c)
-	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Undecided) > 0 {
+	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Undecided) > 0 && p.status.LostEvidence == nil {
 		return ActionSet{AwaitNewLeaders: {}}.Steps(p.snapshot) // a failover may be in progress
 	}
 	return steps
@@ -206,7 +206,7 @@ func (p *planner) checkPartitions() []task {
 	if len(tasks) == 0 { // otherwise the missing snapshots explain the unready replicas
 		tasks = taskIfAny(DiagnoseUnreadyReplicas, message.Nodes(p.details.UnreadyNodes...))
 	}
-	if p.status.PartitionsUnobserved && p.status.Service == health.UndecidedService {
+	if p.status.PartitionsUnobserved && p.status.Service == health.UndecidedService && p.status.LostEvidence == nil {
 		tasks = append(tasks, task{id: VerifyPartitionsActive})
 	}
 	return tasks

@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -61,6 +62,33 @@ func planFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) (s
 	}
 	for _, id := range actions {
 		steps = append(steps, ActionSet{id: args}.Steps(s)...)
+	}
+	return steps
+}
+
+// maxRepeatSteps limits the steps of RepeatSteps. If more requests failed, they have a common
+// cause.
+const maxRepeatSteps = 3
+
+// RepeatSteps returns the steps that repeat failed requests. Requests that failed in the same way
+// get one step, because they share their cause.
+func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Step) {
+	for i, request := range lost {
+		if len(steps) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
+			return slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
+				(request.MissingNodes != nil || earlier.Error == request.Error)
+		}) {
+			continue
+		}
+		description := request.Request + ", which failed (" + strings.TrimSuffix(request.Error, ".") + ")"
+		if request.MissingNodes != nil {
+			description = request.Request + ", which lacks the rows of " + wording.JoinAnd(request.MissingNodes)
+		} else if request.Error == "" {
+			description = request.Request + ", which failed"
+		}
+		step := ActionSet{RepeatRequest: {Text: description}}.Steps(s)[0]
+		step.Command = message.Verbatim(request.Command)
+		steps = append(steps, step)
 	}
 	return steps
 }

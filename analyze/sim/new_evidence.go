@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // NewEvidence infers the state of the nodes, links, logs and partitions from the capture s. If s
@@ -85,6 +86,9 @@ func (e *Evidence) newLogState(log *snapshots.Log) *logState {
 // mayHoldUnreportedRecords reports whether a node is running but could not be queried. The
 // sequencer may still reach such a node, so it may hold records that the capture does not show.
 func (e *Evidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
+	if e.hasLostRows(documents.LiveLoglets, id) {
+		return true
+	}
 	i := e.nodeIndex(id)
 	return i >= 0 && i < len(e.aliveByGossipOnly) && e.aliveByGossipOnly[i] && e.NodeStates[i].Running == Yes && !e.reportedProcessors[id]
 }

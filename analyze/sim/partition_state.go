@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // replicaStartTimeout is how long a replica may take to start. A longer delay is attributed to the
@@ -119,6 +120,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 			continue
 		}
 		allReplicasReported = false
+		p.CannotStart = p.CannotStart && !e.hasLostRows(documents.LiveProcessors, replica)
 		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == snapshots.Alive {
 			p.AllReplicasQueried = false // the replica that did not report may be the leader
 		}

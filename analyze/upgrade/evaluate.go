@@ -212,6 +212,8 @@ func (e *evaluator) checkClusterStatus() {
 	case e.upgradeEndsOutage:
 	case now.Service == health.Outage, len(now.Unresponsive)+len(now.Impaired) > 0, now.Data == health.AtRisk, now.Data == health.Lost:
 		appendReason(&e.report.Blockers, item)
+	case now.LacksEvidence(health.ClaimRestartable):
+		appendReason(&e.report.Unknown, item) // its steps repeat the failed requests
 	case now.Service == health.UndecidedService && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
 		item.Steps = slices.Concat(item.Steps, captureAgainSteps)
 		appendReason(&e.report.Unknown, item)

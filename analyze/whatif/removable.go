@@ -139,6 +139,12 @@ func (r *removalChecker) recordMissingEvidence() {
 		r.undecided.Add("nodes", "the remaining cluster cannot be simulated: "+analyze.UnreadableNodesMessage(unreadable),
 			documents.NodesConfig)
 	}
+	for _, lost := range r.status.LostEvidenceFor(health.ClaimRemovable) {
+		r.undecided.Add("live state", lost.Describe()+". To repeat the request, run: "+lost.Command)
+	}
+	if r.status.IsInconclusive() && !r.status.LacksEvidence(health.ClaimRemovable) {
+		r.undecided.Add("live state", "the capture does not show whether the cluster is available")
+	}
 	if s.ClusterMismatch() != nil {
 		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)

@@ -43,7 +43,8 @@ var allClearChecks = []allClearCheck{
 		command: "whatif --without N2 captured-through-one-port/capture.tar.gz",
 		exit:    []int{0, 1, 3}, says: []string{`N2`}, never: []string{outagePattern},
 	},
-	// A single node at generation 6 got two new peers eight seconds ago, and never exited by itself.
+	// A single node at generation 6 got two new peers eight seconds ago, and never exited by
+	// itself.
 	{command: "check false-outage-after-growing/grown.tar.gz", exit: []int{0, 1}, never: []string{outagePattern, `crash-looping`}},
 	// The schema registry had 5.0 MB in etcd. After a restart the node had no services.
 	{
@@ -66,6 +67,48 @@ var allClearChecks = []allClearCheck{
 		exit:    []int{0}, says: []string{`3 nodes`},
 		never: []string{`failed to respond`, `node-query-failed`, `2 of 3`, `Missing:[^.]*bifrost_config`},
 	},
+	// `restatectl status` timed out. It would have shown that N3 does not vote, so that restarting
+	// N1 ends the metadata quorum.
+	{
+		command: "check lost-evidence/1-status-timed-out.tar.gz",
+		exit:    []int{0}, never: []string{allClearPattern},
+		says: []string{"(?i)fault tolerance is unknown: `restatectl status` failed", `Run: restatectl status`,
+			`no answer within 10 seconds`},
+	},
+	{
+		command: "whatif --without N1 lost-evidence/1-status-timed-out.tar.gz",
+		exit:    []int{3}, says: []string{`unknown whether N1 can be restarted`, `Run: restatectl status`}, never: []string{outagePattern},
+	},
+	// The query of loglet_workers timed out. It would have shown that data is at risk.
+	{
+		command: "check lost-evidence/2a-loglet_workers-timed-out.tar.gz",
+		exit:    []int{3}, says: []string{`data unknown`, `Run: restatectl sql 'SELECT \* FROM loglet_workers'`},
+		never: []string{allClearPattern, `no loss detected`},
+	},
+	{command: "upgrade --to 1.8.1 lost-evidence/2a-loglet_workers-timed-out.tar.gz", exit: []int{3}, says: []string{`loglet_workers`}},
+	// A proven no-go outranks what is unknown.
+	{
+		command: "removable N1 lost-evidence/2a-loglet_workers-timed-out.tar.gz",
+		exit:    []int{1}, says: []string{`blocked`, `the query of loglet_workers failed`},
+	},
+	{
+		command: "whatif --without N1,N2,N3 lost-evidence/2a-loglet_workers-timed-out.tar.gz",
+		exit:    []int{1}, says: []string{outagePattern},
+	},
+	// The missing rows of N4 would have shown an outage.
+	{
+		command: "check lost-evidence/2b-loglet_workers-lacks-one-node.tar.gz",
+		exit:    []int{3}, says: []string{`(?m)^UNKNOWN`, `loglet_workers lacks the rows of N4`}, never: []string{allClearPattern},
+	},
+	// All logs were writable.
+	{command: "check lost-evidence/2c-loglet_workers-false-outage.tar.gz", exit: []int{1, 3}, never: []string{outagePattern}},
+	// The query of partition_state timed out. It would have shown an outage.
+	{
+		command: "check lost-evidence/4a-partition_state-timed-out.tar.gz",
+		exit:    []int{1, 3}, says: []string{`(?m)^UNKNOWN`, `Run: restatectl sql 'SELECT \* FROM partition_state'`},
+	},
+	// All partitions were available.
+	{command: "check lost-evidence/4b-partition_state-false-outage.tar.gz", exit: []int{1, 3}, never: []string{outagePattern}},
 	// The cluster was provisioned with 0 partitions, and 0 of 24 requests got a response.
 	{
 		command: "check no-partitions/capture.tar.gz",

@@ -27,6 +27,8 @@ func TestWorstExitCode(t *testing.T) {
 		{[]exitCode{exitOK, exitOK}, exitOK},
 		{[]exitCode{exitFindings, exitOK}, exitFindings},
 		{[]exitCode{exitFindings, exitUnreadable}, exitUnreadable},
+		{[]exitCode{exitUnknown, exitOK}, exitUnknown},
+		{[]exitCode{exitUnknown, exitFindings}, exitFindings},
 		{[]exitCode{exitUnreadable, exitUsage, exitFindings}, exitUsage},
 		{[]exitCode{exitUsage, exitCrashed, exitUnreadable, exitFindings, exitOK}, exitCrashed},
 	}
@@ -54,7 +56,8 @@ func TestExitCodeFor_Findings(t *testing.T) {
 		{"above the threshold", lint.Note, false, lint.Error, nil, exitFindings},
 		{"never", severityNever, false, lint.Error, nil, exitOK},
 		{"undecided", lint.Error, false, 0, []analyze.OutcomeState{analyze.Undecided}, exitOK},
-		{"undecided where all is required", lint.Error, true, lint.Error, []analyze.OutcomeState{analyze.Undecided}, exitUnreadable},
+		{"undecided where all is required", lint.Error, true, 0, []analyze.OutcomeState{analyze.Undecided}, exitUnknown},
+		{"an error outranks undecided rules", lint.Error, true, lint.Error, []analyze.OutcomeState{analyze.Undecided}, exitFindings},
 		{"crashed", severityNever, true, lint.Error, []analyze.OutcomeState{analyze.Undecided, analyze.Crashed}, exitCrashed},
 	}
 	for _, test := range tests {
@@ -86,8 +89,8 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 		{health.Outage, health.Safe, thresholds{failOn: lint.Error}, exitFindings},
 		{health.Outage, health.Safe, thresholds{failOn: severityNever}, exitOK},
 		{health.UndecidedService, health.Safe, thresholds{failOn: lint.Error}, exitOK},
-		{health.UndecidedService, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnreadable},
-		{health.Outage, health.UndecidedData, thresholds{failOn: lint.Error, requireComplete: true}, exitUnreadable},
+		{health.UndecidedService, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnknown},
+		{health.Outage, health.UndecidedData, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
 	} {
 		result := &analyze.Result{Health: &remediation.Diagnosis{Status: health.Status{Service: test.service, Data: test.data}}}
 		if got := test.t.exitCodeFor(result); got != test.want {

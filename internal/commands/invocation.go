@@ -125,5 +125,8 @@ func (c *invocation) finish(err error) exitCode {
 			c.printError("%s", exitErr.message)
 		}
 	}
+	if c.exitCode == exitUnknown {
+		return exitUnreadable
+	}
 	return c.exitCode
 }

@@ -65,10 +65,11 @@ func runRemovable(c *invocation) error {
 	named := len(selectors) > 0
 	for _, node := range answer.Nodes {
 		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.RemovalBlocked && named, exitFindings)
-		c.raiseExitCodeIf(node.Verdict == whatif.RemovalUndecided && named, exitUnreadable)
+		c.raiseExitCodeIf(node.Verdict == whatif.RemovalUndecided && named, exitUnknown)
 	}
 	c.raiseExitCodeIf(answer.Status.Service == health.Outage ||
 		answer.JointRemoval != nil && len(answer.JointRemoval.Blockers) > 0, exitFindings)
+	c.raiseExitCodeIf(answer.Status.IsInconclusive(), exitUnknown)
 	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	return c.writeAnswer(format.Removable(answer, !named))
 }

@@ -1,0 +1,308 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/wording"
+)
+
+// LostEvidence is a request of the capture that failed, and without which some claims are unknown.
+type LostEvidence struct {
+	// Request names the request, such as "`restatectl status`" or "the query of loglet_workers".
+	Request string `json:"request"`
+	// Error is the beginning of the error output.
+	Error string `json:"error"`
+	// MissingNodes are the running nodes whose rows the result lacks. It is empty if the whole
+	// request failed.
+	MissingNodes []cluster.NodeID `json:"missing_nodes,omitempty"`
+	// Command is the shell command that repeats the request.
+	Command string `json:"command"`
+	// Unknown are the claims that need the result, in the order of Claims.
+	Unknown []Claim `json:"unknown"`
+
+	kind            documents.Kind
+	explained       bool // see isExplainedByFault
+	mayRefuteOutage bool // see Requirement
+}
+
+// Describe returns a clause that names the request and how it failed.
+func (l *LostEvidence) Describe() string {
+	if len(l.MissingNodes) > 0 {
+		return l.Request + " lacks the rows of " + wording.JoinAnd(l.MissingNodes)
+	}
+	return l.Request + " failed"
+}
+
+// LostEvidenceFor returns the failed requests that leave claim unknown, or nil if there are none.
+func (st *Status) LostEvidenceFor(claim Claim) (list []LostEvidence) {
+	for _, lost := range st.LostEvidence {
+		if slices.Contains(lost.Unknown, claim) {
+			list = append(list, lost)
+		}
+	}
+	return list
+}
+
+// LacksEvidence reports whether a failed request leaves claim unknown.
+func (st *Status) LacksEvidence(claim Claim) bool { return st.LostEvidenceFor(claim) != nil }
+
+// DescribeLostEvidence returns a clause about the failed requests that leave claim unknown, such as
+// "`restatectl status` failed". It returns "" if there are none.
+func (st *Status) DescribeLostEvidence(claim Claim) string {
+	return describeAll(st.LostEvidenceFor(claim))
+}
+
+func describeAll(lost []LostEvidence) string {
+	switch len(lost) {
+	case 0:
+		return ""
+	case 1:
+		return lost[0].Describe()
+	case 2:
+		return lost[0].Describe() + ", and " + lost[1].Describe()
+	default:
+		return lost[0].Describe() + ", and " + wording.Count(len(lost)-1, "other request") + " failed or returned partial results"
+	}
+}
+
+// IsInconclusive reports whether the capture tried to determine the availability of the cluster and
+// could not, or lost evidence leaves the safety of its data unknown. Input that was never requested
+// does not make a status inconclusive.
+func (st *Status) IsInconclusive() bool {
+	if st.Data == UndecidedData && st.LacksEvidence(ClaimDataSafe) {
+		return true
+	}
+	if st.Service != UndecidedService || st.evidence == nil {
+		return false
+	}
+	s := st.evidence.Snapshot
+	return st.LacksEvidence(ClaimAvailable) || s.NoResponseReason() != "" ||
+		s.WasRequested(documents.LiveProcessors) && (st.Basis == Observed && s.Logs != nil || len(s.Manifest.FailedRequests()) > 0)
+}
+
+// findLostEvidence returns the failed requests of the capture whose evidence some claim needs, in
+// the order of Requirements. Of several failed requests of one kind, it returns only the first.
+func (st *Status) findLostEvidence() (list []LostEvidence) {
+	e := st.evidence
+	if e.Snapshot.NoResponseReason() != "" {
+		return nil // the headline names the one cause of all failed requests
+	}
+	failures := e.Snapshot.Manifest.FailedRequests()
+	for _, requirement := range Requirements {
+		for _, kind := range requirement.Sources {
+			failed := st.firstLoss(failures, kind, requirement)
+			if failed == nil {
+				continue
+			}
+			i := slices.IndexFunc(list, func(lost LostEvidence) bool { return lost.kind == kind })
+			if i < 0 {
+				i, list = len(list), append(list, newLostEvidence(e, failed))
+			}
+			list[i].mayRefuteOutage = list[i].mayRefuteOutage || requirement.mayRefuteOutage
+			list[i].Unknown = filter(Claims, func(claim Claim) bool {
+				needed := slices.Contains(requirement.NeededBy, claim) && !(claim == ClaimAvailable && list[i].explained)
+				return needed || slices.Contains(list[i].Unknown, claim)
+			})
+		}
+	}
+	return list
+}
+
+// maxFailuresPerKind limits how many failed requests of one kind are examined. The capture script
+// sends each probe to at most 100 nodes.
+const maxFailuresPerKind = 128
+
+// firstLoss returns the first of failures that has the given kind and loses the evidence of
+// requirement, or nil.
+func (st *Status) firstLoss(failures []snapshots.FailedRequest, kind documents.Kind, requirement Requirement) *snapshots.FailedRequest {
+	examined := 0
+	for i := range failures {
+		if failures[i].Kind != kind {
+			continue
+		}
+		if examined++; examined > maxFailuresPerKind || requirement.isLost(st, &failures[i]) {
+			return &failures[i]
+		}
+	}
+	return nil
+}
+
+// newLostEvidence describes a failed request. The command is built from constants and checked
+// values, because the commands in a manifest are untrusted.
+func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvidence {
+	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText}
+	for _, id := range failed.MissingNodes {
+		if node := e.Node(id); node != nil && node.Running == sim.Yes {
+			lost.MissingNodes = append(lost.MissingNodes, id)
+		}
+	}
+	lost.explained = isExplainedByFault(e, failed.Kind, lost.MissingNodes)
+	address := "ADDRESS"
+	if node := e.Node(failed.Through); node != nil && message.IsShellSafeAddress(string(node.Address)) {
+		address = string(node.Address)
+	}
+	switch table, isTable := failed.Kind.Table(); {
+	case failed.Kind == documents.LiveConfig: // the values may be secrets
+		lost.Request, lost.Command = "the query of config", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
+	case isTable:
+		lost.Request, lost.Command = "the query of "+table, "restatectl sql 'SELECT * FROM "+table+"'"
+	case failed.Kind.IsStored():
+		lost.Request, lost.Command = "the request for "+failed.Key, "restatectl metadata get --key "+failed.Key
+	case failed.Kind == snapshots.StatusRequest:
+		lost.Request, lost.Command = "`restatectl status`", "restatectl status"
+	case failed.Kind == snapshots.MetadataServersRequest:
+		lost.Request, lost.Command = "`restatectl metadata-server list-servers`", "restatectl metadata-server list-servers"
+	case failed.Kind == snapshots.LivenessProbe:
+		lost.Request = "the liveness query to " + failed.Through.String()
+		lost.Command = "restatectl --address " + address + " sql 'SELECT plain_node_id, state FROM nodes'"
+	case failed.Kind == snapshots.LinkProbe:
+		lost.Request = "the connectivity query to " + failed.Through.String()
+		lost.Command = "restatectl --address " + address + " sql 'SELECT DISTINCT plain_node_id FROM config'"
+	case failed.Kind == snapshots.StoreProbe:
+		lost.Request = "the metadata request through " + failed.Through.String()
+		lost.Command = "restatectl --single-address " + address + " metadata get --key nodes_config"
+	default:
+		lost.Request, lost.Command = "the listing of the snapshot repository", "restate-lint capture --snapshots BUCKET | sh > capture.tar"
+	}
+	return lost
+}
+
+// lostAvailabilityEvidence returns the failed requests without which the status cannot state that
+// the cluster is available. If the caller assumed the failure of a running node, that statement is
+// a prediction, which needs more evidence.
+func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
+	if a.hasAssumedFailures {
+		return filter(a.status.LostEvidenceFor(ClaimFaultTolerant), func(lost LostEvidence) bool { return !lost.explained })
+	}
+	return a.status.LostEvidenceFor(ClaimAvailable)
+}
+
+// withdrawUnsupportedStates marks the logs and partitions as unknown whose availability rests on
+// lost evidence. Unavailable ones keep their state.
+func (a *assessor) withdrawUnsupportedStates() {
+	st, e := a.status, a.evidence
+	for _, lost := range a.lostAvailabilityEvidence() {
+		// whether another source shows that the log of a partition, and the partition, are
+		// available
+		showsLog, showsPartition := e.HasRecentProgress, e.HasRecentProgress
+		always, never := func(cluster.PartitionID) bool { return true }, func(cluster.PartitionID) bool { return false }
+		switch {
+		case a.hasAssumedFailures:
+			showsLog, showsPartition = never, never
+			votesLost := lost.kind == snapshots.StatusRequest || lost.kind == snapshots.MetadataServersRequest
+			if votesLost && st.Metadata.Members > 0 && st.Metadata.State != Stopped {
+				st.Metadata = Metadata{State: Undecided}
+			}
+		case lost.kind == documents.LiveProcessors:
+			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return isLeaderObserved(e, id) }
+		case lost.kind == documents.LiveConfig:
+			showsLog, showsPartition = always, never
+		}
+		st.Logs.withdraw(a.logsWhere(func(id cluster.LogID) bool { return !showsLog(e.PartitionOfLog(id)) }))
+		var partitions []cluster.PartitionID
+		for _, partition := range e.EffectivePartitions {
+			if !showsPartition(partition.ID) {
+				partitions = append(partitions, partition.ID)
+			}
+		}
+		st.Partitions.withdraw(partitions)
+	}
+}
+
+// isExplainedByFault reports whether a result lacks only rows that a fault of the cluster withheld:
+// the link to their node is broken, or the nodes consider each other dead because of clock skew.
+// Such a result is an observation, from which the scenarios derive the availability.
+func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster.NodeID) bool {
+	if len(missing) == 0 {
+		return false
+	}
+	if slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool { return n.ClockSkewed }) {
+		return true
+	}
+	// An unreliable connection is explanation enough for settings, but not for state that the same
+	// fault may have changed.
+	anyFailureExplains := table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
+		len(e.UnreachablePeers(e.Snapshot.Manifest.Node)) > 0
+	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
+		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0
+	})
+}
+
+// scenariosOfProof returns the scenarios in which an outage has to occur to count as proven. If
+// lost evidence might have shown that the disputed nodes work, they are assumed to work.
+func (a *assessor) scenariosOfProof() (scenarios sim.Scenarios, inDoubt bool) {
+	st := a.status
+	disputed := st.disputedNodes()
+	if len(disputed) == 0 || !slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool {
+		return lost.mayRefuteOutage && !lost.explained
+	}) {
+		return st.details.Scenarios, false
+	}
+	return st.details.Scenarios.AfterRepair(&sim.Repair{Nodes: disputed}).Without(a.assumedDown...), true
+}
+
+// withdrawUnprovenOutage marks the unavailable parts of the cluster as unknown that lost evidence
+// might have shown to be available.
+func (a *assessor) withdrawUnprovenOutage() {
+	st := a.status
+	scenarios, inDoubt := a.scenariosOfProof()
+	if !inDoubt {
+		return
+	}
+	logs, partitions := st.StoppedIn(scenarios)
+	st.Logs.keepStopped(logs)
+	st.Partitions.keepStopped(partitions)
+	if st.Metadata.State == Stopped && scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&
+		!a.snapshot.Manifest.MetadataStoreUnresponsive() {
+		st.Metadata.State = Undecided
+	}
+	if st.Basis == SingleObserver && !st.HasOutageIn(scenarios[:1]) {
+		st.Basis, st.Observer = Observed, 0
+	}
+}
+
+// keepStopped changes the state of the unavailable ids to Undecided, except for those in proven,
+// which must be in ascending order.
+func (g *Group[ID]) keepStopped(proven []ID) {
+	before := g.Stopped
+	g.Stopped = filter(before, func(id ID) bool {
+		_, found := slices.BinarySearch(proven, id)
+		return found
+	})
+	g.withdraw(before)
+}
+
+// withdraw changes the state of ids to Undecided, except for those that are unavailable.
+func (g *Group[ID]) withdraw(ids []ID) {
+	g.Undecided = sortedUnique(append(filter(ids, func(id ID) bool { return g.State(id) != Stopped }), g.Undecided...))
+	g.NoRedundancy = filter(g.NoRedundancy, func(id ID) bool {
+		_, withdrawn := slices.BinarySearch(g.Undecided, id)
+		return !withdrawn
+	})
+	if g.Undecided == nil {
+		g.Undecided = []ID{}
+	}
+}
+
+// describeUnknownClaims adds to the headline that data safety or fault tolerance is unknown, and
+// why. It adds nothing if the availability is unknown too, which mainProblem reports.
+func (a *assessor) describeUnknownClaims() {
+	st := a.status
+	if st.Service != Working && st.Service != Degraded {
+		return
+	}
+	dataUnknown, toleranceUnknown := st.Data == UndecidedData && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
+	switch {
+	case dataUnknown && toleranceUnknown:
+		st.addHeadline("Data safety and fault tolerance are unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
+	case dataUnknown:
+		st.addHeadline("Data safety is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
+	case toleranceUnknown:
+		st.addHeadline("Fault tolerance is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
+	}
+}

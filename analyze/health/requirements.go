@@ -1,0 +1,251 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// A Claim is a positive statement about a cluster. It is made only with the evidence that
+// Requirements lists for it.
+type Claim string
+
+// The claims. Their values appear in JSON reports.
+const (
+	ClaimAvailable     Claim = "available"      // all logs and partitions serve requests
+	ClaimDataSafe      Claim = "data-safe"      // no records are lost or at risk
+	ClaimFaultTolerant Claim = "fault-tolerant" // the cluster tolerates the loss of any one node
+	ClaimRestartable   Claim = "restartable"    // the selected nodes may be restarted
+	ClaimRemovable     Claim = "removable"      // the selected nodes are safe to remove
+)
+
+// Claims lists all claims.
+var Claims = []Claim{ClaimAvailable, ClaimDataSafe, ClaimFaultTolerant, ClaimRestartable, ClaimRemovable}
+
+// Sets of claims that need the same evidence. A prediction about a failure needs all evidence for
+// the current availability.
+var (
+	predictions        = []Claim{ClaimFaultTolerant, ClaimRestartable, ClaimRemovable}
+	allButData         = append([]Claim{ClaimAvailable}, predictions...)
+	allButAvailability = append([]Claim{ClaimDataSafe}, predictions...)
+	dataAndOperations  = []Claim{ClaimDataSafe, ClaimRestartable, ClaimRemovable}
+)
+
+// A Requirement is one kind of evidence, with the requests that provide it and the claims that need
+// in README.md.
+type Requirement struct {
+	// Evidence describes what the capture has to show.
+	Evidence string
+	// Sources are the requests that provide the evidence.
+	Sources []documents.Kind
+	// NeededBy are the claims that are unknown if the evidence is lost.
+	NeededBy []Claim
+
+	// isLost reports whether the evidence is lost because failed, a request of one of Sources,
+	// failed. It is not lost if another source provides it, if it concerns only nodes that are
+	// down, or if the release is too old to provide it.
+	isLost func(st *Status, failed *snapshots.FailedRequest) bool
+	// mayRefuteOutage is true if the evidence could have shown that a disputed node takes part in
+	// the cluster. See Status.disputedNodes.
+	mayRefuteOutage bool
+}
+
+// Requirements lists the evidence that each claim needs. A test compares it with the table
+// in README.md.
+var Requirements = []Requirement{
+	{
+		Evidence: "the nodes, with their roles and states", NeededBy: Claims,
+		Sources: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
+		isLost:  lacksDocument(documents.NodesConfig),
+	},
+	{
+		Evidence: "the segments of each log", NeededBy: Claims,
+		Sources: []documents.Kind{documents.BifrostConfig, documents.LiveLogs},
+		isLost:  lacksDocument(documents.BifrostConfig),
+	},
+	{
+		Evidence: "the partitions", NeededBy: Claims,
+		Sources: []documents.Kind{documents.PartitionTable, documents.LivePartitions},
+		isLost:  lacksDocument(documents.PartitionTable),
+	},
+	{
+		Evidence: "the replica set and the policies of each partition", NeededBy: predictions,
+		Sources: []documents.Kind{documents.EpochMetadata, documents.LivePartitions},
+		isLost:  lacksDocument(documents.EpochMetadata),
+	},
+	{
+		Evidence: "the stored metadata, from which a node starts and a failover is planned", NeededBy: predictions,
+		Sources: []documents.Kind{
+			documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry, snapshots.StoreProbe,
+		},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			s := st.evidence.Snapshot
+			if s.Manifest.MetadataStoreUnresponsive() {
+				return false // the failure is the observation of an outage
+			} else if failed.Kind == snapshots.StoreProbe {
+				return !s.Manifest.MetadataStoreResponded() // the capture then requests no document
+			}
+			return s.Document(failed.Kind) == nil
+		},
+	},
+	{
+		Evidence: "which nodes are running", NeededBy: allButData,
+		Sources: []documents.Kind{documents.LiveNodes, snapshots.LivenessProbe, snapshots.StatusRequest},
+		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return !st.evidence.HasLivenessData },
+	},
+	{
+		Evidence: "the state of a node on which observations disagree", NeededBy: allButData, mayRefuteOutage: true,
+		Sources: []documents.Kind{documents.LiveNodes, snapshots.StatusRequest, snapshots.LivenessProbe, snapshots.LinkProbe},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return len(failed.MissingNodes) == 0 && (failed.Through == 0 || isSporadic(st.evidence, failed)) && len(st.disputedNodes()) > 0
+		},
+	},
+	{
+		Evidence: "that the leader of each partition is active", NeededBy: allButData, mayRefuteOutage: true,
+		Sources: []documents.Kind{documents.LiveProcessors},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return lacksRows(st.evidence, failed, runsProcessors) &&
+				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
+					return !isLeaderObserved(st.evidence, p.ID)
+				})
+		},
+	},
+	{
+		Evidence: "the state of every replica, and the snapshots that its leader knows", NeededBy: allButAvailability,
+		Sources: []documents.Kind{documents.LiveProcessors},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return lacksRows(st.evidence, failed, runsProcessors)
+		},
+	},
+	{
+		Evidence: "that each log accepts appends", NeededBy: allButData,
+		Sources: []documents.Kind{documents.LiveLoglets},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return lacksRows(st.evidence, failed, reportsLoglets) &&
+				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
+					return !st.evidence.HasRecentProgress(p.ID)
+				})
+		},
+	},
+	{
+		Evidence: "the records and the trim points on every log server", NeededBy: allButAvailability,
+		Sources: []documents.Kind{documents.LiveLoglets},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return lacksRows(st.evidence, failed, reportsLoglets)
+		},
+	},
+	{
+		Evidence: "the settings of every node", NeededBy: allButData,
+		Sources: []documents.Kind{documents.LiveConfig},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return lacksRows(st.evidence, failed, hasNodeTables)
+		},
+	},
+	{
+		Evidence: "the snapshot settings, if a log was trimmed", NeededBy: dataAndOperations,
+		Sources: []documents.Kind{documents.LiveConfig},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return lacksRows(st.evidence, failed, hasNodeTables) && hasTrimmedLog(st.evidence)
+		},
+	},
+	{
+		Evidence: "which metadata servers vote", NeededBy: predictions,
+		Sources: []documents.Kind{snapshots.StatusRequest, snapshots.MetadataServersRequest},
+		isLost: func(st *Status, _ *snapshots.FailedRequest) bool {
+			return slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
+				return n.Running == sim.Yes && n.IsMetadataMember() && !st.evidence.Snapshot.Observations.ShowsMetadataRole(n.ID)
+			})
+		},
+	},
+	{
+		Evidence: "that no node is crash-looping", NeededBy: allButData,
+		Sources: []documents.Kind{snapshots.StatusRequest},
+		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return st.evidence.MayHideCrashLoop() },
+	},
+	{
+		Evidence: "which peers each admin node reaches", NeededBy: predictions,
+		Sources: []documents.Kind{snapshots.LinkProbe, snapshots.LivenessProbe},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			return len(failed.MissingNodes) == 0 && len(st.evidence.NodeStates) > 1 && isSporadic(st.evidence, failed)
+		},
+	},
+	{
+		Evidence: "that every node reaches an external metadata store", NeededBy: predictions,
+		Sources: []documents.Kind{snapshots.StoreProbe},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			node := st.evidence.Node(failed.Through)
+			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable &&
+				!slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool { return n.IsMetadataMember() })
+		},
+	},
+	{
+		Evidence: "the snapshots of trimmed logs", NeededBy: dataAndOperations,
+		Sources: []documents.Kind{documents.SnapshotRepository},
+		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return hasTrimmedLog(st.evidence) },
+	},
+}
+
+// lacksDocument returns a test for the loss of a metadata document, for which the copy that a node
+// has cached can substitute.
+func lacksDocument(kind documents.Kind) func(*Status, *snapshots.FailedRequest) bool {
+	return func(st *Status, _ *snapshots.FailedRequest) bool { return !st.evidence.Snapshot.IsFullyCaptured(kind) }
+}
+
+// lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A
+// node that is starting or crash-looping does not count, because the scenarios do not rely on it.
+func lacksRows(e *sim.Evidence, failed *snapshots.FailedRequest, hasRows func(*sim.Node) bool) bool {
+	return slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
+		return n.Running == sim.Yes && !n.CrashLooping && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
+	})
+}
+
+func hasTrimmedLog(e *sim.Evidence) bool {
+	return slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool { return e.TrimPoint(p.Log) > 0 })
+}
+
+func runsProcessors(n *sim.Node) bool { return n.HasRole(cluster.RoleWorker) }
+
+func reportsLoglets(n *sim.Node) bool { return n.HasRole(cluster.RoleLogServer) && hasNodeTables(n) }
+
+// hasNodeTables reports whether the node may have the tables loglet_workers and config, which
+// Restate 1.7 introduced. A node whose release is unknown may have them.
+func hasNodeTables(n *sim.Node) bool { return n.Release.IsZero() || n.Release.AtLeast(1, 7, 0) }
+
+// isLeaderObserved reports whether the partition's leader reported its status, or a replica shows
+// that the leader makes progress.
+func isLeaderObserved(e *sim.Evidence, id cluster.PartitionID) bool {
+	return e.LeaderStatus(id) != nil || e.HasRecentProgress(id)
+}
+
+// isSporadic reports whether failed is the only probe that the node did not answer. A node that
+// answers no probe is down, unreachable or without the admin role, which is an observation.
+func isSporadic(e *sim.Evidence, failed *snapshots.FailedRequest) bool {
+	node := e.Node(failed.Through)
+	return node != nil && node.Running == sim.Yes && node.HasRole(cluster.RoleAdmin) &&
+		!slices.ContainsFunc(e.Snapshot.Manifest.FailedRequests(), func(other snapshots.FailedRequest) bool {
+			return other.Through == failed.Through && other.Kind != failed.Kind && other.Kind != snapshots.StoreProbe &&
+				len(other.MissingNodes) == 0
+		})
+}
+
+// disputedNodes returns the nodes that one observation shows as running, and another as dead or
+// unreachable. What the cluster can do with such a node is inferred, not observed. Nodes behind a
+// network partition that both sides report are not included.
+func (st *Status) disputedNodes() (ids []cluster.NodeID) {
+	for _, impaired := range st.Impaired {
+		if slices.Contains([]Fault{FaultClockSkew, FaultUnreachable, FaultFlaky, FaultUnexplained}, impaired.Fault) {
+			ids = append(ids, impaired.Node)
+		}
+	}
+	for _, id := range st.Unresponsive {
+		seenRunning := func(o snapshots.Observation) bool { return o.State.IsRunning() }
+		if st.evidence.Node(id).Running == sim.Unknown &&
+			slices.ContainsFunc(st.evidence.Snapshot.Observations.ForTarget(id), seenRunning) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}

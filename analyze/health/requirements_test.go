@@ -1,0 +1,39 @@
+package health_test
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/health"
+)
+
+func TestRequirements_MatchTheREADME(t *testing.T) {
+	table := "| evidence | requests |"
+	for _, claim := range health.Claims {
+		table += " " + string(claim) + " |"
+	}
+	table += "\n|---|---|" + strings.Repeat(":-:|", len(health.Claims)) + "\n"
+	for _, requirement := range health.Requirements {
+		var sources []string
+		for _, kind := range requirement.Sources {
+			sources = append(sources, "`"+string(kind)+"`")
+		}
+		table += "| " + requirement.Evidence + " | " + strings.Join(sources, ", ") + " |"
+		for _, claim := range health.Claims {
+			if slices.Contains(requirement.NeededBy, claim) {
+				table += " ✓"
+			}
+			table += " |"
+		}
+		table += "\n"
+	}
+	readme, err := os.ReadFile("README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(readme), "\n"+table+"\n") {
+		t.Errorf("README.md lacks this table:\n%s", table)
+	}
+}

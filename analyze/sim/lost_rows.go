@@ -1,0 +1,39 @@
+package sim
+
+import (
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// HasRecentProgress reports whether a replica of the partition applied a record just before the
+// capture, which shows that the partition had a leader and a writable log.
+func (e *Evidence) HasRecentProgress(id cluster.PartitionID) bool {
+	return e.PartitionState(id).recentlyApplied
+}
+
+// MayHideCrashLoop reports whether a running node has restarted so much more often than its peers
+// that only its uptime, which the capture lacks, could rule out a crash loop.
+func (e *Evidence) MayHideCrashLoop() bool {
+	var highest *Node
+	secondHighest := uint32(0)
+	for i := range e.NodeStates {
+		switch node := &e.NodeStates[i]; {
+		case node.Running != Yes:
+		case highest == nil:
+			highest = node
+		case node.Generation.Generation > highest.Generation.Generation:
+			highest, secondHighest = node, highest.Generation.Generation
+		default:
+			secondHighest = max(secondHighest, node.Generation.Generation)
+		}
+	}
+	return secondHighest > 0 && highest.Generation.Generation-secondHighest >= crashLoopMinRestarts &&
+		!highest.CrashLooping && e.Snapshot.Observations.Uptime(highest.ID) == 0
+}
+
+// hasLostRows reports whether node id is running, and the query of table failed to return its
+// rows. The absence of a row then proves nothing about the node.
+func (e *Evidence) hasLostRows(table documents.Kind, id cluster.NodeID) bool {
+	node := e.Node(id)
+	return node != nil && node.Running == Yes && e.Snapshot.Manifest.LacksRows(table, id)
+}

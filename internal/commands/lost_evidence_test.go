@@ -1,0 +1,307 @@
+package commands
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/whatif"
+	"restate-lint/rules"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// For each real capture, this test fails one request at a time as the capture script records it, or
+// drops the rows of one node with the warning that Restate prints. Any answer may become unknown,
+// but none may turn into its opposite.
+func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
+	paths, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
+	if err != nil || len(paths) < 150 {
+		t.Fatalf("found %d captures: %v", len(paths), err)
+	}
+	for i, file := range paths {
+		if testing.Short() && i%8 != 0 {
+			continue
+		}
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
+			t.Parallel()
+			capture := readRecordedCapture(t, file)
+			s := capture.load(t)
+			whole := answersFor(s)
+			whole.exitCode = checkExitCode(s)
+			for name, damaged := range capture.withEachLoss(t, whole.status) {
+				for _, reversal := range whole.reversalsIn(damaged.load(t)) {
+					t.Errorf("%s: %s", name, reversal)
+				}
+			}
+		})
+	}
+}
+
+// Only admin nodes serve queries. If the only one is dead, the metadata alone looks healthy.
+func TestLostEvidence_EveryQueryFailed(t *testing.T) {
+	capture := readRecordedCapture(t, "../../analyze/health/testdata/network/roles-whole.txtar")
+	for i, request := range capture.requests {
+		if command := request["command"].(string); !strings.Contains(command, "metadata get") {
+			capture = capture.withRequest(i, 1, "Error: Failed to run query: no node with the admin role responded")
+			delete(capture.files, capture.outputOf(command))
+		}
+	}
+	s := capture.load(t)
+	result := analyze.Check(s, rules.All(), analyze.Options{})
+	repeats := func(step remediation.Step) bool { return step.Action == remediation.RepeatRequest }
+	if checkExitCode(s) != exitUnknown || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
+		!slices.ContainsFunc(result.Health.Steps, repeats) {
+		t.Errorf("exit code %d: %s\n%v", checkExitCode(s), result.Verdict.Text, result.Health.Steps)
+	}
+	for id, answer := range answersFor(s).restart {
+		if answer == whatif.Yes {
+			t.Errorf("%v may be restarted", id)
+		}
+	}
+}
+
+// A drained node is safe to remove only if the capture has all the evidence that it asked for.
+func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
+	capture := readRecordedCapture(t, "../../analyze/health/testdata/captures/faults-1.8.1-3-n2-removed.txtar")
+	whole := answersFor(capture.load(t))
+	damaged := capture.withEachLoss(t, whole.status)["restatectl sql --json SELECT * FROM partition_state timed out"]
+	for want, c := range map[whatif.RemovalVerdict]recordedCapture{whatif.RemovalSafe: capture, whatif.RemovalUndecided: damaged} {
+		report, err := whatif.NewRemovalReport("", c.load(t), []string{"N2"})
+		if err != nil || report.Nodes[0].Verdict != want {
+			t.Errorf("want the verdict %s, got %+v, %v", want, report, err)
+		}
+	}
+}
+
+// Requests fail on healthy clusters too: nodes without the admin role refuse queries, and old
+// releases lack tables.
+func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
+	for _, name := range []string{
+		"network/five-whole", "network/five-three-copies-loaded", "network/roles-whole", "network/zones-1-whole",
+		"captures/single-node-default-1.5.3-idle", "captures/healthy-3node-1.6.2", "captures/healthy-3node-1.7.12",
+		"captures/upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1",
+	} {
+		s := readRecordedCapture(t, "../../analyze/health/testdata/"+name+".txtar").load(t)
+		if st := health.Assess(s); st.Service != health.Working || st.LostEvidence != nil || checkExitCode(s) != exitOK {
+			t.Errorf("%s: exit code %d, %s, lost %v: %s", name, checkExitCode(s), st.Service, st.LostEvidence, st.Headline)
+		}
+	}
+}
+
+// answers are what check, whatif and removable conclude from a capture.
+type answers struct {
+	status    *health.Status
+	exitCode  exitCode
+	restart   map[cluster.NodeID]whatif.Answer
+	removable map[cluster.NodeID]whatif.RemovalVerdict
+}
+
+func answersFor(s *snapshots.Snapshot) answers {
+	a := answers{
+		status:  health.Assess(s),
+		restart: make(map[cluster.NodeID]whatif.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
+	}
+	for _, node := range a.status.Evidence().NodeStates {
+		a.restart[node.ID] = whatif.Decide(a.status, health.AssessEvidence(a.status.Evidence(), node.ID))
+		if node.StorageState == cluster.StorageReadWrite || node.IsMetadataMember() {
+			continue // the metadata alone blocks the removal
+		}
+		if report, err := whatif.NewRemovalReport("", s, []string{node.ID.String()}); err == nil {
+			a.removable[node.ID] = report.Nodes[0].Verdict
+		}
+	}
+	return a
+}
+
+func checkExitCode(s *snapshots.Snapshot) exitCode {
+	return thresholds{failOn: lint.Error}.exitCodeFor(analyze.Check(s, rules.All(), analyze.Options{}))
+}
+
+// reversalsIn describes the answers for damaged that contradict those for the whole capture.
+func (whole answers) reversalsIn(damaged *snapshots.Snapshot) (reversals []string) {
+	got := answersFor(damaged)
+	before, after := whole.status, got.status
+	report := func(reversed bool, format string, args ...any) {
+		if reversed {
+			reversals = append(reversals, fmt.Sprintf(format, args...)+": "+after.Headline.String())
+		}
+	}
+	serves := func(st *health.Status) bool { return st.Service == health.Working || st.Service == health.Degraded }
+	atRisk := func(st *health.Status) bool { return st.Data == health.AtRisk || st.Data == health.Lost }
+	report(before.Service == health.Outage && serves(after), "an outage became %s", after.Service)
+	report(before.Service != health.Outage && after.Service == health.Outage, "%s became an outage", before.Service)
+	report(atRisk(before) && after.Data == health.Safe, "data at risk became safe")
+	report(!atRisk(before) && atRisk(after), "%s data became %s", before.Data, after.Data)
+	report(len(before.CriticalNodes()) > 0 && after.ToleratesNodeFailure(), "critical nodes became dispensable")
+	if (before.Service == health.Outage || atRisk(before)) && after.Service != health.Outage && !after.IsInconclusive() {
+		report(checkExitCode(damaged) == exitOK, "check exits with 0 instead of %d", whole.exitCode)
+	}
+	for id, was := range whole.restart {
+		is := got.restart[id]
+		report(was == whatif.Yes && is == whatif.No || was == whatif.No && is == whatif.Yes, "without %v: %s became %s", id, was, is)
+	}
+	for id, was := range whole.removable {
+		is := got.removable[id]
+		report(is != "" && is != whatif.RemovalUndecided && was != whatif.RemovalUndecided && is != was,
+			"removing %v: %s became %s", id, was, is)
+	}
+	return reversals
+}
+
+// A recordedCapture holds the files of a capture, with its manifest in decoded form.
+type recordedCapture struct {
+	files    fstest.MapFS
+	manifest map[string]any
+	requests []map[string]any
+}
+
+// commandsByFile maps the files of a capture to the commands that produce them. In a command, $1 is
+// the part of the file name in parentheses.
+var commandsByFile = map[*regexp.Regexp]string{
+	regexp.MustCompile(`^metadata/(\w+)\.json$`):             "metadata get --key $1",
+	regexp.MustCompile(`^restatectl/sql-(\w+)\.json$`):       "sql --json SELECT * FROM $1",
+	regexp.MustCompile(`^restatectl/seen-by-(N\d+)\.json$`):  "sql --json SELECT '$1' AS seen_by,",
+	regexp.MustCompile(`^restatectl/status\.txt$`):           "status",
+	regexp.MustCompile(`^restatectl/metadata-servers\.txt$`): "metadata-server list-servers",
+}
+
+// commandOf returns the arguments of restatectl that produce file, or "" if none do.
+func commandOf(file string) string {
+	for pattern, command := range commandsByFile {
+		if pattern.MatchString(file) {
+			return pattern.ReplaceAllString(file, command)
+		}
+	}
+	return ""
+}
+
+// readRecordedCapture reads a txtar archive. A capture that was taken by hand gets the manifest
+// that the capture script would have written.
+func readRecordedCapture(t *testing.T, file string) recordedCapture {
+	archive, err := txtar.ParseFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := recordedCapture{files: make(fstest.MapFS), manifest: map[string]any{"captured_at": ""}}
+	var recorded struct{ Asked []map[string]any }
+	for _, f := range archive.Files {
+		if f.Name != "capture.json" {
+			c.files[f.Name] = &fstest.MapFile{Data: f.Data}
+		} else if json.Unmarshal(f.Data, &c.manifest) != nil || json.Unmarshal(f.Data, &recorded) != nil {
+			t.Fatal("capture.json is invalid")
+		}
+	}
+	if c.requests = recorded.Asked; c.requests == nil {
+		for _, f := range archive.Files {
+			if command := commandOf(f.Name); command != "" && len(f.Data) > 1 {
+				c.requests = append(c.requests, map[string]any{"command": "restatectl " + command, "exit": 0.0})
+			}
+		}
+	}
+	return c
+}
+
+func (c recordedCapture) load(t *testing.T) *snapshots.Snapshot {
+	manifest := maps.Clone(c.manifest)
+	delete(manifest, "asked")
+	head, _ := json.Marshal(manifest)
+	asked, _ := json.Marshal(c.requests)
+	files := maps.Clone(c.files)
+	// captured_at must come first, because it identifies a manifest
+	files["capture.json"] = &fstest.MapFile{Data: fmt.Appendf(nil, `{"captured_at":%q,"asked":%s,%s`,
+		manifest["captured_at"], asked, head[1:])}
+	s, err := load.Read("capture", fs.FS(files), slices.Sorted(maps.Keys(files))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// outputOf returns the name of the file that command produced, or "" if the capture has none.
+func (c recordedCapture) outputOf(command string) string {
+	for file := range c.files {
+		if arguments := commandOf(file); arguments != "" && strings.Contains(command+" ", " "+arguments+" ") {
+			return file
+		}
+	}
+	return ""
+}
+
+// withRequest returns a copy of the capture in which the request at index i has the given exit code
+// and additional error output.
+func (c recordedCapture) withRequest(i, exit int, problem string) recordedCapture {
+	c.files, c.requests = maps.Clone(c.files), slices.Clone(c.requests)
+	c.requests[i] = maps.Clone(c.requests[i])
+	if earlier, ok := c.requests[i]["error"].(string); ok && exit == 0 {
+		problem = earlier + " " + problem
+	}
+	c.requests[i]["exit"], c.requests[i]["error"] = exit, problem
+	return c
+}
+
+var (
+	laterEpochPattern   = regexp.MustCompile(`pp_epoch_([2-9]|\d\d+)$`)
+	partialResultErrors = []string{"Internal error: No such scanner.", "External error: connect throttled; 2.1s left in throttling window"}
+	nodeTables          = []string{"sql-partition_state.json", "sql-loglet_workers.json", "sql-config.json"}
+)
+
+// withEachLoss returns the copies of the capture that have lost one result, or one node's rows of a
+// result, by a description of the loss. status is that of the whole capture.
+func (c recordedCapture) withEachLoss(t *testing.T, status *health.Status) map[string]recordedCapture {
+	copies := make(map[string]recordedCapture)
+	for i, request := range c.requests {
+		command := request["command"].(string)
+		if request["exit"] != 0.0 || laterEpochPattern.MatchString(command) {
+			continue
+		}
+		file := ""
+		if request["through"] == nil || strings.Contains(command, "seen_by") {
+			file = c.outputOf(command)
+		}
+		if file == "" && !strings.HasPrefix(command, "restatectl ") {
+			continue
+		}
+		name := strings.Replace(command, " --connect-timeout 1000 --request-timeout 3000", "", 1)
+		failed := c.withRequest(i, 124, "no answer within 10 seconds")
+		delete(failed.files, file)
+		copies[fmt.Sprintf("%.70s timed out", name)] = failed
+		if !slices.Contains(nodeTables, path.Base(file)) {
+			continue
+		}
+		var rows []json.RawMessage
+		if err := json.Unmarshal(c.files[file].Data, &rows); err != nil {
+			t.Fatal(file, err)
+		}
+		for _, node := range status.Evidence().NodeStates {
+			rest := slices.DeleteFunc(slices.Clone(rows), func(row json.RawMessage) bool {
+				return strings.Contains(string(row), `"plain_node_id":"`+node.ID.String()+`"`)
+			})
+			if len(rest) == len(rows) {
+				continue
+			}
+			data, _ := json.Marshal(rest)
+			for _, problem := range partialResultErrors {
+				partial := c.withRequest(i, 0, "WARNING (partial results): "+node.ID.String()+": "+problem)
+				partial.files[file] = &fstest.MapFile{Data: data}
+				copies[fmt.Sprintf("%s lacks %v (%.25s)", path.Base(file), node.ID, problem)] = partial
+			}
+		}
+	}
+	return copies
+}

@@ -1,0 +1,185 @@
+package snapshots
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// The kinds of requests whose output is not a document. All other requests have the kind of the
+// document or table that they return.
+const (
+	// StatusRequest is `restatectl status`.
+	StatusRequest = kindStatus
+	// MetadataServersRequest is `restatectl metadata-server list-servers`.
+	MetadataServersRequest documents.Kind = "metadata-servers"
+	// LivenessProbe asks one node which peers it considers alive.
+	LivenessProbe documents.Kind = "liveness-probe"
+	// LinkProbe makes one node contact all of its peers.
+	LinkProbe documents.Kind = "link-probe"
+	// StoreProbe reads from the metadata store through one node.
+	StoreProbe documents.Kind = "store-probe"
+)
+
+// A FailedRequest is a request of a capture that returned no result, or a result without the rows
+// of some nodes. A response that a key, table or column does not exist is not a failure.
+type FailedRequest struct {
+	Kind documents.Kind
+	// Key is the metadata key. It is empty unless Kind.IsStored.
+	Key string
+	// Through is the node to which a probe was sent, or 0 for other requests.
+	Through cluster.NodeID
+	// MissingNodes are the nodes whose rows the result lacks, in ascending order. It is empty if
+	// the whole request failed.
+	MissingNodes []cluster.NodeID
+	// Reason classifies the error of a request that failed as a whole.
+	Reason FailureReason
+	// ErrorText is the beginning of the error output.
+	ErrorText string
+}
+
+// LacksRowsOf reports whether the result lacks the rows of node id, which is true of every node if
+// the whole request failed.
+func (r *FailedRequest) LacksRowsOf(id cluster.NodeID) bool {
+	_, missing := slices.BinarySearch(r.MissingNodes, id)
+	return missing || len(r.MissingNodes) == 0
+}
+
+// FailedRequests returns the failed requests, in the order of the manifest. The caller must not
+// modify the result. The receiver may be nil.
+func (m *Manifest) FailedRequests() []FailedRequest {
+	if m == nil {
+		return nil
+	}
+	return m.failedRequests
+}
+
+// LacksRows reports whether a query of table failed, or returned a result without the rows of node
+// id. The receiver may be nil.
+func (m *Manifest) LacksRows(table documents.Kind, id cluster.NodeID) bool {
+	return m != nil && (m.lostRows[lostRows{table, 0}] || m.lostRows[lostRows{table, id}])
+}
+
+// lostRows identifies the rows of one node in a table, or those of all nodes if node is 0.
+type lostRows struct {
+	table documents.Kind
+	node  cluster.NodeID
+}
+
+// WasRequested reports whether the capture asked for the document or table of the given kind,
+// successfully or not.
+func (s *Snapshot) WasRequested(kind documents.Kind) bool {
+	return s.Document(kind) != nil || s.Manifest != nil &&
+		slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return r.Kind == kind })
+}
+
+// unknownColumnError is part of the error for a query that uses a column of a newer release.
+const unknownColumnError = "No field named"
+
+// recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
+// if it failed or its result is partial.
+func (m *Manifest) recordFailure(request Request, entry gjson.Result) {
+	command, problem := entry.Get("command").String(), entry.Get("error").String()
+	failed := FailedRequest{}
+	through, _ := cluster.ParseNodeID(entry.Get("through").String()) // 0 if missing
+	switch probe, key := nodeProbePattern().FindStringSubmatch(command), metadataGetPattern().FindStringSubmatch(command); {
+	case probe != nil:
+		failed.Kind = LinkProbe
+		if probe[2] == seenByColumn {
+			failed.Kind = LivenessProbe
+		}
+		failed.Through, _ = cluster.ParseNodeID(probe[1])
+	case key != nil && through != 0:
+		failed.Kind, failed.Through = StoreProbe, through
+	case key != nil:
+		failed.Kind, failed.Key = documents.KindOf(key[1]), key[1]
+	case strings.HasPrefix(command, selectAllPrefix):
+		table, _, _ := strings.Cut(strings.TrimPrefix(command, selectAllPrefix), " ")
+		failed.Kind = documents.Kind(documents.LivePrefix + table)
+	case strings.HasPrefix(command, "restatectl ") && strings.HasSuffix(command, " status"):
+		failed.Kind = StatusRequest
+	case strings.HasPrefix(command, "restatectl ") && strings.HasSuffix(command, " metadata-server list-servers"):
+		failed.Kind = MetadataServersRequest
+	// aws exits with 1 and no message if there are no files
+	case strings.HasPrefix(command, "aws s3 ") && problem != "", strings.HasPrefix(command, "find "):
+		failed.Kind = documents.SnapshotRepository
+	}
+	m.addFailure(failed, request, problem)
+}
+
+// addFailure completes failed from the outcome of request and its error output problem, and adds it
+// to the failed requests. It does nothing if the request returned its whole result.
+func (m *Manifest) addFailure(failed FailedRequest, request Request, problem string) {
+	answered := request.NotFound && failed.Kind != documents.SnapshotRepository ||
+		strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
+	switch {
+	case failed.Kind == "" || len(m.failedRequests) >= text.MaxElements:
+		return
+	case request.Failed && !answered:
+		_, failed.Reason = classifyError(problem)
+	case request.Failed || !strings.Contains(problem, partialResultsPrefix):
+		return
+	default:
+		// MissingNodes stays empty if no warning can be parsed, because any node may then be
+		// missing.
+		for _, observation := range parsePartialResults(nil, 0, problem) {
+			failed.MissingNodes = append(failed.MissingNodes, observation.Target.ID)
+		}
+		slices.Sort(failed.MissingNodes)
+		failed.MissingNodes = slices.Compact(failed.MissingNodes)
+	}
+	failed.ErrorText = request.ErrorText
+	m.failedRequests = append(m.failedRequests, failed)
+	if m.lostRows == nil {
+		m.lostRows = make(map[lostRows]bool)
+	}
+	if len(failed.MissingNodes) == 0 {
+		m.lostRows[lostRows{failed.Kind, 0}] = true
+	}
+	for _, id := range failed.MissingNodes {
+		m.lostRows[lostRows{failed.Kind, id}] = true
+	}
+}
+
+// dropTransientFailures removes the observations that a node is offline which rest on a single
+// query, if the node responded to other requests and no link probe confirms the failure. The
+// missing rows are then lost evidence, and no proof of a broken link.
+func (s *Snapshot) dropTransientFailures() {
+	if s.Manifest == nil || s.Live == nil {
+		return
+	}
+	failures := make(map[cluster.NodeID]int)
+	for _, failed := range s.Manifest.failedRequests {
+		for _, id := range failed.MissingNodes {
+			if failed.Kind.IsLive() {
+				failures[id]++
+			} else if failed.Through == s.Manifest.Node || s.Manifest.Node == 0 {
+				failures[id] += 2 // the probe confirms the failure
+			}
+		}
+	}
+	if len(failures) == 0 {
+		return
+	}
+	reached := make(map[cluster.NodeID]bool)
+	for i := range s.Live.Settings {
+		reached[s.Live.Settings[i].Node] = true
+	}
+	for i := range s.Live.Loglets {
+		reached[s.Live.Loglets[i].Node.ID] = true
+	}
+	for i := range s.Live.Processors {
+		reached[s.Live.Processors[i].Node.ID] = true
+	}
+	for _, o := range s.Observations {
+		reached[o.Target.ID] = reached[o.Target.ID] || o.Direct && o.State.IsRunning()
+	}
+	s.Observations = slices.DeleteFunc(s.Observations, func(o Observation) bool {
+		return o.document.Kind == kindWarnings && o.State == Offline && failures[o.Target.ID] == 1 && reached[o.Target.ID]
+	})
+}
