@@ -1,6 +1,7 @@
 package golden
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -63,15 +64,22 @@ func (d *Difference) HasChanges() bool {
 func (d *Difference) Summary() string {
 	if d.Accepted == nil {
 		var s analyze.Summary
-		s.Add(&analyze.Result{Findings: d.Current.Findings})
-		text := "new report: " + wording.Count(s.Error, "error") + ", " + wording.Count(s.Warning, "warning") + ", " +
-			wording.Count(s.Note, "note")
+		result := &analyze.Result{Findings: d.Current.Findings}
+		s.Add(result)
+		var problems [lint.Error + 1]int // counted as in the report of check: a cause with its effects is one problem
+		for _, problem := range result.Problems() {
+			problems[problem.Severity]++
+		}
+		text := "new report: " + wording.Count(problems[lint.Error], "error") + ", " +
+			wording.Count(problems[lint.Warning], "warning") + ", " + wording.Count(problems[lint.Note], "note")
 		if s.Suppressed > 0 {
 			text += fmt.Sprintf(" (%d suppressed)", s.Suppressed)
 		}
 		return text
 	}
-	text := "the cluster is unchanged"
+	// A golden does not record everything, such as nodesets, so it cannot show that a cluster is
+	// unchanged.
+	text := ""
 	if d.IdentityWarning != "" {
 		text = "a different cluster"
 	} else if len(d.Events) > 0 {
@@ -85,10 +93,13 @@ func (d *Difference) Summary() string {
 			counts = append(counts, fmt.Sprintf("%d %s", n, kind.Label()))
 		}
 	}
-	if len(counts) > 0 {
-		text += "; findings: " + strings.Join(counts, ", ")
+	switch {
+	case len(counts) == 0:
+		return cmp.Or(text, "no difference")
+	case text == "":
+		return "findings changed: " + strings.Join(counts, ", ")
 	}
-	return text
+	return text + "; findings: " + strings.Join(counts, ", ")
 }
 
 // A ChangeFilter restricts a Difference to regressions or to improvements, so that they can be

@@ -43,34 +43,34 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		summary   string
 		new, gone bool // whether the filters OnlyNew and OnlyGone keep the change
 	}{
-		{"nothing", func(*golden.Golden) {}, "the cluster is unchanged", false, false},
-		{"reworded title", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "the cluster is unchanged", false, false},
+		{"nothing", func(*golden.Golden) {}, "no difference", false, false},
+		{"reworded title", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "no difference", false, false},
 		{"a finding new", func(g *golden.Golden) {
 			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
-		}, "the cluster is unchanged; findings: 1 new", true, false},
+		}, "findings changed: 1 new", true, false},
 		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] },
-			"the cluster is unchanged; findings: 1 resolved", false, true},
+			"findings changed: 1 resolved", false, true},
 		{"a finding replaced by an error", func(g *golden.Golden) {
 			g.Findings[1] = lint.Finding{Rule: "worse", Fingerprint: "worse@cluster", Severity: lint.Error}
-		}, "the cluster is unchanged; findings: 1 new, 1 superseded", true, false},
+		}, "findings changed: 1 new, 1 superseded", true, false},
 		{"a finding replaced by another about the same entity", func(g *golden.Golden) {
 			g.Findings[1] = lint.Finding{Rule: "other", Fingerprint: "other@log/2", Severity: lint.Warning}
 			g.Findings[1].Subject.Log = new(cluster.LogID(2))
-		}, "the cluster is unchanged; findings: 1 new, 1 superseded", true, false},
+		}, "findings changed: 1 new, 1 superseded", true, false},
 		{"a finding gone, and an unrelated warning new", func(g *golden.Golden) {
 			g.Findings[1] = lint.Finding{Rule: "other", Fingerprint: "other@node/N2", Severity: lint.Warning}
 			g.Findings[1].Subject.Node = new(cluster.NodeID(2))
-		}, "the cluster is unchanged; findings: 1 new, 1 resolved", true, true},
+		}, "findings changed: 1 new, 1 resolved", true, true},
 		{"a finding gone during an outage", func(g *golden.Golden) {
 			g.Findings = g.Findings[:1]
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
 		}, "the cluster changed; findings: 1 superseded", true, false},
 		{"a finding more severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error },
-			"the cluster is unchanged; findings: 1 more severe", true, false},
+			"findings changed: 1 more severe", true, false},
 		{"a finding less severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
-			"the cluster is unchanged; findings: 1 less severe", false, true},
+			"findings changed: 1 less severe", false, true},
 		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = suppressed },
-			"the cluster is unchanged; findings: 1 less severe", false, true},
+			"findings changed: 1 less severe", false, true},
 		{"a node gone", func(g *golden.Golden) { delete(g.Facts, parseEntity("node N2")) }, "the cluster changed", false, false},
 		{"a node changed", func(g *golden.Golden) {
 			g.Facts[parseEntity("node N2")]["storage"] = analyze.FactValue{Text: "gone"}
@@ -98,7 +98,7 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 				t.Errorf("got %s, want %s", got, test.summary)
 			}
 			for part, want := range map[golden.ChangeFilter]bool{
-				"":              test.summary != "the cluster is unchanged",
+				"":              test.summary != "no difference",
 				golden.OnlyNew:  test.new,
 				golden.OnlyGone: test.gone,
 			} {

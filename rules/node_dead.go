@@ -92,9 +92,9 @@ func nodeLossImpact(pass *lint.Pass) string {
 	case pass.Health.Service == health.Outage:
 		return "Part of the cluster is unavailable."
 	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Health.ImpactOfLosing(n.ID).IsCertain() }):
-		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well may cause a partial outage."
+		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well may cause an outage."
 	case len(critical) > 0:
-		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well would cause a partial outage."
+		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well would cause an outage."
 	}
 	return "The cluster is still available."
 }

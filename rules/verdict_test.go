@@ -90,7 +90,7 @@ func hasError(r *analyze.Result) bool {
 var (
 	// allClearPattern matches the all-clear verdicts in any format: "available" with nothing after
 	// it in the label, and the labels for a capture without liveness data.
-	allClearPattern = regexp.MustCompile(`AVAILABLE(:|\*\*|"|, but| on )|>Available</span>|(?i:no problems found|no outage expected)|nothing found`)
+	allClearPattern = regexp.MustCompile(`AVAILABLE(:|\*\*|"|, but| on )|>Available</span>|(?i:no problems found|assumed available)|nothing found`)
 	alarmPattern    = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
 )
 

@@ -59,7 +59,8 @@ type Request struct {
 	// lacks the rows of some nodes.
 	ErrorText string
 
-	missingNodes []cluster.NodeID // nodes whose rows are missing
+	missingNodes []cluster.NodeID // unresponsive nodes, whose rows are missing
+	failingNodes []cluster.NodeID // nodes that returned an error instead of their rows
 	tooLarge     bool             // the node could not read the document because of its size
 	// The request began no earlier than start, and ended no later than latestEnd. Each is zero if
 	// unknown.
@@ -233,6 +234,8 @@ func (m *Manifest) extractObservations(request *Request, entry gjson.Result, sta
 			if m.nodeFailures[observation.Target.ID] == "" && observation.Reason != Throttled {
 				m.nodeFailures[observation.Target.ID] = observation.Reason
 			}
+		} else {
+			request.failingNodes = append(request.failingNodes, observation.Target.ID)
 		}
 	}
 	node := nodeProbePattern().FindStringSubmatch(entry.Get("command").String())
@@ -267,10 +270,14 @@ func (m *Manifest) describePartialResult(request *Request) string {
 	slices.Sort(request.missingNodes)
 	for _, id := range slices.Compact(request.missingNodes) {
 		node := id.String()
-		if why := m.nodeFailures[id]; why != "" {
+		if why := m.nodeFailures[id]; why != "" && why != UnknownReason {
 			node += " (" + string(why) + ")"
 		}
 		nodes = append(nodes, node)
+	}
+	if len(nodes) == 0 && len(request.failingNodes) > 0 {
+		slices.Sort(request.failingNodes)
+		return "a query failed on " + wording.JoinAnd(slices.Compact(request.failingNodes))
 	}
 	if len(nodes) == 0 {
 		return "restatectl warns: " + strings.TrimPrefix(request.ErrorText, partialResultsPrefix+" ")

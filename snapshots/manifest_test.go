@@ -56,7 +56,11 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 		},
 		"node responds with an error": {
 			manifestFile(commandResult(loglets, 0, "WARNING (partial results): N2: Internal error: No such scanner.")),
-			documents.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: N2: Internal error: No such scanner."},
+			documents.Gap{Key: "sql/loglet_workers", Reason: "a query failed on N2"},
+		},
+		"unrecognized error": {
+			manifestFile(commandResult(loglets, 0, "WARNING (partial results): N2: something new")),
+			documents.Gap{Key: "sql/loglet_workers", Reason: "no response from N2"},
 		},
 		"unresponsive nodes with reasons": {
 			manifestFile(commandResult(loglets, 0,

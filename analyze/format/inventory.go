@@ -25,7 +25,13 @@ func captureSummary(name text.Untrusted, r *analyze.Result) string {
 	if r.Health.Basis == health.Settings {
 		return joinWithDots(name.String(), r.Name.String())
 	}
-	text := formatInventory(name, &r.Inventory)
+	var damaged []documents.Kind
+	for _, gap := range r.Gaps {
+		if gap.Damaged {
+			damaged = append(damaged, documents.Kind(gap.Kind))
+		}
+	}
+	text := formatInventory(name, &r.Inventory, damaged...)
 	if len(r.Documents) == 0 {
 		text = "no metadata captured"
 	}
@@ -38,7 +44,9 @@ func captureSummary(name text.Untrusted, r *analyze.Result) string {
 	return text
 }
 
-func formatInventory(clusterName text.Untrusted, counts *analyze.Inventory) string {
+// formatInventory returns the cluster's name, releases and size. The counts that come from the
+// damaged documents are lower bounds.
+func formatInventory(clusterName text.Untrusted, counts *analyze.Inventory, damaged ...documents.Kind) string {
 	var releases []any
 	for _, release := range counts.Releases {
 		releases = append(releases, release)
@@ -50,15 +58,22 @@ func formatInventory(clusterName text.Untrusted, counts *analyze.Inventory) stri
 	if counts.Nodes <= 0 {
 		name, restate = cmp.Or(name, "cluster of unknown name"), ""
 	}
-	nodes := formatCapturedCount(counts.Nodes-counts.Removed, "node") +
+	nodes := formatCapturedCount(counts.Nodes-counts.Removed, "node", slices.Contains(damaged, documents.NodesConfig)) +
 		textIf(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
-	return joinWithDots(name, restate, joinNonEmpty(", ", nodes, formatCapturedCount(counts.Logs, "log"),
+	logs := formatCapturedCount(counts.Logs, "log", slices.Contains(damaged, documents.BifrostConfig))
+	return joinWithDots(name, restate, joinNonEmpty(", ", nodes, logs,
 		textIf(counts.Partitions >= 0, wording.Count(counts.Partitions, "partition"))))
 }
 
 // formatCapturedCount returns a count such as "3 nodes", or "nodes not captured" if n is negative.
-func formatCapturedCount(n int, noun string) string {
-	if n < 0 {
+// If the document is damaged, it returns "at least 3 nodes" or "nodes unreadable".
+func formatCapturedCount(n int, noun string, isDamaged bool) string {
+	switch {
+	case isDamaged && n <= 0:
+		return noun + "s unreadable"
+	case isDamaged:
+		return "at least " + wording.Count(n, noun)
+	case n < 0:
 		return noun + "s not captured"
 	}
 	return wording.Count(n, noun)

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -44,13 +45,17 @@ func (p *page) addResult(r *analyze.Result) {
 		p.addBlankLine()
 	}
 	p.addVerdict(r)
-	p.status, p.shownSteps = r.Health, slices.Clone(r.Health.Steps)
+	plan := r.Health.Steps
+	if !p.ShowAll {
+		plan = withRecapture(r.Health, problems)
+	}
+	p.status, p.shownSteps = r.Health, slices.Clone(plan)
 	if r.Health.Service == health.Outage {
-		p.addStepsSection("Remediation", r.Health.Steps)
+		p.addStepsSection("Remediation", plan)
 		p.addFindings(problems, suppressed)
 	} else {
 		p.addFindings(problems, suppressed)
-		p.addStepsSection("Remediation", r.Health.Steps)
+		p.addStepsSection("Remediation", plan)
 	}
 	p.addRuleCrashes(r)
 	if p.ShowAll {
@@ -59,6 +64,9 @@ func (p *page) addResult(r *analyze.Result) {
 	}
 	noNodeResponded := r.Health.Service == health.Outage && r.Inventory.Nodes <= 0
 	if (len(r.Documents) == 0 || noNodeResponded) && r.Health.Basis != health.Settings && !hasFindings {
+		if r.IsPartialExport() && !p.ShowAll {
+			p.addUnreadableSummary(r)
+		}
 		return // there was nothing to check, so a count of findings would mislead
 	}
 	if hasFindings || p.ShowAll || needsAttention {
@@ -69,6 +77,20 @@ func (p *page) addResult(r *analyze.Result) {
 		p.addUnreadableSummary(r)
 		p.addUndecidedSummary(r)
 	}
+}
+
+// withRecapture returns the remediation plan of c. If one of problems may stem from an outdated
+// nodes configuration, the step that rules this out comes first, unless the plan is empty or urgent.
+func withRecapture(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
+	if len(c.Steps) == 0 || c.Service == health.Outage || c.Steps[0].Risk == remediation.RiskRestart {
+		return c.Steps
+	}
+	for _, problem := range problems {
+		if steps := problem.Causes[0].Steps; len(steps) > 0 && steps[0].Action == remediation.RecaptureNodes {
+			return slices.Concat(steps[:1], c.Steps)
+		}
+	}
+	return c.Steps
 }
 
 // addFindings adds every finding in full if ShowAll is set, and otherwise a section with the
@@ -115,7 +137,8 @@ func (p *page) addUndecidedRules(r *analyze.Result) {
 }
 
 // addFindingCounts adds the summary line with the number of problems. It adds nothing where the
-// line would only repeat the all-clear on a capture without liveness data.
+// line would only repeat the all-clear on a capture without liveness data, or suggest one for
+// nodesets that were not checked.
 func (p *page) addFindingCounts(r *analyze.Result) {
 	var tally Tally
 	tally.Add(r)
@@ -124,26 +147,29 @@ func (p *page) addFindingCounts(r *analyze.Result) {
 		p.addLine(tally.formatFindings(p.MinSeverity), " · ", tally.formatOutcomes())
 	case tally.Error+tally.Warning+tally.Note > 0:
 		p.addLine(found, " · details: ", codeStyle.span("--all"), ", ", codeStyle.span("restate-lint explain RULE"))
-	case len(r.Findings) > 0 || r.Verdict.Severity > 0 || !lacksLiveState(r):
+	case len(r.Findings) > 0 || r.Verdict.Label != analyze.NotCheckedLabel && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
 		p.addLine(found)
 	}
 }
 
-// addUnreadableSummary lists the documents that could not be read, grouped by reason where a
-// request failed.
+// addUnreadableSummary lists the documents that could not be read: each damaged file with its
+// first error, and the others grouped by reason where a request failed.
 func (p *page) addUnreadableSummary(r *analyze.Result) {
-	var unread []string
+	var unread, damagedSources, damaged []string
+	incompleteByReason := make(map[string][]string)
 	// document kinds, keyed by the reason for their gap
 	cacheNotice, kindsByReason := cachedMetadataNotice(r), make(map[string][]string)
 	for _, gap := range r.Gaps {
-		reason := wording.Capitalize(gap.Reason)
+		reason := gap.Reason
+		if !strings.HasPrefix(reason, "restatectl") {
+			reason = wording.Capitalize(reason)
+		}
 		switch {
-		case gap.Damaged && !slices.Contains(unread, formatGapSource(gap)):
-			unread = append(unread, formatGapSource(gap))
+		case gap.Damaged && !slices.Contains(damagedSources, formatGapSource(gap)):
+			damagedSources, damaged = append(damagedSources, formatGapSource(gap)), append(damaged, formatGapSource(gap)+": "+gap.Reason)
 		case gap.Damaged || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
 		case isPartialResponse(r, gap):
-			reason += ". Incomplete: "
-			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
+			incompleteByReason[reason] = append(incompleteByReason[reason], gap.Kind)
 		case gap.Kind == "status":
 			kindsByReason[reason] = nil
 		case gap.Cause == documents.StoreUnresponsive, gap.Cause == documents.FailedRequest && documents.KindOf(gap.Kind) == "":
@@ -152,6 +178,16 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 		default:
 			unread = append(unread, formatGapSource(gap))
 		}
+	}
+	for _, description := range p.truncateList(damaged, maxDocumentsShown) {
+		p.addLine("Could not be read: ", description)
+	}
+	for _, reason := range p.truncateList(slices.Sorted(maps.Keys(incompleteByReason)), maxDocumentsShown) {
+		if tables := incompleteByReason[reason]; len(tables) > 0 {
+			reason = strings.TrimSuffix(reason, ".") + ", so " + wording.CountWithVerb(len(tables), "captured table", "is", "are") +
+				" incomplete (" + strings.Join(p.truncateList(tables, maxDocumentsShown), ", ") + ")."
+		}
+		p.addLine(reason)
 	}
 	if len(unread) > 0 {
 		p.addLine("Could not be read: ", strings.Join(p.truncateList(unread, maxDocumentsShown), ", "))
@@ -172,7 +208,7 @@ func lacksLiveState(r *analyze.Result) bool {
 // addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
 // and how to capture it. With ShowAllUndecided it names all missing evidence.
 func (p *page) addUndecidedSummary(r *analyze.Result) {
-	if isPartialExport(r.Snapshot) && !p.ShowAllUndecided {
+	if r.IsPartialExport() && !p.ShowAllUndecided {
 		return // addMissingMetadata names what matters most
 	}
 	var missing, flags []string

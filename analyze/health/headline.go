@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 // addHeadline appends a statement to the headline. Callers add the most important statement first.
@@ -24,18 +25,21 @@ func (st *Status) addNodesHeadline(nodes []cluster.NodeID, template message.Temp
 }
 
 // writeHeadline sets Headline and Topic. The headline covers, in this order: what is unavailable,
-// which nodes have problems, the effect of another failure, and risks to the data.
+// which nodes have problems, the effect of another failure, risks to the data, and the limits of
+// the capture. A limit that came first would read as the cause of the verdict.
 func (a *assessor) writeHeadline() {
 	if a.status.SelfProvisioned() {
 		a.status.addHeadline("{nodes} provisioned its own cluster, which no other node has joined.",
 			message.Nodes(a.evidence.NodeStates[0].ID))
 	}
+	statements := len(a.status.Headline)
 	a.status.addHeadline(a.mainProblem())
+	hasMainProblem := len(a.status.Headline) > statements
 	a.describeDisabledSchedulers()
 	a.status.describeStoreDefects()
 	a.describeUnresponsiveNodes()
 	if nodes, partitions := a.unreadyReplicas(); len(nodes) > 0 {
-		a.status.addHeadline("{Partition} {has|have} no ready replica on {nodes}.", message.Args{Nodes: nodes, Partitions: partitions})
+		a.status.addHeadline("Some replicas on {nodes} are not ready ({partition}).", message.Args{Nodes: nodes, Partitions: partitions})
 	}
 	a.describeImpairedNodes()
 	a.status.addNodesHeadline(a.startingNodes(), "{nodes} {is|are} still starting.")
@@ -53,8 +57,11 @@ func (a *assessor) writeHeadline() {
 		a.status.addNodesHeadline(a.status.details.DataLoss.Nodes,
 			"Some records are under-replicated: their copies on {nodes} are missing.")
 	}
-	if len(a.status.Headline) == 0 {
+	if a.hasNothingToReport() {
 		a.status.addHeadline("All logs are writable and all partitions are available.", message.Args{})
+	}
+	if a.status.Basis == Configuration && !hasMainProblem {
+		a.status.addHeadline("The capture does not show which nodes are running.", message.Args{})
 	}
 	switch {
 	case a.status.Service != Working || a.status.Basis != Observed || a.status.Topic != "":
@@ -63,6 +70,11 @@ func (a *assessor) writeHeadline() {
 	default:
 		a.status.Topic = TopicOther
 	}
+}
+
+// hasNothingToReport reports whether the cluster was observed, and the headline is still empty.
+func (a *assessor) hasNothingToReport() bool {
+	return len(a.status.Headline) == 0 && a.status.Basis != Configuration
 }
 
 // downPhrases describe unresponsive nodes. They are indexed by the constants in
@@ -148,13 +160,13 @@ func (a *assessor) describeRedundancy() {
 		a.describeFaultTolerance()
 	case len(critical) != len(a.upNodes(anyNode)) &&
 		slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !a.status.impacts[id].certain }):
-		a.status.addNodesHeadline(critical, "Losing {any} could cause a partial outage.")
+		a.status.addNodesHeadline(critical, "Losing {any} could cause an outage.")
 	case len(critical) != len(a.upNodes(anyNode)):
-		a.status.addNodesHeadline(critical, "Losing {any} would cause a partial outage.")
+		a.status.addNodesHeadline(critical, "Losing {any} would cause an outage.")
 	case len(a.status.Impaired) > 0:
 		a.status.addNodesHeadline(critical, "{nodes} must keep running.")
 	case single:
-		if len(a.status.Headline) == 0 {
+		if a.hasNothingToReport() {
 			a.status.Topic = TopicSingleNode
 		}
 		a.status.addHeadline("The cluster has only one node.", message.Args{})
@@ -181,17 +193,20 @@ func (a *assessor) describeFaultTolerance() {
 		return
 	}
 	template := message.Template("The cluster tolerates the loss of any one node")
-	if a.status.IsStoreAccessUnverified() {
-		template += " if all others can reach the metadata store"
-	} else if a.status.Basis == Configuration {
-		template += " if all others are up"
+	if a.status.Service == Degraded {
+		template = "The cluster still tolerates the loss of any one node"
 	}
 	zone := a.criticalZone()
 	if zone != "" {
 		template += ", but not of the whole zone {}"
 	}
+	if a.status.IsStoreAccessUnverified() {
+		template += ", assuming that every node can connect to the external metadata store"
+	} else if a.status.Basis == Configuration {
+		template += ", assuming that the other nodes are up"
+	}
 	a.status.toleratesFailure = true
-	if len(a.status.Headline) == 0 {
+	if a.hasNothingToReport() {
 		a.status.Topic = TopicFaultTolerant
 	}
 	a.status.addHeadline(template+".", message.Args{Text: zone})
@@ -223,8 +238,8 @@ func (a *assessor) criticalZone() string {
 const maxSimulatedZones = 16
 
 // mainProblem returns the statement about the most severe problem, or an empty template if there is
-// none. Unavailable logs take precedence over partitions, unless more partitions are affected. The
-// statements about logs are added to the headline directly.
+// none. Unavailable partitions come first, because clients notice them. If unwritable logs account
+// for them, the statements about both are added to the headline directly.
 func (a *assessor) mainProblem() (template message.Template, args message.Args) {
 	logs, partitions := a.status.Logs, a.status.Partitions
 	stopped := message.Args{Count: len(partitions.Stopped), Total: partitions.Total}
@@ -241,6 +256,7 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 	case a.status.Basis == SingleObserver:
 		return a.observedOutage()
 	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
+		a.status.addHeadline(a.stoppedPartitions())
 		a.describeStoppedLogs()
 	case stopped.Count > 0 && !a.snapshot.CanReadSchema(a.evidence.Release()):
 		stopped.Text = a.evidence.Release().String()
@@ -252,7 +268,7 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 	case a.hasForeignSnapshots() && allStopped(func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }):
 		return "{count} of {total} partitions {is|are} unavailable: the snapshots belong to another cluster.", stopped
 	case stopped.Count > 0:
-		return "{count} of {total} partitions {is|are} unavailable.", stopped
+		return a.stoppedPartitions()
 	case storeUnresponsive && a.externalStoreName() != "":
 		return "All partitions are available, but the metadata store ({}) is unresponsive: " +
 			"no node can restart, and the cluster cannot be reconfigured.", message.Args{Text: a.externalStoreName()}
@@ -275,22 +291,40 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		template = "A node that restarted recently may have no services."
 	case a.status.Service == UndecidedService && a.status.PartitionsUnobserved && len(logs.Undecided)+len(partitions.Undecided) == 0:
 		template = partitionsUnobservedText
+	case a.status.Service == UndecidedService && len(partitions.Undecided) > 0:
+		return "The capture does not show whether {partition} {is|are} available.", message.Partitions(partitions.Undecided...)
+	case a.status.Service == UndecidedService && len(logs.Undecided) > 0:
+		return "The capture does not show whether {log names} {is|are} writable.", logArgs(logs.Undecided)
 	case a.status.Service == UndecidedService:
 		template = "The capture does not show whether all logs and partitions are available."
 	case a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		template = "There are too few log servers for the log replication. Logs can become unwritable at any time."
 	case len(a.sealedLogs()) > 0:
-		return "{count} of {total} logs {is|are} sealed. The next write reopens {it|them}.", message.Args{
-			Count: len(a.sealedLogs()),
-			Total: logs.Total,
-		}
+		return "{} {is|are} sealed, and {needs|need} a new segment for the next write.", logArgs(a.sealedLogs())
 	case a.hasOnlyDataDirs():
 		a.status.Topic = TopicDataDirs
 		template = "The capture contains only data directories. If the cluster is down, start all its nodes."
-	case a.status.Basis == Configuration:
-		template = "The capture has no liveness data."
 	}
 	return template, message.Args{}
+}
+
+// logArgs returns the arguments of a statement about logs. {} stands for their capitalized names.
+func logArgs(ids []cluster.LogID) message.Args {
+	return message.Args{Logs: ids, Count: len(ids), Text: wording.NounWithIDs("Log", ids)}
+}
+
+// stoppedPartitions returns the statement that counts and names the unavailable partitions, or an
+// empty template if there are none.
+func (a *assessor) stoppedPartitions() (message.Template, message.Args) {
+	partitions := a.status.Partitions
+	args := message.Args{Partitions: partitions.Stopped, Count: len(partitions.Stopped), Total: partitions.Total}
+	switch args.Count {
+	case 0:
+		return "", args
+	case args.Total:
+		return "{count} of {total} partitions {is|are} unavailable.", args
+	}
+	return "{count} of {total} partitions {is|are} unavailable ({partition}).", args
 }
 
 // observedOutage returns the statement about the outage that the responsive nodes see. Nodes behind
@@ -299,22 +333,22 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions {is|are} unavailable through the responsive nodes.",
+		return "{count} of {total} partitions {is|are} unavailable on the nodes that responded.",
 			message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs {is|are} not writable through the responsive nodes.",
+		return "{count} of {total} logs {is|are} not writable on the nodes that responded.",
 			message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
 	return "The responsive nodes have no metadata quorum.", message.Args{}
 }
 
-// describeStoppedLogs adds the number of unwritable logs to the headline. If no node is missing, it
+// describeStoppedLogs adds the unwritable logs to the headline. If no node is missing, it
 // also explains an unsatisfiable replication property.
 func (a *assessor) describeStoppedLogs() {
 	if logs := a.status.Logs; len(logs.Stopped) == logs.Total && logs.Total > 1 {
 		a.status.addHeadline("No log is writable.", message.Args{})
 	} else {
-		a.status.addHeadline("{count} of {total} logs {is|are} not writable.", message.Args{Count: len(logs.Stopped), Total: logs.Total})
+		a.status.addHeadline("{} {is|are} not writable.", logArgs(logs.Stopped))
 	}
 	if a.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(a.missingNodes()) == 0 {
 		servers, copies := a.upNodes((*snapshots.Node).IsNodesetCandidate), a.snapshot.Logs.DefaultProvider.Replication.Copies()

@@ -259,15 +259,23 @@ var cachedDocuments = map[documents.Kind]struct{ name, table string }{
 
 // describeNetworkPartition returns a sentence that names the components in Groups.
 func (a *boundArgs) describeNetworkPartition() string {
-	var names []string
-	for _, group := range a.Groups {
-		names = append(names, wording.JoinAnd(a.nodeNames(group)))
-	}
 	if len(a.Groups) == 2 {
-		return "A network partition separates " + names[1] + " from " + names[0] + "."
+		return "A network partition separates " + wording.JoinAnd(a.nodeNames(a.Groups[1])) +
+			" from " + wording.JoinAnd(a.nodeNames(a.Groups[0])) + "."
 	}
-	return "A network partition separates these groups of nodes: " + strings.Join(names, "; ") + "."
+	var groups []string
+	for _, group := range a.Groups {
+		names := a.nodeNames(group)
+		if len(names) > maxGroupNames {
+			names = append(names[:maxGroupNames], "…")
+		}
+		groups = append(groups, "["+strings.Join(names, ", ")+"]")
+	}
+	return fmt.Sprintf("A network partition splits the cluster into %d groups: %s.", len(groups), strings.Join(groups, ", "))
 }
+
+// maxGroupNames is the number of nodes that are named for each of three or more components.
+const maxGroupNames = 8
 
 // safeAddressPattern matches the node addresses that need no quoting in a shell.
 var safeAddressPattern = text.LazyRegexp(`^(https?://[A-Za-z0-9][A-Za-z0-9.-]*(:\d{1,5})?/?|unix:/[A-Za-z0-9._/-]+)$`)

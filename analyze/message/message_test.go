@@ -43,7 +43,7 @@ func TestFormat_ExpandsNamedPlaceholders(t *testing.T) {
 
 func TestFormat_ListsAllComponents(t *testing.T) {
 	got := message.Args{Groups: [][]cluster.NodeID{{1, 2}, {3}, {4}}}.Format(nil, "{network partition}").String()
-	if want := "A network partition separates these groups of nodes: N1 and N2; N3; N4."; got != want {
+	if want := "A network partition splits the cluster into 3 groups: [N1, N2], [N3], [N4]."; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -3,6 +3,7 @@ package remediation
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
@@ -129,8 +130,8 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions
 		if len(args.Nodes) == 0 {
 			a.do = noRedirectInstruction
 		}
-	case ProbeNodes:
-		if args.Text = safeAddress(nodes, args.Nodes[0]); args.Text == "" {
+	case ProbeNodes, KillHungProcess:
+		if args.Text = probeAddresses(nodes, args.Nodes); args.Text == "" {
 			a.command = ""
 		}
 	case UnpinLeader, UnfreezeLeadership:
@@ -158,6 +159,22 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions
 		step.Warning = step.Warning.Append(c.restartImpact.Expand(restartImpactWarning, nodes))
 	}
 	return step
+}
+
+// maxProbes is the largest number of nodes that one step has a command to query.
+const maxProbes = 8
+
+// probeAddresses returns the value for probeCommand that repeats the command for each of the nodes
+// ids. It skips nodes without a safe address, and returns "" if none has one.
+func probeAddresses(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) string {
+	var addresses []string
+	for _, id := range ids {
+		if address := safeAddress(nodes, id); address != "" && len(addresses) < maxProbes && !slices.Contains(addresses, address) {
+			addresses = append(addresses, address)
+		}
+	}
+	before, after, _ := strings.Cut(probeCommand, "{}")
+	return strings.Join(addresses, after+"; "+before)
 }
 
 // safeAddress returns the advertised address of a node, or "" if the node is not in nodes or its

@@ -52,6 +52,9 @@ const (
 	// names them.
 	joinCluster ActionID = "join-cluster"
 
+	// RecaptureNodes rules out that a finding stems from a nodes configuration that is older than
+	// the other documents.
+	RecaptureNodes ActionID = "recapture-nodes"
 	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
 	ProbeNodes ActionID = "probe-nodes"
 	// recoverFromSnapshots applies to a capture that contains only partition snapshots.

@@ -4,14 +4,14 @@ package remediation
 const (
 	neverEmptyWarning    = "Never start a node with an empty data directory: its records would be lost."
 	onlyWithDataWarning  = "Run this command only if the old data is in place. Otherwise records are lost."
-	keepRunningWarning   = "Keep {nodes} running until this step is done."
+	keepRunningWarning   = "Keep {nodes} running until the fault is fixed: stopping {it|one of them} could cause an outage."
 	restartImpactWarning = "While {any} restarts, {partition} {is|are} unavailable."
 	keepDataDirsWarning  = "Do not delete any data directory: it may hold the only copy of the data."
 	gracefulStopWarning  = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed. " +
 		"A partition is unavailable while its only usable replica restarts."
 	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
-	noRestartWarning      = "Do not restart any node until then. During a network partition, a restart takes more Restate partitions down."
+	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
 // Instructions that replace those in the catalog for some arguments. See action.instantiate.
@@ -36,6 +36,7 @@ const (
 // Instructions and commands that are used more than once, mostly by actions that exist in two
 // phases.
 const (
+	probeCommand                  = "restatectl --address {} status"
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	configureSnapshotsInstruction = "On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
@@ -121,7 +122,7 @@ var catalog = []action{
 	{
 		id: joinExistingCluster, phase: phaseReachCluster,
 		do: "If this server belongs to a cluster that is running elsewhere, " +
-			"set its metadata-client.addresses to all metadata servers of that cluster. Then restart the server.",
+			"list all metadata servers of that cluster in the server's metadata-client.addresses. Then restart the server.",
 		warning: "Do not run `restatectl provision` if the cluster already exists.",
 	},
 	{
@@ -143,7 +144,7 @@ var catalog = []action{
 	{
 		id: configurePeerAddresses, phase: phaseReachCluster,
 		do: "If the other nodes are running, " +
-			"set metadata-client.addresses of this server to all metadata servers of the cluster. Then restart this server.",
+			"list all metadata servers in metadata-client.addresses of this server. Then restart this server.",
 	},
 	{
 		id: provisionCluster, phase: phaseReachCluster,
@@ -155,17 +156,23 @@ var catalog = []action{
 	{
 		id: joinCluster, phase: phaseReachCluster,
 		do: "If the cluster is running elsewhere, " +
-			"set metadata-client.addresses of {} to all metadata servers of the cluster, not only to the server's own address. " +
-			"Then restart each server that you changed.",
-		warning: "`restatectl provision` creates a new, empty cluster. " +
-			"Run it only if the cluster has never existed, even if an error message suggests it.",
+			"list all of its metadata servers in the setting metadata-client.addresses of {}. Restart each server after the change.",
+		warning: "An error message may suggest `restatectl provision`. Never run it for an existing cluster: " +
+			"it creates a new, empty cluster.",
 	},
 
 	{
+		id: RecaptureNodes, phase: phaseInvestigate,
+		do: "Rule out an outdated nodes configuration: export it again, and repeat the check with the new file " +
+			"in place of the old one. If the findings change, follow the new report.",
+		command:    "restatectl metadata get -k nodes_config",
+		outputFile: "nodes_config.json",
+	},
+	{
 		id: ProbeNodes, phase: phaseInvestigate,
-		do: "Check whether {nodes} {is|are} running: query {it|each node} from here and from another node. " +
-			"If {it|a node} responds, there is a network partition: restore connectivity first.",
-		command: "restatectl --address {} status",
+		do: "Check whether {nodes} {is|are} running. Query {it|them} from the machine that took the capture, and from another node. " +
+			"If you get a response, the network is split: restore connectivity before you continue.",
+		command: probeCommand,
 		warning: noRestartWarning,
 	},
 	{
@@ -260,8 +267,7 @@ var catalog = []action{
 	},
 	{
 		id: FixClock, phase: phaseFixConfiguration,
-		do: "Synchronize the {clock|clocks} of {nodes}. " +
-			"Peers can connect to the {node|nodes}, but consider {it|them} dead because of clock skew.",
+		do:           "Synchronize the {clock|clocks} of {nodes} with the other nodes, for example with NTP.",
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
 		warnKeepRunning: true,
@@ -277,7 +283,7 @@ var catalog = []action{
 	{
 		id: probeOtherServers, phase: phaseFixConfiguration,
 		do:      "Check whether the other servers also provisioned their own clusters.",
-		command: "restatectl --address {} status",
+		command: probeCommand,
 		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
 	},
 	{
@@ -312,7 +318,7 @@ var catalog = []action{
 	},
 	{
 		id: diagnoseHangingNode, phase: phaseFixReachability,
-		do: "Capture again. If {nodes} still {responds|respond} slowly, check the {machine|machines} for a slow disk, " +
+		do: "Capture the cluster again. If requests to {nodes} still time out, check {that machine|those machines} for a slow disk, " +
 			"low memory or an attached debugger.",
 
 		warnKeepRunning: true,
@@ -333,7 +339,8 @@ var catalog = []action{
 	},
 	{
 		id: captureOnNode, phase: phaseFixReachability,
-		do:         "Capture again on a node of the cluster, to check whether {nodes} {is|are} unreachable only from this machine.",
+		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
+			"only the connection from the machine that took this capture is broken.",
 		command:    "restate-lint capture | ssh NODE sh",
 		outputFile: "capture.tar",
 	},
@@ -370,8 +377,9 @@ var catalog = []action{
 
 	{
 		id: KillHungProcess, phase: phaseStartNodes,
-		do: "Check whether the process on {any} is still running. " +
-			"If it is, and it does not respond to other nodes either, it is hung: kill it.",
+		do: "Check whether {any} is hung: query {it|them} from another node. " +
+			"If {it|a node} does not respond although its restate-server process is running, kill that process.",
+		command: probeCommand,
 	},
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
@@ -412,12 +420,12 @@ var catalog = []action{
 	},
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
-		do: "Alternatively, set metadata-client.addresses of {other nodes} to all metadata servers, " +
-			"and restart each node that you changed. Such a node may be running, but waiting for a metadata server that is down.",
+		do: "{other nodes} may be running, but waiting for a metadata server that is down. If you cannot start that server, " +
+			"list all metadata servers in metadata-client.addresses of {other nodes}, then restart {other nodes}.",
 	},
 	{
 		id: VerifyNodesOnline, phase: phaseStartNodes,
-		do:      "Check that all nodes are online. If a node exited again, look for the cause in its log.",
+		do:      "Check that all nodes are online. If a node exited again, look for the cause in its server log.",
 		command: "restatectl status",
 		warning: "Do not stop {any} while another node is down.",
 	},
@@ -508,7 +516,7 @@ var catalog = []action{
 
 	{
 		id: CopyDataDirs, phase: phaseHandlePermanentLoss,
-		do:      "If no node starts, copy all data directories and run `restate-lint check` on the copies.",
+		do:      "If the nodes fail to start, copy all data directories and run `restate-lint check` on the copies.",
 		warning: "Do not change a data directory until you have a copy of it.",
 	},
 	{
@@ -527,7 +535,7 @@ var catalog = []action{
 	{
 		id: ReplaceLostNode, phase: phaseHandlePermanentLoss,
 		do: "If a node is permanently lost or its data is corrupt, start a new node to replace it. " +
-			"Then get the steps to remove the old node.",
+			"Then run this command, which prints the steps to remove the old node.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
@@ -553,7 +561,7 @@ var catalog = []action{
 	},
 	{
 		id: ReopenLogs, phase: phaseReopenLogs,
-		do:           "If no client is writing, reconfigure the sealed logs to reopen them. Otherwise the next write reopens them.",
+		do:           "Reconfigure {log names}, so that Restate opens a new segment now.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
@@ -708,8 +716,8 @@ var catalog = []action{
 	},
 	{
 		id: locateRecords, phase: phaseTrim,
-		do: "Check which nodes have the records of some older log segments that are missing on {nodes}. " +
-			"The node either was down while they were written, or lost its disk.",
+		do: "Check which other nodes have the older log records that {nodes} lacks. " +
+			"{nodes} either was down while these records were written, or lost its disk.",
 		command: "restatectl replicated-loglet digest {}",
 	},
 	{
@@ -732,8 +740,8 @@ var catalog = []action{
 	},
 	{
 		id: VerifyLogsTrimmed, phase: phaseTrim,
-		do: "Check that each log has only one segment left. If not, send requests with different keys and trim again: " +
-			"Restate trims a log only up to its oldest retained snapshot.",
+		do: "Check that each log has only one segment left. If a log has more, let its partition process new invocations, " +
+			"then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.",
 		command: "restatectl logs describe{log args}",
 	},
 

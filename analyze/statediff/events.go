@@ -65,7 +65,7 @@ type changeDescriber func(level int, before, after analyze.FactValue) string
 // fact name stands for the existence of the entity.
 var factSpecs = []factSpec{
 	{"health", "service", SignificanceDurable, describeTransition("service")},
-	{"health", configuredServiceFact, SignificanceDurable, describeTransition(configuredServiceFact)},
+	{"health", configuredServiceFact, SignificanceDurable, describeTransition("availability if all nodes are up")},
 	{"health", "data", SignificanceDurable, describeTransition("data")},
 	{"health", "fault tolerance", SignificanceDurable, describeTransition("fault tolerance")},
 	{"cluster", "name", SignificanceDurable, describeQuotedTransition("name")},

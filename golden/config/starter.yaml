@@ -27,8 +27,8 @@ profiles:
 
 # Findings to exclude from the exit code. They remain in the report, marked. Quote a pattern that starts with *.
 suppressions:
-  # - rule: nodeset-removed-node
-  #   entity: log/*/segment/*/node/N4   # the fingerprint after the @; ** matches any number of path elements
+  # - rule: "*"                         # a rule id or a pattern; "*" covers every rule that reports the entity
+  #   entity: N4                        # a node, or the fingerprint after the @, such as log/*/segment/*/node/N4
   #   capture: production-*             # optional: the name of the capture
   #   reason: N4 was drained before it was removed, and its segments are being trimmed
   #   owner: storage team               # optional

@@ -2,6 +2,7 @@ package config_test
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"restate-lint/golden/config"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -289,5 +291,32 @@ func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 	at := slices.IndexFunc(r.Outcomes, func(o analyze.Outcome) bool { return o.Rule == "trim-gap" })
 	if r.Outcomes[at].State != analyze.Suppressed {
 		t.Errorf("the rule is %s", r.Outcomes[at].State)
+	}
+}
+
+// The documented examples must silence a removed node completely, although several rules report it.
+func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
+	example, err := os.ReadFile("testdata/example.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, starter, _ := strings.Cut(string(config.StarterFile), "\nsuppressions:\n")
+	_, documented, _ := strings.Cut(string(example), "\nsuppressions:\n")
+	for name, entries := range map[string]string{"starter": strings.ReplaceAll("\n"+starter, "\n  # ", "\n  "), "example": documented} {
+		entries = regexp.MustCompile(`(?m)^ +capture:.*$`).ReplaceAllString(entries, "")
+		s, err := load.Open("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
+		if err != nil {
+			t.Fatal(err)
+		}
+		result := analyze.Check(s, rules.All(), analyze.Options{})
+		if result.Verdict.Severity != lint.Error {
+			t.Fatalf("the verdict without suppressions is %q", result.Verdict.Text)
+		}
+		config.NewSuppressor(mustParse(t, "suppressions:\n"+entries), "2026-01-01").Apply(result)
+		for f := range result.Unsuppressed {
+			if f.Severity >= lint.Warning {
+				t.Errorf("%s: %s is not suppressed", name, f.Fingerprint)
+			}
+		}
 	}
 }

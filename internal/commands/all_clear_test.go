@@ -15,7 +15,7 @@ import (
 // verifies that they still match the program's wording.
 const (
 	allClearPattern = `(?m)^AVAILABLE(: The cluster tolerates| on its only node)`
-	outagePattern   = `OUTAGE([:,.]| as seen by)` // not NO OUTAGE EXPECTED
+	outagePattern   = `OUTAGE([:,.]| as seen by)`
 )
 
 // An allClearCheck is one run of the program on a capture of a real cluster whose true state is

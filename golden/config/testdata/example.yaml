@@ -5,8 +5,8 @@ rules:
     severity: error
     options: {max-segments: 100}
 suppressions:
-  - rule: nodeset-*
-    entity: log/*/segment/*/node/N4
+  - rule: "*"
+    entity: N4
     reason: N4 was drained before it was removed, and its segments are being trimmed
     owner: storage team
     expires: 2027-01-31

@@ -88,7 +88,7 @@ func (op *operator) applies(action remediation.ActionID, nodes []int) bool {
 // runCommand runs the command of a step, if there is one, and returns its output. It returns an
 // error if the output lacks the text that the verification quotes.
 func (op *operator) runCommand(step remediation.Step) (string, error) {
-	if step.Command == nil {
+	if step.Command == nil || step.Action == remediation.KillHungProcess { // a hung node would fail the query
 		return "", nil
 	}
 	output, err := op.runChecked(step.Command.String())
