@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
@@ -203,8 +204,13 @@ func (p *planner) restoreLostCopies() (tasks []task) {
 // are missing, or whose replicas do not become ready.
 func (p *planner) checkPartitions() []task {
 	tasks := protectDataTasks(p.evidence, atRiskPartitions(p.status))
-	if len(tasks) == 0 { // otherwise the missing snapshots explain the unready replicas
-		tasks = taskIfAny(DiagnoseUnreadyReplicas, message.Nodes(p.details.UnreadyNodes...))
+	// A snapshot that no replica reports may exist in a repository that the nodes cannot read.
+	mayBeUnreadable := p.snapshot.Repository == nil && p.evidence.Durability.Destinations == durability.SharedDestination &&
+		slices.ContainsFunc(p.status.SnapshotCoverage.Missing, func(id cluster.PartitionID) bool {
+			return p.evidence.Durability.Partition(id).SnapshotLSN == 0
+		})
+	if len(tasks) == 0 || mayBeUnreadable { // otherwise the missing snapshots explain the unready replicas
+		tasks = append(tasks, taskIfAny(DiagnoseUnreadyReplicas, message.Nodes(p.details.UnreadyNodes...))...)
 	}
 	if p.status.PartitionsUnobserved && p.status.Service == health.UndecidedService && p.status.LostEvidence == nil {
 		tasks = append(tasks, task{id: VerifyPartitionsActive})
