@@ -94,7 +94,7 @@ func Decide(before, after *health.Status) Answer {
 		len(before.StoreDefects) > 0:
 		return No
 	case after.Service == health.UndecidedService || after.LacksEvidence(health.ClaimRestartable) ||
-		before.Service == health.UndecidedService && before.PartitionsUnobserved:
+		before.PartitionsUnobserved && before.IsInconclusive():
 		return Unknown
 	}
 	return Yes
