@@ -807,7 +807,12 @@ func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
 func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 	s := testcapture.ReadFile(t, "../health/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
 	for _, node := range []cluster.NodeID{3, 4} {
-		if got := stepCommands(removalOf(t, s, node)); got[0] != "restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force" || got[1] != "restatectl snapshots create 2 --trim-log" {
+		want := []string{
+			"restatectl --address http://127.0.0.1:22030/ status", // N3 may be hung
+			"restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force",
+			"restatectl snapshots create 2 --trim-log",
+		}
+		if got := stepCommands(removalOf(t, s, node)); len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 			t.Errorf("%v: got:\n%s", node, strings.Join(got, "\n"))
 		}
 	}
