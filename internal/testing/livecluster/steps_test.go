@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -66,6 +67,9 @@ func (op *operator) follow(steps []remediation.Step) {
 			return err
 		})
 		op.Eventually("see this: "+step.Verification.String(), func() error { return op.verifyStep(step, nodes) })
+		if op.afterStep != nil {
+			op.afterStep(steps, i+1)
+		}
 	}
 }
 
@@ -75,10 +79,12 @@ func (op *operator) applies(action remediation.ActionID, nodes []int) bool {
 	case remediation.RestoreOldDisk, remediation.DiagnosePartitionStart, remediation.ProbeNodes, remediation.PreserveRemainingData,
 		remediation.CopyDataDirs, remediation.ConfigureSnapshotsIfMissing, remediation.StopRequests, remediation.RedirectRequests:
 		return false // no story needs these
-	case remediation.ReplaceLostNode:
+	case remediation.ReplaceLostNode, remediation.RemoveReplacedNode:
 		return len(op.lost) > 0
 	case remediation.RecreateLostNode:
 		return op.lost[nodes[0]]
+	case remediation.RestoreNodeName:
+		return len(op.lost) == 0
 	case remediation.EnableLogServerReads:
 		return !op.lost[nodes[0]]
 	}
@@ -144,7 +150,7 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 	case remediation.AwaitWritableBeforeTrim, remediation.AwaitWritableAfterTrim:
 		return showsNode(nodes[0], ` .* read-write .* Alive `)(output)
 	case remediation.AwaitPartitionsMoved:
-		return !showsNode(nodes[0], `:`)(output)
+		return !slices.ContainsFunc(nodes, func(id int) bool { return showsNode(id, `:`)(output) })
 	case remediation.VerifyLogsTrimmed:
 		if strings.Count(output, "\n1/1 segments") != strings.Count(output, " segments shown") {
 			op.Load(10 * partitions)

@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/commands"
 )
@@ -143,6 +144,14 @@ var stories = []struct {
 			}
 		}()
 		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
+	}},
+	{"two of three log servers are made read-only", "", 3, func(op *operator) {
+		op.must("nodes", "set-storage-state", "--nodes", "N2,N3", "--storage-state", "read-only")
+	}},
+	{"a leader dies while a log server is read-only", "", 3, func(op *operator) {
+		op.must("nodes", "set-storage-state", "--nodes", "N3", "--storage-state", "read-only")
+		op.must("logs", "reconfigure", "--log-id", "0-3")
+		op.Kill(2)
 	}},
 	{"a node is removed too early", "removed-too-early", 4, (*operator).removeTooEarly},
 	{"a node is removed too early, and there is no snapshot repository", "removed-too-early", 4, func(op *operator) {
@@ -291,9 +300,9 @@ func (op *operator) removeTooEarly() {
 // restartAll restarts the running nodes one by one with other settings.
 func (op *operator) restartAll(settings string) {
 	for i, n := range op.nodes {
+		n.settings = settings
+		op.configure(i + 1)
 		if op.hasProcess(i + 1) {
-			n.settings = settings
-			op.configure(i + 1)
 			op.Kill(i + 1)
 			op.Restart(i + 1)
 			op.Eventually("see it back", func() error { return op.expect("restatectl status", op.showsNoneOffline) })
@@ -361,6 +370,9 @@ type operator struct {
 	repository string       // TOML for the snapshot repository
 	trim       string       // the last command that trimmed logs
 	replaced   bool         // the cluster was replaced, and lacks the service
+	question   string       // the last removable command, if any
+	// afterStep, if not nil, is called after each step, with the number of steps of plan done.
+	afterStep func(plan []remediation.Step, done int)
 }
 
 // installRestateLint links the test binary as restate-lint into the PATH of run.
@@ -465,10 +477,20 @@ func (op *operator) must(arguments ...string) string {
 // the node can be removed.
 func (op *operator) removeNode(question string) {
 	op.t.Helper()
+	op.question = question
+	op.follow(op.removalSteps(question))
+}
+
+// removalSteps runs a removable command and returns its plan for all nodes that the command names.
+func (op *operator) removalSteps(question string) []remediation.Step {
+	op.t.Helper()
 	var answer whatif.RemovalReport
 	op.lintJSON(question, &answer)
 	op.t.Logf("%s: %s", answer.Nodes[0].Node, answer.Nodes[0].Verdict)
-	op.follow(answer.Nodes[0].Steps)
+	if answer.JointRemoval != nil {
+		return answer.JointRemoval.Steps
+	}
+	return answer.Nodes[0].Steps
 }
 
 func (op *operator) runChecked(command string) (string, error) {
