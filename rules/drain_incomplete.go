@@ -68,6 +68,10 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 	} else if len(uses.Nodesets.Filter(noderefs.Open)) == 0 {
 		f.Severity = lint.Note
 	}
+	// no log can leave the node
+	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); len(uses.Nodesets.Filter(noderefs.Open)) > 0 && len(servers) > 0 {
+		actions = remediation.ActionSet{remediation.RestoreWritable: message.Nodes(servers...)}
+	}
 	f.Steps = actions.Steps(pass.Snapshot)
 	return f
 }

@@ -49,6 +49,11 @@ func checkLogReplication(pass *lint.Pass) {
 		return
 	}
 	candidates := nodesetCandidates(pass)
+	remedies := replicationRemedies(pass, cluster.RoleLogServer, replication, candidates)
+	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); len(servers) > 0 {
+		undo := []lint.Step{{Command: remediation.RestoreWritable.Command(message.Nodes(servers...))}}
+		remedies = append([]alternative{{"make the read-only log servers writable again", undo}}, remedies...)
+	}
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
 		Title:    "No log can get a new segment: ",
@@ -56,7 +61,7 @@ func checkLogReplication(pass *lint.Pass) {
 		Expected: "log servers that can satisfy the default replication " + replication.String(),
 		Why:      "Restate accepted this replication, but will eventually seal every log and be unable to open a new segment.",
 		Pos:      logs.DefaultProvider.Pos,
-		Steps:    eitherOrSteps(replicationRemedies(pass, cluster.RoleLogServer, replication, candidates)...),
+		Steps:    eitherOrSteps(remedies...),
 	}
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState == cluster.StorageProvisioning

@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"restate-lint/analyze/whatif"
@@ -33,7 +34,7 @@ func Removable(r *whatif.RemovalReport, brief bool) Answer {
 				}, showAllHint)
 		} else {
 			for i := range r.Nodes {
-				p.addNodeRemoval(&r.Nodes[i])
+				p.addNodeRemoval(&r.Nodes[i], r.JointRemoval != nil && slices.Contains(r.JointRemoval.Nodes, r.Nodes[i].Node))
 			}
 			if r.JointRemoval != nil {
 				p.addJointRemoval(r.JointRemoval)
@@ -64,8 +65,14 @@ func summarizeBlockers(n *whatif.NodeRemoval) string {
 	return strings.Join(list, ", ")
 }
 
-func (p *page) addNodeRemoval(n *whatif.NodeRemoval) {
-	p.addSection(wording.NodeLabel(n.Node, n.Name), ": ", removalVerdictStyles[n.Verdict].span(formatRemovalVerdict(n))).IsHeadline = true
+// addNodeRemoval adds the verdict on one node. If joint is set, the remaining risk and the steps
+// are omitted, because those for several nodes follow.
+func (p *page) addNodeRemoval(n *whatif.NodeRemoval, joint bool) {
+	verdict := formatRemovalVerdict(n)
+	if joint {
+		verdict = string(n.Verdict)
+	}
+	p.addSection(wording.NodeLabel(n.Node, n.Name), ": ", removalVerdictStyles[n.Verdict].span(verdict)).IsHeadline = true
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
 		facts[0] = "the node's entry in the nodes configuration is unreadable"
@@ -82,8 +89,10 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval) {
 	p.addBlankLine()
 	_, sentence := describeRestatectlOutcome(n)
 	p.addLabelled(2, codeStyle.span("restatectl nodes remove"), sentence)
-	p.addRemovalWarning(n.RemainingRisk)
-	p.addStepsSection(stepsTitle, n.Steps)
+	if !joint {
+		p.addRemovalWarning(n.RemainingRisk)
+		p.addStepsSection(stepsTitle, n.Steps)
+	}
 }
 
 func (p *page) addBlockers(title string, blockers []whatif.Blocker) {
@@ -110,15 +119,16 @@ func (p *page) addRemovalWarning(a *whatif.RemainingRisk) {
 }
 
 // addJointRemoval adds the blockers and warnings that arise only when several nodes are removed
-// together.
+// together, and the plan for all of them.
 func (p *page) addJointRemoval(t *whatif.JointRemoval) {
-	verdict := joinSpans(greenStyle.span("enough nodes remain"), ". Clear the blockers of each node first.")
+	verdict := joinSpans(greenStyle.span("enough nodes remain"))
 	if len(t.Blockers) > 0 {
 		verdict = joinSpans(boldRedStyle.span(string(whatif.RemovalBlocked)), ", in addition to the blockers of each node")
 	}
 	p.addSection(wording.JoinAnd(t.Nodes)+" together", ": ", verdict).IsHeadline = true
 	p.addBlockers("Blockers:", t.Blockers)
 	p.addRemovalWarning(t.RemainingRisk)
+	p.addStepsSection("Steps to remove the nodes", t.Steps)
 }
 
 // describeRestatectlOutcome returns the predicted outcome of "restatectl nodes remove" as a short

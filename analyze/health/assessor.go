@@ -247,6 +247,13 @@ func (a *assessor) sealedLogs() []cluster.LogID {
 	return a.logsWhere(func(id cluster.LogID) bool { return a.evidence.TailSegment(id).Kind == snapshots.SealMarker })
 }
 
+// unlocatedLogServers returns the read-write log servers that lack the location which the default
+// log replication requires. One of them is enough to prevent new segments.
+func (a *assessor) unlocatedLogServers() []cluster.NodeID {
+	candidates := a.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)
+	return cluster.SelectNodeset(candidates, a.snapshot.Logs.ReplicatedProvider().Replication, 0).Unlocated
+}
+
 // missingNodes returns the unresponsive nodes that the cluster still depends on. It omits nodes
 // that were drained for removal.
 func (a *assessor) missingNodes() []cluster.NodeID {

@@ -297,6 +297,9 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		return "The capture does not show whether {log names} {is|are} writable.", logArgs(logs.Undecided)
 	case a.status.Service == UndecidedService:
 		template = "The capture does not show whether all logs and partitions are available."
+	case a.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(a.unlocatedLogServers()) > 0:
+		return "The log replication needs zones, but {nodes} {has|have} no zone. Logs can become unwritable at any time.",
+			message.Nodes(a.unlocatedLogServers()...)
 	case a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		template = "There are too few log servers for the log replication. Logs can become unwritable at any time."
 	case len(a.sealedLogs()) > 0:

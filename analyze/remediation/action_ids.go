@@ -75,8 +75,6 @@ const (
 	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
 	// Args.Nodes, no longer exists.
 	RemoveReplacedNode ActionID = "remove-replaced-node"
-	// finishRemoval applies to Args.Nodes, which were replaced at their addresses and are drained.
-	finishRemoval ActionID = "finish-removal"
 	// RemoveLeftoverNode applies to Args.Nodes, which were registered while a server ran under a
 	// wrong name.
 	RemoveLeftoverNode ActionID = "remove-leftover-node"
@@ -127,6 +125,11 @@ const (
 	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
 	// ends of the link, and Args.Nodes is a third node with an ingress, or empty.
 	RedirectRequests ActionID = "redirect-requests"
+	// RestoreWritable applies to the read-only log servers Args.Nodes, without which no new log
+	// segment can be written.
+	RestoreWritable ActionID = "restore-writable"
+	// moveToWritableServers applies to the stopped logs Args.Logs, after RestoreWritable.
+	moveToWritableServers ActionID = "move-to-writable-servers"
 	// UnfreezeLeadership applies to Args.Partitions, whose leader election is frozen.
 	UnfreezeLeadership ActionID = "unfreeze-leadership"
 	// KillInvocation applies to Args.Partitions, whose processors an invocation crashes repeatedly.
@@ -204,6 +207,9 @@ const (
 	// neither written nor trimmed.
 	RecreateLostNode ActionID = "recreate-lost-node"
 
+	// DrainUnlocatedServers applies to the log servers Args.Nodes, which lack the location that the
+	// log replication requires.
+	DrainUnlocatedServers ActionID = "drain-unlocated-servers"
 	// LowerLogReplication sets the log replication to Args.Text, which the log servers can satisfy.
 	LowerLogReplication ActionID = "lower-log-replication"
 	// RepairLogMetadata applies to Args.Logs, which cannot be sealed because too many members of
@@ -293,6 +299,10 @@ const (
 	// ConfigureSnapshotsIfMissing applies when the capture does not show whether a snapshot
 	// repository is configured.
 	ConfigureSnapshotsIfMissing ActionID = "configure-snapshots-if-missing"
+	// RepeatTrim trims the logs of Args.Partitions a second time. Measured with Restate 1.7.12 and
+	// 1.8.1: the first trim of a segment that a node has not read since its start usually does
+	// nothing, and reports success.
+	RepeatTrim ActionID = "repeat-trim"
 	// VerifyLogsTrimmed checks that Args.Logs were trimmed. An idle partition creates no new
 	// snapshot, so one attempt may not be enough.
 	VerifyLogsTrimmed ActionID = "verify-logs-trimmed"
@@ -311,6 +321,8 @@ const (
 	// reconfigureLogsAfterTrim lets Args.Logs write to the restarted log servers.
 	reconfigureLogsAfterTrim ActionID = "reconfigure-logs-after-trim"
 
+	// ContinueRemoval applies to Args.Nodes, which are down and were already drained.
+	ContinueRemoval ActionID = "continue-removal"
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
 	RecheckRemovable ActionID = "recheck-removable"
 	// StopNodes stops Args.Nodes, which are being removed and still running.

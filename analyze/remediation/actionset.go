@@ -29,6 +29,32 @@ func (set ActionSet) Steps(s *snapshots.Snapshot) []Step {
 // Add selects an action, unless args lists no node, log or partition.
 func (set ActionSet) Add(id ActionID, args message.Args) { set.addTasks(taskIfAny(id, args)) }
 
+// Merge adds the actions of other. An action that both sets select applies to the nodes, logs and
+// partitions of both; an empty list of logs or partitions, which means all of them, prevails.
+func (set ActionSet) Merge(other ActionSet) {
+	for id, args := range other {
+		if own, selected := set[id]; selected {
+			args.Nodes = sortedUnique(slices.Concat(own.Nodes, args.Nodes))
+			args.Logs, args.Partitions = unionOrAll(own.Logs, args.Logs), unionOrAll(own.Partitions, args.Partitions)
+		}
+		set[id] = args
+	}
+	if trim, selected := set[TrimLogs]; selected { // one trim is enough, with the stricter warning
+		if _, stricter := set[TrimUnderReplicatedLogs]; stricter {
+			delete(set, TrimLogs)
+			set.Merge(ActionSet{TrimUnderReplicatedLogs: trim})
+		}
+	}
+}
+
+// unionOrAll returns the sorted union of two lists of ids, or nil if one of them is empty.
+func unionOrAll[ID ~uint32](a, b []ID) []ID {
+	if len(a) == 0 || len(b) == 0 {
+		return nil
+	}
+	return sortedUnique(slices.Concat(a, b))
+}
+
 func (set ActionSet) addTasks(tasks []task) {
 	for _, t := range tasks {
 		set[t.id] = t.args
@@ -81,7 +107,8 @@ func trimTasks(trim ActionID, s *snapshots.Snapshot, logs []cluster.LogID, criti
 	for _, log := range logs {
 		partitions = append(partitions, s.Partitions.IDOfLog(log))
 	}
-	tasks := []task{{trim, message.Partitions(sortedUnique(partitions)...)}, {VerifyLogsTrimmed, message.Logs(logs...)}}
+	trimmed := message.Partitions(sortedUnique(partitions)...)
+	tasks := []task{{trim, trimmed}, {RepeatTrim, trimmed}, {VerifyLogsTrimmed, message.Logs(logs...)}}
 	destinations := s.Live.SettingsOf(snapshots.SettingSnapshotDestination)
 	hasArchived := func(p snapshots.ProcessorStatus) bool { return p.ArchivedLSN > 0 }
 	switch {
@@ -108,10 +135,18 @@ func emptyDiskTasks(status *health.Status, nodes []*snapshots.Node) []task {
 	if status.DependsOnLostNodes() {
 		allow, start, await, join = AllowEmptyDiskBeforeTrim, StartEmptyBeforeTrim, AwaitWritableBeforeTrim, joinMetadataBeforeTrim
 	}
-	all, members := message.Nodes(nodeIDs(nodes)...), message.Nodes(nodeIDs(filter(nodes, (*snapshots.Node).IsMetadataMember))...)
+	where := func(match func(*snapshots.Node) bool) message.Args {
+		return message.Nodes(nodeIDs(filter(nodes, match))...)
+	}
+	all := message.Nodes(nodeIDs(nodes)...)
 	return slices.Concat(
-		taskIfAny(allow, all), taskIfAny(start, all), taskIfAny(await, all),
-		taskIfAny(RemoveMetadataMember, members), taskIfAny(join, members),
+		taskIfAny(allow, where(func(n *snapshots.Node) bool { return n.StorageState != cluster.StorageProvisioning })),
+		taskIfAny(start, all), taskIfAny(await, all),
+		taskIfAny(RemoveMetadataMember, where((*snapshots.Node).IsMetadataMember)),
+		// a node that has already been removed from the store has to rejoin too
+		taskIfAny(join, where(func(n *snapshots.Node) bool {
+			return n.IsMetadataMember() || n.HasRole(cluster.RoleMetadataServer) && status.Metadata.Members > 0
+		})),
 	)
 }
 
@@ -136,8 +171,8 @@ func (set ActionSet) AddRename(original, renamed *snapshots.Node) {
 }
 
 func renameTasks(original, renamed *snapshots.Node) []task {
-	if original.StorageState == cluster.StorageReadOnly && original.WorkerState == cluster.WorkerDraining {
-		return []task{{finishRemoval, message.Nodes(original.ID)}}
+	if isDrained(original) {
+		return []task{{ContinueRemoval, message.Nodes(original.ID)}}
 	}
 	args := message.Args{Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID}, Text: original.Name.TOMLString()}
 	return []task{{RestoreNodeName, args}, {RemoveReplacedNode, message.Nodes(original.ID)}}

@@ -225,11 +225,6 @@ var catalog = []action{
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
-		id: finishRemoval, phase: phaseFixConfiguration,
-		do:      "Get the remaining steps to remove {nodes}, which {is|are} already drained.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
-	},
-	{
 		id: RemoveLeftoverNode, phase: phaseFixConfiguration,
 		do:      "Get the steps to remove {nodes}, which {was|were} registered while a server ran under the wrong node-name.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
@@ -359,6 +354,17 @@ var catalog = []action{
 		id: RedirectRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"Requests through {link start} hang for partitions led by {link end}, and vice versa.",
+	},
+	{
+		id: RestoreWritable, phase: phaseMitigate,
+		do:      "Make {nodes} writable again. Too few read-write log servers are running for a new log segment.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
+	},
+	{
+		id: moveToWritableServers, phase: phaseMitigate,
+		do:           "Reconfigure {log names}, so that new records go to the writable log servers.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
 	},
 	{
 		id: UnfreezeLeadership, phase: phaseMitigate,
@@ -550,6 +556,12 @@ var catalog = []action{
 	},
 
 	{
+		id: DrainUnlocatedServers, phase: phaseReopenLogs,
+		do: "Make {nodes} read-only until {it has|they have} a location. " +
+			"Restate cannot select a nodeset while a read-write log server has no zone.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+	},
+	{
 		id: LowerLogReplication, phase: phaseReopenLogs,
 		do:      "Lower the log replication to a value that the log servers can satisfy.",
 		command: "restatectl config set --log-replication '{}'",
@@ -739,6 +751,11 @@ var catalog = []action{
 			"set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.",
 	},
 	{
+		id: RepeatTrim, phase: phaseTrim,
+		do:      "Trim a second time. After a restart, the first trim often does nothing but reports success.",
+		command: trimCommand,
+	},
+	{
 		id: VerifyLogsTrimmed, phase: phaseTrim,
 		do: "Check that each log has only one segment left. If a log has more, let its partition process new invocations, " +
 			"then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.",
@@ -780,6 +797,11 @@ var catalog = []action{
 		verification: verifyReconfigured,
 	},
 
+	{
+		id: ContinueRemoval, phase: phaseRemove,
+		do:      "Get the remaining steps to remove {nodes}, which {is|are} already drained.",
+		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+	},
 	{
 		id: RecheckRemovable, phase: phaseRemove,
 		do: "Capture the cluster and check again. " +

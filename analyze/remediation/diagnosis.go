@@ -51,16 +51,17 @@ func (d *Diagnosis) ConnectivitySteps() []Step {
 	})
 }
 
-// StepsBeforeRemoval returns the steps of the plan that must be done before the node leaving is
+// StepsBeforeRemoval returns the steps of the plan that must be done before the leaving nodes are
 // removed, which may require restarts of other nodes: ruling out a network partition, and repairing
 // the nodes that stay.
 //
 // A metadata server on standby is repaired even if it is the one leaving. The others cannot restart
 // without its vote, and it would join again after being taken out of the store.
-func (d *Diagnosis) StepsBeforeRemoval(leaving cluster.NodeID) []Step {
+func (d *Diagnosis) StepsBeforeRemoval(leaving ...cluster.NodeID) []Step {
 	return filter(d.Steps, func(step Step) bool {
 		always := slices.Contains([]ActionID{ProbeNodes, RestoreNetwork, RestoreMetadataStore, RejoinMetadataStore}, step.Action)
-		return always || repairsFault(step.Action) && !slices.Equal(step.Args.Nodes, []cluster.NodeID{leaving})
+		staying := filter(step.Args.Nodes, func(id cluster.NodeID) bool { return !slices.Contains(leaving, id) })
+		return always || repairsFault(step.Action) && len(staying) > 0
 	})
 }
 

@@ -50,6 +50,10 @@ type planner struct {
 type missingNodes struct {
 	// dataLost are in the storage state data-loss.
 	dataLost []cluster.NodeID
+	// awaitingEmptyStart were allowed to start with an empty disk, and have not started yet.
+	awaitingEmptyStart []cluster.NodeID
+	// beingRemoved were drained by the operator, who is not going to start them again.
+	beingRemoved []cluster.NodeID
 	// withData are all others: the union of the four lists below.
 	withData []cluster.NodeID
 	// disabled cannot start, because their log servers are disabled.
@@ -71,6 +75,15 @@ func newPlanner(status *health.Status) *planner {
 			continue
 		}
 		if status.IsImpaired(id) {
+			continue
+		}
+		if p.awaitsEmptyStart(node) {
+			m.awaitingEmptyStart = append(m.awaitingEmptyStart, id)
+			continue
+		}
+		// an outage or a blocked trim may need the node back
+		if status.Service == health.Degraded && len(status.UntrimmableLogs()) == 0 && isDrained(node) {
+			m.beingRemoved = append(m.beingRemoved, id)
 			continue
 		}
 		m.withData = append(m.withData, id)
@@ -117,6 +130,8 @@ func (p *planner) plan() (steps []Step) {
 		p.startNodes(),
 		p.resumeLogs(),
 		p.restoreLostCopies(),
+		p.resumeProcedures(),
+		p.undoDrain(),
 		p.repairRemainingOutage(),
 		p.checkPartitions(),
 		p.checkPossiblyWipedNodes(),
@@ -186,16 +201,10 @@ func (p *planner) restoreLostCopies() (tasks []task) {
 	if slices.ContainsFunc(dataLost, func(id cluster.NodeID) bool { return slices.Contains(loss.Nodes, id) }) {
 		tasks = append(tasks, task{RestoreOldDisk, message.Nodes(dataLost...)})
 	}
-	var nodes []*snapshots.Node
-	for _, id := range dataLost {
-		nodes = append(nodes, p.node(id))
-	}
-	reconfigure := task{id: reconfigureLogsAfterTrim}
+	nodes := p.nodes(sortedUnique(slices.Concat(dataLost, p.missing.awaitingEmptyStart)))
+	reconfigure := task{reconfigureLogsAfterTrim, message.Logs(p.allLogs()...)}
 	if rejoinFirst {
 		reconfigure.id = reconfigureLogsBeforeTrim
-	}
-	for log := range p.snapshot.EffectiveMetadata().Logs.All() {
-		reconfigure.args.Logs = append(reconfigure.args.Logs, log.ID)
 	}
 	return slices.Concat(tasks, emptyDiskTasks(p.status, nodes), []task{reconfigure})
 }

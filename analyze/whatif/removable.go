@@ -126,7 +126,7 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 		answer.Nodes = append(answer.Nodes, removal)
 	}
 	if !all {
-		answer.JointRemoval = r.evaluateJointRemoval(ids)
+		answer.JointRemoval = r.evaluateJointRemoval(ids, answer.Nodes)
 	}
 	return answer, nil
 }

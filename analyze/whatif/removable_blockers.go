@@ -294,22 +294,10 @@ func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList) bool {
 // planMetadataExit adds the actions that remove a node from the metadata cluster. If fewer than
 // three members would remain, a standby node joins first.
 func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluster.NodeID) {
-	left := r.remainingMetadataMembers(analyze.NodeList{id})
 	if !r.keepsMetadataQuorum(analyze.NodeList{id}) || !r.keepsMetadataQuorum(slices.Concat(r.leavingMetadata, analyze.NodeList{id})) {
 		return // leaving would break the metadata quorum, so the other members must recover first
 	}
-	for node := range r.snapshot.Nodes.All() {
-		stays := node.WorkerState != cluster.WorkerDraining && node.StorageState != cluster.StorageReadOnly &&
-			!r.status.IsUnresponsive(node.ID)
-		if len(left) < 3 && stays && !node.Removed && node.HasRole(cluster.RoleMetadataServer) && !node.IsMetadataMember() {
-			needs[remediation.AddMetadataMember] = message.Nodes(node.ID)
-			left = append(left, node.ID)
-			break
-		}
-	}
-	if len(left) == 0 {
-		needs[remediation.AddMetadataServer] = message.Args{}
-	}
+	r.planMetadataReplacements(needs, analyze.NodeList{id})
 	needs[remediation.RemoveMetadataMember] = message.Nodes(id)
 }
 
@@ -333,6 +321,8 @@ type JointRemoval struct {
 	// Blockers are the roles, capacity and quorum that the cluster would lack without all of Nodes.
 	Blockers      []Blocker      `json:"blockers"`
 	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
+	// Steps is one plan for all of Nodes. It replaces the steps of the individual nodes.
+	Steps []remediation.Step `json:"steps"`
 }
 
 // remainingRisk computes the single points of failure after the leaving nodes are removed. It
@@ -375,9 +365,9 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 	return a
 }
 
-// evaluateJointRemoval evaluates removing the registered nodes among ids together. It returns nil
-// if there are fewer than two.
-func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList) *JointRemoval {
+// evaluateJointRemoval evaluates removing the registered nodes among ids together. removals are the
+// verdicts on the individual nodes. It returns nil if fewer than two are registered.
+func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList, removals []NodeRemoval) *JointRemoval {
 	leaving := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return r.snapshot.Nodes.Class(id) != cluster.Active })
 	if len(leaving) < 2 {
 		return nil
@@ -385,5 +375,7 @@ func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList) *JointRemova
 	b := r.capacityBlockers(leaving)
 	b.addIf(r.canSimulate && !r.keepsMetadataQuorum(leaving), BlockedByOutage, "without these nodes, the remaining metadata servers "+
 		"have no quorum")
-	return &JointRemoval{Nodes: leaving, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(leaving)}
+	return &JointRemoval{
+		Nodes: leaving, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(leaving), Steps: r.jointSteps(leaving, removals, b),
+	}
 }

@@ -150,6 +150,7 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 		"restatectl partitions list",
 		"restatectl logs reconfigure --log-id 0 --log-id 3",
 		"restatectl snapshots create 0-3 --trim-log",
+		"restatectl snapshots create 0-3 --trim-log",
 		"restatectl logs describe 0-3",
 		"restate-lint capture | sh | restate-lint removable N4 -",
 	}

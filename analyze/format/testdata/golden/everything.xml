@@ -22,6 +22,7 @@ error: Log 0, segment 0 still references N4, which was removed
   why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 0 --trim-log
+  fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl logs describe 0
 
 error: Log 0, segment 8 still references N4, which was removed
@@ -33,6 +34,7 @@ error: Log 0, segment 8 still references N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
+  fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl logs describe 0
 
@@ -46,6 +48,7 @@ error: Log 1, segment 0 still references N4, which was removed
   why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 1 --trim-log
+  fix        Run: restatectl snapshots create 1 --trim-log
   fix        Run: restatectl logs describe 1
 
 error: Log 2, segment 0 still references N4, which was removed
@@ -57,6 +60,7 @@ error: Log 2, segment 0 still references N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 2 is trimmed up to LSN 0 only, according to N2 (2_0)
   why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
+  fix        Run: restatectl snapshots create 2 --trim-log
   fix        Run: restatectl snapshots create 2 --trim-log
   fix        Run: restatectl logs describe 2
 
@@ -71,6 +75,7 @@ error: Log 3, segment 0 still references N4, which was removed
   why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 3 --trim-log
+  fix        Run: restatectl snapshots create 3 --trim-log
   fix        Run: restatectl logs describe 3
 
 error: Log 3, segment 5 still references N4, which was removed
@@ -83,6 +88,7 @@ error: Log 3, segment 5 still references N4, which was removed
   related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, according to N1 (3_0)
   why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
+  fix        Run: restatectl snapshots create 3 --trim-log
   fix        Run: restatectl snapshots create 3 --trim-log
   fix        Run: restatectl logs describe 3
 ]]></system-out>
@@ -100,7 +106,9 @@ error: N4 was removed too early: 6 log segments still need it
   fix        Run: restatectl snapshots create 0-3 --trim-log
   fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
   fix        If restatectl reports that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.
-  fix        Check that each log has only one segment left. If a log has more, let its partition process new invocations, then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.
+  fix        Trim a second time. After a restart, the first trim often does nothing but reports success.
+  fix        Run: restatectl snapshots create 0-3 --trim-log
+  fix        Check that each log has only one segment left. If not, send requests with different keys and trim again: Restate trims a log only up to its oldest retained snapshot.
   fix        Run: restatectl logs describe 0-3
 
 effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed (3 similar findings: logs 0-2)

@@ -1,0 +1,127 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file recognizes the intermediate states of a removal or a replacement, so that a capture
+// taken halfway results in the rest of the same plan.
+
+// isDrained reports whether the operator has begun to remove a node: it is read-only, is not in the
+// metadata store, and has either left that store or been drained as a worker.
+func isDrained(node *snapshots.Node) bool {
+	return node.StorageState == cluster.StorageReadOnly && !node.IsMetadataMember() &&
+		(node.HasRole(cluster.RoleMetadataServer) || node.WorkerState == cluster.WorkerDraining)
+}
+
+// awaitsEmptyStart reports whether a node that is down was allowed to start with an empty disk, and
+// nothing depends on its old data. The worker state distinguishes it from a node that never ran.
+func (p *planner) awaitsEmptyStart(node *snapshots.Node) bool {
+	return node.HasRole(cluster.RoleLogServer) && node.StorageState == cluster.StorageProvisioning && !node.IsMetadataMember() &&
+		(node.WorkerState == cluster.WorkerActive || node.Generation.Generation > 1) &&
+		p.status.Service == health.Degraded && p.status.IsDataIntact() &&
+		len(noderefs.ForNodes(p.snapshot, node.ID).Lookup(node.ID).Nodesets.Filter(noderefs.Untrimmed)) == 0
+}
+
+// resumeProcedures returns the remaining tasks of removals and replacements that are under way.
+func (p *planner) resumeProcedures() []task {
+	tasks := taskIfAny(ContinueRemoval, message.Nodes(p.missing.beingRemoved...))
+	if len(p.missing.dataLost) > 0 {
+		return tasks // restoreLostCopies covers all nodes that start with an empty disk
+	}
+	if len(p.missing.awaitingEmptyStart) > 0 {
+		return slices.Concat(tasks, emptyDiskTasks(p.status, p.nodes(p.missing.awaitingEmptyStart)),
+			[]task{{reconfigureLogsAfterTrim, message.Logs(p.allLogs()...)}})
+	}
+	return slices.Concat(tasks, p.restoreThirdMetadataMember(), p.widenNodesets())
+}
+
+// widenNodesets returns the task for logs that have no redundancy only because their open segment
+// was placed while a log server was away.
+func (p *planner) widenNodesets() []task {
+	provider := p.snapshot.Logs.ReplicatedProvider()
+	if p.status.Basis != health.Observed || p.status.Service != health.Working {
+		return nil
+	}
+	candidates := p.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)
+	size := cluster.SelectNodeset(candidates, provider.Replication, int(provider.TargetNodesetSize)).Size
+	narrow := filter(p.status.Logs.NoRedundancy, func(id cluster.LogID) bool {
+		placement := p.evidence.TailSegment(id).Placement
+		return placement != nil && placement.Replication == provider.Replication &&
+			len(placement.Nodeset) == placement.Replication.Copies() &&
+			len(placement.Nodeset) < size
+	})
+	return taskIfAny(reconfigureLogsAfterTrim, message.Logs(narrow...))
+}
+
+// restoreThirdMetadataMember returns the task that adds a healthy standby node to a metadata store
+// of two members. Measured with Restate 1.8.1: a node that was removed from the store and then
+// started with an empty disk stayed on standby until it was added.
+func (p *planner) restoreThirdMetadataMember() []task {
+	if store := p.status.Metadata; p.status.Basis != health.Observed || store.Members != 2 || store.State != health.NoRedundancy {
+		return nil
+	}
+	standby := p.nodesWhere(func(n *sim.Node) bool {
+		return n.HasRole(cluster.RoleMetadataServer) && !n.IsMetadataMember() && p.status.IsUp(n.ID) && !p.status.IsImpaired(n.ID) &&
+			n.StorageState != cluster.StorageReadOnly && n.WorkerState != cluster.WorkerDraining
+	})
+	return taskIfAny(JoinMetadataAfterTrim, message.Nodes(standby[:min(1, len(standby))]...))
+}
+
+// ReadOnlyServersNeeded returns the running read-only log servers, if no new log segment can be
+// written now and one could be if they were read-write. Otherwise it returns nil.
+func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
+	scenarios := status.Details().Scenarios
+	if !status.Details().Assessed || scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
+		return nil
+	}
+	ids = nodeIDs(status.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool {
+		return n.StorageState == cluster.StorageReadOnly && n.HasRole(cluster.RoleLogServer) && status.IsUp(n.ID) &&
+			!status.IsImpaired(n.ID)
+	}))
+	if len(ids) == 0 || scenarios.AfterRepair(&sim.Repair{Nodes: ids}).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Yes {
+		return nil
+	}
+	return ids
+}
+
+// undoDrain returns the tasks that make read-only log servers writable again if the logs need them,
+// and that move the stopped logs to them. Without an outage, starting the nodes that are down is
+// the better remedy.
+func (p *planner) undoDrain() []task {
+	if p.status.Metadata.State == health.Stopped || len(p.status.Logs.Stopped) == 0 && len(p.details.MissingNodes) > 0 {
+		return nil
+	}
+	servers := ReadOnlyServersNeeded(p.status)
+	if len(servers) == 0 {
+		return nil
+	}
+	sealable := filter(p.status.Logs.Stopped, func(id cluster.LogID) bool {
+		placement := p.evidence.TailSegment(id).Placement
+		return p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
+	})
+	return append([]task{{RestoreWritable, message.Nodes(servers...)}}, taskIfAny(moveToWritableServers, message.Logs(sealable...))...)
+}
+
+// nodes returns the entries of the effective nodes configuration.
+func (p *planner) nodes(ids []cluster.NodeID) (nodes []*snapshots.Node) {
+	for _, id := range ids {
+		nodes = append(nodes, p.node(id))
+	}
+	return nodes
+}
+
+// allLogs returns the logs of the effective metadata, in ascending order.
+func (p *planner) allLogs() (ids []cluster.LogID) {
+	for log := range p.snapshot.EffectiveMetadata().Logs.All() {
+		ids = append(ids, log.ID)
+	}
+	return ids
+}
