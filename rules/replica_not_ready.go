@@ -72,6 +72,8 @@ var _ = register(lint.Rule{
 				state := string(p.ReplayStatus)
 				if p.BrokenReason != "" {
 					state = "parked: " + p.BrokenReason
+				} else if pass.Health.Evidence().CannotCatchUp(&p) {
+					state += ", but cannot read the records that it needs"
 				} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !sim.IsReplicaWaiting(&p) || known && !late {
 					continue
 				}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -84,6 +85,13 @@ func IsReplicaWaiting(p *snapshots.ProcessorStatus) bool {
 		p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader && !advances
 }
 
+// CannotCatchUp reports whether a processor that is behind the log needs records that it cannot get:
+// they are on no log server and in no snapshot, or only in a local segment on another node.
+func (e *Evidence) CannotCatchUp(p *snapshots.ProcessorStatus) bool {
+	return p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader &&
+		e.Durability.Partition(p.Partition).StartOn(p.Node.ID).Possible == durability.No
+}
+
 // applyProcessorStatuses updates p from the statuses that the partition's processors reported.
 func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.PartitionID, processors []snapshots.ProcessorStatus) {
 	p.AllReplicasQueried, p.CannotStart = true, true
@@ -92,6 +100,10 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 	for i := range processors {
 		processor, node := &processors[i], processors[i].Node.ID
 		electing = electing || !p.LeadershipFrozen && processor.IdleDuration > 0 && processor.IdleDuration < leaderElectionTimeout
+		if e.CannotCatchUp(processor) {
+			p.StartingReplicas, p.OverdueReplicas = append(p.StartingReplicas, node), append(p.OverdueReplicas, node)
+			continue
+		}
 		if processor.BrokenReason != "" || IsReplicaWaiting(processor) {
 			p.StartingReplicas = append(p.StartingReplicas, node)
 			late, known := IsReplicaStartOverdue(e.Snapshot, id, node)

@@ -48,7 +48,7 @@ func (r *removalChecker) jointSteps(leaving analyze.NodeList, removals []NodeRem
 	if r.needsOtherNodesBack(leaving, blockers) {
 		first = r.status.Steps
 		for _, step := range first {
-			if step.Action == remediation.CreateMissingSnapshots {
+			if step.Action.ProtectsData() { // the cluster's remediation already includes the action
 				delete(needs, step.Action)
 			}
 		}
