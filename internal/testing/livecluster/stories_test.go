@@ -146,7 +146,7 @@ var stories = []struct {
 		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
 	}},
 	{"two of three log servers are made read-only", "", 3, func(op *operator) {
-		op.must("nodes", "set-storage-state", "--nodes", "N2,N3", "--storage-state", "read-only")
+		op.must("nodes", "set-storage-state", "--nodes", "N2,N3", "--storage-state", "read-only", "--force")
 	}},
 	{"a leader dies while a log server is read-only", "", 3, func(op *operator) {
 		op.must("nodes", "set-storage-state", "--nodes", "N3", "--storage-state", "read-only")
