@@ -76,7 +76,7 @@ func addressFinding(pass *lint.Pass, node *snapshots.Node, severity lint.Severit
 		Expected: "an address that the other nodes can reach, such as http://host:5122/",
 		Why:      why,
 		Pos:      node.AddressPos,
-		Steps: []lint.Step{restartStep(pass,
+		Steps: []lint.Step{restartStep(
 			message.New("Set advertised-address of {} to an address that its peers can reach, and restart the node.", node), node)},
 	}
 }

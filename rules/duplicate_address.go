@@ -37,7 +37,7 @@ var _ = register(lint.Rule{
 				Pos:      same[0].AddressPos,
 				Steps: []lint.Step{
 					{Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
-					restartStep(pass, message.New("Set advertised-address of {} to a unique address, and restart the node.",
+					restartStep(message.New("Set advertised-address of {} to a unique address, and restart the node.",
 						same[1]), same[1]),
 				},
 			}

@@ -52,7 +52,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 	}
 	// restatectl panics on a chain with only a seal marker
 	if i == 0 && tail.Kind == snapshots.SealMarker {
-		f.Steps[0] = lint.Step{Do: message.New("Restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))}
+		f.Steps[0] = restartStep(message.New("Restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID)))
 	}
 	if tail.Kind == snapshots.SealMarker {
 		f.Observed = fmt.Sprintf("sealed at LSN %d", tail.BaseLSN)

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"slices"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -62,8 +61,10 @@ var _ = register(lint.Rule{
 		}
 		if len(unresponsive) > 0 {
 			f.Steps = startNodesSteps(pass, nodeIDs(unresponsive))
-		} else if slices.ContainsFunc(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
-			f.Steps = manualStep("Add metadata-server to the roles of each member that lacks it, and restart those members.")
+		} else if lacking := filter(members, func(n *snapshots.Node) bool {
+			return !n.HasRole(cluster.RoleMetadataServer)
+		}); len(lacking) > 0 {
+			f.Steps = manualRestart(lacking, "Add metadata-server to the roles of each member that lacks it, and restart those members.")
 		}
 		pass.Report(f)
 	},

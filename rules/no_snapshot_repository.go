@@ -44,7 +44,7 @@ var _ = register(lint.Rule{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
 			Expected: "the same snapshot destination on all workers",
 			Pos:      slices.Concat(without, with)[0].Pos(),
-			Steps: []lint.Step{restartStep(pass,
+			Steps: []lint.Step{restartStep(
 				message.New("Set worker.snapshots.destination to the same value on all workers, and restart them one at a time.")),
 				{Command: message.New("restatectl snapshots create")}},
 		}

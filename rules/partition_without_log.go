@@ -36,7 +36,9 @@ var _ = register(lint.Rule{
 					Pos:          partition.Pos,
 					Steps: []lint.Step{{Command: metadataGetCommand(documents.BifrostConfig)},
 						{Do: message.New("Stop the workers before they write to an empty log. " +
-							"Then ask Restate's developers to help repair the metadata.")}},
+							"Then ask Restate's developers to help repair the metadata."),
+							Warning: message.New("No partition is available while the workers are stopped. " +
+								"If they are metadata servers, the metadata store stops too.")}},
 				})
 			}
 		}

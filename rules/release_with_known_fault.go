@@ -42,8 +42,8 @@ var _ = register(lint.Rule{
 			if !bug.fixed.IsZero() {
 				f.Expected = fmt.Sprintf("Restate %v or newer", bug.fixed)
 				f.Steps = append(slices.Clip(f.Steps),
-					lint.Step{Do: message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
-						bug.fixed, rollingRestartSuffix(affected))})
+					restartStep(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
+						bug.fixed, rollingRestartSuffix(affected)), affected...))
 			}
 			if f.Observed != "" {
 				pass.Report(f)
@@ -108,7 +108,7 @@ var knownBugs = []knownBug{
 		issue: "4790", since: release1x(7, 0), fixed: release1x(7, 5), severity: lint.Warning,
 		titleFormat: "A partition can find its own database locked on %s",
 		why:         "The replica does not start, because the previous partition processor has not released the database.",
-		workaround:  manualStep("If the replica does not become ready, restart its node."),
+		workaround:  manualRestart(nil, "If the replica does not become ready, restart its node."),
 		exposure: func(pass *lint.Pass) string {
 			return describeProcessors(pass, "starting replicas: ", isStarting)
 		},

@@ -92,8 +92,11 @@ func checkLogReplication(pass *lint.Pass) {
 		f.Title += "the default replication needs zones, but there is no zone for " + formatNodeIDs(selection.Unlocated)
 		f.Steps = eitherOrSteps(
 			alternative{"give each node a zone",
-				manualStep("Set `location` in the configuration of {}, and restart each changed node.",
-					formatNodeIDs(selection.Unlocated))},
+				[]lint.Step{{
+					Do: message.New("Set `location` in the configuration of {}, and restart each changed node.",
+						formatNodeIDs(selection.Unlocated)),
+					Downtime: remediation.Restart(selection.Unlocated...),
+				}}},
 			alternative{"drain the nodes that have no zone",
 				[]lint.Step{{Command: remediation.DrainLogServer.Command(message.Nodes(selection.Unlocated...))}}},
 		)

@@ -58,7 +58,7 @@ var _ = register(lint.Rule{
 				Expected: fmt.Sprintf("nodes with the %s role", duty.role),
 				Why:      duty.why,
 				Pos:      nodes[0].RolesPos,
-				Steps:    manualStep("Add {} to the roles of some nodes and restart them.", duty.role),
+				Steps:    manualRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
 			})
 		}
 	},

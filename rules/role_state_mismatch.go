@@ -21,7 +21,7 @@ var _ = register(lint.Rule{
 		}
 		workers := hasWorkerStates(pass)
 		for _, node := range nodes {
-			report := func(phrase, observed, why string, at text.Position, remedy message.Template) {
+			report := func(phrase, observed, why string, at text.Position, steps []lint.Step) {
 				pass.Report(lint.Finding{
 					Subject:  nodeSubject(node),
 					Phrase:   phrase,
@@ -30,16 +30,19 @@ var _ = register(lint.Rule{
 					Why:      why,
 					Pos:      at,
 					Related:  lint.RelatedAt(node.RolesPos, "the roles of %v", node.ID),
-					Steps:    manualStep(remedy, node),
+					Steps:    steps,
 				})
 			}
-			logServer, read := node.HasRole(cluster.RoleLogServer), message.Template("Look in the server log of {} for the reason why "+
-				"the role does not start.")
+			logServer := node.HasRole(cluster.RoleLogServer)
+			read := manualStep("Look in the server log of {} for the reason why the role does not start.", node)
+			restart := func(sentence message.Template) []lint.Step {
+				return manualRestart([]*snapshots.Node{node}, sentence, node)
+			}
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
 				report("was set back to provisioning, although nodesets reference it", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					"Restart {}, which makes its log server read-write. If its disk was replaced, trim the logs first.")
+					restart("Restart {}, which makes its log server read-write. If its disk was replaced, trim the logs first."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
@@ -47,11 +50,11 @@ var _ = register(lint.Rule{
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
 				report("cannot restart: its log server is disabled", "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",
-					node.StorageStatePos, "Remove log-server from the roles of {} before its next restart.")
+					node.StorageStatePos, manualStep("Remove log-server from the roles of {} before its next restart.", node))
 			case !logServer && node.StorageState == cluster.StorageReadWrite:
 				report("can be selected for new nodesets, but lacks the log-server role", "storage state read-write",
 					"The node never responds to log server requests.",
-					node.StorageStatePos, "Add log-server to the roles of {} and restart it.")
+					node.StorageStatePos, restart("Add log-server to the roles of {} and restart it."))
 			}
 			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
 				report("never started as a worker", "worker state provisioning",

@@ -234,6 +234,7 @@ func TestRules_Cases(t *testing.T) {
 			output := ""
 			for _, f := range result.Findings {
 				checkFindingComplete(t, f)
+				checkRestartsDeclared(t, f)
 				output += findingText(f)
 			}
 			for _, line := range c.wantText {
@@ -242,6 +243,19 @@ func TestRules_Cases(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+var restartInstruction = regexp.MustCompile(`(^|\. )Restart |(,|and|[Tt]hen) restart `)
+
+// checkRestartsDeclared fails the test if a rule's own step has the operator restart a node without
+// declaring a Downtime, so that the step is not simulated.
+func checkRestartsDeclared(t *testing.T, f lint.Finding) {
+	t.Helper()
+	for _, step := range f.Steps {
+		if step.Action == "" && step.Downtime.IsZero() && restartInstruction.MatchString(step.Do.String()) {
+			t.Errorf("the step %q declares no downtime", step.Do)
+		}
 	}
 }
 

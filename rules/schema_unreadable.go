@@ -28,10 +28,10 @@ var _ = register(lint.Rule{
 		switch {
 		case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target.IsZero() || len(incompatible) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the schema registry", release)
-			f.Steps = manualStep("Restart all nodes with Restate 1.8.1 or newer.")
+			f.Steps = manualRestart(nil, "Restart all nodes with Restate 1.8.1 or newer.")
 			if pass.Target.IsZero() && len(incompatible) < len(registeredNodes(pass)) {
 				f.Severity = lint.Warning
-				f.Steps = manualStep("Restart {} with Restate 1.8.1 or newer.", wording.JoinAnd(incompatible))
+				f.Steps = manualRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", wording.JoinAnd(incompatible))
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the schema registry",
 					wording.JoinAnd(incompatible), release)
 			}

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -72,7 +73,7 @@ var _ = register(lint.Rule{
 					Why:          "The server has not reloaded the file, or reads a different file.",
 					Pos:          config.Pos(settings[0]),
 					Related:      lint.RelatedAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
-					Steps:        []lint.Step{restartStep(pass, sentence, pass.Snapshot.Nodes.Get(id))},
+					Steps:        []lint.Step{{Do: sentence, Downtime: remediation.Restart(id)}},
 				})
 			}
 		}

@@ -56,7 +56,7 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 				Why:      "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
 				Pos: groups[len(groups)-1][0].position(key),
-				Steps: []lint.Step{restartStep(pass,
+				Steps: []lint.Step{restartStep(
 					message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
 			})
 		}

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -12,13 +13,15 @@ import (
 )
 
 var _ = register(lint.Rule{
-	ID:       "snapshot-unusable",
-	Severity: lint.Error,
-	Category: lint.Partitions,
-	Requires: []documents.Kind{documents.SnapshotRepository},
-	Explains: []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap")},
+	ID:         "snapshot-unusable",
+	Severity:   lint.Error,
+	Category:   lint.Partitions,
+	Requires:   []documents.Kind{documents.SnapshotRepository},
+	Explains:   []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap")},
+	RunPartial: reportRepositoryErrors,
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
+		reportRepositoryErrors(pass)
 		for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
 			pass.Require(s.Document(kind) != nil, kind)
 		}
@@ -41,8 +44,9 @@ var _ = register(lint.Rule{
 				}
 				if name, fingerprint := s.OriginMismatch(o); name || fingerprint {
 					f.Steps[0] = lint.Step{
-						Do:      message.New("Give this cluster its own worker.snapshots.destination, and restart its nodes."),
-						Warning: message.New("Do not delete any snapshot: the other cluster needs them."),
+						Do:       message.New("Give this cluster its own worker.snapshots.destination, and restart its nodes."),
+						Warning:  message.New("Do not delete any snapshot: the other cluster needs them."),
+						Downtime: remediation.Restart(),
 					}
 				}
 				pass.Report(f)

@@ -82,7 +82,7 @@ func skewSteps(pass *lint.Pass, running []*snapshots.Node) []lint.Step {
 			"once the newer nodes restart, requests with an idempotency key can run twice.", oldest)
 	}
 	sentence := message.New("Upgrade {} to {}{}.{}", wording.JoinAnd(behind), next, rollingRestartSuffix(behind), caution)
-	upgrade := restartStep(pass, sentence, behind...)
+	upgrade := restartStep(sentence, behind...)
 	if next == newest {
 		return []lint.Step{upgrade}
 	}

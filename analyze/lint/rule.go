@@ -208,7 +208,7 @@ func (r *Rule) Check(
 
 // Report adds a finding. Only the first MaxFindingsPerLog findings of each log and at most
 // MaxFindingsPerRule in total are kept, and the rest are counted, so rules should report segments
-// in chain order.
+// in chain order. Steps with a Downtime are simulated, and warn of what they make unavailable.
 func (p *Pass) Report(finding Finding) {
 	if finding.Title == "" {
 		finding.Title = wording.Capitalize(finding.Subject.DisplayName()) + " " + finding.Phrase
@@ -222,7 +222,7 @@ func (p *Pass) Report(finding Finding) {
 		p.findingsPerLog[*log]++
 	}
 	finding.Related = finding.Related[:min(len(finding.Related), maxRelated)]
-	finding.Steps = slices.Clone(finding.Steps) // rules share steps between findings and captures
+	finding.Steps = p.Health.Simulate(finding.Steps) // a copy: rules share steps between findings and captures
 	for i := range finding.Steps {
 		finding.Steps[i].Command = finding.Steps[i].Command.SparingInputs(p.Snapshot)
 	}

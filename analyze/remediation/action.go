@@ -54,9 +54,18 @@ type action struct {
 	outputFile message.Template
 	// warnKeepRunning appends the nodes that must keep running to the warning.
 	warnKeepRunning bool
-	// warnRestartImpact appends the partitions that a restart makes unavailable to the warning.
-	warnRestartImpact bool
+	takesDown       downtimeKind
 }
+
+// A downtimeKind identifies the running nodes that an action takes down, if any.
+type downtimeKind int
+
+const (
+	restartsNodes downtimeKind = iota + 1 // restarts Args.Nodes
+	// restarts all nodes, or those that the operator finds affected
+	restartsAnyNode
+	stopsNodes // stops Args.Nodes permanently
+)
 
 // catalogIndex maps each action to its index in catalog.
 var catalogIndex = func() map[ActionID]int {
@@ -81,19 +90,11 @@ func taskIfAny(id ActionID, args message.Args) []task {
 	return []task{{id, args}}
 }
 
-// cautions are facts about the cluster that some actions append to their warnings.
-type cautions struct {
-	// mustKeepRunning are the nodes whose failure would cause an outage before the plan is done.
-	mustKeepRunning []cluster.NodeID
-	// restartImpact lists the nodes that the plan restarts and the partitions that become
-	// unavailable meanwhile.
-	restartImpact message.Args
-}
-
 // buildSteps turns tasks into steps, ordered by phase and then by position in the catalog. If
 // several tasks have the same action, the last one supersedes the others. Tasks whose action is not
-// in the catalog are ignored.
-func buildSteps(s *snapshots.Snapshot, tasks []task, c cautions) (steps []Step) {
+// in the catalog are ignored. mustKeepRunning are the nodes whose failure would cause an outage
+// before the steps are done.
+func buildSteps(s *snapshots.Snapshot, tasks []task, mustKeepRunning []cluster.NodeID) (steps []Step) {
 	tasks = filter(tasks, func(t task) bool { _, known := catalogIndex[t.id]; return known })
 	slices.SortStableFunc(tasks, func(a, b task) int {
 		i, j := catalogIndex[a.id], catalogIndex[b.id]
@@ -101,7 +102,7 @@ func buildSteps(s *snapshots.Snapshot, tasks []task, c cautions) (steps []Step) 
 	})
 	for i, t := range tasks {
 		if superseded := i+1 < len(tasks) && tasks[i+1].id == t.id; !superseded {
-			steps = append(steps, catalog[catalogIndex[t.id]].instantiate(s, t.args, c))
+			steps = append(steps, catalog[catalogIndex[t.id]].instantiate(s, t.args, mustKeepRunning))
 		}
 	}
 	return steps
@@ -109,10 +110,10 @@ func buildSteps(s *snapshots.Snapshot, tasks []task, c cautions) (steps []Step) 
 
 // instantiate binds the templates of the action to args. A few actions vary their text with args
 // or with the captured cluster.
-func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions) Step {
+func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRunning []cluster.NodeID) Step {
 	nodes := s.EffectiveMetadata().Nodes
 	switch a.id {
-	case VerifyNodesOnline, ConfigureSnapshotsBeforeDrain, ConfigureSnapshots:
+	case VerifyNodesOnline:
 		if len(args.Nodes) == 0 { // the warning is about these nodes
 			a.warning = ""
 		}
@@ -125,6 +126,15 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions
 	case StartNodes:
 		if len(args.OtherNodes) > 0 {
 			a.do = startInOrderInstruction
+		}
+	case startPreviousRelease:
+		// a node that exits this early has not registered its new release
+		if node := nodes.Get(args.Nodes[0]); len(args.Nodes) == 1 && node != nil && isOtherRelease(node.Release, s.ExitError(node.ID)) {
+			a.do, args.Text = startKnownReleaseInstruction, node.Release.String()
+		}
+	case RecreateLostNode:
+		if len(args.OtherNodes) > 0 {
+			a.do += recreateOthersInstruction
 		}
 	case RedirectRequests:
 		if len(args.Nodes) == 0 {
@@ -149,14 +159,20 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions
 		Action:       a.id,
 		Args:         args,
 	}
+	step.Do = step.Do.Append(quoteServerLogs(s, a.id, args))
 	if a.outputFile != "" {
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile, nil).String()).SparingInputs(s)
 	}
-	if a.warnKeepRunning && len(c.mustKeepRunning) > 0 {
-		step.Warning = step.Warning.Append(message.Nodes(c.mustKeepRunning...).Expand(keepRunningWarning, nodes))
+	if a.warnKeepRunning && len(mustKeepRunning) > 0 {
+		step.Warning = step.Warning.Append(message.Nodes(mustKeepRunning...).Expand(keepRunningWarning, nodes))
 	}
-	if a.warnRestartImpact && len(c.restartImpact.Nodes) > 0 {
-		step.Warning = step.Warning.Append(c.restartImpact.Expand(restartImpactWarning, nodes))
+	switch a.takesDown {
+	case restartsNodes:
+		step.Downtime = Restart(args.Nodes...)
+	case restartsAnyNode:
+		step.Downtime = Restart()
+	case stopsNodes:
+		step.Downtime = Downtime{Nodes: args.Nodes, Permanent: true}
 	}
 	return step
 }

@@ -123,7 +123,7 @@ const (
 	// StopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
 	StopRequests ActionID = "stop-requests"
 	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
-	// ends of the link, and Args.Nodes is a third node with an ingress, or empty.
+	// ends of the link, and Args.Nodes are the unaffected nodes with an ingress, if any.
 	RedirectRequests ActionID = "redirect-requests"
 	// RestoreWritable applies to the read-only log servers Args.Nodes, without which no new log
 	// segment can be written.
@@ -153,8 +153,15 @@ const (
 	FindOfflineNodes ActionID = "find-offline-nodes"
 	// StartIfExited applies to the unresponsive Args.Nodes, each of which may still be running.
 	StartIfExited ActionID = "start-if-exited"
-	// StartOtherNodes follows StartAnyNode and starts the remaining nodes.
+	// StartOtherNodes follows StartAnyNode and starts the rest of Args.Nodes.
 	StartOtherNodes ActionID = "start-other-nodes"
+	// The next five actions replace the start of Args.Nodes, whose server logs end with a fatal
+	// error. fixLoggedError applies if none of the others does.
+	freeDiskAndStart     ActionID = "free-disk-and-start"
+	fixClusterName       ActionID = "fix-cluster-name"
+	startPreviousRelease ActionID = "start-previous-release"
+	setAsideCorruptData  ActionID = "set-aside-corrupt-data"
+	fixLoggedError       ActionID = "fix-logged-error"
 	// AddMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
 	// metadata server that is down.
 	AddMetadataAddresses ActionID = "add-metadata-addresses"
@@ -204,7 +211,7 @@ const (
 	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
 	ReplaceLostNode ActionID = "replace-lost-node"
 	// RecreateLostNode applies to Args.Nodes, which are down and without which some logs can be
-	// neither written nor trimmed.
+	// neither written nor trimmed. Args.OtherNodes could be recreated instead.
 	RecreateLostNode ActionID = "recreate-lost-node"
 
 	// DrainUnlocatedServers applies to the log servers Args.Nodes, which lack the location that the
@@ -231,6 +238,9 @@ const (
 	UndoDowngrade ActionID = "undo-downgrade"
 	// DiagnosePartitionStart applies to Args.Partitions, which no node can start.
 	DiagnosePartitionStart ActionID = "diagnose-partition-start"
+	// FixReplicaError applies to Args.Partitions, for which a server log shows why a replica does
+	// not start. Args.Nodes, if not empty, is the node of that replica.
+	FixReplicaError ActionID = "fix-replica-error"
 	// AwaitNewLeaders applies to stalled partitions, whose leaders may be changing.
 	AwaitNewLeaders ActionID = "await-new-leaders"
 	// RestartNodes applies to Args.Nodes, whose partitions are stalled.
@@ -286,8 +296,7 @@ const (
 	// data, or are not in the nodes configuration.
 	MoveLogWrites ActionID = "move-log-writes"
 
-	// ConfigureSnapshots applies when no snapshot repository is configured. Args.Nodes, which may
-	// be empty, are the nodes whose restart causes a partial outage.
+	// ConfigureSnapshots applies when no snapshot repository is configured.
 	ConfigureSnapshots ActionID = "configure-snapshots"
 	// locateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
 	locateRecords ActionID = "locate-records"

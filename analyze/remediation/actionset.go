@@ -23,7 +23,7 @@ func (set ActionSet) Steps(s *snapshots.Snapshot) []Step {
 	for id, args := range set {
 		tasks = append(tasks, task{id, args})
 	}
-	return buildSteps(s, tasks, cautions{})
+	return buildSteps(s, tasks, nil)
 }
 
 // Add selects an action, unless args lists no node, log or partition.
@@ -70,8 +70,10 @@ func (set ActionSet) AddStart(d *Diagnosis, ids ...cluster.NodeID) {
 }
 
 // prepareStart returns those of the unresponsive nodes that can simply be started, and the tasks
-// for nodes whose processes may be hung or running behind a network partition.
+// for nodes that logged a fatal error, or whose processes may be hung or running behind a network
+// partition.
 func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, tasks []task) {
+	tasks, ids = exitErrorTasks(e.Snapshot, ids)
 	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
 		node := e.Node(id)
 		return node != nil && node.Running == sim.Unknown
@@ -83,6 +85,7 @@ func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeI
 	})
 	displaced := filter(exited, func(id cluster.NodeID) bool { return e.Node(id) != nil && e.Node(id).AddressHeldByUnjoinedServer })
 	return exited, slices.Concat(
+		tasks,
 		taskIfAny(stopUnjoinedServer, message.Nodes(displaced...)),
 		taskIfAny(KillHungProcess, message.Nodes(possiblyHung...)),
 		taskIfAny(ProbeNodes, message.Nodes(possiblyRunning...)),
@@ -94,12 +97,11 @@ func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeI
 // if there may be none. trim is TrimLogs or TrimUnderReplicatedLogs, and logs must be in ascending
 // order. All logs are trimmed if logs is empty or the captured log metadata is incomplete.
 func (set ActionSet) AddTrim(trim ActionID, s *snapshots.Snapshot, logs ...cluster.LogID) {
-	set.addTasks(trimTasks(trim, s, logs, nil))
+	set.addTasks(trimTasks(trim, s, logs))
 }
 
-// trimTasks returns the tasks of AddTrim. If a snapshot repository has to be configured, the step
-// warns that restarting one of criticalNodes causes a partial outage.
-func trimTasks(trim ActionID, s *snapshots.Snapshot, logs []cluster.LogID, criticalNodes []cluster.NodeID) []task {
+// trimTasks returns the tasks of AddTrim.
+func trimTasks(trim ActionID, s *snapshots.Snapshot, logs []cluster.LogID) []task {
 	if !s.IsFullyCaptured(documents.BifrostConfig) {
 		logs = nil
 	}
@@ -113,7 +115,7 @@ func trimTasks(trim ActionID, s *snapshots.Snapshot, logs []cluster.LogID, criti
 	hasArchived := func(p snapshots.ProcessorStatus) bool { return p.ArchivedLSN > 0 }
 	switch {
 	case slices.ContainsFunc(destinations, (*snapshots.Setting).IsDisabled):
-		return append(tasks, task{ConfigureSnapshots, message.Nodes(criticalNodes...)})
+		return append(tasks, task{id: ConfigureSnapshots})
 	case len(destinations) == 0 && (s.Live == nil || !slices.ContainsFunc(s.Live.Processors, hasArchived)):
 		return append(tasks, task{id: ConfigureSnapshotsIfMissing})
 	}
@@ -199,8 +201,8 @@ func RemovalActions(d *Diagnosis, index *noderefs.Index, refs *noderefs.NodeRefs
 		}
 		set.AddTrim(trim, s, logs...)
 		if down := NodesBlockingTrim(s, d, logs); len(down) > 0 {
-			set.AddStart(d, down[0].ID)
-			set[RecreateLostNode] = message.Nodes(down[0].ID)
+			set.AddStart(d, nodeIDs(down)...)
+			set[RecreateLostNode] = recreateArgs(nodeIDs(down))
 		}
 	}
 	return set

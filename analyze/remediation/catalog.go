@@ -2,12 +2,11 @@ package remediation
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning    = "Never start a node with an empty data directory: its records would be lost."
-	onlyWithDataWarning  = "Run this command only if the old data is in place. Otherwise records are lost."
-	keepRunningWarning   = "Keep {nodes} running until the fault is fixed: stopping {it|one of them} could cause an outage."
-	restartImpactWarning = "While {any} restarts, {partition} {is|are} unavailable."
-	keepDataDirsWarning  = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning  = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed. " +
+	neverEmptyWarning   = "Never start a node with an empty data directory: its records would be lost."
+	onlyWithDataWarning = "Run this command only if the old data is in place. Otherwise records are lost."
+	keepRunningWarning  = "Keep {nodes} running until the fault is fixed: stopping {it|one of them} could cause an outage."
+	keepDataDirsWarning = "Do not delete any data directory: it may hold the only copy of the data."
+	gracefulStopWarning = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed. " +
 		"A partition is unavailable while its only usable replica restarts."
 	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
@@ -20,7 +19,9 @@ const (
 		"Check for a broken network link and for a wrong advertised-address."
 	noRedirectInstruction = "Until connectivity is restored, expect requests through {link start} to hang " +
 		"for partitions led by {link end}, and vice versa."
-	startInOrderInstruction = "Start {nodes} first, then {other nodes}, with their existing data directories."
+	startKnownReleaseInstruction = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
+	recreateOthersInstruction    = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
+	startInOrderInstruction      = "Start {nodes} first, then {other nodes}, with their existing data directories."
 )
 
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
@@ -41,16 +42,15 @@ const (
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	configureSnapshotsInstruction = "On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
 		"Then restart the nodes one at a time. Logs cannot be trimmed without snapshots."
-	configureSnapshotsWarning = "While {any} restarts, part of the cluster is unavailable."
-	trimInstruction           = "Create snapshots and trim the logs."
-	trimCommand               = "restatectl snapshots create{partition args} --trim-log"
-	startEmptyInstruction     = "Delete the data {directory|directories} of {nodes}, then start the {node|nodes}."
-	awaitWritableInstruction  = "Wait until {nodes} {is|are} listed as Alive and read-write."
-	awaitWritableCommand      = "restatectl nodes list --extra"
-	useAllNodesInstruction    = "Reconfigure the logs so that they use all log servers again."
-	useAllNodesCommand        = "restatectl logs reconfigure{logs}"
-	joinMetadataInstruction   = "Add {nodes} to the metadata store again."
-	joinMetadataCommand       = "restatectl metadata-server add-node {ids}"
+	trimInstruction          = "Create snapshots and trim the logs."
+	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
+	startEmptyInstruction    = "Delete the data {directory|directories} of {nodes}, then start the {node|nodes}."
+	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
+	awaitWritableCommand     = "restatectl nodes list --extra"
+	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
+	useAllNodesCommand       = "restatectl logs reconfigure{logs}"
+	joinMetadataInstruction  = "Add {nodes} to the metadata store again."
+	joinMetadataCommand      = "restatectl metadata-server add-node {ids}"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
@@ -202,6 +202,8 @@ var catalog = []action{
 	{
 		id: EndMetadataMigration, phase: phaseFixConfiguration,
 		do: "When the migration is complete, restart the nodes without --metadata-migration-mode.",
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: SetPartitionCount, phase: phaseFixConfiguration,
@@ -217,7 +219,7 @@ var catalog = []action{
 		warning:      "Without that data directory, the server can run as neither node.",
 		verification: "`restatectl status` shows an UPTIME for the original node, and {nodes} as offline.",
 
-		warnRestartImpact: true,
+		takesDown: restartsNodes,
 	},
 	{
 		id: RemoveReplacedNode, phase: phaseFixConfiguration,
@@ -235,12 +237,16 @@ var catalog = []action{
 			"If it holds snapshots of another cluster, give this cluster its own empty destination, then restart the nodes.",
 		warning:      "Do not delete any snapshot: another cluster may need it.",
 		verification: verifyAllHaveLeaders,
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: ChangeSnapshotDestination, phase: phaseFixConfiguration,
 		do:           "Set worker.snapshots.destination to an empty location that only this cluster uses. Then restart the nodes.",
 		warning:      "Do not delete any snapshot: the other cluster needs it.",
 		verification: verifyAllHaveLeaders,
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
@@ -295,6 +301,7 @@ var catalog = []action{
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true,
+		takesDown:       restartsNodes,
 	},
 
 	{
@@ -425,6 +432,32 @@ var catalog = []action{
 		do: "Start the other nodes that are down.",
 	},
 	{
+		id: freeDiskAndStart, phase: phaseStartNodes,
+		do:      "Free disk space on {nodes}, then start {it with its|them with their} existing data {directory|directories}.",
+		warning: keepDataDirsWarning,
+	},
+	{
+		id: fixClusterName, phase: phaseStartNodes,
+		do:      "Set cluster-name of {nodes} to the name of this cluster, then start {it|them}.",
+		warning: neverEmptyWarning,
+	},
+	{
+		id: startPreviousRelease, phase: phaseStartNodes,
+		do:      "Start {nodes} again with the release that {it|they} ran before. Then upgrade one minor release at a time.",
+		warning: neverEmptyWarning,
+	},
+	{
+		id: setAsideCorruptData, phase: phaseStartNodes,
+		do:      "Keep a copy of the data {directory|directories} of {nodes}, and replace the {node|nodes}: {its|their} files are damaged.",
+		warning: neverEmptyWarning,
+	},
+	{
+		id: fixLoggedError, phase: phaseStartNodes,
+		do: "Fix the error with which {nodes} exited, " +
+			"then start {it with its|them with their} existing data {directory|directories}.",
+		warning: neverEmptyWarning,
+	},
+	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
 		do: "{other nodes} may be running, but waiting for a metadata server that is down. If you cannot start that server, " +
 			"list all metadata servers in metadata-client.addresses of {other nodes}, then restart {other nodes}.",
@@ -451,6 +484,8 @@ var catalog = []action{
 		id: ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
 		do:      "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
 		warning: gracefulStopWarning,
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
@@ -459,6 +494,8 @@ var catalog = []action{
 		command:      "restatectl snapshots create",
 		warning:      "Until then, do not add a worker or delete a partition store: a new replica would mix both histories.",
 		verification: verifySnapshotted,
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
@@ -473,6 +510,8 @@ var catalog = []action{
 		id: EnableScheduler, phase: phaseRepairNodes,
 		do:           "Remove worker.disable-scheduler from the configuration of {nodes}, then restart one node at a time.",
 		verification: "Requests get a response again.",
+
+		takesDown: restartsNodes,
 	},
 	{
 		id: DiagnoseCrashLoop, phase: phaseRepairNodes,
@@ -488,7 +527,7 @@ var catalog = []action{
 			"If {the|a} node was removed on purpose, remove it again instead.",
 		verification: verifyNoneOffline,
 
-		warnKeepRunning: true, warnRestartImpact: true,
+		warnKeepRunning: true, takesDown: restartsNodes,
 	},
 	{
 		id: FreeDiskSpace, phase: phaseRepairNodes,
@@ -496,14 +535,14 @@ var catalog = []action{
 			"a log server rejects writes until it is restarted.",
 		verification: "`restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers'` shows true for {nodes}.",
 
-		warnKeepRunning: true, warnRestartImpact: true,
+		warnKeepRunning: true, takesDown: restartsNodes,
 	},
 	{
 		id: AddLogServerRole, phase: phaseRepairNodes,
 		do:           "Restart {nodes} with the log-server role. Logs still write to {this node|these nodes}.",
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
-		warnKeepRunning: true, warnRestartImpact: true,
+		warnKeepRunning: true, takesDown: restartsNodes,
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
@@ -581,6 +620,8 @@ var catalog = []action{
 	{
 		id: StartNewerRelease, phase: phaseRecoverPartitions,
 		do: "Restart all nodes on Restate 1.8.1 or later, with their existing data directories.",
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: VerifyPartitionsActive, phase: phaseRecoverPartitions,
@@ -598,11 +639,19 @@ var catalog = []action{
 	{
 		id: UndoDowngrade, phase: phaseRecoverPartitions,
 		do: "If the servers were downgraded, restart all nodes on the newer release.",
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: DiagnosePartitionStart, phase: phaseRecoverPartitions,
 		do:      "Search the server logs for the reason why no node can start {partition}.",
 		warning: keepDataDirsWarning,
+	},
+	{
+		id: FixReplicaError, phase: phaseRecoverPartitions,
+		do:           "Fix the error that keeps a replica of {partition} from starting.",
+		warning:      keepDataDirsWarning,
+		verification: "`restatectl partitions list` shows all replicas as Active.",
 	},
 	{
 		id: AwaitNewLeaders, phase: phaseRecoverPartitions,
@@ -614,6 +663,8 @@ var catalog = []action{
 		do:           "If a partition still has no leader that applies records, restart {nodes}.",
 		warning:      "Restart one node at a time, with its existing data directory.",
 		verification: verifyAllHaveLeaders,
+
+		takesDown: restartsNodes,
 	},
 
 	{
@@ -628,8 +679,9 @@ var catalog = []action{
 	},
 	{
 		id: ConfigureSnapshotsBeforeDrain, phase: phasePrepareRemoval,
-		do:      configureSnapshotsInstruction,
-		warning: configureSnapshotsWarning,
+		do: configureSnapshotsInstruction,
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: ReplicateLogs, phase: phasePrepareRemoval,
@@ -723,8 +775,9 @@ var catalog = []action{
 
 	{
 		id: ConfigureSnapshots, phase: phaseTrim,
-		do:      configureSnapshotsInstruction,
-		warning: configureSnapshotsWarning,
+		do: configureSnapshotsInstruction,
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: locateRecords, phase: phaseTrim,
@@ -749,6 +802,8 @@ var catalog = []action{
 		id: ConfigureSnapshotsIfMissing, phase: phaseTrim,
 		do: "If restatectl reports that no snapshot repository is configured, " +
 			"set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.",
+
+		takesDown: restartsAnyNode,
 	},
 	{
 		id: RepeatTrim, phase: phaseTrim,
@@ -811,6 +866,8 @@ var catalog = []action{
 	{
 		id: StopNodes, phase: phaseRemove,
 		do: "Stop {nodes}.",
+
+		takesDown: stopsNodes,
 	},
 	{
 		id: RemoveNodes, phase: phaseRemove,

@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,7 +45,7 @@ func TestCatalog_RendersSentences(t *testing.T) {
 			if a.id == RedirectRequests || a.id == AddMetadataAddresses {
 				args.OtherNodes = []cluster.NodeID{3, 4}
 			}
-			step := a.instantiate(new(snapshots.Snapshot), args, cautions{nodes, args}).Text()
+			step := a.instantiate(new(snapshots.Snapshot), args, nodes).Text()
 			for _, text := range []string{step.Do, step.Warning, step.Verification} {
 				if text != "" && (!sentences.MatchString(text) || label.MatchString(text)) {
 					t.Errorf("action %s: %q is not a plain sentence", a.id, text)
@@ -53,6 +54,18 @@ func TestCatalog_RendersSentences(t *testing.T) {
 			if step.Do == "" || strings.ContainsAny(step.Command, "{}") {
 				t.Errorf("action %s has the instruction %q and the command %q", a.id, step.Do, step.Command)
 			}
+		}
+	}
+}
+
+// An action that has the operator stop or restart a node declares that, so that it is simulated.
+func TestCatalog_DeclaresDowntime(t *testing.T) {
+	// These apply to servers that are not, or not known to be, working members of a cluster.
+	exempt := []ActionID{joinExistingCluster, configurePeerAddresses, joinCluster, keepOneCluster, stopUnjoinedServer, AddMetadataAddresses}
+	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
+	for _, a := range catalog {
+		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.id); want != (a.takesDown != 0) {
+			t.Errorf("action %s has the downtime kind %d, but the instruction %q", a.id, a.takesDown, a.do)
 		}
 	}
 }

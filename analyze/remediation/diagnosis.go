@@ -5,6 +5,9 @@
 // connectivity is restored before any node restarts, and logs are trimmed before a node is removed.
 // Rules and commands that recommend their own steps select them from the same catalog, through an
 // ActionSet.
+//
+// A step that stops or restarts nodes declares them as its Downtime, and is simulated before it is
+// printed. It then warns of what becomes unavailable, and a plan postpones it if that helps.
 package remediation
 
 import (
@@ -22,6 +25,8 @@ type Diagnosis struct {
 	health.Status
 	// Steps is the result of Plan for the status.
 	Steps []Step `json:"steps"`
+
+	simulator *simulator // created by the first call of Simulate
 }
 
 // Diagnose assesses a capture as health.Assess does, with the nodes assumedDown treated as failed,
@@ -40,7 +45,11 @@ func DiagnoseEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Diagnosis
 // StepsFor returns the steps that repair one impaired node of the diagnosed cluster.
 func (d *Diagnosis) StepsFor(impaired *health.Impairment) []Step {
 	tasks := []task{faultTask(&d.Status, impaired.Fault, impaired.Node)}
-	return buildSteps(d.Evidence().Snapshot, tasks, cautions{mustKeepRunning: d.Details().MustKeepRunning})
+	logged, _ := exitErrorTasks(d.Evidence().Snapshot, []cluster.NodeID{impaired.Node})
+	if impaired.Fault == health.FaultCrashLoop && len(logged) > 0 {
+		tasks = logged
+	}
+	return buildSteps(d.Evidence().Snapshot, tasks, d.Details().MustKeepRunning)
 }
 
 // ConnectivitySteps returns the steps of the plan that restore the network and the metadata store.
@@ -61,7 +70,7 @@ func (d *Diagnosis) StepsBeforeRemoval(leaving ...cluster.NodeID) []Step {
 	return filter(d.Steps, func(step Step) bool {
 		always := slices.Contains([]ActionID{ProbeNodes, RestoreNetwork, RestoreMetadataStore, RejoinMetadataStore}, step.Action)
 		staying := filter(step.Args.Nodes, func(id cluster.NodeID) bool { return !slices.Contains(leaving, id) })
-		return always || repairsFault(step.Action) && len(staying) > 0
+		return always || (repairsFault(step.Action) || remediesExit(step.Action)) && len(staying) > 0
 	})
 }
 

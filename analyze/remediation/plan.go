@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverlog"
 )
 
 // Plan returns the steps that repair a cluster, in the order in which to do them. Steps that
@@ -128,6 +129,7 @@ func (p *planner) plan() (steps []Step) {
 		p.restoreMetadataStore(),
 		p.handleUnstartableNodes(),
 		p.startNodes(),
+		p.remedyExitErrors(),
 		p.resumeLogs(),
 		p.restoreLostCopies(),
 		p.resumeProcedures(),
@@ -136,8 +138,8 @@ func (p *planner) plan() (steps []Step) {
 		p.checkPartitions(),
 		p.checkPossiblyWipedNodes(),
 	)
-	c := cautions{mustKeepRunning: p.details.MustKeepRunning, restartImpact: p.restartImpact()}
-	steps = buildSteps(p.snapshot, tasks, c)
+	simulator := newSimulator(p.status)
+	steps = simulator.annotate(simulator.postpone(buildSteps(p.snapshot, tasks, p.details.MustKeepRunning)))
 	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Undecided) > 0 && p.status.LostEvidence == nil {
 		return ActionSet{AwaitNewLeaders: {}}.Steps(p.snapshot) // a failover may be in progress
 	}
@@ -189,9 +191,9 @@ func (p *planner) restoreLostCopies() (tasks []task) {
 		tasks = taskIfAny(MoveLogWrites, message.Logs(loss.OpenLogs...))
 	}
 	if len(loss.Nodes) > 0 {
-		tasks = append(tasks, trimTasks(TrimUnderReplicatedLogs, p.snapshot, nil, p.status.CriticalNodes())...)
+		tasks = append(tasks, trimTasks(TrimUnderReplicatedLogs, p.snapshot, nil)...)
 	} else if loss.HasUnknownMembers {
-		tasks = append(tasks, trimTasks(TrimLogs, p.snapshot, nil, p.status.CriticalNodes())...)
+		tasks = append(tasks, trimTasks(TrimLogs, p.snapshot, nil)...)
 	}
 	restored := filter(loss.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
 	tasks = append(tasks, taskIfAny(ReplaceRestoredNode, message.Nodes(restored...))...)
@@ -219,12 +221,29 @@ func (p *planner) checkPartitions() []task {
 			return p.evidence.Durability.Partition(id).SnapshotLSN == 0
 		})
 	if len(tasks) == 0 || mayBeUnreadable { // otherwise the missing snapshots explain the unready replicas
-		tasks = append(tasks, taskIfAny(DiagnoseUnreadyReplicas, message.Nodes(p.details.UnreadyNodes...))...)
+		tasks = append(tasks, p.repairUnreadyReplicas()...)
 	}
 	if p.status.PartitionsUnobserved && p.status.Service == health.UndecidedService && p.status.LostEvidence == nil {
 		tasks = append(tasks, task{id: VerifyPartitionsActive})
 	}
 	return tasks
+}
+
+// repairUnreadyReplicas returns the tasks for the needed replicas that do not become ready: the
+// logged error where a server log has one, and the general advice for the other nodes.
+func (p *planner) repairUnreadyReplicas() []task {
+	var explained []cluster.NodeID
+	var partitions []cluster.PartitionID
+	for i := range p.snapshot.UnresolvedErrors {
+		m := &p.snapshot.UnresolvedErrors[i]
+		if node := p.snapshot.WriterOf(m); m.Kind == serverlog.ProcessorFailed && m.Quote != "" &&
+			slices.Contains(p.details.UnreadyNodes, node) {
+			explained, partitions = append(explained, node), append(partitions, cluster.PartitionID(m.ID))
+		}
+	}
+	unexplained := filter(p.details.UnreadyNodes, func(id cluster.NodeID) bool { return !slices.Contains(explained, id) })
+	return append(taskIfAny(FixReplicaError, message.Partitions(sortedUnique(partitions)...)),
+		taskIfAny(DiagnoseUnreadyReplicas, message.Nodes(unexplained...))...)
 }
 
 // checkPossiblyWipedNodes returns the tasks for log servers that lack the records of older
@@ -245,5 +264,5 @@ func (p *planner) checkPossiblyWipedNodes() []task {
 	if loss := &p.details.DataLoss; len(loss.Nodes) > 0 || loss.HasUnknownMembers {
 		return []task{locate} // restoreLostCopies already trims all logs
 	}
-	return append(trimTasks(TrimLogs, p.snapshot, sortedUnique(logs), p.status.CriticalNodes()), locate)
+	return append(trimTasks(TrimLogs, p.snapshot, sortedUnique(logs)), locate)
 }

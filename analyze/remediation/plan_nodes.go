@@ -54,6 +54,10 @@ func (p *planner) repairImpairedNodes() (tasks []task) {
 	for _, fault := range slices.Sorted(maps.Keys(actionByFault)) {
 		switch nodes := p.status.NodesWithFault(fault); {
 		case len(nodes) == 0:
+		case fault == health.FaultCrashLoop:
+			// the others are left to remedyExitErrors
+			_, unexplained := exitErrorTasks(p.snapshot, nodes)
+			tasks = append(tasks, taskIfAny(DiagnoseCrashLoop, message.Nodes(unexplained...))...)
 		case fault == health.FaultUnreachable:
 			tasks = append(tasks, p.repairUnreachableNodes(nodes)...)
 		case fault == health.FaultMetadataStandby:
@@ -65,6 +69,13 @@ func (p *planner) repairImpairedNodes() (tasks []task) {
 			tasks = append(tasks, faultTask(p.status, fault, nodes...))
 		}
 	}
+	return tasks
+}
+
+// remedyExitErrors returns the tasks for all nodes that are down or crash-looping and logged a
+// fatal error. They supersede those of startNodes, which cover only the nodes that are down.
+func (p *planner) remedyExitErrors() []task {
+	tasks, _ := exitErrorTasks(p.snapshot, sortedUnique(slices.Concat(p.missing.startable, p.status.NodesWithFault(health.FaultCrashLoop))))
 	return tasks
 }
 
@@ -113,8 +124,12 @@ func (p *planner) redirectRequests() (tasks []task) {
 	if len(peers) == 0 {
 		return append(tasks, task{StopRequests, message.Nodes(unreachable[0])})
 	}
-	unaffected := filter(ingresses, func(id cluster.NodeID) bool { return !slices.Contains(peers, id) })
-	args := message.Args{Nodes: unaffected[:min(1, len(unaffected))], OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
+	unaffected := filter(ingresses, func(id cluster.NodeID) bool {
+		return !slices.ContainsFunc(unreachable, func(end cluster.NodeID) bool {
+			return slices.Contains(p.status.UnreachablePeers(end), id)
+		})
+	})
+	args := message.Args{Nodes: unaffected, OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
 	return append(tasks, task{RedirectRequests, args})
 }
 
@@ -124,7 +139,7 @@ func (p *planner) handleUnstartableNodes() (tasks []task) {
 	switch disabled := p.missing.disabled; {
 	case len(disabled) == 0:
 	case p.status.Service == health.Outage:
-		tasks = []task{{EnableLogServerReads, message.Nodes(disabled...)}, {RecreateLostNode, message.Nodes(disabled[0])}}
+		tasks = []task{{EnableLogServerReads, message.Nodes(disabled...)}, {RecreateLostNode, recreateArgs(disabled)}}
 	default:
 		tasks = []task{{RemoveDisabledNode, message.Nodes(disabled...)}}
 	}
@@ -133,29 +148,6 @@ func (p *planner) handleUnstartableNodes() (tasks []task) {
 		tasks = append(tasks, renameTasks(original, p.status.RenamedNode(original))...)
 	}
 	return append(tasks, taskIfAny(RemoveLeftoverNode, message.Nodes(p.missing.leftover...))...)
-}
-
-// restartImpact returns the running nodes that the plan restarts and whose restart makes partitions
-// unavailable, together with those partitions. It assumes that the startable nodes are back by
-// then, and that nodes restart one at a time.
-func (p *planner) restartImpact() (impact message.Args) {
-	restarted := slices.Concat(p.status.NodesWithFault(health.FaultWritesRejected), p.status.NodesWithFault(health.FaultNoLogServerRole))
-	if len(p.missing.renamed) > 0 {
-		restarted = append(restarted, p.status.RenamedNode(p.node(p.missing.renamed[0])).ID)
-	}
-	if len(restarted) == 0 {
-		return impact
-	}
-	scenarios := p.details.Scenarios.AfterRepair(&sim.Repair{Nodes: p.missing.startable})
-	_, stoppedBefore := p.status.StoppedIn(scenarios)
-	for _, id := range restarted {
-		_, stopped := p.status.StoppedIn(scenarios.Without(id))
-		stopped = filter(stopped, func(partition cluster.PartitionID) bool { return !slices.Contains(stoppedBefore, partition) })
-		if len(stopped) > 0 {
-			impact.Nodes, impact.Partitions = append(impact.Nodes, id), append(impact.Partitions, stopped...)
-		}
-	}
-	return message.Args{Nodes: sortedUnique(impact.Nodes), Partitions: sortedUnique(impact.Partitions)}
 }
 
 // startNodes returns the tasks that start the missing nodes that still have their data, and the
@@ -183,7 +175,7 @@ func (p *planner) startNodes() []task {
 		tasks = append(tasks, task{StartAnyNode, message.Nodes(sufficient...)})
 		// of the nodes that share an address, only one can run
 		if slices.ContainsFunc(startable, func(id cluster.NodeID) bool { return !p.evidence.Node(id).AddressHeldByUnjoinedServer }) {
-			tasks = append(tasks, task{id: StartOtherNodes})
+			tasks = append(tasks, task{StartOtherNodes, message.Nodes(exited...)})
 		}
 		return append(tasks, p.handlePermanentLoss(sufficient)...)
 	}
@@ -208,11 +200,33 @@ func (p *planner) startOrder(nodes []cluster.NodeID) message.Args {
 const maxStartCandidates = 6
 
 // endsOutageAlone reports whether starting only this one of several missing nodes ends the outage.
-// It is always false during a network partition.
+// It is always false during a network partition, and if the outcome is unknown.
 func (p *planner) endsOutageAlone(id cluster.NodeID) bool {
 	candidates, scenarios := len(p.missing.startable), p.details.Scenarios
-	return candidates > 1 && candidates <= maxStartCandidates && !scenarios.HasNetworkPartition() &&
-		!p.status.HasOutageIn(scenarios.AfterRepair(&sim.Repair{Nodes: []cluster.NodeID{id}}))
+	if candidates < 2 || candidates > maxStartCandidates || scenarios.HasNetworkPartition() ||
+		!p.isOutageOverIn(scenarios.AfterRepair(&sim.Repair{Nodes: []cluster.NodeID{id}})) {
+		return false
+	}
+	// If the node's failure is only assumed, the cluster in which it never failed must work too.
+	stillDown := filter(p.status.Unresponsive, func(other cluster.NodeID) bool {
+		return other != id && p.evidence.Node(other).Running == sim.Yes
+	})
+	return p.evidence.Node(id).Running != sim.Yes || p.isOutageOverIn(p.evidence.Scenarios().Without(stillDown...))
+}
+
+// isOutageOverIn reports whether the metadata store and all logs and partitions are available in
+// every one of the scenarios.
+func (p *planner) isOutageOverIn(scenarios sim.Scenarios) bool {
+	return sim.Yes == scenarios.Worst(func(s *sim.Scenario) sim.Tristate {
+		available := s.HasMetadataQuorum()
+		for log := range p.snapshot.EffectiveMetadata().Logs.All() {
+			available = min(available, s.LogWritable(log.ID))
+		}
+		for i := range p.evidence.EffectivePartitions {
+			available = min(available, s.PartitionAvailable(p.evidence.EffectivePartitions[i].ID))
+		}
+		return available
+	})
 }
 
 // handlePermanentLoss returns the tasks that make stopped logs writable if the missing nodes are
@@ -232,9 +246,15 @@ func (p *planner) handlePermanentLoss(candidates []cluster.NodeID) (tasks []task
 			tasks = []task{{ReplaceLostNode, message.Nodes(p.missing.startable...)}}
 			continue
 		}
-		if i := slices.IndexFunc(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); i >= 0 {
-			return append(tasks, task{RecreateLostNode, message.Nodes(candidates[i])})
+		if members := filter(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); len(members) > 0 {
+			return append(tasks, task{RecreateLostNode, recreateArgs(members)})
 		}
 	}
 	return tasks
+}
+
+// recreateArgs returns the arguments of RecreateLostNode for equally suitable nodes, of which there
+// must be at least one. The command names a single node, because each recreation loses copies.
+func recreateArgs(candidates []cluster.NodeID) message.Args {
+	return message.Args{Nodes: candidates[:1], OtherNodes: candidates[1:]}
 }

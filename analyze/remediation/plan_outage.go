@@ -114,7 +114,12 @@ func (p *planner) diagnoseFailedStarts(stopped []cluster.PartitionID) []task {
 	case p.details.ForeignSnapshots:
 		return []task{{id: ChangeSnapshotDestination}}
 	}
-	first, tasks := failing[0], []task{{DiagnosePartitionStart, message.Partitions(failing...)}}
+	explained, failing := split(failing, p.hasProcessorError)
+	tasks := taskIfAny(FixReplicaError, message.Partitions(explained...))
+	if len(failing) == 0 {
+		return tasks
+	}
+	first, tasks := failing[0], append(tasks, task{DiagnosePartitionStart, message.Partitions(failing...)})
 	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.IsFullyCaptured(documents.BifrostConfig)
 	if neverStarted || s.Repository.HasPartition(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
 		// the partition needs no snapshot, but one may block it

@@ -271,8 +271,12 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	if len(diagnosis.Details().DataLoss.PossiblyWiped) == 0 || len(critical) == 0 {
 		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis.Headline)
 	}
-	if warning := findStep(diagnosis, remediation.ConfigureSnapshots).Warning.String(); !slices.Equal(parseNodeIDs(t, warning), critical) {
-		t.Errorf("%v are critical, but the warning is %q", critical, warning)
+	if step := findStep(diagnosis, remediation.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
+		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
+	}
+	alone := diagnosis.Simulate(remediation.ActionSet{remediation.ConfigureSnapshots: {}}.Steps(s))[0].Warning.String()
+	if advice, losses, _ := strings.Cut(alone, "While "); !strings.Contains(advice, "N1") || !slices.Equal(parseNodeIDs(t, losses), critical) {
+		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone)
 	}
 }
 

@@ -20,6 +20,10 @@ type Step struct {
 	Action ActionID `json:"action,omitempty"`
 	// Args are the nodes, logs and partitions that the action applies to.
 	Args message.Args `json:"-"`
+	// Downtime lists the nodes that the step stops or restarts, for Diagnosis.Simulate.
+	Downtime Downtime `json:"-"`
+
+	simulated bool // Warning already describes the effect of Downtime
 }
 
 // A Risk classifies a warning that readers must see before they read the rest of a report.

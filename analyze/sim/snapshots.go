@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverlog"
 )
 
 // tristateOfAnswer converts the answers of package durability.
@@ -39,6 +40,10 @@ func (e *Evidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 	leader := e.LeaderStatus(id)
 	if late, _ := e.OverdueSnapshot(id); late != nil {
 		return No
+	}
+	// other nodes may have access
+	if e.Snapshot.LoggedError((*serverlog.Message).IsRepositoryError) != nil {
+		return Unknown
 	}
 	if e.Snapshot.Repository.Get(id) != nil ||
 		leader != nil && e.Snapshot.Live.MinUintSetting(snapshots.SettingSnapshotIntervalRecords) > 0 && leader.ArchivedLSN > 0 {

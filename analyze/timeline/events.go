@@ -118,6 +118,9 @@ var eventTemplates = map[serverlog.Kind]eventTemplate{
 	serverlog.SegmentSealed:         {kindLogReconfigured, "log", "reconfigured manually", ""},
 	serverlog.SealRequested:         {"log-sealed", "log", "sealed manually", ""},
 	serverlog.SnapshotRequested:     {kindManualSnapshot, "snapshot of partition", "created manually", ""},
+	serverlog.SnapshotRequestFailed: {kindSnapshotFailed, "snapshot of partition", "requested manually, but failed", ""},
+	serverlog.SnapshotFailed:        {kindSnapshotFailed, "snapshot of partition", "failed", ""},
+	serverlog.RepositoryUnreadable:  {"repository-unreadable", "", "cannot read the snapshot repository", ""},
 	serverlog.ReconfigurationFailed: {"reconfiguration-failed", "log", "cannot get a new segment", "cannot get a new segment"},
 	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "fails to start", "fail to start"},
 	serverlog.NoSpareLogServer:      {kindNoSpareLogServer, "log", "has no spare log server", "have no spare log server"},
@@ -190,6 +193,11 @@ func (b *builder) isEpisodeMessage(m message, snapshotLSNs, nextSegments map[uin
 	switch m.Kind {
 	case serverlog.SnapshotAvailable:
 		snapshotLSNs[m.ID] = max(snapshotLSNs[m.ID], m.Number)
+	case serverlog.SnapshotRequested:
+		return !b.hasFailedSnapshotRequest(m.ID, Interval{From: m.LastTime, To: m.LastTime + maxSnapshotDuration}) &&
+			!overlapsAny(b.byKind[serverlog.SnapshotFailed], m.ID, Interval{From: m.LastTime, To: m.LastTime + timeTolerance})
+	case serverlog.SnapshotFailed: // otherwise the failed request is reported
+		return !b.hasFailedSnapshotRequest(m.ID, Interval{From: m.Time, To: m.LastTime + timeTolerance})
 	case serverlog.TrimRequested:
 		newest, known := snapshotLSNs[m.ID]
 		return known && m.Number > newest && m.Time >= b.allLogsSince
@@ -212,6 +220,23 @@ func (b *builder) isEpisodeMessage(m message, snapshotLSNs, nextSegments map[uin
 		return b.unidentifiedLogs > 0
 	}
 	return eventTemplates[m.Kind].kind != ""
+}
+
+// maxSnapshotDuration is how long after a snapshot request its failure is looked for.
+const maxSnapshotDuration = minute
+
+// hasFailedSnapshotRequest reports whether a request for a snapshot of a partition failed during
+// the interval.
+func (b *builder) hasFailedSnapshotRequest(partition uint32, during Interval) bool {
+	return overlapsAny(b.byKind[serverlog.SnapshotRequestFailed], partition, during)
+}
+
+// overlapsAny reports whether one of messages is about the partition, and was logged or repeated
+// during the interval.
+func overlapsAny(messages []message, partition uint32, during Interval) bool {
+	return slices.ContainsFunc(messages, func(m message) bool {
+		return m.ID == partition && m.Time <= during.To && m.LastTime >= during.From
+	})
 }
 
 // isManualSeal reports whether an operator caused the SegmentSealed message. Servers seal logs

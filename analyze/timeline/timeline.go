@@ -105,6 +105,7 @@ const (
 	kindLeftMetadataStore                   = "left-metadata-store"
 	kindRemoved                             = "removed"
 	kindNoSpareLogServer                    = "no-spare-log-server"
+	kindSnapshotFailed                      = "snapshot-failed"
 	kindStartFailed                         = "start-failed"
 	kindBrokenLink, kindServiceDown         = "broken-link", "service-down"
 	kindLogReconfigured, kindManualSnapshot = "log-reconfigured", "manual-snapshot"

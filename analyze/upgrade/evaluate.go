@@ -469,7 +469,8 @@ func (e *evaluator) addRestartStep(nodes []cluster.NodeID, target cluster.Releas
 		ordering = "."
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	e.report.Steps = append(e.report.Steps, remediation.Step{Do: do, Command: message.New("restatectl status")})
+	step := remediation.Step{Do: do, Command: message.New("restatectl status"), Downtime: remediation.Restart(nodes...)}
+	e.report.Steps = e.status.Simulate(append(e.report.Steps, step))
 }
 
 // addRemediationSteps appends the steps of items to the report, without duplicates. If any rollback

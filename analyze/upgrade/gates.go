@@ -186,7 +186,8 @@ var rollbackGates = []gate{
 		id: "schema-in-bilrost-soon", since: compat.Release(8, 0), isBlocker: true, detect: detectPendingCompactSchema,
 		message: "The next change to the schema registry will store it in the encoding of 1.8, which older releases cannot read.",
 		steps: []remediation.Step{
-			{Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes.")},
+			{Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes."),
+				Downtime: remediation.Restart()},
 			captureAgainSteps[0],
 		},
 		evidence: "Restate release notes 1.8.0; not measured",

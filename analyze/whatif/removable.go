@@ -220,6 +220,6 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	case refs.IsNeeded():
 		steps = remediation.RemovalActions(r.status, r.references, refs, true).Steps(r.snapshot)
 	}
-	removal.Steps = analyze.OrEmpty(steps)
+	removal.Steps = analyze.OrEmpty(r.status.Simulate(steps))
 	return removal
 }

@@ -269,18 +269,12 @@ func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.No
 // nodes: before a running node is drained, but after a dead node is replaced, because the other
 // nodes are critical until then.
 func (r *removalChecker) scheduleRepositorySetup(needs remediation.ActionSet, leaving cluster.NodeID) {
-	critical := analyze.NodeIDs(r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.status.IsCritical(n.ID) }))
 	action := remediation.ConfigureSnapshotsBeforeDrain
 	if r.status.IsUnresponsive(leaving) {
 		action = remediation.ConfigureSnapshots
 	}
-	if slices.Equal(r.status.Unresponsive, analyze.NodeList{leaving}) {
-		if after := r.remainingRisk(analyze.NodeList{leaving}); after != nil {
-			critical = slices.Compact(slices.Sorted(slices.Values(slices.Concat(after.CriticalForWrites, after.CriticalForMetadata))))
-		}
-	}
 	delete(needs, remediation.ConfigureSnapshots)
-	needs[action] = message.Nodes(critical...)
+	needs[action] = message.Args{}
 }
 
 // keepsMetadataQuorum reports whether the metadata cluster has a quorum in every scenario after the

@@ -33,6 +33,25 @@ type allClearCheck struct {
 
 // allClearChecks is sorted by capture. The comment on a check states what was true of the cluster.
 var allClearChecks = []allClearCheck{
+	// The snapshot bucket began to respond with 403. All attempts to create a snapshot failed.
+	{command: "check bucket-refuses/capture.tar.gz", exit: []int{0, 1}, says: []string{`N1 cannot read the snapshot repository`}},
+	{
+		command: "timeline bucket-refuses/n1.log.gz",
+		exit:    []int{0}, says: []string{`snapshot of partitions 0-3 requested manually, but failed: access .* is denied`},
+		never: []string{`created manually`},
+	},
+	// A node exits at each start, because files of its metadata store are damaged.
+	{
+		command: "check cause-in-captured-log/damaged.tar.gz",
+		exit:    []int{0, 1}, says: []string{`1\. Keep a copy of the data directory of N2`, `"Corruption: Sst file size mismatch`},
+		never: []string{`Start N2`},
+	},
+	// A node of a 1.6.2 cluster was started with 1.8.1, which refuses its data directory.
+	{
+		command: "check cause-in-captured-log/skipped.tar.gz",
+		exit:    []int{0, 1}, says: []string{`1\. Start N3 with Restate 1\.6\.2 again`, `'1\.8\.1' is backward incompatible`},
+		never: []string{`Start N3 with its existing`},
+	},
 	// A healthy cluster, captured through a forwarded port by a machine that cannot resolve the
 	// advertised host names.
 	{

@@ -50,7 +50,8 @@ type assembler struct {
 	previousLines  []string // continuation lines before header
 	reordered      bool     // a log collector changed the order of lines
 
-	lastPanic Message // the latest panic not yet attributed to a processor failure
+	lastPanic           Message // the latest panic not yet attributed to a processor failure
+	lastSnapshotRequest Message // the zero value if there was none
 }
 
 const (
@@ -134,9 +135,22 @@ func (a *assembler) flushContinuations(next header) {
 		h.text, unknown = strings.Join(slices.Concat(a.lines[above:], own), "\n"), header{}
 		a.handleMessage(h)
 	}
+	a.addCausesToFatalError()
 	a.handleMessage(unknown)
 	a.previousLines, a.lines = a.lines, a.previousLines[:0]
 	a.header, a.size = next, 0
+}
+
+// addCausesToFatalError completes the last message if it is a fatal error in the "compact" format,
+// whose causes follow on lines of their own after the message was decoded.
+func (a *assembler) addCausesToFatalError() {
+	if a.header.time != 0 || len(a.lines) < 2 || a.lines[0] != "Caused by:" || a.log == nil || len(a.log.Messages) == 0 {
+		return
+	}
+	if m := &a.log.Messages[len(a.log.Messages)-1]; m.Kind == FatalError && m.Time == a.lastTime {
+		causes := strings.Join(a.lines, "\n")
+		m.Reason, m.Quote = cmp.Or(lookupReason(causes), m.Reason), cmp.Or(quoteError(causes, ""), m.Quote)
+	}
 }
 
 // fieldNamePattern matches a field name and its punctuation in the "json" and "pretty" formats.
@@ -164,6 +178,7 @@ var repetitionWindows = [Panicked + 1]Time{
 	PeerDisconnected: Second, PeerClockAhead: Hour, LeaderElectionFailed: Minute, ProcessorFailed: 2 * Minute, SnapshotRequested: Minute,
 	AppendWaveFailed: 3 * Second, AppendFailed: Minute, ReconfigurationFailed: Minute,
 	ServiceUnreachable: Minute, NoSpareLogServer: Hour, JoinFailed: Minute,
+	SnapshotFailed: Minute, SnapshotRequestFailed: Minute, RepositoryUnreadable: Minute,
 }
 
 // addMessage appends m to the log, or collapses it into an earlier message that it repeats.
@@ -173,6 +188,13 @@ func (a *assembler) addMessage(m Message) {
 	case JoinedCluster:
 		log.Fingerprint = cmp.Or(cluster.Fingerprint(m.Number), log.Fingerprint)
 		log.ownNodeID, m.Number = m.Process.Node.ID, 0
+	case SnapshotRequested:
+		a.lastSnapshotRequest = m
+	case SnapshotRequestFailed: // the message has no field for the partition
+		if a.lastSnapshotRequest.Time == 0 {
+			return
+		}
+		m.ID = a.lastSnapshotRequest.ID
 	case Panicked:
 		a.lastPanic = m
 		return
@@ -230,4 +252,5 @@ func (m *Message) absorbRepetition(other Message, window Time) bool {
 var resolvedKinds = [Panicked + 1][]Kind{
 	ProcessorStarted: {ProcessorFailed}, ProcessorCaughtUp: {ProcessorFailed}, LogReconfigured: {ReconfigurationFailed, AppendWaveFailed},
 	ServerStarting: {ProcessorFailed, ReconfigurationFailed, AppendWaveFailed, JoinFailed}, RolesStarted: {FatalError},
+	SnapshotAvailable: {SnapshotFailed, RepositoryUnreadable},
 }

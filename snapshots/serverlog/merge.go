@@ -271,10 +271,24 @@ func (l *Log) subtractClockLead(ahead Time) {
 // does so again. Restate restarts the processor after at most half a minute.
 const maxCrashRecurrence = 5 * Minute
 
+// A failure of the snapshot repository counts as persistent once it has been logged
+// minRepositoryErrors times, the last time at most maxRepositoryErrorAge before the end of the log.
+// Restate 1.8.1 retries a failed read every second.
+const (
+	minRepositoryErrors   = 3
+	maxRepositoryErrorAge = 30 * Second
+)
+
+// IsRepositoryError reports whether m is a failure to read or write the snapshot repository.
+func (m *Message) IsRepositoryError() bool {
+	return m.Kind == SnapshotFailed || m.Kind == RepositoryUnreadable
+}
+
 // UnresolvedErrors returns the errors that persist at the end of the merged logs, sorted by kind
-// and then time: a server exits at each start (FatalError), a partition does not start
-// (ProcessorFailed), or a log server rejects writes (LogStoreDisabled). Each result is the latest
-// message about its error, counts the earlier ones, and has a Reason.
+// and then time: a server exited, or exits at each start (FatalError), a partition does not start
+// (ProcessorFailed), a log server rejects writes (LogStoreDisabled), or the snapshot repository
+// fails (SnapshotFailed, RepositoryUnreadable). Each result is the latest message about its error,
+// counts the earlier ones, and has a Reason or a Quote.
 func UnresolvedErrors(logs []*Log) (errs []Message) {
 	for _, log := range logs {
 		final := log.Processes[len(log.Processes)-1]
@@ -300,7 +314,8 @@ func (l *Log) unresolvedErrors(final *Process) []Message {
 		for _, kind := range resolvedKinds[m.Kind] {
 			resolved[repetitionKey{kind: kind, id: m.ID}] = true
 		}
-		persists := (m.Kind == ProcessorFailed || m.Kind == LogStoreDisabled) && m.Process == final
+		persists := m.Process == final && (m.Kind == ProcessorFailed || m.Kind == LogStoreDisabled || m.Kind == FatalError ||
+			m.IsRepositoryError() && m.Count >= minRepositoryErrors && final.LastTime-m.LastTime <= maxRepositoryErrorAge)
 		if neverWorked := m.Kind == FatalError && !m.Process.rolesStarted && !final.rolesStarted; !neverWorked && !persists {
 			continue
 		}
@@ -309,13 +324,14 @@ func (l *Log) unresolvedErrors(final *Process) []Message {
 			m.absorbRepetition(before, 1<<62)
 			m.Subject = cmp.Or(m.Subject, before.Subject)
 			if before.Reason != "" && before.Reason != reasonLogMissing {
-				m.Reason = before.Reason
+				m.Reason, m.Quote = before.Reason, before.Quote
 			}
 		}
 		all[key], resolved[key] = m, false
 	}
 	maps.DeleteFunc(all, func(key repetitionKey, m Message) bool {
-		return m.Reason == "" || m.Reason == reasonLogMissing ||
+		// a processor that failed once or twice for an unknown reason usually recovers
+		return m.Reason == "" && (m.Quote == "" || m.Count < 3) || m.Reason == reasonLogMissing ||
 			resolved[key] && (m.Subject == "" || m.Count < 2 || final.LastTime-m.LastTime > maxCrashRecurrence)
 	})
 	return slices.Collect(maps.Values(all))

@@ -41,16 +41,20 @@ const (
 	MetadataMembersChanged // the metadata store's members are now Nodes
 	PeerDiskReplaced       // Peer came back without its metadata storage
 
-	BecameLeader         // the writer leads and serves partition ID from epoch Number
-	LeadershipConceded   // Peer leads partition ID from epoch Number
-	LeaderElectionFailed // partition ID gets no leader, because the metadata store is unavailable
-	ProcessorStopped     // the writer no longer runs partition ID
-	ProcessorFailed      // partition ID failed; the writer retries until ProcessorStarted
-	ProcessorStarted     // the writer started a processor for partition ID
-	ProcessorCaughtUp    // the writer took Duration to replay the log of partition ID
-	ReplicaSetChanged    // the replica set of partition ID was Nodes until now
-	SnapshotRequested    // an operator requested a snapshot of partition ID
-	SnapshotAvailable    // a snapshot of partition ID exists up to LSN Number
+	BecameLeader          // the writer leads and serves partition ID from epoch Number
+	LeadershipConceded    // Peer leads partition ID from epoch Number
+	LeaderElectionFailed  // partition ID gets no leader, because the metadata store is unavailable
+	ProcessorStopped      // the writer no longer runs partition ID
+	ProcessorFailed       // partition ID failed; the writer retries until ProcessorStarted
+	ProcessorStarted      // the writer started a processor for partition ID
+	ProcessorCaughtUp     // the writer took Duration to replay the log of partition ID
+	ReplicaSetChanged     // the replica set of partition ID was Nodes until now
+	SnapshotRequested     // an operator requested a snapshot of partition ID
+	SnapshotAvailable     // a snapshot of partition ID exists up to LSN Number
+	SnapshotFailed        // the writer could not create a snapshot of partition ID
+	SnapshotRequestFailed // the writer's latest SnapshotRequested, of partition ID, failed
+	// the writer cannot read the snapshots of partition ID from the repository
+	RepositoryUnreadable
 
 	// Nodes did not store records of log ID; the sequencer retries after Duration
 	AppendWaveFailed
@@ -128,6 +132,10 @@ var messagePatterns = map[string]messagePattern{
 	"Transitioned from partition configuration v": {kind: ReplicaSetChanged, nodes: "old_replica_set"},
 	"Create snapshot command received":            {kind: SnapshotRequested},
 	"Got partition snapshot":                      {kind: SnapshotAvailable, number: "latest_snapshot_lsn"},
+	// seen with 1.8.1
+	"Create snapshot failed":                {kind: SnapshotFailed},
+	"Failed to create partition snapshot":   {kind: SnapshotRequestFailed},
+	"Failed to refresh latest archived LSN": {kind: RepositoryUnreadable},
 
 	"Append wave failed":                               {kind: AppendWaveFailed, duration: "new wave after "},
 	"Failed to append this batch":                      {kind: AppendFailed},
@@ -192,6 +200,9 @@ const (
 	ReasonDiskFull         Reason = "the disk is full"
 	ReasonForeignSnapshots Reason = "the snapshots belong to another cluster"
 	ReasonNewerMetadata    Reason = "this release cannot read metadata that a newer one wrote"
+	ReasonCorruptFiles     Reason = "its files are damaged"
+	ReasonClusterName      Reason = "its cluster-name is not that of the cluster"
+	ReasonSkippedRelease   Reason = "its data directory is more than one minor release older than its binary"
 )
 
 // reasonTable maps substrings of error messages to reasons. The first match wins, so causes are
@@ -216,7 +227,10 @@ var reasonTable = []struct {
 	{"Resource temporarily unavailable", "another process uses its data directory"},
 	{"Permission denied", "it may not open its files"},
 	{"Too many open files", "it has too many open files"},
-	{"Corruption:", "its files are damaged"},
+	{"Corruption:", ReasonCorruptFiles},
+	{"cluster name mismatch", ReasonClusterName},
+	{"is backward incompatible with data directory", ReasonSkippedRelease},
+	{"403 Forbidden", "access to the object store is denied"},
 	{"no snapshot repository is configured", "the log was trimmed, and there is no snapshot repository"},
 	{"but no snapshot", "the log was trimmed, and no snapshot has the missing records"},
 	{"will attempt to fast-forward", ReasonFastForward},
@@ -238,7 +252,37 @@ func lookupReason(message string) Reason {
 	return ""
 }
 
+// quoteError returns the part of an error message that states the cause, sanitized like the result
+// of extractReason. For a known error that is the clause with the known text and what follows it,
+// and otherwise the first cause that the message lists, or else fallback.
+func quoteError(message, fallback string) string {
+	for i := range reasonTable {
+		if at := strings.Index(message, reasonTable[i].contains); at >= 0 {
+			before := message[max(at-maxClauseLength, 0):at]
+			if clause := clauseStartPattern().FindStringIndex(before); clause != nil {
+				at -= len(before) - clause[1]
+			}
+			return quoteClause(message[at:])
+		}
+	}
+	if cause := causedByPattern().FindStringIndex(message); cause != nil {
+		return quoteClause(message[cause[1]:])
+	}
+	return quoteClause(fallback)
+}
+
+// maxClauseLength is how many bytes before a known text are searched for the start of its clause.
+const maxClauseLength = 60
+
+// quoteClause returns the first sentence of text, without the fields of the log message.
+func quoteClause(text string) string {
+	return strings.Clone(strings.TrimRight(string(extractReason(quoteTrailerPattern().ReplaceAllString(text, ""))), " .:["))
+}
+
 var (
+	clauseStartPattern   = text.LazyRegexp(`(?s)^.*(: |\n|[="])`)
+	causedByPattern      = text.LazyRegexp(`Caused by:(\s|\\n)*(0: )?`)
+	quoteTrailerPattern  = text.LazyRegexp(`(?s)(\. |  | [\w.]+=|").*`)
 	reasonTrailerPattern = text.LazyRegexp(`(?s)(?:(://)|\n|","|"}| restate\.error\.code|\\n).*`)
 	reasonNoisePattern   = text.LazyRegexp("^(([^:]|:[^ ])*(failed|error): )+|[^ -~]|[`$\\\\<>#]")
 )

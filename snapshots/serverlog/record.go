@@ -51,7 +51,7 @@ func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
 	m.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
 	// an empty list means that the writer does not know the nodes yet
 	relevant := pattern.nodes == "" || m.Nodes != nil
-	if m.Kind >= BecameLeader && m.Kind <= NoSpareLogServer {
+	if m.Kind >= BecameLeader && m.Kind <= NoSpareLogServer && m.Kind != SnapshotRequestFailed {
 		id := r.valueAfter("partition_id")
 		if m.Kind >= AppendWaveFailed {
 			// loglet 1_0 belongs to log 1
@@ -72,8 +72,14 @@ func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
 		}
 		m.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
 	case FatalError:
-		m.Reason = cmp.Or(lookupReason(string(r)), extractReason(cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))))
+		cause := cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))
+		m.Reason, m.Quote = cmp.Or(lookupReason(string(r)), extractReason(cause)), quoteError(string(r), cause)
+	case SnapshotFailed, SnapshotRequestFailed:
+		m.Reason = lookupReason(string(r))
+	case RepositoryUnreadable:
+		m.Reason = cmp.Or(lookupReason(string(r)), "the latest snapshots cannot be fetched")
 	case ProcessorFailed, Panicked:
+		m.Quote = quoteError(string(r), r.valueAfter("err"))
 		m.Reason, m.Subject = lookupReason(string(r)), strings.Clone(invocationIDPattern().FindString(string(r)))
 	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
 		m.Reason = lookupReason(string(r))

@@ -144,6 +144,9 @@ type Message struct {
 	// may be empty.
 	Reason  Reason
 	Subject string
+	// Quote is the cause of a FatalError or ProcessorFailed in the server's own words: at most 150
+	// printable ASCII characters, cut off at the first URL. It is empty if there is none.
+	Quote string
 }
 
 // A Time is an instant in nanoseconds since the Unix epoch, or a duration in nanoseconds. The

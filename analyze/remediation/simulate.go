@@ -1,0 +1,363 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Downtime describes the nodes that a step takes down, one at a time. The zero value is for a
+// step that leaves all nodes running.
+type Downtime struct {
+	// Nodes are the nodes that the step stops or restarts. It is ignored if AnyNode is set.
+	Nodes []cluster.NodeID
+	// AnyNode is true if the step restarts all nodes, or nodes that the operator chooses.
+	AnyNode bool
+	// Permanent is true if the nodes are not started again.
+	Permanent bool
+}
+
+// Restart returns the Downtime of restarting the given nodes, or any node if none is given.
+func Restart(ids ...cluster.NodeID) Downtime { return Downtime{Nodes: ids, AnyNode: len(ids) == 0} }
+
+// IsZero reports whether no node is taken down.
+func (d Downtime) IsZero() bool { return !d.AnyNode && len(d.Nodes) == 0 }
+
+// Simulate returns a copy of steps in which each step that takes a running node down warns of what
+// becomes unavailable meanwhile. The steps before it are assumed to have succeeded. A step that was
+// already simulated is not changed.
+func (d *Diagnosis) Simulate(steps []Step) []Step {
+	if d.simulator == nil {
+		d.simulator = newSimulator(&d.Status)
+	}
+	return d.simulator.annotate(steps)
+}
+
+// maxSimulationWork limits the work of one simulator, measured as the simulated node failures times
+// the size of the cluster. Beyond it, the effect of a restart is reported as unknown.
+const maxSimulationWork = 1 << 22
+
+// A simulator predicts the effect of steps on one assessed cluster.
+type simulator struct {
+	status *health.Status
+	work   int
+	// states caches the results of stateAfter, because many findings have the same steps.
+	states []*clusterState
+}
+
+func newSimulator(status *health.Status) *simulator { return &simulator{status: status} }
+
+// A clusterState is the cluster at one point of a list of steps.
+type clusterState struct {
+	progress
+	scenarios sim.Scenarios
+	// losses caches the results of lossWithout.
+	losses map[cluster.NodeID]loss
+}
+
+// progress is the effect of the steps that are done. Its lists are in ascending order.
+type progress struct {
+	repaired     []cluster.NodeID // nodes that were started or repaired
+	leftMetadata []cluster.NodeID // nodes that were removed from the metadata store
+	drained      []cluster.NodeID // log servers that were made read-only
+	movedLogs    []cluster.LogID  // logs that got a new segment
+}
+
+// A loss is what becomes unavailable while a node is down.
+type loss struct {
+	quorum     bool
+	partitions []cluster.PartitionID
+	// uncertain is true if more may become unavailable, or if the loss could not be simulated.
+	uncertain bool
+	// shortfall measures all that is not available meanwhile, even if it was not before either: 2
+	// for each unavailable part of the cluster, and 1 for each unknown one.
+	shortfall int
+}
+
+func (l loss) isCertain() bool { return l.quorum || len(l.partitions) > 0 }
+
+// stateAfter returns the state of the cluster once the steps have made the given progress.
+func (m *simulator) stateAfter(done progress) *clusterState {
+	for _, state := range m.states {
+		if slices.Equal(state.repaired, done.repaired) && slices.Equal(state.leftMetadata, done.leftMetadata) &&
+			slices.Equal(state.drained, done.drained) && slices.Equal(state.movedLogs, done.movedLogs) {
+			return state
+		}
+	}
+	state := &clusterState{done, m.status.Details().Scenarios, make(map[cluster.NodeID]loss)}
+	if m.spendWork() && len(done.repaired)+len(done.leftMetadata) > 0 {
+		state.scenarios = state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired})
+		if gone := filter(done.leftMetadata, func(id cluster.NodeID) bool { return !m.isRunning(state, id) }); len(gone) > 0 {
+			state.scenarios = state.scenarios.AfterRemoval(gone...)
+		}
+	}
+	if m.work <= maxSimulationWork {
+		m.states = append(m.states, state)
+	}
+	return state
+}
+
+// spendWork accounts for one simulation, and reports whether it is within maxSimulationWork.
+func (m *simulator) spendWork() bool {
+	nodes := len(m.status.Evidence().NodeStates)
+	m.work = min(m.work+nodes*min(nodes, 256)+m.status.Logs.Total+m.status.Partitions.Total, maxSimulationWork+1)
+	return m.work <= maxSimulationWork
+}
+
+func (m *simulator) isRunning(state *clusterState, id cluster.NodeID) bool {
+	return m.status.IsUp(id) || slices.Contains(state.repaired, id)
+}
+
+// lossWithout returns what becomes unavailable in state while a node is down. Without a partition
+// table, the partitions are those of the logs.
+func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) (lost loss) {
+	if cached, known := state.losses[id]; known {
+		return cached
+	}
+	if !m.spendWork() {
+		return loss{uncertain: true}
+	}
+	e, without := m.status.Evidence(), state.scenarios.Without
+	if slices.Contains(state.leftMetadata, id) {
+		without = state.scenarios.AfterRemoval
+	}
+	meanwhile := without(id)
+	afterMove := m.availabilityAfterMove(state, meanwhile, id)
+	isLost := func(query scenarioQuery, moved bool) bool {
+		before, after := state.scenarios.Unanimous(query), meanwhile.Unanimous(query)
+		if moved && after != sim.Yes {
+			after = max(after, afterMove(query))
+		}
+		lost.shortfall += int(sim.Yes - after)
+		// in metadata alone, what is unknown with all nodes up is no effect of the restart
+		lost.uncertain = lost.uncertain ||
+			after == sim.Unknown && (before == sim.Yes || before == sim.Unknown && m.status.Basis != health.Configuration)
+		return before != sim.No && after == sim.No
+	}
+	lost.quorum = isLost((*sim.Scenario).HasMetadataQuorum, false)
+	for i := range e.EffectivePartitions {
+		partition := e.EffectivePartitions[i].ID
+		_, moved := slices.BinarySearch(state.movedLogs, e.EffectivePartitions[i].Log)
+		if isLost(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(partition) }, moved) {
+			lost.partitions = append(lost.partitions, partition)
+		}
+	}
+	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+		_, moved := slices.BinarySearch(state.movedLogs, log.ID)
+		if e.EffectivePartitions == nil && isLost(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log.ID) }, moved) {
+			lost.partitions = append(lost.partitions, e.PartitionOfLog(log.ID))
+		}
+	}
+	state.losses[id] = lost
+	return lost
+}
+
+type scenarioQuery = func(*sim.Scenario) sim.Tristate
+
+// availabilityAfterMove returns a function that evaluates a query about a log that got a new
+// segment, or about its partition, in meanwhile: state without the node id. If no node that is down
+// can be selected, the new nodeset is as good as the old one with all members running, provided
+// that enough log servers and a metadata quorum remain. Otherwise the function returns No.
+func (m *simulator) availabilityAfterMove(
+	state *clusterState, meanwhile sim.Scenarios, id cluster.NodeID,
+) func(scenarioQuery) sim.Tristate {
+	down := filter(m.status.Unresponsive, func(other cluster.NodeID) bool { return !m.isRunning(state, other) })
+	maySelectDownNode := slices.ContainsFunc(down, func(other cluster.NodeID) bool {
+		return m.status.Evidence().Node(other).IsNodesetCandidate() && !slices.Contains(state.drained, other)
+	})
+	if len(state.movedLogs) == 0 || len(down) == 0 || maySelectDownNode {
+		return func(scenarioQuery) sim.Tristate { return sim.No }
+	}
+	capacity := min(meanwhile.Unanimous((*sim.Scenario).CanPlaceSegment), meanwhile.Unanimous((*sim.Scenario).HasMetadataQuorum))
+	withFullNodesets := m.status.Details().Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(state.repaired, down)}).Without(id)
+	return func(query scenarioQuery) sim.Tristate { return min(capacity, withFullNodesets.Unanimous(query)) }
+}
+
+// nodesTakenDown returns the nodes that are running in state and that downtime applies to.
+func (m *simulator) nodesTakenDown(state *clusterState, downtime Downtime) []cluster.NodeID {
+	nodes := sortedUnique(downtime.Nodes)
+	if downtime.AnyNode {
+		nodes = nil
+		for i := range m.status.Evidence().NodeStates {
+			nodes = append(nodes, m.status.Evidence().NodeStates[i].ID)
+		}
+	}
+	return filter(nodes, func(id cluster.NodeID) bool { return m.isRunning(state, id) })
+}
+
+// harm sums the shortfalls while each node of downtime is down. It serves to compare two states.
+func (m *simulator) harm(state *clusterState, downtime Downtime) (sum int) {
+	for _, id := range m.nodesTakenDown(state, downtime) {
+		sum += m.lossWithout(state, id).shortfall
+	}
+	return sum
+}
+
+// after returns the progress once step has succeeded too.
+func (p progress) after(step *Step, status *health.Status) progress {
+	registered := func(ids ...[]cluster.NodeID) []cluster.NodeID {
+		return filter(sortedUnique(slices.Concat(ids...)), func(id cluster.NodeID) bool { return status.Evidence().Node(id) != nil })
+	}
+	switch action := step.Action; {
+	case action == RemoveMetadataMember:
+		p.leftMetadata = registered(p.leftMetadata, step.Args.Nodes)
+	case action == DrainLogServer:
+		p.drained = registered(p.drained, step.Args.Nodes)
+	case action == MoveLogWrites:
+		p.movedLogs = sortedUnique(slices.Concat(p.movedLogs, step.Args.Logs))
+	case action == StartAnyNode: // which node starts is not known, and StartOtherNodes follows
+	case action == StartNodes:
+		p.repaired = registered(p.repaired, step.Args.Nodes, step.Args.OtherNodes)
+	case action == StartIfExited, action == StartOtherNodes, action == FixAddressPlaceholder, action == StartEmptyBeforeTrim,
+		repairsFault(action), remediesExit(action) && action != setAsideCorruptData:
+		p.repaired = registered(p.repaired, step.Args.Nodes)
+	}
+	return p
+}
+
+// postpone moves each step that restarts nodes to correct their configuration behind the steps that
+// start other nodes, if the restart then does less harm.
+func (m *simulator) postpone(steps []Step) []Step {
+	phaseOf := func(step Step) phase { return catalog[catalogIndex[step.Action]].phase }
+	end := slices.IndexFunc(steps, func(step Step) bool { return phaseOf(step) > phaseStartNodes })
+	if end < 0 {
+		end = len(steps)
+	}
+	var kept, postponed []Step
+	var now progress
+	for i, step := range steps[:end] {
+		if phaseOf(step) == phaseFixConfiguration && !step.Downtime.IsZero() {
+			later := now
+			for k := i + 1; k < end; k++ {
+				later = later.after(&steps[k], m.status)
+			}
+			if m.harm(m.stateAfter(later), step.Downtime) < m.harm(m.stateAfter(now), step.Downtime) {
+				postponed = append(postponed, step)
+				continue
+			}
+		}
+		kept, now = append(kept, step), now.after(&step, m.status)
+	}
+	return slices.Concat(kept, postponed, steps[end:])
+}
+
+// annotate implements Diagnosis.Simulate.
+func (m *simulator) annotate(steps []Step) []Step {
+	steps = slices.Clone(steps)
+	if !m.status.Details().Assessed {
+		return steps
+	}
+	var done progress
+	for i := range steps {
+		step := &steps[i]
+		if !step.Downtime.IsZero() && !step.simulated {
+			step.Warning, step.simulated = step.Warning.Append(m.warning(m.stateAfter(done), step.Downtime)), true
+		}
+		done = done.after(step, m.status)
+	}
+	return steps
+}
+
+// warning describes the effect of downtime in state, or returns nil if there is none. If the
+// repair of other nodes would reduce the effect, the warning begins with that advice.
+func (m *simulator) warning(state *clusterState, downtime Downtime) (warning message.Message) {
+	e, nodes := m.status.Evidence(), m.nodesTakenDown(state, downtime)
+	if len(nodes) == 0 {
+		return nil
+	}
+	if len(m.status.StoreDefects) > 0 && !downtime.Permanent {
+		return message.New("Do not restart any node until the metadata store is repaired.")
+	}
+	if len(e.NodeStates) == 1 && m.status.Service != health.Outage {
+		return message.New("The cluster is unavailable while its only node is down.")
+	}
+	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {
+		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
+	} else if others := m.repairableNodes(state, downtime); len(others) > 0 &&
+		m.harm(m.stateAfter(state.withRepaired(others)), downtime) < m.harm(state, downtime) {
+		warning = message.Nodes(others...).Expand("First get {nodes} healthy again.", e.EffectiveNodes)
+	}
+	return warning.Append(m.describeLosses(state, nodes, downtime.Permanent))
+}
+
+// withRepaired returns the progress once the given nodes are repaired too.
+func (p progress) withRepaired(ids []cluster.NodeID) progress {
+	p.repaired = sortedUnique(slices.Concat(p.repaired, ids))
+	return p
+}
+
+func (m *simulator) lacksQuorum(state *clusterState) bool {
+	return state.scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No
+}
+
+// repairableNodes returns the nodes that are down or impaired in state, and can be repaired before
+// downtime: they have their data, no other server took their place, and downtime does not name
+// them.
+func (m *simulator) repairableNodes(state *clusterState, downtime Downtime) []cluster.NodeID {
+	nodes := slices.Clone(m.status.Details().MissingNodes)
+	for _, impaired := range m.status.Impaired {
+		nodes = append(nodes, impaired.Node)
+	}
+	return filter(sortedUnique(nodes), func(id cluster.NodeID) bool {
+		node := m.status.Evidence().Node(id)
+		return !slices.Contains(slices.Concat(state.repaired, state.leftMetadata, downtime.Nodes), id) &&
+			node.StorageState != cluster.StorageDataLoss && node.StorageState != cluster.StorageDisabled &&
+			m.status.RenamedNode(node.Node) == nil
+	})
+}
+
+// maxLossSentences is the largest number of different losses that a warning lists. With more, it
+// names their union.
+const maxLossSentences = 3
+
+// describeLosses returns one sentence for each group of nodes whose absence loses the same.
+func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, permanent bool) (sentences message.Message) {
+	type group struct {
+		loss
+		nodes []cluster.NodeID
+	}
+	var groups []group
+	var union group
+	var doubtful []cluster.NodeID
+	for _, id := range nodes {
+		lost := m.lossWithout(state, id)
+		if !lost.isCertain() {
+			if lost.uncertain {
+				doubtful = append(doubtful, id)
+			}
+			continue
+		}
+		union.quorum, union.nodes = union.quorum || lost.quorum, append(union.nodes, id)
+		union.partitions = sortedUnique(append(union.partitions, lost.partitions...))
+		i := slices.IndexFunc(groups, func(g group) bool { return g.quorum == lost.quorum && slices.Equal(g.partitions, lost.partitions) })
+		if i >= 0 {
+			groups[i].nodes = append(groups[i].nodes, id)
+		} else if len(groups) <= maxLossSentences {
+			groups = append(groups, group{lost, []cluster.NodeID{id}})
+		}
+	}
+	when, names := message.Template("While {any} restarts, "), m.status.Evidence().EffectiveNodes
+	if permanent {
+		when = "Once {any} is stopped, "
+	}
+	partitionsLost, quorumLost := message.Template("{partition} {is|are} unavailable"), message.Template("the metadata store has no quorum")
+	if len(groups) > maxLossSentences {
+		groups, partitionsLost, quorumLost = []group{union}, "some of {partition} are unavailable", "the metadata store may have no quorum"
+	}
+	for _, g := range groups {
+		effect := partitionsLost + " and " + quorumLost
+		if !g.quorum {
+			effect = partitionsLost
+		} else if len(g.partitions) == 0 {
+			effect = quorumLost
+		}
+		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.partitions}.Expand(when+effect+".", names))
+	}
+	if len(doubtful) > 0 {
+		sentences = sentences.Append(message.Nodes(doubtful...).Expand(when+"part of the cluster may be unavailable.", names))
+	}
+	return sentences
+}

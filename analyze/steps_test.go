@@ -1,0 +1,131 @@
+package analyze_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// realCapturePaths returns the txtar archives of real clusters: all of them, or every fourth under
+// -short.
+func realCapturePaths(t *testing.T) (paths []string) {
+	t.Helper()
+	all, err := filepath.Glob("health/testdata/*/*.txtar")
+	if err != nil || len(all) == 0 {
+		t.Fatal("no captures", err)
+	}
+	for i, path := range all {
+		if !testing.Short() || i%4 == 0 {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// whatIf returns the prediction of whatif for the failure of the given nodes.
+func whatIf(t *testing.T, s *snapshots.Snapshot, down ...cluster.NodeID) *whatif.WhatIf {
+	t.Helper()
+	var selectors []string
+	for _, id := range down {
+		selectors = append(selectors, id.String())
+	}
+	w, err := whatif.NewWhatIf("", s, nil, selectors)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+// If the plan for the failure of two nodes says that starting one is enough, whatif must predict
+// full availability for the failure of only the other.
+func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
+	claims := 0
+	for _, path := range realCapturePaths(t) {
+		s := testcapture.ReadFile(t, path)
+		now := remediation.Diagnose(s)
+		if !now.Details().Assessed || now.Details().Scenarios.HasNetworkPartition() || now.Partitions.Total > 24 {
+			continue // the plan makes no such claim during a network partition
+		}
+		up := analyze.ResponsiveNodes(s, now)
+		predictions := make(map[cluster.NodeID]*whatif.WhatIf)
+		for i, first := range up {
+			for _, second := range up[i+1:] {
+				for _, step := range remediation.DiagnoseEvidence(now.Evidence(), first, second).Steps {
+					for started, stillDown := range map[cluster.NodeID]cluster.NodeID{first: second, second: first} {
+						if step.Action != remediation.StartAnyNode || !slices.Contains(step.Args.Nodes, started) {
+							continue
+						}
+						claims++
+						if predictions[stillDown] == nil {
+							predictions[stillDown] = whatIf(t, s, stillDown)
+						}
+						if w := predictions[stillDown]; w.After.Service == health.Outage || len(w.After.Partitions.Undecided) > 0 {
+							t.Errorf("%s: starting %v is said to be enough, but without %v: %s", path, started, stillDown, w.After.Headline)
+						}
+					}
+				}
+			}
+		}
+	}
+	if claims == 0 {
+		t.Error("no plan says that one node is enough")
+	}
+}
+
+// The warning of a restart names exactly the losses that whatif predicts for the node.
+func TestSimulate_AgreesWithWhatIf(t *testing.T) {
+	for _, path := range realCapturePaths(t) {
+		s := testcapture.ReadFile(t, path)
+		now := remediation.Diagnose(s)
+		if !now.Details().Assessed || now.Partitions.Total == 0 || len(now.StoreDefects) > 0 || len(now.Evidence().NodeStates) == 1 {
+			continue
+		}
+		for _, id := range analyze.ResponsiveNodes(s, now) {
+			after := remediation.DiagnoseEvidence(now.Evidence(), id)
+			warning := now.Simulate([]remediation.Step{{Downtime: remediation.Restart(id)}})[0].Warning.String()
+			losesQuorum := after.Metadata.State == health.Stopped && now.Metadata.State != health.Stopped
+			losesPartitions := slices.ContainsFunc(after.Partitions.Stopped, func(p cluster.PartitionID) bool {
+				return !slices.Contains(now.Partitions.Stopped, p)
+			})
+			if losesQuorum != strings.Contains(warning, "has no quorum") ||
+				losesPartitions != strings.Contains(warning, "restarts, partition") {
+				t.Errorf("%s: without %v, quorum lost: %t, partitions lost: %t, but the warning is %q", path, id,
+					losesQuorum, losesPartitions, warning)
+			}
+		}
+	}
+}
+
+// A server runs under a new name, and another node is down. Restarting the server first would cost
+// more than starting the other node first.
+func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
+	s := testcapture.ReadFile(t, "health/testdata/network/renamed.txtar")
+	postponed := 0
+	for _, id := range analyze.ResponsiveNodes(s, remediation.Diagnose(s)) {
+		var order []string
+		for _, step := range remediation.Diagnose(s, id).Steps {
+			if step.Action == remediation.StartNodes || step.Action == remediation.RestoreNodeName {
+				order = append(order, string(step.Action))
+			}
+		}
+		if len(order) == 2 {
+			postponed++
+			if got := fmt.Sprint(order); got != "[start-nodes restore-node-name]" {
+				t.Errorf("without %v, the order is %s", id, got)
+			}
+		}
+	}
+	if postponed == 0 {
+		t.Error("no plan has both steps")
+	}
+}
