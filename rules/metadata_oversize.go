@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,87 +9,190 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/stores"
 )
 
 const (
 	// defaultMessageLimit is the default size limit for a metadata document in Restate 1.6 and
 	// later, in bytes. legacyMessageLimit is the fixed limit of earlier releases.
 	defaultMessageLimit, legacyMessageLimit = 32 << 20, 4 << 20
-	// jsonBytesPerStoredByte is the size ratio between restatectl's JSON output and the stored form
-	// of a document. Captured clusters show 2.1 to 2.7; the lower value overestimates the stored
-	// size.
-	jsonBytesPerStoredByte = 2
+	// defaultEtcdRequestLimit is the default of etcd's --max-request-bytes.
+	defaultEtcdRequestLimit = 1536 << 10
+	// Restate warns from 80% of the message size limit, and refuses to write from 95%.
+	sizeWarningPercent, sizeErrorPercent = 80, 95
 )
 
 var _ = register(lint.Rule{
 	ID:       "metadata-oversize",
 	Severity: lint.Error,
 	Category: lint.Metadata,
+	Explains: []lint.Explanation{lint.Explain(lint.SameDocument, "metadata-store-unusable")},
 	Options: []lint.Option{{
 		Name: "limit-mib", Default: 0, Min: 0, Max: 4095,
-		Doc: "The `networking.message-size-limit` of the nodes, in MiB. 0 means the default of the release.",
+		Doc: "The `networking.message-size-limit` of the nodes, in MiB. 0 means the value in the capture, or else the default of the release.",
+	}, {
+		Name: "etcd-request-limit-kib", Default: 0, Min: 0, Max: 4095 << 10,
+		Doc: "The `--max-request-bytes` of etcd, in KiB. 0 means etcd's default of 1536, unless a larger document is stored.",
 	}},
 	Run: func(pass *lint.Pass) {
-		limit := int64(defaultMessageLimit)
-		if pass.Snapshot.Nodes != nil && pass.Snapshot.Release().IsZero() {
-			limit = legacyMessageLimit
-		}
-		if set := pass.Option("limit-mib"); set > 0 {
-			limit = set << 20
-		}
-		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,
-			documents.SchemaRegistry} {
+		limits := sizeLimits(pass)
+		for _, kind := range sizeCheckedKinds {
 			d := pass.Snapshot.Document(kind)
 			if d == nil {
 				pass.Require(wasQueried(pass.Snapshot, kind), kind)
 				continue
 			}
-			bytes := documentSize(pass.Snapshot, d)
-			estimate := bytes / jsonBytesPerStoredByte
-			percent := estimate * 100 / limit
-			if percent < 80 {
-				continue
+			size, exact := pass.Snapshot.StoredSize(d, limits[0].bytes*sizeWarningPercent/100)
+			// of equally severe limits, MaxFunc returns the first, which is the smallest
+			limit := slices.MaxFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.severityAt(size), b.severityAt(size)) })
+			if limit.severityAt(size) != 0 {
+				pass.Report(oversizeFinding(pass, d, size, exact, limit))
 			}
-			f := lint.Finding{
-				Subject:  lint.Subject{Document: d.Key()},
-				Title:    fmt.Sprintf("%s is at about %d%% of the message size limit", d.Key(), percent),
-				Observed: fmt.Sprintf("%s of JSON, about %s as stored", formatMiB(bytes), formatMiB(estimate)),
-				Expected: fmt.Sprintf("well below %s", formatMiB(limit)),
-				Why:      "Above the limit, Restate can neither write the document nor send it to the nodes.",
-				Pos:      lint.DocumentPos(d),
-			}
-			if percent < 95 {
-				f.Severity = lint.Warning
-			}
-			switch d.Kind {
-			case documents.SchemaRegistry:
-				f.Steps = []lint.Step{{Command: message.New("restate deployments list")},
-					{Command: message.New("restate deployments remove ID")}}
-			case documents.BifrostConfig:
-				f.Steps = trimSteps(pass)
-			}
-			pass.Report(f)
 		}
 	},
 })
+
+// sizeCheckedKinds are the documents that grow with the cluster.
+var sizeCheckedKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry}
+
+// A sizeLimit is one limit on the stored size of a metadata document.
+type sizeLimit struct {
+	bytes int64
+	// name completes "80% of", and why describes the effect of exceeding the limit.
+	name, why string
+	// maxSeverity is the severity from sizeErrorPercent on.
+	maxSeverity lint.Severity
+	// steps follow the steps that shrink the document.
+	steps []lint.Step
+}
+
+// severityAt returns the severity of a document of size bytes, or 0 if it is well below the limit.
+func (l sizeLimit) severityAt(size int64) lint.Severity {
+	switch percent := size * 100 / l.bytes; {
+	case percent >= sizeErrorPercent:
+		return l.maxSeverity
+	case percent >= sizeWarningPercent:
+		return lint.Warning
+	}
+	return 0
+}
+
+// sizeLimits returns the limits that apply to the cluster, smallest first. There is at least one.
+func sizeLimits(pass *lint.Pass) []sizeLimit {
+	limits := []sizeLimit{{
+		bytes: cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Snapshot)), name: "the message size limit",
+		why: "Above the limit, Restate can neither write the document nor send it to the nodes.", maxSeverity: lint.Error,
+	}}
+	if !usesEtcd(pass.Snapshot) {
+		return limits
+	}
+	limits = append(limits, sizeLimit{
+		bytes: snapshots.EtcdReadLimit, name: "the size that Restate can read from etcd", maxSeverity: lint.Error,
+		why: "Above the limit, Restate still writes the document, but a node that restarts cannot read it. " +
+			"Without the schema registry, that node has no services.",
+	})
+	request := sizeLimit{
+		bytes: pass.Option("etcd-request-limit-kib") << 10, name: "etcd's request limit", maxSeverity: lint.Warning,
+		why: "Above the limit, etcd rejects every change to the document.",
+	}
+	if request.bytes == 0 && !exceedsEtcdDefault(pass.Snapshot) {
+		request.bytes, request.name = defaultEtcdRequestLimit, "etcd's default request limit"
+	}
+	if request.bytes > 0 && request.bytes < snapshots.EtcdReadLimit {
+		request.steps = []lint.Step{{
+			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
+			Warning: message.New("Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
+		}}
+		limits = append(limits, request)
+	}
+	slices.SortStableFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.bytes, b.bytes) })
+	return limits
+}
+
+// messageSizeLimit returns the smallest message size limit of any node, in bytes. It prefers the
+// values that running nodes report to those in configuration files.
+func messageSizeLimit(s *snapshots.Snapshot) int64 {
+	if s.Nodes != nil && s.Release().IsZero() {
+		return legacyMessageLimit
+	}
+	var reported, configured []int64
+	add := func(sizes []int64, value string) []int64 {
+		if size, ok := serverconfig.ParseSize(value); ok && size > 0 {
+			return append(sizes, int64(size))
+		}
+		return sizes
+	}
+	for _, name := range []string{"networking.message-size-limit", "metadata-client.message-size-limit"} {
+		for _, setting := range s.Live.SettingsOf(name) {
+			reported = add(reported, setting.Value)
+		}
+		for _, config := range s.Configs {
+			configured = add(configured, config.FormatValue(name))
+		}
+	}
+	switch {
+	case len(reported) > 0:
+		return slices.Min(reported)
+	case len(configured) > 0:
+		return slices.Min(configured)
+	}
+	return defaultMessageLimit
+}
+
+// usesEtcd reports whether the capture shows that the metadata store is etcd.
+func usesEtcd(s *snapshots.Snapshot) bool {
+	if reported := s.Live.SettingsOf(snapshots.SettingMetadataClientType); len(reported) > 0 {
+		return slices.ContainsFunc(reported, func(setting *snapshots.Setting) bool { return setting.Value == "etcd" })
+	}
+	return slices.ContainsFunc(s.Stores, (*stores.Store).IsEtcd) ||
+		slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Get(snapshots.SettingMetadataClientType) == "etcd" })
+}
+
+// exceedsEtcdDefault reports whether a stored document proves that etcd's request limit was raised.
+// An estimated size has to exceed the default by a tenth.
+func exceedsEtcdDefault(s *snapshots.Snapshot) bool {
+	return slices.ContainsFunc(sizeCheckedKinds, func(kind documents.Kind) bool {
+		d := s.Document(kind)
+		if d == nil {
+			return false
+		}
+		size, exact := s.StoredSize(d, defaultEtcdRequestLimit)
+		return exact && size > defaultEtcdRequestLimit || size > defaultEtcdRequestLimit*11/10
+	})
+}
+
+// oversizeFinding returns the finding for the document d, whose stored size in bytes is close to
+// limit or above it. exact is false if the size is an estimate.
+func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact bool, limit sizeLimit) lint.Finding {
+	about := "about "
+	if exact {
+		about = ""
+	}
+	f := lint.Finding{
+		Severity: limit.severityAt(size),
+		Subject:  lint.Subject{Document: d.Key()},
+		Title:    fmt.Sprintf("%s is at %s%d%% of %s", d.Key(), about, size*100/limit.bytes, limit.name),
+		Observed: fmt.Sprintf("%s%s as stored", about, formatMiB(size)),
+		Expected: "well below " + formatMiB(limit.bytes),
+		Why:      limit.why,
+		Pos:      lint.DocumentPos(d),
+	}
+	switch d.Kind {
+	case documents.SchemaRegistry:
+		f.Steps = []lint.Step{{Command: message.New("restate deployments list")}, {Command: message.New("restate deployments remove ID")}}
+	case documents.BifrostConfig:
+		f.Steps = trimSteps(pass)
+	}
+	f.Steps = append(f.Steps, limit.steps...)
+	return f
+}
 
 // wasQueried reports whether the capture has a source for the document kind, although that source
 // holds no document. The key then does not exist, like the schema registry before the first
 // deployment.
 func wasQueried(s *snapshots.Snapshot, kind documents.Kind) bool {
 	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" })
-}
-
-// documentSize returns the number of bytes from the start of d to the next document in the same
-// source, or to the end of the source.
-func documentSize(s *snapshots.Snapshot, d *documents.Document) int64 {
-	end := d.Source.Size
-	for _, other := range s.Documents {
-		if other.Source == d.Source && other.Offset > d.Offset {
-			end = min(end, other.Offset)
-		}
-	}
-	return end - d.Offset
 }
 
 func formatMiB(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }

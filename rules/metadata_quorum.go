@@ -45,6 +45,8 @@ var _ = register(lint.Rule{
 		}
 		unresponsive := filter(members, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 		switch {
+		case pass.Health.HasStoreDefect(snapshots.StoreLostEncoding):
+			return // the store responds, and metadata-store-unusable reports the cause
 		case store.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Steps = manualStep("Start the metadata store, or restore network connectivity to it.")
 		case store.Members > 0 && store.Alive == 0:

@@ -69,6 +69,14 @@ func storeDefectFinding(defect *snapshots.StoreDefect) lint.Finding {
 		f.Title = defect.Key + " is missing from the metadata store"
 		f.Observed, f.Expected = "the key does not exist", "the document that the cluster has been using"
 		f.Why = "Running nodes keep using their cached copy. A node that restarts has none."
+	case snapshots.StoreFull:
+		f.Title = "etcd has raised the alarm NOSPACE and rejects all writes"
+		f.Observed, f.Expected = "the alarm NOSPACE in etcd's database", "no alarm"
+		f.Why = "Services cannot be changed, and a node that restarts exits. An etcd restored from this file has the alarm too."
+	case snapshots.StoreLostEncoding:
+		f.Title = defect.Key + " has lost its Content-Encoding header in the bucket"
+		f.Observed, f.Expected = "a codec error when a node reads the object", "Content-Encoding: binary/bilrost+v1"
+		f.Why = "Only this header records how the object is encoded. Without it, no node can start."
 	case snapshots.StoreDocumentTooLarge:
 		f.Title = defect.Key + " is too large for the nodes to read from the metadata store"
 		f.Observed = "a document above the message size limit"

@@ -98,7 +98,7 @@ func loadCases(t *testing.T) []testCase {
 				maps.Copy(c.files, raftDirectory(t, name, lines))
 				continue
 			}
-			c.files[name] = &fstest.MapFile{Data: append(file.Data, whitespacePadding(t, padding)...)}
+			c.files[name] = &fstest.MapFile{Data: append(file.Data, paddingOf(t, padding)...)}
 		}
 		cases = append(cases, c)
 	}
@@ -154,18 +154,22 @@ func raftDirectory(t *testing.T, dir string, lines []string) fstest.MapFS {
 	return server.Files(dir)
 }
 
-// whitespacePadding returns as many spaces as size specifies, in the form "8 MiB". It returns nil
-// for an empty size.
-func whitespacePadding(t *testing.T, size string) []byte {
+// paddingOf returns as many bytes as size specifies: letters for "8 MiB", and spaces for "8 MiB of
+// spaces". It returns nil for an empty size.
+func paddingOf(t *testing.T, size string) []byte {
 	t.Helper()
 	if size == "" {
 		return nil
+	}
+	filler := "x"
+	if rest, ok := strings.CutSuffix(size, " of spaces"); ok {
+		size, filler = rest, " "
 	}
 	n, err := strconv.Atoi(strings.TrimSuffix(size, " MiB"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return bytes.Repeat([]byte(" "), n<<20)
+	return bytes.Repeat([]byte(filler), n<<20)
 }
 
 // runRule runs one rule on the capture in files. It returns the result, and its summary in the

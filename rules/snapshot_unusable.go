@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -152,7 +153,7 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 			pass.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
 	}
 	finding := func(which, phrase, pluralPhrase string, s *repository.PartitionSnapshot) lint.Finding {
-		return lint.Finding{
+		f := lint.Finding{
 			Subject:      lint.Subject{Partition: &latest.Partition, Part: which},
 			Phrase:       phrase,
 			PluralPhrase: pluralPhrase,
@@ -165,6 +166,13 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 				Command: createSnapshotCommand(latest.Partition),
 			}, listPartitionsStep},
 		}
+		if repo.IsCopy {
+			f.Steps = slices.Insert(f.Steps, 0, lint.Step{
+				Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
+					"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
+			})
+		}
+		return f
 	}
 	if missing(&latest.PartitionSnapshot) {
 		pass.Report(finding("latest", "is missing its latest snapshot", "are missing their latest snapshots", &latest.PartitionSnapshot))

@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"path"
@@ -39,9 +40,24 @@ func explainUnrecognizedFile(f *inputFile) string {
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
 		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", start[:min(len(start), 8)])
 	case kind == "" && path.Ext(base) != ".json":
-		return "not Restate metadata, restatectl output or a server configuration"
+		return cmp.Or(f.resemblance(), "not Restate metadata, restatectl output or a server configuration")
 	}
 	return reasonNotJSON
+}
+
+// resemblanceSniffSize is the number of bytes that resemblance inspects.
+const resemblanceSniffSize = 8 << 10
+
+// resemblance returns the reason of a gap if an unrecognized file looks like evidence in an
+// unsupported format, and otherwise "".
+func (f *inputFile) resemblance() string {
+	switch head := f.Head(resemblanceSniffSize); {
+	case repository.MentionsSnapshotFiles(head):
+		return "looks like a listing of the snapshot repository, in an unsupported format: use `aws s3 ls --recursive` or `rclone lsjson -R`"
+	case bytes.Contains(head, []byte("_config::version")):
+		return "looks like the keys of etcd, in an unsupported format: use `etcdctl get --prefix \"\" -w json`"
+	}
+	return ""
 }
 
 // ExportHint tells the user how to obtain usable input. It ends the error for any input that is not

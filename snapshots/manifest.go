@@ -34,6 +34,8 @@ type Manifest struct {
 
 	finalVersions map[string]cluster.Version // see finalVersion
 
+	lostEncoding documents.Kind // see firstWithLostEncoding
+
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
 	storeSlow    bool                             // a metadata store request was slow
 	// some command had no output, so its file is empty
@@ -88,6 +90,10 @@ var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exi
 // storeReadTooLargePattern matches the error of a node whose own request to the metadata store
 // exceeded its message size limit. restatectl reports its own limit without "grpc request error".
 var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message length too large`)
+
+// lostEncodingPattern matches the error of a node that decodes a Bilrost object as CBOR, because the
+// object has no Content-Encoding. Observed with Restate 1.8.1.
+var lostEncodingPattern = text.LazyRegexp(`codec error.*expected map`)
 
 // metadataGetPattern matches a command that reads from the metadata store, and captures the key.
 var metadataGetPattern = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
@@ -146,6 +152,9 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			observations = append(observations, m.extractObservations(&request, entry, statusDocument)...)
 		}
 		if key := metadataGetPattern().FindStringSubmatch(command); key != nil {
+			if request.Failed && m.lostEncoding == "" && lostEncodingPattern().MatchString(problem) {
+				m.lostEncoding = documents.KindOf(key[1])
+			}
 			if by, err := cluster.ParseNodeID(entry.Get("through").String()); err == nil && len(m.StoreResponses) < text.MaxElements {
 				m.StoreResponses = append(m.StoreResponses, StoreResponse{Node: by, Succeeded: !request.Failed, Latency: latency})
 				if !request.Failed && strings.Contains(command, " --single-address ") {
@@ -297,6 +306,15 @@ const reasonStoreNotReached = "the capturing machine cannot connect to the adver
 // unreachable server. A normal request takes a tenth of a second.
 const slowStoreLatency = 4 * time.Second
 
+// firstWithLostEncoding returns the kind of the first document that a node could not decode because
+// its object lost the Content-Encoding header, or "". The receiver may be nil.
+func (m *Manifest) firstWithLostEncoding() documents.Kind {
+	if m == nil {
+		return ""
+	}
+	return m.lostEncoding
+}
+
 // IsMetadataStoreSlow reports whether a metadata store request was slow, which indicates broken
 // links or packet loss. The receiver may be nil.
 func (m *Manifest) IsMetadataStoreSlow() bool { return m != nil && m.storeSlow }
@@ -349,7 +367,10 @@ func (m *Manifest) MetadataStoreResponded() bool {
 // gaps returns a gap for each requested document that is missing or partial. Reasons omit details
 // that vary between captures, such as addresses.
 func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
-	unresponsive := m.MetadataStoreUnresponsive()
+	unresponsive, storeReason := m.MetadataStoreUnresponsive(), reasonStoreUnresponsive
+	if m.lostEncoding != "" {
+		storeReason = "the nodes cannot decode the objects in the metadata store"
+	}
 	for _, request := range m.Requests {
 		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
 		switch {
@@ -362,7 +383,7 @@ func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
 		case !request.Failed:
 			gap.Reason = m.describePartialResult(&request)
 		case request.Kind.IsStored() && unresponsive:
-			gap.Reason, gap.Cause = reasonStoreUnresponsive, documents.StoreUnresponsive
+			gap.Reason, gap.Cause = storeReason, documents.StoreUnresponsive
 		case strings.Contains(request.ErrorText, compactEncodingError):
 			gap.Reason, gap.CompactEncoding = reasonCompactEncoding, true
 		default:
@@ -386,7 +407,7 @@ func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
 		case slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }):
 			continue
 		case unresponsive:
-			gap.Reason, gap.Cause = reasonStoreUnresponsive, documents.StoreUnresponsive
+			gap.Reason, gap.Cause = storeReason, documents.StoreUnresponsive
 		case m.storeNotReached:
 			gap.Reason, gap.Cause = reasonStoreNotReached, documents.FailedRequest
 		default:

@@ -72,9 +72,9 @@ func (r *Reader) UnreadMounts() (names []string) {
 }
 
 // AddGap records a gap. It marks the gap as Damaged unless it is for a nonexistent key, a schema
-// registry in the compact encoding, or the rule book.
+// registry in the compact encoding, the rule book, or skipped input.
 func (r *Reader) AddGap(gap documents.Gap) {
-	gap.Damaged = !gap.KeyNotFound && !gap.CompactEncoding && gap.Kind != documents.RuleBook
+	gap.Damaged = !gap.KeyNotFound && !gap.CompactEncoding && gap.Kind != documents.RuleBook && gap.Cause != documents.Skipped
 	r.snapshot.Gaps = append(r.snapshot.Gaps, gap)
 }
 
@@ -117,6 +117,9 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 		}
 		return
 	}
+	if key == "" && r.readJSONListing(f) {
+		return
+	}
 	if key == "" && (path.Ext(string(source.Name)) != ".json" && r.readAuxiliaryFile(f) || r.readDeploymentFile(f, explicit)) {
 		if f.isTruncatedText() {
 			r.addFileGap(f, "truncated in its last line")
@@ -127,7 +130,10 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 	switch found := f.documentCount + f.nullCount; {
 	case scanner.Err() != nil:
 		r.addFileGap(f, text.UnwrapPathError(scanner.Err()).Error())
-	case found > 0 || f.hasGap || !f.expected:
+	case found > 0 || f.hasGap:
+	case !explicit && key == "" && (!f.expected || f.unrecognizedCount > 0) && f.resemblance() != "":
+		r.AddGap(documents.SkippedInput(f.Name, f.resemblance()))
+	case !f.expected:
 	case source.Size == 0 && path.Ext(string(source.Name)) == ".toml":
 	case source.Size == 0:
 		gap := f.newGap("empty")
@@ -143,6 +149,28 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 }
 
 func (r *Reader) addFileGap(f *inputFile, reason string) { r.AddGap(f.newGap(reason)) }
+
+// readJSONListing reads the file if it is a listing of the snapshot repository in JSON, and reports
+// whether it is.
+func (r *Reader) readJSONListing(f *inputFile) bool {
+	if !repository.IsJSONListing(r.scanner.Lookahead(documentSniffSize)) || nextIsDump(&r.scanner) {
+		return false
+	}
+	d, err := r.snapshot.ensureRepository().ReadJSONListing(&r.scanner, f.Source)
+	r.snapshot.Documents = append(r.snapshot.Documents, d)
+	if err != nil {
+		r.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: err.Error()})
+	}
+	return true
+}
+
+// AddRepositoryCopies records the files in full copies of the snapshot repository. listing is the
+// result of repository.ListCopies, and may be nil. Call it after all files have been read.
+func (r *Reader) AddRepositoryCopies(listing []byte) {
+	if listing != nil {
+		r.snapshot.ensureRepository().AddCopies(listing)
+	}
+}
 
 // readJSONValues reads all documents, table rows and status dumps in the file.
 func (r *Reader) readJSONValues(f *inputFile) {
@@ -416,13 +444,11 @@ func (r *Reader) readAuxiliaryFile(f *inputFile) bool {
 			found = true // the same listing may also cover a snapshot repository
 		}
 	}
-	if c != '[' {
-		if d, ok := repository.ReadListing(scanner, f.Source, s.ensureRepository); ok {
-			s.Documents = append(s.Documents, d)
-			found = true
-			if !d.Complete {
-				r.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
-			}
+	if d, ok := repository.ReadListing(scanner, f.Source, s.ensureRepository); ok {
+		s.Documents = append(s.Documents, d)
+		found = true
+		if !d.Complete {
+			r.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
 		}
 	}
 	return found
@@ -467,6 +493,10 @@ func (r *Reader) ReadStores(found, described []*stores.Store) {
 		}
 		if i < len(found) {
 			r.readStoreValues(store)
+		}
+		for _, prefix := range store.SkippedPrefixes {
+			r.AddGap(documents.SkippedInput(s.StoreName(store),
+				fmt.Sprintf("the keys with the prefix %.80q belong to another cluster: export them with `etcdctl get --prefix`", prefix)))
 		}
 		for _, problem := range store.Problems {
 			if problem.Offset > 0 {

@@ -30,6 +30,12 @@ const (
 	// StoreDocumentUndecodable means that no server can decode a document. See
 	// Snapshot.IsUndecodable.
 	StoreDocumentUndecodable StoreDefectKind = "undecodable"
+	// StoreFull means that etcd has raised the alarm NOSPACE and rejects writes. The defect's
+	// document is the nodes configuration, which every node writes when it starts.
+	StoreFull StoreDefectKind = "full"
+	// StoreLostEncoding means that a document's object in a bucket has lost its Content-Encoding
+	// header, without which Restate decodes it in the wrong format.
+	StoreLostEncoding StoreDefectKind = "lost-encoding"
 )
 
 // EtcdReadLimit is the size in bytes of the largest document that Restate reads from etcd. It can
@@ -76,6 +82,10 @@ func (s *Snapshot) StoreDefects() (defects []StoreDefect) {
 		defect := StoreDefect{Document: kind, Key: string(kind)}
 		lead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
 		switch required := slices.Contains(requiredDocuments, kind); {
+		case kind == documents.NodesConfig && slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return store.NoSpace }):
+			defect.Kind = StoreFull
+		case s.Manifest.firstWithLostEncoding() == kind:
+			defect.Kind = StoreLostEncoding
 		case required && s.isAbsentFromProvisionedStore(kind):
 			defect.Kind = StoreLacksDocument
 		case s.isTooLargeToRead(kind):
@@ -154,8 +164,8 @@ func (s *Snapshot) isTooLargeToRead(kind documents.Kind) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
-		return (store.Kind == stores.EtcdSnapshot || store.Kind == stores.EtcdRange) &&
-			slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(kind) && len(v.Payload) > EtcdReadLimit })
+		return store.IsEtcd() &&
+			slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(kind) && v.PayloadSize() > EtcdReadLimit })
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -155,7 +156,7 @@ func (p *page) addFindingCounts(r *analyze.Result) {
 // addUnreadableSummary lists the documents that could not be read: each damaged file with its
 // first error, and the others grouped by reason where a request failed.
 func (p *page) addUnreadableSummary(r *analyze.Result) {
-	var unread, damagedSources, damaged []string
+	var unread, skipped, damagedSources, damaged []string
 	incompleteByReason := make(map[string][]string)
 	// document kinds, keyed by the reason for their gap
 	cacheNotice, kindsByReason := cachedMetadataNotice(r), make(map[string][]string)
@@ -167,6 +168,8 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 		switch {
 		case gap.Damaged && !slices.Contains(damagedSources, formatGapSource(gap)):
 			damagedSources, damaged = append(damagedSources, formatGapSource(gap)), append(damaged, formatGapSource(gap)+": "+gap.Reason)
+		case gap.Cause == documents.Skipped:
+			skipped = append(skipped, formatGapSource(gap)+": "+gap.Reason)
 		case gap.Damaged || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
 		case isPartialResponse(r, gap):
 			incompleteByReason[reason] = append(incompleteByReason[reason], gap.Kind)
@@ -194,6 +197,9 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 	}
 	for _, reason := range p.truncateList(slices.Sorted(maps.Keys(kindsByReason)), maxDocumentsShown) {
 		p.addLine(reason, strings.Join(p.truncateList(kindsByReason[reason], maxDocumentsShown), ", "))
+	}
+	for _, line := range p.truncateList(skipped, maxDocumentsShown) {
+		p.addLine("Not read: ", line)
 	}
 	if cacheNotice != "" {
 		p.addLine(cacheNotice)
@@ -261,7 +267,9 @@ func cachedMetadataNotice(r *analyze.Result) string {
 		return ""
 	}
 	missing := "was not captured"
-	if r.Health.Metadata.State == health.Stopped {
+	if r.Health.HasStoreDefect(snapshots.StoreLostEncoding) {
+		missing = "could not be read"
+	} else if r.Health.Metadata.State == health.Stopped {
 		missing = "did not respond"
 	}
 	return "The metadata store " + missing + ". This report uses the nodes' cached metadata."

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/wording"
 )
 
@@ -142,7 +143,9 @@ func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
 	case health.NoRedundancy:
 		return "available", joinNonEmpty(": ", detail, "no redundancy")
 	case health.Stopped:
-		if m.Members == 0 {
+		if c.HasStoreDefect(snapshots.StoreLostEncoding) {
+			return "unreadable", "metadata cannot be changed"
+		} else if m.Members == 0 {
 			return "unresponsive", "metadata cannot be changed"
 		}
 		return "no quorum", detail

@@ -269,6 +269,8 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		return "{count} of {total} partitions {is|are} unavailable: the snapshots belong to another cluster.", stopped
 	case stopped.Count > 0:
 		return a.stoppedPartitions()
+	case storeUnresponsive && a.status.HasStoreDefect(snapshots.StoreLostEncoding):
+		template = "All partitions are available, but the nodes cannot read their metadata, so the cluster cannot be reconfigured."
 	case storeUnresponsive && a.externalStoreName() != "":
 		return "All partitions are available, but the metadata store ({}) is unresponsive: " +
 			"no node can restart, and the cluster cannot be reconfigured.", message.Args{Text: a.externalStoreName()}

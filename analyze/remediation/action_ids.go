@@ -27,6 +27,12 @@ const (
 	reconnectOriginalStore ActionID = "restore-store-contents"
 	// shrinkStoredDocument applies to Args.Document if it is too large for the nodes to read.
 	shrinkStoredDocument ActionID = "shrink-stored-document"
+	// compactEtcd, defragmentEtcd and disarmEtcdAlarm apply to an etcd with the alarm NOSPACE.
+	compactEtcd     ActionID = "compact-etcd"
+	defragmentEtcd  ActionID = "defragment-etcd"
+	disarmEtcdAlarm ActionID = "disarm-etcd-alarm"
+	// restoreContentEncoding applies to a metadata bucket whose objects lost that header.
+	restoreContentEncoding ActionID = "restore-content-encoding"
 	// EndMetadataMigration applies while all nodes run in metadata migration mode.
 	EndMetadataMigration ActionID = "end-metadata-migration"
 	// SetPartitionCount applies to a cluster that was provisioned with 0 partitions.

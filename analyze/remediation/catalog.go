@@ -87,6 +87,33 @@ var catalog = []action{
 		verification: "A new capture shows no defect of the metadata store.",
 	},
 	{
+		id: compactEtcd, phase: phasePreserve,
+		do:      "Discard etcd's history. Replace REVISION with the revision that `etcdctl endpoint status -w json` prints.",
+		command: "etcdctl compact REVISION",
+		warning: "Do not restart any node until etcd accepts writes: the node would fail to start.",
+		risk:    RiskRestart,
+	},
+	{
+		id: defragmentEtcd, phase: phasePreserve,
+		do:      "Release the free space on every etcd member.",
+		command: "etcdctl defrag --cluster",
+	},
+	{
+		id: disarmEtcdAlarm, phase: phasePreserve,
+		do:           "Clear the alarm. An etcd that is restored from a snapshot with the alarm needs this step too.",
+		command:      "etcdctl alarm disarm",
+		verification: "`etcdctl alarm list` prints nothing.",
+	},
+	{
+		id: restoreContentEncoding, phase: phasePreserve,
+		do: "Set `Content-Encoding: binary/bilrost+v1` again on each object for which `restatectl metadata get` reports a codec error. " +
+			"Replace OBJECT with its s3:// URL. `s5cmd sync`, `rclone sync` without -M, and any copy through a directory drop this header.",
+		command:      "aws s3 cp OBJECT OBJECT --metadata-directive REPLACE --content-encoding binary/bilrost+v1",
+		warning:      "Do not restart any node until the header is restored: the node would fail to start.",
+		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
+		risk:         RiskRestart,
+	},
+	{
 		id: shrinkStoredDocument, phase: phasePreserve,
 		do: "Reduce the size of the {document} through a node that has been running since it was smaller: " +
 			"remove unused deployments from the schema registry, or trim the logs. If there is no such node, ask Restate's developers.",

@@ -159,6 +159,7 @@ func (p *planner) restoreMetadataStore() []task {
 	knownCauses := len(p.details.StartingNodes) + len(p.details.UnreadableDocuments) +
 		len(p.missing.startable) + len(p.missing.dataLost) + len(p.status.Impaired)
 	switch {
+	case p.status.HasStoreDefect(snapshots.StoreLostEncoding): // StoreRepairSteps has the step
 	case p.details.ExternalStore != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
 		tasks = append(tasks, task{RestoreMetadataStore, message.Args{Text: p.details.ExternalStore}})
 	case knownCauses == 0:

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/redact"
 	"restate-lint/rules"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -210,8 +211,10 @@ func TestNew_AcceptsLogsOfFailingServers(t *testing.T) {
 
 func TestNew_PreservesSizeOfLargeDocument(t *testing.T) {
 	large := strings.Replace(oneNodeConfig, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
-	if size := len(redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content); size != len(large) {
-		t.Errorf("%d bytes became %d", len(large), size)
+	redacted := redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content
+	want := snapshots.CompactJSONSize(strings.NewReader(large))
+	if size := snapshots.CompactJSONSize(bytes.NewReader(redacted)); size != want {
+		t.Errorf("%d bytes became %d", want, size)
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
@@ -45,7 +46,7 @@ const (
 	maxJSONDepth = 32
 	// padThreshold is the size in bytes above which a redacted document is padded to its original
 	// size, because the size itself may be a problem for Restate.
-	padThreshold = 4 << 20
+	padThreshold = 512 << 10
 	// maxMessageSize bounds how many bytes of a message are examined.
 	maxMessageSize = 64 << 10
 )
@@ -72,16 +73,17 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Manifest != nil || f.Name == load.StoreSummaryFile || len(s.Documents) > 0 && jsonStartPattern.Match(start)
+		s.Manifest != nil || f.Name == load.StoreSummaryFile || len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing
 	case len(s.ServerLogs) > 0:
 		out.Content, err = r.redactLog(source, s.ServerLogs)
+	case repository.IsJSONListing(f.Content):
+		out.Name = strings.TrimSuffix(out.Name, ".json") + ".txt"
+		out.Content = r.redactListing(repository.JSONListingAsText(f.Content))
 	case isJSON:
 		out.Content = r.redactJSONStream(f.Content)
-		if lost := len(f.Content) - len(out.Content); len(f.Content) > padThreshold && lost > 0 {
-			out.Content = append(out.Content, bytes.Repeat([]byte(" "), lost)...)
-		}
+		out.Content = padToSizeOf(f.Content, out.Content)
 	case len(s.DeploymentFiles) > 0:
 		out.Content, err = r.redactManifests(f.Content)
 	case len(s.Configs) > 0:
@@ -94,6 +96,8 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 		out.Content = r.redactListing(f.Content)
 	case len(s.Observations) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
 		out.Content = formatNodeTable(s.Observations)
+	case len(gaps) > 0 && gaps[0].Cause == documents.Skipped:
+		return nil, nil
 	case len(gaps) > 0 && gaps[0].KeyNotFound:
 		out.Content = []byte("null\n")
 	case len(s.Observations) > 0 || len(gaps) > 0 && !gaps[0].Damaged:
@@ -104,6 +108,17 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 		return nil, nil
 	}
 	return out, err
+}
+
+// padToSizeOf appends a JSON string to redacted, so that it has the size of original if white space
+// is not counted. The rule metadata-oversize measures that size. Small files are not padded.
+func padToSizeOf(original, redacted []byte) []byte {
+	size := snapshots.CompactJSONSize(bytes.NewReader(original))
+	lost := int(size-snapshots.CompactJSONSize(bytes.NewReader(redacted))) - len(`""`)
+	if size <= padThreshold || lost < 0 {
+		return redacted
+	}
+	return fmt.Appendf(redacted, "\"%s\"\n", bytes.Repeat([]byte("x"), lost))
 }
 
 // redactJSONStream redacts a sequence of JSON documents. Damaged parts stay damaged, but lose their

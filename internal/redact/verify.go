@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -21,6 +22,10 @@ import (
 // ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
 // as positions and hashes.
 var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "node_name", "part", "pointer", "sha256", "source", "stores"}
+
+// errorTextPaths are the fields of a report that quote error messages, of which redaction keeps only
+// known phrases.
+var errorTextPaths = []string{"gaps/reason", "health/lost_evidence/error"}
 
 // verifySameReport returns an error unless the redacted files produce the same report as original,
 // apart from pseudonyms and positions.
@@ -39,6 +44,9 @@ func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []l
 	redacted, err := found[0].Read()
 	if err != nil {
 		return fmt.Errorf("the redacted capture cannot be read: %w", err)
+	}
+	if original.Repository != nil && redacted.Repository != nil {
+		redacted.Repository.IsCopy = original.Repository.IsCopy // a listing has replaced the data files
 	}
 	unescapes := []string{`\x24`, "$", `\x60`, "`"}
 	pairs := slices.Clone(unescapes)
@@ -63,6 +71,8 @@ func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []l
 // pseudonyms back to the original names.
 func reportLines(s *snapshots.Snapshot, originals *strings.Replacer) (lines []string) {
 	report := analyze.Check(s, rules.All(), analyze.Options{})
+	// input that was not read is not copied either
+	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.Gap) bool { return gap.Cause == documents.Skipped })
 	report.FillLayout()
 	content, _ := json.Marshal(report) // a report is always encodable
 	var result any
@@ -78,7 +88,7 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 	switch value := value.(type) {
 	case map[string]any:
 		for key, inner := range value {
-			if !slices.Contains(ignoredReportKeys, key) && path.Join(keyPath, key) != "gaps/reason" {
+			if !slices.Contains(ignoredReportKeys, key) && !slices.Contains(errorTextPaths, path.Join(keyPath, key)) {
 				flattenReport(path.Join(keyPath, key), inner, originals, lines)
 			}
 		}

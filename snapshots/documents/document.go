@@ -67,13 +67,20 @@ type Gap struct {
 	Cause   GapCause
 }
 
-// A GapCause classifies a gap that results from a failed request. It is "" for all other gaps.
+// SkippedInput returns the gap for a file or folder that looks like evidence but was not read.
+func SkippedInput(source text.Untrusted, reason string) Gap {
+	return Gap{Source: source, Reason: reason, Cause: Skipped}
+}
+
+// A GapCause classifies a gap that results from a failed request or from skipped input. It is "" for
+// all other gaps.
 type GapCause string
 
 // The causes of gaps. The values appear in JSON reports.
 const (
 	StoreUnresponsive GapCause = "store-unresponsive" // no request to the metadata store succeeded
 	FailedRequest     GapCause = "failed-request"     // restatectl exited with an error
+	Skipped           GapCause = "skipped"            // see SkippedInput
 )
 
 // String formats the gap as "key (source): reason", leaving out an empty key or source.

@@ -12,6 +12,7 @@ import (
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/storescan"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
 	"restate-lint/snapshots/text"
@@ -66,7 +67,8 @@ type Capture struct {
 	// is nil otherwise. The rest of the directory Path is then not part of the capture.
 	Parts []Capture
 
-	loc location // where Find found the capture; zero otherwise
+	loc     location        // where Find found the capture; zero otherwise
+	skipped []documents.Gap // folders with evidence that is not among Files
 }
 
 // Read parses the capture's files into a snapshot. Unreadable and unrecognized files are recorded
@@ -85,7 +87,16 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	var summarized []*stores.Store // stores that are known only from a store summary
 	// bytes of small files to keep in memory; a typical capture has about 500 KB
 	bufferBudget := int64(16 << 20)
+	skipped := slices.Clone(c.skipped)
 	for _, name := range c.Files {
+		if repository.IsDataFilePath(name) {
+			continue // only its size counts
+		}
+		if path.Base(name) == minIOFileName {
+			folder, _, _ := strings.Cut(name, "/")
+			skipped = append(skipped, documents.SkippedInput(text.Untrusted(folder), errMinIOFormat.Error()))
+			continue
+		}
 		source := text.NewSource(c.FS, name)
 		// the parser reports any error when it reads the file
 		buffered, _ := source.Load(min(bufferBudget, 1<<20))
@@ -119,7 +130,8 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 		r.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Reason: problem.Reason})
 	}
 	r.ReadStores(scanned.Stores, summarized)
-	for _, gap := range archiveGaps(c.loc, c.Files) {
+	r.AddRepositoryCopies(repository.ListCopies(c.FS, c.Files))
+	for _, gap := range append(archiveGaps(c.loc, c.Files), slices.Compact(skipped)...) {
 		r.AddGap(gap)
 	}
 	s := r.Snapshot()
@@ -218,6 +230,5 @@ func belongsToCapture(files []string, name string) bool {
 // isClaimedDir reports whether the subdirectory name belongs to the capture that consists of files,
 // or is an unread database of a node. Such a directory is not searched for further captures.
 func isClaimedDir(files []string, name string) bool {
-	return slices.Contains(exportDirs, name) || slices.Contains(ignoredDatabaseDirs, name) ||
-		slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file, name+"/") })
+	return slices.Contains(exportDirs, name) || slices.Contains(ignoredDatabaseDirs, name) || hasFileIn(files, name)
 }

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/storescan"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
 )
 
@@ -49,6 +50,9 @@ func (c Capture) Extract() (files []File, storeCount int, err error) {
 		if head := source.Head(storescan.SniffSize); !storescan.IsStoreCandidate(name, head, source.Size) {
 			add(name, source)
 		}
+	}
+	if s.Repository != nil && s.Repository.IsCopy { // a listing replaces the data files
+		files = append(files, File{repositoryDir + "/copied-files.txt", repository.ListCopies(c.FS, c.Files)})
 	}
 	if len(s.Stores) > 0 {
 		files = append(files, File{StoreSummaryFile, encodeStoreSummary(s.Stores)})

@@ -43,12 +43,15 @@ import (
 //     do stores: files in the directory itself, files under its subdirectories etcd, bucket and
 //     object-store, and the databases of Restate nodes and etcd members whose data directory it is
 //     or contains. A directory with nothing but one store somewhere below it is also a capture.
+//   - Subdirectories of any other name belong to a capture if they hold partition snapshots, bucket
+//     listings, server logs or its only metadata store. A directory whose subdirectories hold one
+//     store and partition snapshots is a capture. Other evidence is recorded as a gap.
 //   - A directory in which the archive of `restate-lint capture` was extracted stands for its
 //     subdirectory "capture".
 //   - An archive (tar, zip, gzip or Zstandard; see package archives) is treated like a directory,
 //     or stands for the only capture anywhere in it. A path may continue inside an archive.
 //   - In a directory with only server configuration files, each file is a capture.
-//   - In a directory with only partition snapshots, their metadata files are one capture.
+//   - In a directory with only partition snapshots, their files are one capture.
 //   - DIR/... stands for every capture in DIR and below, including those in archives. Hidden
 //     directories and the export subdirectories of a capture are not searched. A symbolic link to a
 //     directory is followed only if it lies directly in a directory that was given as a path, and
@@ -103,7 +106,7 @@ func newFinder(stdin io.Reader) *finder {
 	return &finder{
 		stdin: stdin, cache: new(archives.Cache), errs: &multierror.Error{ErrorFormat: formatErrorLines},
 		captures: make(map[string]*namedCapture), reported: make(map[string]bool),
-		internedNames: make(map[string]string), reader: snapshots.NewReader(""),
+		internedNames: make(map[string]string), surveys: make(map[string]*survey), reader: snapshots.NewReader(""),
 	}
 }
 
@@ -178,7 +181,8 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 	default:
 		candidates = f.walk(loc, 0)
 		if files := mergeStoreFiles(loc, candidates); !recursive && files != nil {
-			candidates = []candidate{{loc, append(files, f.repositoryFiles(loc, repositoryDir)...), 0}}
+			_, subdirs := f.listDir(loc)
+			candidates = []candidate{{loc, f.addFolders(loc, files, subdirs), 0}}
 		} else if extracted := extractedCapture(loc, candidates); !recursive && extracted != nil {
 			candidates = extracted
 		} else if !recursive && len(candidates) > 0 {
@@ -191,6 +195,8 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 	switch err := archiveError(loc); {
 	case len(candidates) == 0 && f.permissionErrors > permissionErrors:
 		return nil // unreadable directories have been reported, and may contain captures
+	case len(candidates) == 0 && f.hasMinIOFiles(loc):
+		return errMinIOFormat
 	case len(candidates) == 0 && (f.addConfigFiles(loc) || f.addRepository(loc)):
 		return nil
 	case len(candidates) == 0 && f.hasServerLogs(loc):
@@ -210,7 +216,9 @@ func (f *finder) searchDir(loc location, recursive bool) error {
 		}
 	}
 	for _, match := range candidates {
-		f.addCapture(match.loc, newDirCapture(match.loc, match.files), max(match.depth, 1))
+		capture := newDirCapture(match.loc, match.files)
+		capture.skipped = f.skippedNear(match, loc, recursive)
+		f.addCapture(match.loc, capture, max(match.depth, 1))
 	}
 	return nil
 }
@@ -245,20 +253,16 @@ func (f *finder) addConfigFiles(loc location) (found bool) {
 // and reports whether it is. The repository may be all that remains of a cluster that lost every
 // disk.
 func (f *finder) addRepository(loc location) (found bool) {
-	files := f.repositoryFiles(loc, ".")
-	if len(files) > 0 {
-		f.addCapture(loc, newDirCapture(loc, files), 1)
+	files := f.listRecursive(loc, ".")
+	if !slices.ContainsFunc(files, repository.IsSnapshotMetadataPath) {
+		return false
 	}
-	return len(files) > 0
-}
-
-// repositoryFiles returns the metadata files of partition snapshots in and below the subdirectory
-// dir of loc.
-func (f *finder) repositoryFiles(loc location, dir string) []string {
-	if !loc.hasSubdir(dir) {
-		return nil
-	}
-	return slices.DeleteFunc(f.listRecursive(loc, dir), func(name string) bool { return !repository.IsSnapshotMetadataPath(name) })
+	files = slices.DeleteFunc(files, func(name string) bool {
+		return !repository.IsRepositoryPath(name) &&
+			!repository.IsListing(text.NewSource(subFS(loc.fsys, loc.dir), name).Head(logSniffSize))
+	})
+	f.addCapture(loc, newDirCapture(loc, files), 1)
+	return true
 }
 
 // hasServerLogs reports whether the directory loc has a .log file of a Restate server.
@@ -432,7 +436,8 @@ func (f *finder) listCapture(loc location) (files, subdirs []string) {
 	for _, name := range tableDirs {
 		addDir(name)
 	}
-	if fsys := subFS(loc.fsys, loc.dir); !f.hasDocument(fsys, files[:documentCount]) && !f.hasDocument(fsys, files[documentCount:]) {
+	if fsys := subFS(loc.fsys, loc.dir); !f.hasDocument(fsys, files[:documentCount]) && !f.hasDocument(fsys, files[documentCount:]) &&
+		!f.isCopiedBucket(loc, subdirs) {
 		return nil, subdirs
 	}
 	for _, name := range exportDirs {
@@ -440,7 +445,7 @@ func (f *finder) listCapture(loc location) (files, subdirs []string) {
 			addDir(name)
 		}
 	}
-	slices.Sort(files)
+	files = f.addFolders(loc, files, subdirs)
 	for i, file := range files { // intern the names, which repeat in every capture of a fleet
 		files[i] = cmp.Or(f.internedNames[file], file)
 		f.internedNames[files[i]] = files[i]
@@ -470,7 +475,7 @@ func mergeStoreFiles(loc location, candidates []candidate) (files []string) {
 	for _, match := range candidates {
 		for _, file := range match.files {
 			switch {
-			case path.Ext(file) == ".json":
+			case path.Ext(file) == ".json" && !repository.IsRepositoryPath(file):
 				return nil
 			case path.Base(file) == "CURRENT":
 				databases++
@@ -564,7 +569,8 @@ func (f *finder) walkArchive(loc location, depth int) []candidate {
 		top = top.child(subdirs[0])
 	}
 	if files := mergeStoreFiles(top, candidates); files != nil {
-		candidates[0].loc, candidates[0].files = top, files
+		_, subdirs := f.listDir(top)
+		candidates[0].loc, candidates[0].files = top, f.addFolders(top, files, subdirs)
 	}
 	candidates[0].loc.namePath, candidates[0].depth = loc.namePath, depth
 	return candidates

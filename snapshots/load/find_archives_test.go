@@ -269,7 +269,8 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 		"b": {"cut.tar: the archive is truncated",
 			"x: only 572 of 2000 bytes can be read: the archive is truncated"},
 		"d": {"pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value",
-			"pp_epoch_0 (metadata/pp_epoch_0.json): the archive is truncated"},
+			"pp_epoch_0 (metadata/pp_epoch_0.json): the archive is truncated",
+			"other.tar: may be a separate capture: pass it as an argument of its own"},
 	}
 	for _, c := range captures {
 		s, err := c.Read()

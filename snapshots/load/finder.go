@@ -57,9 +57,10 @@ type finder struct {
 	captures         map[string]*namedCapture // keyed by absolute path
 	looseFiles       []looseFile              // in the order of the arguments
 	errs             *multierror.Error
-	reported         map[string]bool   // messages in errs, for deduplication
-	internedNames    map[string]string // file names, to share their memory
-	permissionErrors int               // number of errs that wrap fs.ErrPermission
+	reported         map[string]bool    // messages in errs, for deduplication
+	internedNames    map[string]string  // file names, to share their memory
+	surveys          map[string]*survey // by absolute path of the folder
+	permissionErrors int                // number of errs that wrap fs.ErrPermission
 }
 
 // A namedCapture is a capture together with the path from which its name is derived.
@@ -115,7 +116,8 @@ func (f *finder) listDir(loc location) (files, subdirs []string) {
 		case mode&fs.ModeSymlink != 0:
 			info, err := fs.Stat(loc.fsys, path.Join(loc.dir, entry.Name()))
 			if err == nil && info.IsDir() && loc.dir == "." &&
-				(entry.Name() == repositoryDir || slices.ContainsFunc(nodeDatabaseDirs, loc.child(entry.Name()).hasSubdir)) {
+				(entry.Name() == repositoryDir || isRepositoryRoot(loc.child(entry.Name())) ||
+					slices.ContainsFunc(nodeDatabaseDirs, loc.child(entry.Name()).hasSubdir)) {
 				subdirs = append(subdirs, entry.Name())
 			} else if err == nil && info.Mode().IsRegular() || documents.IsDocumentFileName(entry.Name()) && (err != nil || !info.IsDir()) {
 				files = append(files, entry.Name())

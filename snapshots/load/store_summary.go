@@ -41,7 +41,7 @@ func encodeStoreSummary(databases []*stores.Store) []byte {
 // identifies the codec.
 func truncatePayloads(values []stores.Value) (truncated []stores.Value) {
 	for _, v := range values {
-		v.Payload = v.Payload[:min(len(v.Payload), 1)]
+		v.Size, v.Payload = v.PayloadSize(), v.Payload[:min(len(v.Payload), 1)]
 		truncated = append(truncated, v)
 	}
 	return truncated

@@ -72,27 +72,14 @@ const listingSniffSize = 64 << 10
 // maxListingLines limits the lines read from a listing. Real repositories have fewer files.
 const maxListingLines = 1 << 23
 
-// ReadListing parses a listing of a snapshot repository, as printed by `aws s3 ls --recursive` or
-// find: one path per line, possibly among other columns. It adds the files to the Repository that
-// the function repository returns.
+// ReadListing parses a listing of a snapshot repository, as printed by `aws s3 ls --recursive`,
+// `mc ls -r` or find: one path per line, possibly among other columns. It adds the files to the
+// Repository that the function repository returns.
 //
 // The source counts as a listing if at least half of its first lines name repository files, which
 // excludes server logs. Otherwise ok is false, nothing is consumed, and repository is not called.
 func ReadListing(scanner *text.Scanner, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
-	head := scanner.Lookahead(listingSniffSize)
-	head = head[:min(len(head), listingSniffSize)]
-	if !mayContainPaths(head) || bytes.IndexByte(head, 0) >= 0 {
-		return nil, false
-	}
-	named, others := 0, 0
-	for line := range bytes.Lines(head) {
-		if _, _, ok := parseListingLine(line); ok {
-			named++
-		} else if len(bytes.TrimSpace(line)) > 0 {
-			others++
-		}
-	}
-	if named == 0 || named < others {
+	if !isTextListing(scanner.Lookahead(listingSniffSize)) {
 		return nil, false
 	}
 	d = &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: true}
@@ -107,8 +94,42 @@ func ReadListing(scanner *text.Scanner, source *text.Source, repository func() *
 			return d, true
 		}
 		d.Complete = d.Complete && utf8.Valid(line) && bytes.IndexByte(line, 0) < 0
-		into.addListingLine(line)
+		if file, size, ok := parseListingLine(line); ok {
+			into.addListedFile(file, size)
+		}
 	}
+}
+
+// IsListing reports whether head, the start of a file, belongs to a listing in any supported format.
+func IsListing(head []byte) bool { return IsJSONListing(head) || isTextListing(head) }
+
+// jsonStartPattern matches the start of a JSON object or array, but not the date in brackets with
+// which `mc ls` begins each line.
+var jsonStartPattern = text.LazyRegexp(`\A\s*(?:\{|\[\D)`)
+
+func isTextListing(head []byte) bool {
+	head = head[:min(len(head), listingSniffSize)]
+	if !mayContainPaths(head) || bytes.IndexByte(head, 0) >= 0 || jsonStartPattern().Match(head) {
+		return false
+	}
+	named, others := 0, 0
+	for line := range bytes.Lines(head) {
+		if _, _, ok := parseListingLine(line); ok {
+			named++
+		} else if len(bytes.TrimSpace(line)) > 0 {
+			others++
+		}
+	}
+	return named > 0 && named >= others
+}
+
+// snapshotFilePattern matches the path of a file in a snapshot's folder, with any separator.
+var snapshotFilePattern = text.LazyRegexp(`lsn_\d{20}-snap_\w+(?:\\*/|\\+|%2F|:\r?\n)`)
+
+// MentionsSnapshotFiles reports whether head, the start of a file, names files of partition
+// snapshots, as a listing in an unsupported format would.
+func MentionsSnapshotFiles(head []byte) bool {
+	return mayContainPaths(head) && snapshotFilePattern().Match(head)
 }
 
 // mayContainPaths is a fast prefilter for text that may contain repository paths.
@@ -118,35 +139,39 @@ func mayContainPaths(lines []byte) bool {
 
 // parseListingLine extracts the repository path and the file size in bytes from one line of a
 // listing. The size is the fifth column for ls -l, and otherwise the last number before the path,
-// as aws and gsutil print it. size is nil if the line has none.
+// as aws and gsutil print it. size is nil if the line has none, or only a rounded one.
 func parseListingLine(line []byte) (file repositoryFile, size *uint64, ok bool) {
 	if !mayContainPaths(line) {
 		return file, nil, false
 	}
 	column := 0 // counts columns of ls -l: the mode is the first, the size the fifth
 	for field := range strings.FieldsSeq(string(line)) {
-		field = strings.TrimPrefix(strings.Trim(field, `"',`), "./")
-		if scheme := strings.Index(field, "://"); scheme >= 0 {
-			field = field[scheme+len("://"):]
-		}
+		field = trimScheme(strings.TrimPrefix(strings.Trim(field, `"',`), "./"))
 		if file, ok := parsePath(field); ok {
 			return file, size, true
 		}
 		if column > 0 || len(field) >= len("-rw-r--r--") && field[0] == '-' {
 			column++
 		}
-		if n, err := strconv.ParseUint(field, 10, 64); err == nil && column <= 5 {
+		if n, err := strconv.ParseUint(strings.TrimSuffix(field, "B"), 10, 64); err == nil && column <= 5 {
 			size = &n
+		} else if strings.HasSuffix(field, "iB") {
+			size = nil
 		}
 	}
 	return file, nil, false
 }
 
-func (r *Repository) addListingLine(line []byte) {
-	file, size, ok := parseListingLine(line)
-	if !ok {
-		return
+// trimScheme removes the scheme, such as "s3://", from the path of an object.
+func trimScheme(name string) string {
+	if _, rest, ok := strings.Cut(name, "://"); ok {
+		return rest
 	}
+	return name
+}
+
+// addListedFile records a file that a listing shows. size is in bytes, or nil if unknown.
+func (r *Repository) addListedFile(file repositoryFile, size *uint64) {
 	r.partitions[file.partition] = true
 	if file.folder == "" {
 		return

@@ -33,6 +33,9 @@ type Repository struct {
 	// HasListing is set if a listing of snapshot folders was captured, so that an unlisted snapshot
 	// does not exist.
 	HasListing bool
+	// IsCopy is set if the files of a full copy stand in for a listing. A file may then be missing
+	// from the copy only.
+	IsCopy bool
 
 	listsDataFiles bool // a listing includes data files, not only JSON
 	folders        map[folderKey]*SnapshotFolder

@@ -12,22 +12,14 @@ import (
 // parseKubernetes returns the Restate workloads among Kubernetes objects. A ConfigMap with a server
 // configuration that no container mounts becomes a workload of its own, without an image.
 func parseKubernetes(objects []*yamlValue) (found []workload) {
-	configs := &configMapIndex{byName: make(map[string]*yamlValue)}
-	var services []string
-	for _, object := range objects {
-		switch name := object.str("metadata", "name"); object.str("kind") {
-		case "ConfigMap":
-			configs.byName[name] = object
-		case "Service":
-			services = append(services, name)
-		}
-	}
+	index := newObjectIndex(objects)
 	used := make(map[*yamlValue]bool)
 	for _, object := range objects {
 		name := object.str("metadata", "name")
 		spec := object.get("spec")
 		kind := object.str("kind")
 		pod := spec.get("template", "spec")
+		configs := index.inNamespace(object.str("metadata", "namespace"))
 		switch kind {
 		case "RestateCluster":
 			w := parseContainer(spec.get("compute"), operatorVariables, configs)
@@ -53,7 +45,7 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 			w.Scope = object.str("metadata", "namespace")
 			w.isStatefulSet, w.UnstableHostname = kind == "StatefulSet", kind == "Deployment" && pod.str("hostname") == ""
 			w.serviceName = spec.str("serviceName")
-			if len(services) > 0 {
+			if services := configs.serviceNames(); len(services) > 0 {
 				w.hosts = slices.Concat(services, []string{w.serviceName})
 			}
 			for _, volume := range pod.list("volumes") {
@@ -74,7 +66,9 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 				}
 				w.addVolume(mount.str("mountPath"), volumeName)
 			}
-			found = append(found, w)
+			if !configs.hasOwnerOf(object) {
+				found = append(found, w)
+			}
 		}
 	}
 	for _, object := range objects {
@@ -83,28 +77,101 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 		}
 		if files := filterServerConfigs(object.mapping("data")); len(files) > 0 {
 			standalone := Container{Name: text.Untrusted(object.str("metadata", "name")), Replicas: 1, HasExternalSettings: true}
+			standalone.Scope = object.str("metadata", "namespace")
 			found = append(found, workload{Container: standalone, offset: object.get("kind").offset(), inlineFiles: files})
 		}
 	}
 	return found
 }
 
-// A configMapIndex holds the ConfigMaps of a manifest by name, and the total weight of the parts
-// that containers have used.
-type configMapIndex struct {
-	byName     map[string]*yamlValue
+// An objectIndex holds the Kubernetes objects of a manifest, and the total weight of the parts of
+// ConfigMaps that containers have used.
+type objectIndex struct {
+	byName     map[objectName][]*yamlValue // in all namespaces
+	services   []*yamlValue
 	usedWeight int
+}
+
+type objectName struct{ kind, name string }
+
+func newObjectIndex(objects []*yamlValue) *objectIndex {
+	index := &objectIndex{byName: make(map[objectName][]*yamlValue)}
+	for _, object := range objects {
+		name := objectName{object.str("kind"), object.str("metadata", "name")}
+		index.byName[name] = append(index.byName[name], object)
+		if name.kind == "Service" {
+			index.services = append(index.services, object)
+		}
+	}
+	return index
+}
+
+// A namespaceView gives access to the objects that a workload in one namespace can refer to. An
+// object or workload without a namespace may be applied to any.
+type namespaceView struct {
+	*objectIndex
+	namespace string
+}
+
+func (index *objectIndex) inNamespace(namespace string) namespaceView {
+	return namespaceView{index, namespace}
+}
+
+func (v namespaceView) mayContain(object *yamlValue) bool {
+	namespace := object.str("metadata", "namespace")
+	return namespace == v.namespace || namespace == "" || v.namespace == ""
+}
+
+// find returns the object of the given kind and name, or nil if there is none or the namespace is
+// ambiguous. Of several definitions in the namespace itself, the last one applies.
+func (v namespaceView) find(kind, name string) *yamlValue {
+	var possible []*yamlValue
+	for _, object := range slices.Backward(v.byName[objectName{kind, name}]) {
+		if object.str("metadata", "namespace") == v.namespace {
+			return object
+		} else if v.mayContain(object) {
+			possible = append(possible, object)
+		}
+	}
+	if len(possible) != 1 {
+		return nil
+	}
+	return possible[0]
 }
 
 // lookup returns the ConfigMap name, or the value at path within it. It returns nil if there is
 // none, or once the total weight of all lookups exceeds maxWeight.
-func (c *configMapIndex) lookup(name string, path ...string) *yamlValue {
-	found := c.byName[name].get(path...)
-	if found == nil || c.usedWeight > maxWeight {
+func (v namespaceView) lookup(name string, path ...string) *yamlValue {
+	found := v.find("ConfigMap", name).get(path...)
+	if found == nil || v.usedWeight > maxWeight {
 		return nil
 	}
-	c.usedWeight += found.weight()
+	v.usedWeight += found.weight()
 	return found
+}
+
+func (v namespaceView) serviceNames() (names []string) {
+	for _, service := range v.services {
+		if v.mayContain(service) {
+			names = append(names, service.str("metadata", "name"))
+		}
+	}
+	return names
+}
+
+// hasOwnerOf reports whether the manifest also has the workload that created object, such as the
+// StatefulSet of a pod. Both then describe the same servers.
+func (v namespaceView) hasOwnerOf(object *yamlValue) bool {
+	return slices.ContainsFunc(object.list("metadata", "ownerReferences"), func(owner *yamlValue) bool {
+		kind, name := owner.str("kind"), owner.str("name")
+		switch kind {
+		case "ReplicaSet": // named after its Deployment, with a hash as the suffix
+			return v.find(kind, name) != nil || v.find("Deployment", name[:max(strings.LastIndex(name, "-"), 0)]) != nil
+		case "StatefulSet", "Deployment", "DaemonSet", "RestateCluster":
+			return v.find(kind, name) != nil
+		}
+		return false
+	})
 }
 
 // operatorVariables are the environment variables that the Restate operator and the Helm chart
@@ -118,8 +185,8 @@ var envReferencePattern = text.LazyRegexp(`\$\(([^()]*)\)`)
 // parseContainer parses the fields that a Kubernetes container and a RestateCluster have in common.
 // The variables named in declared count as declared before the container's own. So do variables
 // from a ConfigMap, in whose values references are not expanded.
-func parseContainer(v *yamlValue, declared []string, configs *configMapIndex) workload {
-	limit, _ := ParseSize(v.str("resources", "limits", "memory"))
+func parseContainer(v *yamlValue, declared []string, configs namespaceView) workload {
+	limit := parseMemoryQuantity(v.str("resources", "limits", "memory"))
 	w := workload{Container: Container{MemoryLimit: limit}, image: v.str("image")}
 	known := make(map[string]bool)
 	for _, name := range declared {
@@ -151,7 +218,8 @@ func parseContainer(v *yamlValue, declared []string, configs *configMapIndex) wo
 			value, setAtRuntime = config.str(), false
 		}
 		resource := entry.get("valueFrom", "resourceFieldRef")
-		if limit > 0 && resource.str("resource") == "limits.memory" && resource.get("divisor") == nil {
+		// the API server returns an omitted divisor as "0"
+		if limit > 0 && resource.str("resource") == "limits.memory" && slices.Contains([]string{"", "0", "1"}, resource.str("divisor")) {
 			value, setAtRuntime = strconv.FormatUint(limit, 10), false
 		}
 		known[name] = true
@@ -177,7 +245,7 @@ func parseContainer(v *yamlValue, declared []string, configs *configMapIndex) wo
 // parseHelmValues returns the workload that root describes if it is a values file of Restate's Helm
 // chart, and nil otherwise. The image may be omitted.
 func parseHelmValues(root *yamlValue) []workload {
-	w := parseContainer(root, operatorVariables, &configMapIndex{})
+	w := parseContainer(root, operatorVariables, newObjectIndex(nil).inNamespace(""))
 	w.image = root.str("image", "repository")
 	if root.get("kind") != nil || root.get("services") != nil || !w.isServer() {
 		return nil

@@ -32,7 +32,13 @@ type Value struct {
 	// Revision orders the writes within one store: it is the etcd revision or the Raft log index.
 	// It is 0 for stores without such an order.
 	Revision uint64
+	// Size is the original size of a Payload that was cut for a redacted capture, in bytes. It is 0
+	// if Payload is whole.
+	Size int `json:",omitempty"`
 }
+
+// PayloadSize returns the size of the value in the store, in bytes.
+func (v Value) PayloadSize() int { return max(v.Size, len(v.Payload)) }
 
 // A Store is the readable content of one metadata store or log server store.
 //
@@ -62,6 +68,11 @@ type Store struct {
 	// It is set for an etcd member's database file, but not for the output of `etcdctl snapshot
 	// save`.
 	MaybeStale bool
+	// NoSpace is set if etcd has raised the alarm NOSPACE, and so rejects all writes. Only a
+	// database file records alarms.
+	NoSpace bool `json:",omitempty"`
+	// SkippedPrefixes are the key prefixes under which etcd has the metadata of other clusters.
+	SkippedPrefixes []string `json:"-"`
 	// Raft is the consensus state of the replicated metadata servers; nil for other kinds of store.
 	Raft *RaftState
 	// LogServer is the loglet state of a log server; nil for other kinds of store.
@@ -72,6 +83,9 @@ type Store struct {
 
 	historySize int // total payload size of History, in bytes
 }
+
+// IsEtcd reports whether s was read from etcd, in any format.
+func (s *Store) IsEtcd() bool { return s.Kind == EtcdSnapshot || s.Kind == EtcdRange }
 
 // IsComplete reports whether a key missing from s is known not to exist. A copy of a bucket may be
 // partial, and is never complete. Other stores, including etcdctl output, are assumed complete if

@@ -4,7 +4,9 @@
 //
 // Restate stores each metadata key as two etcd keys, written in one transaction: <key> holds the
 // value and, since Restate 1.2, <key>::version holds its version as a little-endian uint32. Restate
-// treats a key without the version key as missing.
+// treats a key without the version key as missing. The two keys may have different revisions,
+// because `etcdctl make-mirror` copies them one by one. Behind `etcd grpc-proxy --namespace`, all
+// keys of a cluster have a common prefix.
 package etcd
 
 import (
@@ -37,6 +39,9 @@ func IsDatabase(head []byte) bool {
 // maxProblems is the maximum number of parse problems recorded for one file.
 const maxProblems = 100
 
+// alarmNoSpace is the value of NOSPACE in etcdserverpb.AlarmType.
+const alarmNoSpace = 1
+
 // ReadDatabase reads the metadata from an etcd database file of size bytes. name identifies the
 // file in the result. Partial corruption is reported in Store.Problems; an error means that nothing
 // could be read.
@@ -55,7 +60,7 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 	}
 	buckets := make(map[string][]byte)
 	f.walkTree(f.rootPage, 0, func(key, value []byte, flags uint32) {
-		if name := string(key); flags&bucketLeafFlag != 0 && (name == "key" || name == "meta") {
+		if name := string(key); flags&bucketLeafFlag != 0 && (name == "key" || name == "meta" || name == "alarm") {
 			buckets[name] = value
 		}
 	})
@@ -75,8 +80,14 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 		})
 	}
 	f.walkBucket(keys, replay.applyBucketEntry)
-	replay.finalize()
-	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s", f.pageSize, replay.revision, storage)
+	if alarms := buckets["alarm"]; alarms != nil {
+		// each key is an etcdserverpb.AlarmMember, whose field 2 is the type of alarm
+		f.walkBucket(alarms, func(key, _ []byte, _ uint32) { s.NoSpace = s.NoSpace || wire.Protobuf(key).Number(2) == alarmNoSpace })
+	}
+	if err := replay.finalize(); err != nil {
+		return nil, err
+	}
+	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s%s", f.pageSize, replay.revision, storage, replay.prefixNote)
 	if s.MaybeStale { // a killed member may have its last writes only in its WAL
 		s.Format += ", may lack the last writes"
 	}
@@ -102,13 +113,14 @@ func verifySnapshotHash(r io.ReaderAt, size int64) error {
 // A replayer applies etcd writes in revision order to compute the contents of a stores.Store.
 type replayer struct {
 	store         *stores.Store
-	keys          map[string]*keyState // by metadata key
+	namespaces    map[string]*namespace // by key prefix
 	unrelatedKeys map[string]bool
 	revision      uint64
+	prefixNote    string // names the key prefix for Store.Format; set by finalize, and empty without one
 }
 
 func newReplayer(s *stores.Store) *replayer {
-	return &replayer{store: s, keys: make(map[string]*keyState), unrelatedKeys: make(map[string]bool)}
+	return &replayer{store: s, namespaces: make(map[string]*namespace), unrelatedKeys: make(map[string]bool)}
 }
 
 func (replay *replayer) addProblem(offset int64, reason string) {
@@ -157,17 +169,18 @@ func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 // payload is a deletion.
 func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVersion int64) {
 	replay.revision = revision
-	key, isVersion := strings.CutSuffix(string(name), versionKeySuffix)
-	if !stores.IsMetadataKey(key) {
+	prefixed, isVersion := strings.CutSuffix(string(name), versionKeySuffix)
+	ns, key := replay.namespaceOf(prefixed)
+	if ns == nil {
 		if len(replay.unrelatedKeys) < 1<<16 {
-			replay.unrelatedKeys[key] = true
+			replay.unrelatedKeys[prefixed] = true
 		}
 		return
 	}
-	st := replay.keys[key]
+	st := ns.keys[key]
 	if st == nil {
 		st = &keyState{}
-		replay.keys[key] = st
+		ns.keys[key] = st
 	}
 	if isVersion {
 		st.versionValue, st.versionRevision = payload, revision
@@ -177,20 +190,25 @@ func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVe
 		return
 	}
 	next := stores.Value{Key: key, Payload: payload, Revision: revision}
-	replay.store.RecordWrite(st.value, next)
+	ns.history.RecordWrite(st.value, next)
 	st.value, st.etcdVersion = next, etcdVersion
 }
 
 // finalize adds the last state of each metadata key to the store, and reports keys whose version
-// key is missing or inconsistent.
-func (replay *replayer) finalize() {
+// key is missing or malformed. It returns an error if the store has several clusters to choose from.
+func (replay *replayer) finalize() error {
 	s := replay.store
+	ns, err := replay.selectNamespace()
+	if err != nil {
+		return err
+	}
+	s.History, s.Deleted, s.SupersededCount = ns.history.History, ns.history.Deleted, ns.history.SupersededCount
 	hasVersionKeys := false // true for stores written by Restate 1.2 or later
-	for _, st := range replay.keys {
+	for _, st := range ns.keys {
 		hasVersionKeys = hasVersionKeys || st.versionRevision != 0
 	}
-	for _, key := range slices.Sorted(maps.Keys(replay.keys)) {
-		st := replay.keys[key]
+	for _, key := range slices.Sorted(maps.Keys(ns.keys)) {
+		st := ns.keys[key]
 		problem := func(format string, arguments ...any) {
 			s.Problems = append(s.Problems, stores.Problem{Key: key, Source: s.Name, Reason: fmt.Sprintf(format, arguments...)})
 		}
@@ -209,11 +227,14 @@ func (replay *replayer) finalize() {
 			problem("%s%s is not a 4-byte number", key, versionKeySuffix)
 		default:
 			st.value.Version = binary.LittleEndian.Uint32(st.versionValue)
-			if st.versionRevision != st.value.Revision {
-				problem("%s was written at revision %d and %s%s at revision %d: Restate writes both in one transaction", key, st.value.Revision, key, versionKeySuffix, st.versionRevision)
-			}
 		}
 		s.Values = append(s.Values, st.value)
 	}
 	s.UnrelatedKeyCount = len(replay.unrelatedKeys)
+	for _, other := range replay.namespaces {
+		if other != ns {
+			s.UnrelatedKeyCount += len(other.keys)
+		}
+	}
+	return nil
 }

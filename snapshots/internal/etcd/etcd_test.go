@@ -321,12 +321,19 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 			txns: []txn{{nodes: []byte("a"), versionKey: encodeVersion(1)}, {versionKey: encodeVersion(5)},
 				{"pp_epoch_1::version": encodeVersion(1)}},
 			values:   []stores.Value{{Key: nodes, Version: 5, Payload: []byte("a"), Revision: 2}},
-			problems: []string{"nodes_config was written at revision 2 and nodes_config::version at revision 3: Restate writes both in one transaction", "pp_epoch_1::version exists without pp_epoch_1: Restate treats the key as missing"},
+			problems: []string{"pp_epoch_1::version exists without pp_epoch_1: Restate treats the key as missing"},
 		},
 		"malformed version": {
 			txns:     []txn{{nodes: []byte("a"), versionKey: []byte("12")}},
 			values:   []stores.Value{{Key: nodes, Payload: []byte("a"), Revision: 2}},
 			problems: []string{"nodes_config::version is not a 4-byte number"},
+		},
+		"key prefix": {
+			txns: []txn{{"a/" + nodes: []byte("a"), "a/" + versionKey: encodeVersion(1), "/registry/" + nodes: []byte("x")},
+				{"a/" + nodes: []byte("b"), "a/" + versionKey: encodeVersion(2)}},
+			values: []stores.Value{{Key: nodes, Version: 2, Payload: []byte("b"), Revision: 3}},
+			older:  1,
+			others: 1,
 		},
 		"other keys": {
 			txns:   []txn{{nodes: []byte{}, versionKey: encodeVersion(1), "/registry/pods": []byte("x"), "pp_epoch_007": []byte("y")}},
@@ -349,6 +356,25 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 				t.Errorf("problems %q, want %q", problems, c.problems)
 			}
 		})
+	}
+}
+
+// Keys of different prefixes are never mixed, and no prefix is dropped silently.
+func TestReadDatabase_SeveralKeyPrefixes(t *testing.T) {
+	withPrefixes := func(prefixes ...string) []byte {
+		writes := txn{}
+		for _, prefix := range prefixes {
+			writes[prefix+"nodes_config"], writes[prefix+"nodes_config::version"] = []byte("of "+prefix), encodeVersion(1)
+		}
+		return buildEtcdDatabase(t, writes)
+	}
+	s := mustReadDatabase(t, withPrefixes("", "b/"))
+	if len(s.Values) != 1 || string(s.Values[0].Payload) != "of " || !slices.Equal(s.SkippedPrefixes, []string{"b/"}) {
+		t.Errorf("values %+v, skipped %q", s.Values, s.SkippedPrefixes)
+	}
+	database := withPrefixes("a/", "b/")
+	if _, err := ReadDatabase("db", bytes.NewReader(database), int64(len(database))); !strings.Contains(fmt.Sprint(err), `"a/", "b/"`) {
+		t.Errorf("error %v does not name both prefixes", err)
 	}
 }
 

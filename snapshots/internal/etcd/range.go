@@ -81,10 +81,12 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 		count, _ := k.Version.Int64()
 		replay.applyWrite(k.revision(), k.Key, append([]byte{}, k.Value...), count)
 	}
-	replay.finalize()
+	if err := replay.finalize(); err != nil {
+		return nil, err
+	}
 	if count, _ := output.Count.Int64(); count > read {
 		replay.addProblem(0, fmt.Sprintf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
 	}
-	s.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0")
+	s.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0") + replay.prefixNote
 	return s, nil
 }

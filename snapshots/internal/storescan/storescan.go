@@ -16,6 +16,7 @@ import (
 	"restate-lint/snapshots/internal/etcd"
 	"restate-lint/snapshots/internal/objectstore"
 	"restate-lint/snapshots/internal/rocksdb"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/datadir"
 	"restate-lint/snapshots/text"
@@ -113,12 +114,13 @@ func (r *reader) catchPanic(name string, read func()) {
 const compressedWALPrefix = "\x04\x00\x09\x07\x00\x00\x00"
 
 // indicatesRocksDB reports whether file, which has a RocksDB file name, identifies its directory as
-// a RocksDB database. SST files next to a metadata.json are a partition snapshot instead.
+// a RocksDB database. SST files next to a metadata.json, or in a snapshot repository, are a
+// partition snapshot instead.
 func indicatesRocksDB(fsys fs.FS, file string) bool {
 	name := path.Base(file)
 	if path.Ext(name) == ".sst" {
 		_, err := fs.Stat(fsys, path.Join(path.Dir(file), "metadata.json"))
-		return err != nil
+		return err != nil && !repository.IsDataFilePath(file)
 	}
 	head := text.NewSource(fsys, file).Head(128)
 	return name == "CURRENT" && bytes.HasPrefix(head, []byte("MANIFEST-")) ||
