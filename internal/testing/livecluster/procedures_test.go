@@ -48,7 +48,7 @@ func TestProcedures(t *testing.T) {
 	for _, procedure := range procedures {
 		for _, variant := range []string{"with a repository", "without a repository"} {
 			t.Run(procedure.name+" "+variant, func(t *testing.T) {
-				op, settings := &operator{repository: newBucket(t, "127.0.0.1").settings(), lost: make(map[int]bool)}, ""
+				op, settings := &operator{repository: newBucket(t, "127.0.0.1").settings() + rareSnapshots, lost: make(map[int]bool)}, ""
 				if variant == "with a repository" {
 					settings = op.repository
 				}

@@ -319,12 +319,16 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// rareSnapshots is the TOML for a snapshot interval that no test reaches. Without an interval, a
+// healthy cluster gets a warning.
+const rareSnapshots = "worker.snapshots.snapshot-interval-num-records = 1000000\n"
+
 func TestStories(t *testing.T) {
 	for _, story := range stories {
 		t.Run(story.name, func(t *testing.T) {
 			t.Parallel()
 			defer failOnPanic(t)
-			op := &operator{repository: newBucket(t, "127.0.0.1").settings(), lost: make(map[int]bool)}
+			op := &operator{repository: newBucket(t, "127.0.0.1").settings() + rareSnapshots, lost: make(map[int]bool)}
 			op.Cluster = Start(t, "1.8.1", story.nodes, op.repository)
 			op.installRestateLint()
 			op.Serve()
