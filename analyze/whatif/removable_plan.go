@@ -53,7 +53,7 @@ func (r *removalChecker) jointSteps(leaving analyze.NodeList, removals []NodeRem
 			}
 		}
 	}
-	return slices.Concat(first, needs.Steps(r.snapshot))
+	return r.status.Simulate(slices.Concat(first, needs.Steps(r.snapshot)))
 }
 
 // planJointCapacity adds the actions that replace the capacity and the metadata servers that the
