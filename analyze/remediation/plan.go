@@ -25,15 +25,19 @@ func Plan(status *health.Status) []Step {
 	}
 	s, details := status.Evidence().Snapshot, status.Details()
 	steps = append(steps, StoreRepairSteps(s, status.StoreDefects...)...)
+	var repeats []Step
+	if !status.HasStoreDefect(snapshots.StoreLostEncoding) { // that defect explains the failed requests
+		repeats = RepeatSteps(s, status.LostEvidence)
+	}
 	if !details.Assessed {
-		return append(append(steps, planWithoutCluster(s, details)...), RepeatSteps(s, status.LostEvidence)...)
+		return append(append(steps, planWithoutCluster(s, details)...), repeats...)
 	}
 	p := newPlanner(status)
 	if details.HealthyDataDirs {
 		all := p.nodesWhere(func(*sim.Node) bool { return true })
 		steps = append(steps, ActionSet{StartNodes: message.Nodes(all...), VerifyNodesOnline: {}}.Steps(s)...)
 	}
-	return append(append(steps, p.plan()...), RepeatSteps(s, status.LostEvidence)...)
+	return append(append(steps, p.plan()...), repeats...)
 }
 
 // A planner holds the inputs of Plan, and is not modified after newPlanner. Each of its methods
