@@ -147,7 +147,7 @@ func (m *Manifest) addFailure(failed FailedRequest, request Request, problem str
 }
 
 // dropTransientFailures removes the observations that a node is offline which rest on a single
-// query, if the node responded to other requests and no link probe confirms the failure. The
+// query, if other sources show the node as running and no link probe confirms the failure. The
 // missing rows are then lost evidence, and no proof of a broken link.
 func (s *Snapshot) dropTransientFailures() {
 	if s.Manifest == nil || s.Live == nil {
@@ -177,7 +177,7 @@ func (s *Snapshot) dropTransientFailures() {
 		reached[s.Live.Processors[i].Node.ID] = true
 	}
 	for _, o := range s.Observations {
-		reached[o.Target.ID] = reached[o.Target.ID] || o.Direct && o.State.IsRunning()
+		reached[o.Target.ID] = reached[o.Target.ID] || o.State.IsRunning()
 	}
 	s.Observations = slices.DeleteFunc(s.Observations, func(o Observation) bool {
 		return o.document.Kind == kindWarnings && o.State == Offline && failures[o.Target.ID] == 1 && reached[o.Target.ID]

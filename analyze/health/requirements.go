@@ -100,7 +100,8 @@ var Requirements = []Requirement{
 		Evidence: "the state of a node on which observations disagree", NeededBy: allButData, mayRefuteOutage: true,
 		Sources: []documents.Kind{documents.LiveNodes, snapshots.StatusRequest, snapshots.LivenessProbe, snapshots.LinkProbe},
 		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
-			return len(failed.MissingNodes) == 0 && (failed.Through == 0 || isSporadic(st.evidence, failed)) && len(st.disputedNodes()) > 0
+			return len(failed.MissingNodes) == 0 && (failed.Through == 0 || isSporadic(st.evidence, failed)) &&
+				(len(st.disputedNodes()) > 0 || failed.Through != 0 && len(st.Unresponsive) > 0)
 		},
 	},
 	{
