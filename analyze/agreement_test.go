@@ -48,8 +48,8 @@ func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation
 	}
 	for _, node := range answer.Nodes {
 		without := remediation.Diagnose(s, node.Node)
-		stops := len(without.Logs.Stopped) > len(status.Logs.Stopped) ||
-			len(without.Partitions.Stopped) > len(status.Partitions.Stopped) || without.Metadata.State == health.Stopped
+		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||
+			len(without.Partitions.Unavailable) > len(status.Partitions.Unavailable) || without.Metadata.State == health.Unavailable
 		if node.Verdict == whatif.RemovalSafe && stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
 		}
@@ -87,7 +87,7 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Di
 				slices.ContainsFunc(node.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveNodes }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
-			if node.Class == cluster.Active && slices.ContainsFunc(status.Steps, investigatesNetwork) &&
+			if node.Class == cluster.Registered && slices.ContainsFunc(status.Steps, investigatesNetwork) &&
 				!investigatesNetwork(node.Steps[0]) {
 				t.Errorf("a network partition is suspected, and to remove %v the first step is: %s", node.Node, node.Steps[0].Do)
 			}
@@ -127,7 +127,7 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Dia
 			node := s.Nodes.Get(id)
 			return node == nil || node.Removed || !node.IsNodesetCandidate()
 		})
-		if writes := status.Logs.State(log.ID) != health.Stopped; quorums.Observed.WriteQuorum != writes && !(writes && moves) {
+		if writes := status.Logs.State(log.ID) != health.Unavailable; quorums.Observed.WriteQuorum != writes && !(writes && moves) {
 			t.Errorf("log %d: the open segment takes records: %t, the log: %t", log.ID, quorums.Observed.WriteQuorum, writes)
 		}
 	}

@@ -55,7 +55,7 @@ func (w *describer) markAbsentMembers(described *LogletDescription) {
 			member.Label = string(presence)
 		}
 		if member.Class == cluster.Undetermined && presence == pasted.Registered {
-			member.Class = cluster.Active
+			member.Class = cluster.Registered
 		} else if member.Class == cluster.Undetermined && presence == pasted.Removed {
 			member.Class = cluster.Removed
 		}

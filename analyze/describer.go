@@ -88,7 +88,7 @@ func formatReplication(placement *snapshots.Placement) string {
 // describeGeneration compares a node generation, as named by a segment or an epoch, with the
 // generation in the nodes configuration.
 func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *GenerationDescription {
-	if class := w.lookupMember(id.ID).Class; class != cluster.Active {
+	if class := w.lookupMember(id.ID).Class; class != cluster.Registered {
 		return &GenerationDescription{Node: id, Relation: GenerationRelation(class.String())}
 	}
 	switch configured := w.snapshot.Nodes.Get(id.ID).Generation; {
@@ -129,7 +129,7 @@ func (w *describer) describeReplicas(ids []cluster.NodeID) []MemberDescription {
 	for i, id := range ids {
 		class, node := w.lookupMember(id).Class, w.snapshot.Nodes.Get(id)
 		described[i] = MemberDescription{Node: id, Class: class, Label: class.String()}
-		if class == cluster.Active && node.WorkerState != cluster.WorkerActive {
+		if class == cluster.Registered && node.WorkerState != cluster.WorkerActive {
 			described[i].Label = "worker " + string(node.WorkerState)
 		}
 	}
@@ -184,7 +184,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 		}
 		m.Effective = new(slices.Contains(effective, m.Node))
 		m.AcceptsWrites, m.MayRespond = new(writes(member)), new(member.CanRespond())
-		if member.Class == cluster.Active {
+		if member.Class == cluster.Registered {
 			m.Name, m.Location = w.snapshot.Nodes.Get(id).Name, member.Location
 		}
 	}

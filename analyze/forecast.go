@@ -77,9 +77,9 @@ func forecastFailures(s *snapshots.Snapshot, status *remediation.Diagnosis, resp
 	simulate := func(domain string, nodes NodeList) *remediation.Diagnosis {
 		after := remediation.DiagnoseEvidence(status.Evidence(), nodes...)
 		list = append(list, Forecast{domain, nodes, health.Impact{
-			Metadata:   after.Metadata.State == health.Stopped && status.Metadata.State != health.Stopped,
+			Metadata:   after.Metadata.State == health.Unavailable && status.Metadata.State != health.Unavailable,
 			Partitions: subtract(unavailablePartitions(after), unavailablePartitions(status)),
-		}, max(len(after.Partitions.Undecided)-len(status.Partitions.Undecided), 0)})
+		}, max(len(after.Partitions.Unknown)-len(status.Partitions.Unknown), 0)})
 		return after
 	}
 	afterSingleFailure := make([]*remediation.Diagnosis, len(responsive))
@@ -135,9 +135,9 @@ func forecastRestarts(s *snapshots.Snapshot, status *remediation.Diagnosis) (lis
 // the ids of the unwritable logs instead.
 func unavailablePartitions(status *remediation.Diagnosis) (list []cluster.PartitionID) {
 	if status.Partitions.Total > 0 {
-		return slices.Clone(status.Partitions.Stopped)
+		return slices.Clone(status.Partitions.Unavailable)
 	}
-	for _, id := range status.Logs.Stopped {
+	for _, id := range status.Logs.Unavailable {
 		list = append(list, cluster.PartitionID(id))
 	}
 	return list

@@ -39,8 +39,8 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 				for _, b := range alone[i:] {
 					// The HTML report combines the impact of each single failure with the
 					// additional impact of the pair.
-					stops := slices.Concat(now.Partitions.Stopped, a.Partitions, b.Partitions)
-					majority := now.Metadata.State != health.Stopped && !a.Metadata && !b.Metadata
+					stops := slices.Concat(now.Partitions.Unavailable, a.Partitions, b.Partitions)
+					majority := now.Metadata.State != health.Unavailable && !a.Metadata && !b.Metadata
 					for _, f := range result.Layout.Failures {
 						if f.Domain == "" && slices.Equal(f.Nodes, []cluster.NodeID{a.Nodes[0], b.Nodes[0]}) {
 							stops, majority = append(stops, f.Partitions...), majority && !f.Metadata
@@ -49,8 +49,8 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 					slices.Sort(stops)
 					stops = slices.Compact(stops)
 					after := remediation.Diagnose(snapshot, a.Nodes[0], b.Nodes[0])
-					want := after.Partitions.Stopped
-					if majority != (after.Metadata.State != health.Stopped) {
+					want := after.Partitions.Unavailable
+					if majority != (after.Metadata.State != health.Unavailable) {
 						t.Errorf("without %v and %v: majority %v, and the status is %+v", a.Nodes, b.Nodes, majority, after.Metadata)
 					}
 					if after.Partitions.Total > 0 && !slices.Equal(stops, want) {

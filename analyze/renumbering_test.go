@@ -89,7 +89,8 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 	slices.Sort(lines)
 	for _, step := range h.Steps {
 		args := step.Args
-		if step.Action == remediation.RecreateLostNode { // the command takes one of several equal nodes
+		// the command takes one of several equal nodes
+		if step.Action == remediation.RecreateLostNode {
 			args.Nodes, args.OtherNodes = slices.Concat(args.Nodes, args.OtherNodes), nil
 		}
 		lines = append(lines, fmt.Sprint("step ", step.Action, " ", nodes(args.Nodes...), nodes(args.OtherNodes...),

@@ -88,8 +88,8 @@ type Result struct {
 	// Archive is the path of the file that contains the whole capture, relative to the repository
 	// root if that is known. It is empty if the documents are separate files.
 	Archive string `json:"archive,omitempty"`
-	// LocalPath is the capture's directory or archive relative to the working directory, with forward
-	// slashes, for output that an editor reads. It is empty if unknown, and is not saved.
+	// LocalPath is the capture's directory or archive relative to the working directory, with
+	// forward slashes, for output that an editor reads. It is empty if unknown, and is not saved.
 	LocalPath   string         `json:"-"`
 	ClusterName text.Untrusted `json:"cluster_name"`
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if

@@ -69,7 +69,7 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 						if predictions[stillDown] == nil {
 							predictions[stillDown] = whatIf(t, s, stillDown)
 						}
-						if w := predictions[stillDown]; w.After.Service == health.Outage || len(w.After.Partitions.Undecided) > 0 {
+						if w := predictions[stillDown]; w.After.Service == health.Outage || len(w.After.Partitions.Unknown) > 0 {
 							t.Errorf("%s: starting %v is said to be enough, but without %v: %s", path, started, stillDown, w.After.Headline)
 						}
 					}
@@ -93,9 +93,9 @@ func TestSimulate_AgreesWithWhatIf(t *testing.T) {
 		for _, id := range analyze.ResponsiveNodes(s, now) {
 			after := remediation.DiagnoseEvidence(now.Evidence(), id)
 			warning := now.Simulate([]remediation.Step{{Downtime: remediation.Restart(id)}})[0].Warning.String()
-			losesQuorum := after.Metadata.State == health.Stopped && now.Metadata.State != health.Stopped
-			losesPartitions := slices.ContainsFunc(after.Partitions.Stopped, func(p cluster.PartitionID) bool {
-				return !slices.Contains(now.Partitions.Stopped, p)
+			losesQuorum := after.Metadata.State == health.Unavailable && now.Metadata.State != health.Unavailable
+			losesPartitions := slices.ContainsFunc(after.Partitions.Unavailable, func(p cluster.PartitionID) bool {
+				return !slices.Contains(now.Partitions.Unavailable, p)
 			})
 			if losesQuorum != strings.Contains(warning, "has no quorum") ||
 				losesPartitions != strings.Contains(warning, "restarts, partition") {

@@ -42,13 +42,13 @@ func StatusVerdict(status *health.Status) Verdict {
 // lint.Warning if it is degraded or data is at risk, and lint.Error for an outage or data loss.
 func StatusSeverity(status *health.Status) lint.Severity {
 	service := map[health.Service]lint.Severity{
-		health.UndecidedService: lint.Note,
-		health.Degraded:         lint.Warning,
-		health.Outage:           lint.Error,
+		health.ServiceUnknown: lint.Note,
+		health.Degraded:       lint.Warning,
+		health.Outage:         lint.Error,
 	}
-	data := map[health.Data]lint.Severity{health.UndecidedData: lint.Note, health.AtRisk: lint.Warning, health.Lost: lint.Error}
+	data := map[health.Data]lint.Severity{health.DataUnknown: lint.Note, health.AtRisk: lint.Warning, health.Lost: lint.Error}
 	switch {
-	case status.Basis == health.Settings:
+	case status.Basis == health.ConfigFilesOnly:
 		return 0 // only configuration files were checked, so there is no cluster to rank
 	case len(status.LostEvidence) > 0:
 		return max(service[status.Service], data[status.Data], lint.Note)
@@ -60,7 +60,7 @@ func StatusSeverity(status *health.Status) lint.Severity {
 
 var (
 	serviceLabels = map[health.Service]string{
-		health.Working: "AVAILABLE", health.Degraded: "DEGRADED", health.UndecidedService: "UNKNOWN", health.Outage: "OUTAGE",
+		health.ServiceAvailable: "AVAILABLE", health.Degraded: "DEGRADED", health.ServiceUnknown: "UNKNOWN", health.Outage: "OUTAGE",
 	}
 	dataLabels = map[health.Data]string{health.AtRisk: "DATA AT RISK", health.Lost: "DATA LOST"}
 )
@@ -69,12 +69,12 @@ var (
 func serviceLabel(status *health.Status) string {
 	label := serviceLabels[status.Service]
 	switch {
-	case status.Service == health.Working && status.Topic == health.TopicDataDirs:
+	case status.Service == health.ServiceAvailable && status.Topic == health.TopicDataDirs:
 		label = "LIVE STATE UNKNOWN"
 	case isAssumedAvailable(status):
 		label = "ASSUMED AVAILABLE"
 	case status.Service == health.Outage && status.Partitions.Total > 0 &&
-		len(status.Logs.Stopped)+len(status.Partitions.Stopped)+len(status.Partitions.Undecided) == 0:
+		len(status.Logs.Unavailable)+len(status.Partitions.Unavailable)+len(status.Partitions.Unknown) == 0:
 		label = "METADATA OUTAGE"
 	}
 	if status.Observer != 0 {
@@ -87,8 +87,8 @@ func serviceLabel(status *health.Status) string {
 // reduces the availability of a cluster whose nodes are all up. Data directories do not
 // count, because they usually come from a stopped cluster.
 func isAssumedAvailable(status *health.Status) bool {
-	return status.Basis == health.Settings ||
-		status.Basis == health.Configuration && status.Service == health.Working && status.Topic != health.TopicDataDirs
+	return status.Basis == health.ConfigFilesOnly ||
+		status.Basis == health.MetadataOnly && status.Service == health.ServiceAvailable && status.Topic != health.TopicDataDirs
 }
 
 // headlineSuffix returns the headline with the punctuation that joins it to a label: ": No log can
@@ -96,7 +96,7 @@ func isAssumedAvailable(status *health.Status) bool {
 func headlineSuffix(status *health.Status) string {
 	headline := status.Headline.String()
 	switch {
-	case status.Service != health.Working || dataLabels[status.Data] != "":
+	case status.Service != health.ServiceAvailable || dataLabels[status.Data] != "":
 	case status.Topic == health.TopicSingleNode:
 		return " on its only node."
 	case status.Topic == health.TopicNodes:
@@ -139,14 +139,14 @@ func (r *Result) UpdateVerdict() {
 	switch {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(problems)
-	case status.Service == health.UndecidedService && r.IsPartialExport() && r.Snapshot.Pasted == nil && !incomplete:
+	case status.Service == health.ServiceUnknown && r.IsPartialExport() && r.Snapshot.Pasted == nil && !incomplete:
 		v = newVerdict(NotCheckedLabel, "nodesets need both nodes_config and bifrost_config")
 		v.Severity = lint.Note
 	case v.Severity > 0:
 	case incomplete:
 		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.", status.Headline.String())
 		v.Severity = lint.Note
-	case isAssumedAvailable(status) && status.Basis == health.Configuration && len(r.Health.Steps) == 0:
+	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Health.Steps) == 0:
 		v = Verdict{Label: noProblemsLabel, Text: noProblemsLabel + " in the metadata."}
 	case isAssumedAvailable(status):
 		v = newVerdict(noProblemsLabel, status.Headline.String())
@@ -158,38 +158,42 @@ func (r *Result) UpdateVerdict() {
 // the order of Result.Problems, and must not be empty.
 func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
 	status, worst := &r.Health.Status, problems[0]
-	peers := slices.DeleteFunc(slices.Clone(problems), func(p *Problem) bool { return p.Severity != worst.Severity })
-	count := strings.ToUpper(wording.Count(len(peers), worst.Severity.String()))
+	equallySevere := slices.DeleteFunc(slices.Clone(problems), func(p *Problem) bool { return p.Severity != worst.Severity })
+	count := strings.ToUpper(wording.Count(len(equallySevere), worst.Severity.String()))
 	statusOnly, headline := StatusVerdict(status), status.Headline.String()
-	available := status.Service == health.Working
+	available := status.Service == health.ServiceAvailable
 	if isAssumedAvailable(status) || available && (status.Topic == health.TopicFaultTolerant || status.Topic == health.TopicSingleNode) {
 		headline = "" // reassurance does not belong next to a problem
 	}
 	// The headline of an available cluster describes only risks, so it cannot stand for an error.
-	restated := headline != "" && worst.Causes[0].Urgency.InHeadline && (!available || worst.Severity < lint.Error)
-	var findings []string
-	if i := slices.IndexFunc(worst.Causes, func(f *lint.Finding) bool { return f.Clause.IsZero() }); i >= 0 && !restated {
-		findings = append(findings, worst.Causes[i].Title)
+	inHeadline := headline != "" && worst.Causes[0].Urgency.InHeadline && (!available || worst.Severity < lint.Error)
+	var sentences []string
+	if i := slices.IndexFunc(worst.Causes, func(f *lint.Finding) bool { return f.Clause.IsZero() }); i >= 0 && !inHeadline {
+		sentences = append(sentences, worst.Causes[i].Title)
 	}
-	findings = append(findings, lint.MergeClauses(slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool {
+	sentences = append(sentences, lint.MergeClauses(slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool {
 		return f.Severity < lint.Warning
 	}))...)
 	switch {
-	case len(findings) == 0 && (worst.Severity < lint.Error || statusOnly.Severity == lint.Error):
+	// The headline already describes the worst problem: "OUTAGE: … N2 and N3 are down."
+	case len(sentences) == 0 && (worst.Severity < lint.Error || statusOnly.Severity == lint.Error):
 		v = statusOnly
+	// Without liveness data, the verdict is the lint result: "2 ERRORS: nodesets reference …"
 	case status.Data == health.Lost && isAssumedAvailable(status):
-		v = newVerdict(count+", "+dataLabels[health.Lost], findings...)
+		v = newVerdict(count+", "+dataLabels[health.Lost], sentences...)
 	case status.Data == health.AtRisk && isAssumedAvailable(status):
-		v = newVerdict(count, append(findings, "Data is at risk.")...)
+		v = newVerdict(count, append(sentences, "Data is at risk.")...)
 	case isAssumedAvailable(status),
-		status.Basis == health.Configuration && status.Service == health.UndecidedService && worst.Severity == lint.Error:
-		v = newVerdict(count, append(findings, headline)...)
+		status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst.Severity == lint.Error:
+		v = newVerdict(count, append(sentences, headline)...)
+	// With liveness data, it gives both: "AVAILABLE, 1 ERROR: …"
 	case available && status.Topic != health.TopicDataDirs:
-		v = newVerdict(statusOnly.Label+", "+count, append(findings, headline)...)
+		v = newVerdict(statusOnly.Label+", "+count, append(sentences, headline)...)
+	// An unhealthy status comes first. The count follows only if the findings are more severe.
 	case statusOnly.Severity < worst.Severity:
-		v = newVerdict(statusOnly.Label+", "+count, append([]string{headline}, findings...)...)
+		v = newVerdict(statusOnly.Label+", "+count, append([]string{headline}, sentences...)...)
 	default:
-		v = newVerdict(statusOnly.Label, append([]string{headline}, findings...)...)
+		v = newVerdict(statusOnly.Label, append([]string{headline}, sentences...)...)
 	}
 	v.Severity = max(statusOnly.Severity, worst.Severity)
 	return v

@@ -66,7 +66,8 @@ func (d *Difference) Summary() string {
 		var s analyze.Summary
 		result := &analyze.Result{Findings: d.Current.Findings}
 		s.Add(result)
-		var problems [lint.Error + 1]int // counted as in the report of check: a cause with its effects is one problem
+		// counted as in the report of check: a cause with its effects is one problem
+		var problems [lint.Error + 1]int
 		for _, problem := range result.Problems() {
 			problems[problem.Severity]++
 		}
@@ -202,8 +203,8 @@ type Verdict struct {
 	Problem string `json:"problem,omitempty"`
 	// Difference is nil if no comparison was possible and the report must not replace the golden.
 	*Difference
-	// Err is the error from reading the golden, or nil.
-	Err error `json:"-"`
+	// ReadErr is the error from reading the golden, or nil.
+	ReadErr error `json:"-"`
 
 	source string // Source of the golden that the report was compared with
 }
@@ -219,7 +220,7 @@ func UnreadableVerdict(name, problem string) *Verdict {
 // markers, the verdict's Difference treats the whole report as new, unless filter is OnlyGone.
 func (s Store) CompareWithBaseline(current *Golden, filter ChangeFilter) *Verdict {
 	accepted, err := s.Baseline(current)
-	v := &Verdict{Capture: current.Capture, Golden: RelativePath(current.Capture), State: Matching, Err: err}
+	v := &Verdict{Capture: current.Capture, Golden: RelativePath(current.Capture), State: Matching, ReadErr: err}
 	switch {
 	case err == nil:
 		v.Golden, v.Difference = RelativePath(accepted.Capture), Compare(accepted, current)

@@ -81,11 +81,11 @@ func (g *Golden) Encode() []byte {
 	if g.Source != "" {
 		source = ` "source": ` + quoteJSON(g.Source) + ","
 	}
-	return fmt.Appendf(nil, goldenFileFormat, analyze.SchemaVersion, quoteJSON(g.Capture), source,
+	return fmt.Appendf(nil, goldenFileTemplate, analyze.SchemaVersion, quoteJSON(g.Capture), source,
 		joinJSONLines(entities), joinJSONLines(findings))
 }
 
-const goldenFileFormat = `{"schema_version": %d, "captures": [{
+const goldenFileTemplate = `{"schema_version": %d, "captures": [{
   "name": %s,%s
   "facts": {%s},
   "findings": [%s]

@@ -130,8 +130,8 @@ func TestCompareWithBaseline_DistinguishesUnreadableFromMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	verdict := store.CompareWithBaseline(exampleGolden(), "")
-	if verdict.State != golden.Unreadable || !errors.Is(verdict.Err, golden.ErrConflict) ||
-		!strings.HasPrefix(verdict.Err.Error(), store.Path("dump")) {
+	if verdict.State != golden.Unreadable || !errors.Is(verdict.ReadErr, golden.ErrConflict) ||
+		!strings.HasPrefix(verdict.ReadErr.Error(), store.Path("dump")) {
 		t.Errorf("%+v", verdict)
 	}
 	if strings.Contains(verdict.Problem, store.Dir) {

@@ -23,9 +23,9 @@ var _ = register(lint.Rule{
 	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		status := pass.Health
-		pass.Require(len(status.Logs.Undecided) == 0, documents.BifrostConfig)
+		pass.Require(len(status.Logs.Unknown) == 0, documents.BifrostConfig)
 		for log := range pass.Snapshot.EffectiveMetadata().Logs.All() {
-			stopped := status.Logs.State(log.ID) == health.Stopped
+			stopped := status.Logs.State(log.ID) == health.Unavailable
 			if tail := log.Tail(); tail != nil && (stopped || tail.Kind == snapshots.SealMarker) {
 				pass.Report(unwritableLogFinding(pass, log, stopped))
 			}
@@ -87,7 +87,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		f.Phrase, f.PluralPhrase = "is sealed", "are sealed"
 		f.Why = "The next write opens a new segment."
 		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: message.New("Wait a minute. Continue only if the log is still sealed.")})
-	case status.Metadata.State == health.Stopped:
+	case status.Metadata.State == health.Unavailable:
 		f.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
 		f.Steps = append(status.ConnectivitySteps(), f.Steps...)
 	default:

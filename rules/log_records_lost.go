@@ -37,7 +37,8 @@ var _ = register(lint.Rule{
 					next = len(p.Log.Segments)
 				}
 				f.Pos = p.Log.SegmentPos(max(next-1, 0))
-			case len(p.AheadOfLog) > 0 && !isPartitionDown(pass, p.ID): // otherwise partition-not-working names the loss
+			// otherwise partition-not-working names the loss
+			case len(p.AheadOfLog) > 0 && !isPartitionDown(pass, p.ID):
 				f.Observed = "parked as ahead_of_log on " + formatNodeIDs(p.AheadOfLog)
 				f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
 					wording.ListWithVerb(p.AheadOfLog, "has", "have"))

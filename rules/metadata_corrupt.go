@@ -67,7 +67,7 @@ func reportInvalidValues(pass *lint.Pass) {
 // node's release nor a default log provider.
 func reportNodeIDZero(pass *lint.Pass) {
 	nodes, logs := pass.Snapshot.Nodes, pass.Snapshot.Logs
-	if nodes.Class(0) != cluster.Active {
+	if nodes.Class(0) != cluster.Registered {
 		return
 	}
 	f := lint.Finding{

@@ -26,7 +26,7 @@ var _ = register(lint.Rule{
 	},
 	Run: func(pass *lint.Pass) {
 		store := pass.Health.Metadata
-		if store.State != health.Stopped {
+		if store.State != health.Unavailable {
 			return
 		}
 		nodes := registeredNodes(pass)

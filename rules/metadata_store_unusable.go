@@ -20,7 +20,8 @@ var _ = register(lint.Rule{
 		s := pass.Snapshot
 		pass.Require(s.Nodes != nil, documents.NodesConfig)
 		for _, defect := range pass.Health.StoreDefects {
-			if defect.Kind != snapshots.StoreDocumentUndecodable { // metadata-corrupt and key-ranges-broken locate the cause
+			// metadata-corrupt and key-ranges-broken locate the cause
+			if defect.Kind != snapshots.StoreDocumentUndecodable {
 				f := storeDefectFinding(&defect)
 				f.Steps = remediation.StoreRepairSteps(s, defect)
 				pass.Report(f)

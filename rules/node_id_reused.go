@@ -55,7 +55,7 @@ var _ = register(lint.Rule{
 				before, again := latest[sequencer.ID]
 				latest[sequencer.ID] = i
 				if again && log.Segments[before].Sequencer.Generation > sequencer.Generation &&
-					!reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Active {
+					!reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Registered {
 					reused[sequencer.ID] = true
 					pass.Report(generationRegressionFinding(log, before, i, nodes.Get(sequencer.ID)))
 				}

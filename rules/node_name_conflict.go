@@ -101,7 +101,7 @@ func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapsh
 		f.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)
 		f.Pos = entry.Pos
 		f.AddRelated(node.NamePos, "%v has this name", node.ID)
-		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Active {
+		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Registered {
 			f.Related = append(f.Related, relatedNode(pass, entry.Node)...)
 		}
 	}

@@ -59,7 +59,8 @@ var absencePhrases = map[pasted.Presence]string{
 	pasted.RemovedOrUnknown: "is not registered: it was removed, or is unknown",
 }
 
-// formatPresences formats a nodeset with its absent members marked: "[N1, N3 (removed or unknown)]".
+// formatPresences formats a nodeset with its absent members marked: "[N1, N3 (removed or
+// unknown)]".
 func formatPresences(s *snapshots.Snapshot, nodeset []cluster.NodeID) string {
 	members := make([]string, len(nodeset))
 	for i, id := range nodeset {

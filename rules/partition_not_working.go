@@ -22,7 +22,7 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
 	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
 	Run: func(pass *lint.Pass) {
-		pass.Require(len(pass.Health.Partitions.Undecided) == 0, documents.LiveProcessors)
+		pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
 		for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 			processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
 			leaders := filter(processors, func(p snapshots.ProcessorStatus) bool {
@@ -96,7 +96,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		)...)
 	case len(reasons) > 0:
 		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
-	case pass.Health.Logs.State(partition.Log) == health.Stopped:
+	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
 		f.Phrase, f.PluralPhrase = "is unavailable", "are unavailable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
 		f.Steps = []lint.Step{{Command: describeLogCommand(partition.Log)}}

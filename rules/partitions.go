@@ -34,5 +34,5 @@ func isStarting(p snapshots.ProcessorStatus) bool { return p.ReplayStatus == clu
 
 // isPartitionDown reports whether the health status considers the partition unavailable.
 func isPartitionDown(pass *lint.Pass, id cluster.PartitionID) bool {
-	return pass.Health.Partitions.State(id) == health.Stopped
+	return pass.Health.Partitions.State(id) == health.Unavailable
 }

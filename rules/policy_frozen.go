@@ -95,7 +95,7 @@ func freezeFinding(
 // leadership is pinned.
 func canSatisfyAffinity(nodes *snapshots.NodesConfiguration, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {
 	if pin.Location == "" {
-		return slices.Contains(replicas, pin.Node) && nodes.Class(pin.Node) == cluster.Active
+		return slices.Contains(replicas, pin.Node) && nodes.Class(pin.Node) == cluster.Registered
 	}
 	wanted, err := cluster.ParseLocation(string(pin.Location))
 	return err == nil && slices.ContainsFunc(replicas, func(id cluster.NodeID) bool {

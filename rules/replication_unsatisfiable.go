@@ -104,8 +104,8 @@ func checkLogReplication(pass *lint.Pass) {
 	pass.Report(f)
 }
 
-// formatShortage returns a clause such as "the replication needs 5 nodes, but there are 3". missing must not
-// be empty.
+// formatShortage returns a clause such as "the replication needs 5 nodes, but there are 3". missing
+// must not be empty.
 func formatShortage(missing []cluster.Shortfall) string {
 	have, want := formatShortfalls(missing)
 	if len(missing) == 1 {

@@ -69,7 +69,7 @@ func loggedErrorOf(p *lint.Pass, node cluster.NodeID, partition *cluster.Partiti
 	if partition != nil {
 		return p.Snapshot.ProcessorError(*partition, node)
 	}
-	isRunning := p.Health.Basis != health.Configuration && p.Health.IsUp(node)
+	isRunning := p.Health.Basis != health.MetadataOnly && p.Health.IsUp(node)
 	return p.Snapshot.LoggedError(func(m *serverlog.Message) bool {
 		return (m.Kind == serverlog.LogStoreDisabled || m.Kind == serverlog.FatalError && !isRunning) && p.Snapshot.WriterOf(m) == node
 	})

@@ -91,7 +91,8 @@ func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
 		Pos:      provisioners[0].position(autoProvisionSetting),
 		Steps:    manualStep("Set {} = false on all nodes but one.", written),
 	}
-	if provisioners[0].shared && len(pass.Health.StoreDefects) == 0 { // provisioning would damage such a store further
+	// provisioning would damage such a store further
+	if provisioners[0].shared && len(pass.Health.StoreDefects) == 0 {
 		f.Steps = []lint.Step{{Do: message.New("Set {} = false.", written)},
 			{Do: message.New("When all nodes are running, provision the cluster."), Command: message.New("restatectl provision")}}
 	}

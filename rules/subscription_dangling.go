@@ -94,7 +94,8 @@ func knownKafkaClusters(pass *lint.Pass) (names map[text.Untrusted]bool, isCompl
 			fields, _ := table.(map[string]any)
 			name, _ := fields["name"].(string)
 			names[text.Untrusted(name)], listed = true, listed+1
-			isComplete = isComplete && name != "" && !strings.ContainsAny(name, "<$") // redacted, or a placeholder
+			// redacted, or a placeholder
+			isComplete = isComplete && name != "" && !strings.ContainsAny(name, "<$")
 		}
 	}
 	return names, isComplete && (listed > 0 || !runsWithClusters)

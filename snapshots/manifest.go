@@ -91,8 +91,8 @@ var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exi
 // exceeded its message size limit. restatectl reports its own limit without "grpc request error".
 var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message length too large`)
 
-// lostEncodingPattern matches the error of a node that decodes a Bilrost object as CBOR, because the
-// object has no Content-Encoding. Observed with Restate 1.8.1.
+// lostEncodingPattern matches the error of a node that decodes a Bilrost object as CBOR, because
+// the object has no Content-Encoding. Observed with Restate 1.8.1.
 var lostEncodingPattern = text.LazyRegexp(`codec error.*expected map`)
 
 // metadataGetPattern matches a command that reads from the metadata store, and captures the key.

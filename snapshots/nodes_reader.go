@@ -50,7 +50,7 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 // and their position only breaks ties.
 func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 	rank := func(node *Node) int {
-		return map[cluster.Class]int{cluster.Active: 2, cluster.Removed: 1}[node.class()]
+		return map[cluster.Class]int{cluster.Registered: 2, cluster.Removed: 1}[node.class()]
 	}
 	n.nodes = mergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
 		return -cmp.Or(cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),

@@ -55,7 +55,7 @@ func (s *Snapshot) PastedLoglets() (loglets []*pasted.Loglet) {
 // output only if the captured nodes configuration does not decide the question.
 func (s *Snapshot) Presence(id cluster.NodeID) pasted.Presence {
 	switch class := s.Nodes.Class(id); {
-	case class == cluster.Active:
+	case class == cluster.Registered:
 		return pasted.Registered
 	case s.IsFromCache(documents.NodesConfig) && s.IsFullyCaptured(documents.NodesConfig):
 		return pasted.RemovedOrUnknown // the table nodes omits tombstones

@@ -59,7 +59,8 @@ type Verdict int8
 // The values of Verdict, from best to worst.
 const (
 	Safe Verdict = iota
-	// Undecided means that the partition depends on a snapshot or a replica that the capture does not show.
+	// Undecided means that the partition depends on a snapshot or a replica that the capture does
+	// not show.
 	Undecided
 	// AtRisk means that a new replica cannot be built, or would be built with wrong data.
 	AtRisk

@@ -78,7 +78,7 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 	if testing.Short() {
 		seeds = 150
 	}
-	bySeverity := []health.Data{health.Safe, health.UndecidedData, health.AtRisk, health.Lost}
+	bySeverity := []health.Data{health.Safe, health.DataUnknown, health.AtRisk, health.Lost}
 	seen := make(map[durability.Verdict]int)
 	for seed := range uint64(seeds) {
 		random := rand.New(rand.NewPCG(seed, 0))

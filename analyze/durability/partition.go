@@ -128,7 +128,8 @@ func (p *Partition) newGap(records Range, trimmed bool) *Gap {
 func (p *Partition) possibleHolders(gap *Gap, trimmed bool) (nodes []cluster.NodeID) {
 	for i := range p.processors {
 		processor := &p.processors[i]
-		// The trim point is queried after the processors, so an active replica can appear behind it.
+		// The trim point is queried after the processors, so an active replica can appear behind
+		// it.
 		overtaken := trimmed && processor.ReplayStatus == cluster.ReplayActive
 		_, isHolder := slices.BinarySearch(gap.Holders, processor.Node.ID)
 		if !isHolder && (overtaken || processor.BrokenReason != "" || p.opening[processor.Node.ID]) {
@@ -267,7 +268,8 @@ func (p *Partition) StartOn(node cluster.NodeID) Start {
 	case processor != nil && processor.ReplayStatus != cluster.ReplayStarting && processor.LastAppliedLSN >= p.TrimPoint():
 		start := Start{Possible: p.canReadLocalSegments(node, processor.LastAppliedLSN), ReplayAfter: processor.LastAppliedLSN}
 		if p.Missing != nil && start.ReplayAfter < p.Missing.Last {
-			start.Possible = No // the replica waits for the missing records instead of importing a snapshot
+			// the replica waits for the missing records instead of importing a snapshot
+			start.Possible = No
 		}
 		return start
 	}
@@ -284,7 +286,8 @@ func (p *Partition) StartOn(node cluster.NodeID) Start {
 		start.Possible = min(start.Possible, max(readable, p.snapshotCoversFor(node, p.lastLocalLSN)))
 	}
 	if p.opening[node] {
-		start.Possible = max(start.Possible, Unknown) // the node may have a store from an earlier run
+		// the node may have a store from an earlier run
+		start.Possible = max(start.Possible, Unknown)
 	}
 	return start
 }

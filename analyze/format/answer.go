@@ -16,7 +16,7 @@ type Answer struct {
 
 // newAnswer returns an Answer whose JSON form is value and whose page is built by show. show
 // receives a sanitized copy of value.
-func jsonAnswerCase[T any](value *T, show func(*page, *T)) Answer {
+func newAnswer[T any](value *T, show func(*page, *T)) Answer {
 	return Answer{jsonValues: []any{value}, buildPage: func(p *page) { show(p, sanitizedCopy(value)) }}
 }
 

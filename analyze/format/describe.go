@@ -15,7 +15,7 @@ import (
 
 // Describe formats the description of a capture. Long tables are truncated unless
 // TextOptions.ShowAll is set.
-func Describe(d *analyze.Description) Answer { return jsonAnswerCase(d, (*page).addDescription) }
+func Describe(d *analyze.Description) Answer { return newAnswer(d, (*page).addDescription) }
 
 func (p *page) addDescription(d *analyze.Description) {
 	p.addInventory(d.ClusterName, &d.Inventory)
@@ -197,11 +197,11 @@ func (p *page) formatMembers(members []analyze.MemberDescription) string {
 	}
 	usual := cluster.Undetermined
 	if slices.ContainsFunc(members, func(m analyze.MemberDescription) bool { return m.Class != usual }) {
-		usual = cluster.Active
+		usual = cluster.Registered
 	}
 	var list []string
 	for _, m := range members {
-		label := textIf(m.Label != usual.String() && m.Label != cluster.Active.String(), parenthesize(m.Label))
+		label := textIf(m.Label != usual.String() && m.Label != cluster.Registered.String(), parenthesize(m.Label))
 		if p.ShowAll || len(list) < maxMembersShown && (label != "" || len(members) <= maxMembersShown) {
 			list = append(list, m.Node.String()+label)
 		}
@@ -283,7 +283,7 @@ func (p *page) addLoglet(l *analyze.LogletDescription) {
 // memberClass returns the class of a nodeset member. For a member that is not registered it returns
 // the label, which may be more precise: "removed or unknown".
 func memberClass(m *analyze.MemberDescription) string {
-	if m.Class == cluster.Active {
+	if m.Class == cluster.Registered {
 		return m.Class.String()
 	}
 	return m.Label

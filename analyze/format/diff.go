@@ -14,7 +14,7 @@ import (
 
 // Diff formats the changes to a cluster between two captures.
 func Diff(d *statediff.Diff) Answer {
-	a := jsonAnswerCase(d, (*page).addDiff)
+	a := newAnswer(d, (*page).addDiff)
 	a.skipComment = !d.HasChanges()
 	return a
 }
@@ -77,7 +77,7 @@ func (p *page) addOlderDeployments(services []analyze.ServiceDescription) {
 // Difference formats the events and changed findings between two cluster states, without the
 // inventory and status that Diff adds.
 func Difference(d *statediff.Difference) Answer {
-	return jsonAnswerCase(d, (*page).addStandaloneDifference)
+	return newAnswer(d, (*page).addStandaloneDifference)
 }
 
 func (p *page) addStandaloneDifference(d *statediff.Difference) {

@@ -19,7 +19,8 @@ func TestCombinedTitle(t *testing.T) {
 		{"p0 p1", "Partition 0 has no leader|Partition 1 has no leader", "have no leader", "Partitions 0-1 have no leader"},
 		{"p0 p1", "Partition 0 is down: log 0 cannot be written|Partition 1 is down: log 1 cannot be written", "",
 			"Partition 0 is down: log 0 cannot be written (1 similar finding: partition 1)"},
-		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "", "Log 0, segment 1 has no copy (1 similar finding: log 0)"},
+		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "",
+			"Log 0, segment 1 has no copy (1 similar finding: log 0)"},
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead (98 similar findings: N1)"},
 	} {
 		var findings []*lint.Finding

@@ -56,8 +56,8 @@ func (b *timelineChart) Legend() (legend []laneMark) {
 // A chartLane is one row of a timeline chart. Heading and spacer rows have no marks.
 type chartLane struct {
 	Label, Detail, Title string
-	// Kind is the CSS class of the row: "heading" for a heading, "gap" for a spacer, and empty for a
-	// lane with marks.
+	// Kind is the CSS class of the row: "heading" for a heading, "gap" for a spacer, and empty for
+	// a lane with marks.
 	Kind            string
 	Height, CenterY int
 	backgroundClass string // CSS class of the time between marks; empty means "available"

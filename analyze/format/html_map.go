@@ -61,7 +61,11 @@ const maxPartitionColumns = 24
 
 // stateClass returns the CSS class for a health state, or "" for an available one.
 func stateClass(state health.State) string {
-	return map[health.State]string{health.Stopped: "unavailable", health.NoRedundancy: "no-redundancy", health.Undecided: "unknown"}[state]
+	return map[health.State]string{
+		health.Unavailable:  "unavailable",
+		health.NoRedundancy: "no-redundancy",
+		health.Unknown:      "unknown",
+	}[state]
 }
 
 // newHTMLMap builds the cluster map of r. It returns nil if the layout is unknown or has fewer than
@@ -86,7 +90,7 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 	for _, described := range r.Layout.Nodes {
 		node := htmlNode{NodeDescription: described}
 		node.setState(r.Health)
-		if described.Class != cluster.Active && (described.Usage == nil || described.Usage.Open+described.Usage.Sealed == 0) {
+		if described.Class != cluster.Registered && (described.Usage == nil || described.Usage.Open+described.Usage.Sealed == 0) {
 			continue // the node left the cluster and no segment references it
 		}
 		forecast := forecasts[described.Node.String()]
@@ -140,12 +144,12 @@ func failureDomainOf(location cluster.Location) htmlDomain {
 
 // setState sets State, IsDown and IsWarning from the cluster status and the node's configuration.
 func (n *htmlNode) setState(c *remediation.Diagnosis) {
-	n.IsDown = n.Class != cluster.Active || slices.Contains(c.Unresponsive, n.Node)
+	n.IsDown = n.Class != cluster.Registered || slices.Contains(c.Unresponsive, n.Node)
 	impaired := slices.IndexFunc(c.Impaired, func(w health.Impairment) bool { return w.Node == n.Node })
 	switch storage, worker := n.StorageState, n.WorkerState; {
 	case impaired >= 0:
 		n.State = c.Impaired[impaired].Fault.Label()
-	case n.Class != cluster.Active:
+	case n.Class != cluster.Registered:
 		n.State = n.Class.String()
 	case storage == cluster.StorageDataLoss:
 		n.State = "data loss"
@@ -165,7 +169,7 @@ func (n *htmlNode) setState(c *remediation.Diagnosis) {
 // forecast for n.
 func (m *htmlMap) describeImpact(n *htmlNode, f *analyze.Forecast) (text string, critical bool) {
 	if f == nil {
-		if n.Usage != nil && n.Class != cluster.Active {
+		if n.Usage != nil && n.Class != cluster.Registered {
 			return "still referenced by " + wording.Count(n.Usage.Open+n.Usage.Sealed, "log segment"), false
 		}
 		return "", false

@@ -22,7 +22,7 @@ func (p *page) addInventory(clusterName text.Untrusted, counts *analyze.Inventor
 // captureSummary returns a line with the cluster's name, releases and size, and the time of the
 // capture.
 func captureSummary(name text.Untrusted, r *analyze.Result) string {
-	if r.Health.Basis == health.Settings {
+	if r.Health.Basis == health.ConfigFilesOnly {
 		return joinWithDots(name.String(), r.Name.String())
 	}
 	var damaged []documents.Kind

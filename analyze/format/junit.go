@@ -63,7 +63,7 @@ func junitSuites(options Options, r *analyze.Result, notes []captureNote) []juni
 			test.Error = &junitProblem{n.kind.title(), n.text, junitText{n.text}}
 		case n.kind == ruleCrashNote, n.kind == undecidedNote:
 			continue // reported by the rule's own test case
-		case n.kind == gapNote, r.Health.Service == health.UndecidedService && n.severity > 0:
+		case n.kind == gapNote, r.Health.Service == health.ServiceUnknown && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
 		case r.Health.Service == health.Outage && failOn <= lint.Error:
 			test.Failure = &junitProblem{string(health.Outage), r.Verdict.Text, junitText{n.text}}

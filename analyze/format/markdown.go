@@ -70,7 +70,7 @@ func markdownBlock(b *block) (lines []string) {
 
 // markdownInline renders rich text as one line of Markdown. Bold and coloured spans are enclosed in
 // mark.
-func markdownInline(w richText, mark string) (line string) {
+func markdownInline(w richText, emphasisDelimiter string) (line string) {
 	for _, s := range w.PortableSpans() {
 		core := strings.TrimSpace(s.Text)
 		shown := escapeMarkdown(core)
@@ -81,7 +81,7 @@ func markdownInline(w richText, mark string) (line string) {
 		case s.Style == rawMarkdownStyle:
 			shown = core
 		default:
-			shown = mark + shown + mark
+			shown = emphasisDelimiter + shown + emphasisDelimiter
 		}
 		// keeps the surrounding spaces outside the markup
 		line += strings.Replace(s.Text, core, shown, 1)

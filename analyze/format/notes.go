@@ -41,13 +41,14 @@ type captureNote struct {
 // isResult reports whether the note belongs among the findings of r. Of the verdicts, only those on
 // an outage or an unknown status do, because findings already cover the other cases.
 func (n captureNote) isResult(r *analyze.Result) bool {
-	return n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage || r.Health.Service == health.UndecidedService)
+	return n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage || r.Health.Service == health.ServiceUnknown)
 }
 
 // captureNotes returns the notes for r: the verdict first, then crashed rules, gaps and
 // undecided rules.
 func captureNotes(r *analyze.Result) []captureNote {
-	severity := analyze.StatusSeverity(&r.Health.Status) // findings are reported with their own severity
+	// findings are reported with their own severity
+	severity := analyze.StatusSeverity(&r.Health.Status)
 	notes := []captureNote{{statusNote, "health", "health", severity, "",
 		appendStep(r.Verdict.Text, firstStepText(r.Health.Steps))}}
 	for _, o := range r.Outcomes {

@@ -24,9 +24,9 @@ type TextOptions struct {
 	ShowAll bool
 	// ShowSuppressed prints suppressed findings after the others. Otherwise they are only counted.
 	ShowSuppressed bool
-	// ShowAllUndecided names every missing document, including the optional ones that are normally
-	// not mentioned for a healthy cluster.
-	ShowAllUndecided bool
+	// ShowAllMissingDocuments names every missing document, including the optional ones that are
+	// normally not mentioned for a healthy cluster.
+	ShowAllMissingDocuments bool
 	// MultipleCaptures starts the output with a summary line for each capture, and puts the name of
 	// its capture above each report.
 	MultipleCaptures bool

@@ -142,7 +142,7 @@ func (p *page) isPlannedFor(problem *analyze.Problem) bool {
 	if isNodesetReference(f) { // the plan covers all segments, and the finding only one
 		return p.status != nil && len(p.status.Steps) > 0 && len(f.Steps) > 0 && f.Steps[0].Do == nil
 	}
-	return p.status != nil && len(p.status.Steps) > 0 && p.status.Service != health.Working &&
+	return p.status != nil && len(p.status.Steps) > 0 && p.status.Service != health.ServiceAvailable &&
 		f.Urgency.InHeadline && (problem.Outage || f.Subject.Document == "")
 }
 
@@ -161,7 +161,8 @@ func (p *page) addFirstStep(f *lint.Finding) {
 	step := f.Steps[0]
 	if slices.ContainsFunc(p.shownSteps, func(shown remediation.Step) bool { return isSameAction(shown, step) }) {
 		step = remediation.Step{}
-	} else if step.Risk != remediation.RiskCommand { // a dangerous command is never shown without its warning
+		// a dangerous command is never shown without its warning
+	} else if step.Risk != remediation.RiskCommand {
 		step.Warning, step.Verification = unlessShown(step.Warning), nil
 	}
 	p.shownSteps = append(p.shownSteps, step)

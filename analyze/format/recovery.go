@@ -12,7 +12,7 @@ import (
 // RecoveryPlan formats a disaster recovery plan: the data directories, the data that each partition
 // loses, and the steps.
 func RecoveryPlan(r *recovery.Plan) Answer {
-	return jsonAnswerCase(r, func(p *page, r *recovery.Plan) {
+	return newAnswer(r, func(p *page, r *recovery.Plan) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addParagraph(r.Headline.String())
 		if len(r.DataDirs) > 1 {
@@ -49,7 +49,7 @@ func RecoveryPlan(r *recovery.Plan) Answer {
 
 // RecoveryOutcome formats the result of verifying a completed disaster recovery.
 func RecoveryOutcome(r *recovery.Verification) Answer {
-	return jsonAnswerCase(r, func(p *page, r *recovery.Verification) {
+	return newAnswer(r, func(p *page, r *recovery.Verification) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addParagraph(r.Headline.String())
 		var announcements []string

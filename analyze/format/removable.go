@@ -18,7 +18,7 @@ var removalVerdictStyles = map[whatif.RemovalVerdict]textStyle{
 // Removable formats the verdicts on removing nodes. With brief it prints one table row for each
 // node, and otherwise each node's blockers and steps.
 func Removable(r *whatif.RemovalReport, brief bool) Answer {
-	return jsonAnswerCase(r, func(p *page, r *whatif.RemovalReport) {
+	return newAnswer(r, func(p *page, r *whatif.RemovalReport) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		if statusRank(r.Status) > 0 {
 			p.addBlankLine()
@@ -59,7 +59,7 @@ func summarizeBlockers(n *whatif.NodeRemoval) string {
 	for _, b := range n.Blockers {
 		list = append(list, string(b.Kind)+parenthesize(formatNonZero(b.Count)))
 	}
-	if len(list) == 0 && n.Class != cluster.Active {
+	if len(list) == 0 && n.Class != cluster.Registered {
 		return "none: " + n.Class.String()
 	}
 	return strings.Join(list, ", ")

@@ -2,6 +2,7 @@ package format
 
 import (
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -64,7 +65,7 @@ func (p *page) addResult(r *analyze.Result) {
 		p.addUndecidedRules(r)
 	}
 	noNodeResponded := r.Health.Service == health.Outage && r.Inventory.Nodes <= 0
-	if (len(r.Documents) == 0 || noNodeResponded) && r.Health.Basis != health.Settings && !hasFindings {
+	if (len(r.Documents) == 0 || noNodeResponded) && r.Health.Basis != health.ConfigFilesOnly && !hasFindings {
 		if r.IsPartialExport() && !p.ShowAll {
 			p.addUnreadableSummary(r)
 		}
@@ -81,7 +82,8 @@ func (p *page) addResult(r *analyze.Result) {
 }
 
 // withRecapture returns the remediation plan of c. If one of problems may stem from an outdated
-// nodes configuration, the step that rules this out comes first, unless the plan is empty or urgent.
+// nodes configuration, the step that rules this out comes first, unless the plan is empty or
+// urgent.
 func withRecapture(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
 	if len(c.Steps) == 0 || c.Service == health.Outage || c.Steps[0].Risk == remediation.RiskRestart {
 		return c.Steps
@@ -208,24 +210,34 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 
 // lacksLiveState reports whether the capture has metadata, but no liveness data.
 func lacksLiveState(r *analyze.Result) bool {
-	return r.Health.Basis == health.Configuration && r.Health.Topic != health.TopicDataDirs
+	return r.Health.Basis == health.MetadataOnly && r.Health.Topic != health.TopicDataDirs
+}
+
+// newCaptureFile returns the file that a suggested capture command may write to. A saved report
+// does not list its input files, so there the names of the capture and its archive decide.
+func newCaptureFile(r *analyze.Result) string {
+	const name = "capture.tar"
+	if r.Snapshot == nil && slices.Contains([]string{path.Base(r.Archive), path.Base(string(r.Name)) + ".tar"}, name) {
+		return "capture-2.tar"
+	}
+	return r.Snapshot.OutputFileName(name)
 }
 
 // addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
-// and how to capture it. With ShowAllUndecided it names all missing evidence.
+// and how to capture it. With ShowAllMissingDocuments it names all missing evidence.
 func (p *page) addUndecidedSummary(r *analyze.Result) {
-	if r.IsPartialExport() && !p.ShowAllUndecided {
+	if r.IsPartialExport() && !p.ShowAllMissingDocuments {
 		return // addMissingMetadata names what matters most
 	}
 	var missing, flags []string
 	for _, absent := range missingDocuments(r) {
-		if kind := documents.Kind(absent.document); p.ShowAllUndecided || couldChangeAnswer(r, kind) {
+		if kind := documents.Kind(absent.document); p.ShowAllMissingDocuments || couldChangeVerdict(r, kind) {
 			missing, flags = append(missing, absent.document), append(flags, captureFlags[kind])
 		}
 	}
 	slices.Sort(flags)
 	capture := message.Verbatim("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh")
-	command := codeStyle.span(capture.RedirectTo("capture.tar").SparingInputs(r.Snapshot).String())
+	command := codeStyle.span(capture.RedirectTo(newCaptureFile(r)).String())
 	if unknown := r.Health.SnapshotCoverage.Unknown; statusRank(r.Health) == 0 && len(unknown) > 0 {
 		p.addLine("Not checked: whether a usable snapshot exists for "+wording.NounWithIDs("partition", unknown)+". To be sure, run: ",
 			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown))).noWrap = p.Width == 0
@@ -239,9 +251,9 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 	}
 }
 
-// couldChangeAnswer reports whether a missing document is worth capturing: it could reveal a
+// couldChangeVerdict reports whether a missing document is worth capturing: it could reveal a
 // problem with the nodesets, or the cause of a failure that the report cannot explain otherwise.
-func couldChangeAnswer(r *analyze.Result, kind documents.Kind) bool {
+func couldChangeVerdict(r *analyze.Result, kind documents.Kind) bool {
 	c := r.Health
 	switch {
 	case slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(kind) && gap.Source != "" }),
@@ -252,11 +264,11 @@ func couldChangeAnswer(r *analyze.Result, kind documents.Kind) bool {
 	case c.Basis != health.Observed:
 		return false
 	case kind == documents.SnapshotRepository:
-		return statusRank(c) > 0 && len(c.SnapshotCoverage.Unknown) > 0 && len(c.Logs.Stopped) == 0
+		return statusRank(c) > 0 && len(c.SnapshotCoverage.Unknown) > 0 && len(c.Logs.Unavailable) == 0
 	case kind == documents.ServerConfigs:
 		return slices.ContainsFunc(c.Impaired, func(node health.Impairment) bool { return node.Fault == health.FaultCrashLoop })
 	}
-	return c.Service == health.UndecidedService && captureFlags[kind] == ""
+	return c.Service == health.ServiceUnknown && captureFlags[kind] == ""
 }
 
 // cachedMetadataNotice returns a notice that the report rests on the nodes' cached metadata instead
@@ -269,7 +281,7 @@ func cachedMetadataNotice(r *analyze.Result) string {
 	missing := "was not captured"
 	if r.Health.HasStoreDefect(snapshots.StoreLostEncoding) {
 		missing = "could not be read"
-	} else if r.Health.Metadata.State == health.Stopped {
+	} else if r.Health.Metadata.State == health.Unavailable {
 		missing = "did not respond"
 	}
 	return "The metadata store " + missing + ". This report uses the nodes' cached metadata."

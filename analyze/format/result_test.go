@@ -55,7 +55,7 @@ func TestText_NamesIrrelevantMissingInputOnlyOnRequest(t *testing.T) {
 	if report := textReportOn(t, removedNodeCapture, format.TextOptions{}); strings.Contains(report, "Not checked") {
 		t.Errorf("the missing input cannot change the answer:\n%s", report)
 	}
-	report := textReportOn(t, removedNodeCapture, format.TextOptions{ShowAllUndecided: true})
+	report := textReportOn(t, removedNodeCapture, format.TextOptions{ShowAllMissingDocuments: true})
 	if !strings.Contains(report, "Not checked") || !strings.Contains(report, " --snapshots BUCKET") {
 		t.Errorf("the report does not name the flag that captures the missing input:\n%s", report)
 	}

@@ -23,7 +23,7 @@ func statusRank(c *remediation.Diagnosis) int { return int(analyze.StatusSeverit
 var verdictStyles = [...]textStyle{greenStyle, boldMagentaStyle, boldMagentaStyle, boldRedStyle}
 
 var stateStyles = map[health.State]textStyle{
-	health.Stopped: boldRedStyle, health.NoRedundancy: boldMagentaStyle, health.Undecided: boldMagentaStyle,
+	health.Unavailable: boldRedStyle, health.NoRedundancy: boldMagentaStyle, health.Unknown: boldMagentaStyle,
 }
 
 // styledVerdict returns the text of v with its label coloured.
@@ -50,8 +50,8 @@ func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
 func (p *page) addVerdict(r *analyze.Result) {
 	p.addLine(styledVerdict(r.Verdict))
 	c := r.Health
-	informative := c.Basis != health.Configuration || c.Service == health.Degraded || c.Service == health.Outage ||
-		c.Topic == health.TopicDataDirs || c.Service == health.UndecidedService && r.Verdict.Severity < lint.Error
+	informative := c.Basis != health.MetadataOnly || c.Service == health.Degraded || c.Service == health.Outage ||
+		c.Topic == health.TopicDataDirs || c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
 	if statusRank(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 && informative {
 		p.addStatusRows(currentStatusRows(c))
 		p.addUnknownReasons(c.UnknownReasons)
@@ -80,12 +80,12 @@ func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
 func currentStatusRows(c *remediation.Diagnosis) []statusRow {
 	facts := availabilityRows(&remediation.Diagnosis{}, c)
 	for i, configured := range []int{c.Metadata.Members, c.Logs.Total, c.Partitions.Total} {
-		unseen := i == 2 && c.PartitionsUnobserved && len(c.Partitions.Stopped) == 0
-		if c.Basis != health.Configuration && !unseen || configured == 0 {
+		unseen := i == 2 && c.PartitionsUnobserved && len(c.Partitions.Unavailable) == 0
+		if c.Basis != health.MetadataOnly && !unseen || configured == 0 {
 			continue
 		}
 		facts[i].State = fmt.Sprint(configured, " configured")
-		if facts[i].WorstState == health.Works {
+		if facts[i].WorstState == health.Available {
 			facts[i].Detail = "not observed"
 		}
 	}
@@ -108,8 +108,8 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 	case c.Data == health.AtRisk:
 		return statusRow{Name: "data", State: "at risk", WorstState: health.NoRedundancy}
 	case c.Data == health.Lost:
-		return statusRow{Name: "data", State: "records lost", WorstState: health.Stopped}
-	case c.Data == health.UndecidedData:
+		return statusRow{Name: "data", State: "records lost", WorstState: health.Unavailable}
+	case c.Data == health.DataUnknown:
 		detail := c.DescribeLostEvidence(health.ClaimDataSafe)
 		if unknown := c.SnapshotCoverage.Unknown; detail == "" && len(unknown) > 0 {
 			detail = "snapshots not checked: " + wording.NounWithIDs("partition", unknown)
@@ -127,7 +127,7 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 
 func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
 	m, up := &c.Metadata, " up"
-	if c.Basis == health.Configuration {
+	if c.Basis == health.MetadataOnly {
 		up = " usable"
 	}
 	if m.Members > 0 {
@@ -135,14 +135,14 @@ func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
 			wording.Plural(m.Alive, "is", "are"), up, m.Quorum)
 	}
 	switch m.State {
-	case health.Works:
-		if c.Basis == health.Configuration && m.Members == 0 {
+	case health.Available:
+		if c.Basis == health.MetadataOnly && m.Members == 0 {
 			return "not observed", ""
 		}
 		return "available", detail
 	case health.NoRedundancy:
 		return "available", joinNonEmpty(": ", detail, "no redundancy")
-	case health.Stopped:
+	case health.Unavailable:
 		if c.HasStoreDefect(snapshots.StoreLostEncoding) {
 			return "unreadable", "metadata cannot be changed"
 		} else if m.Members == 0 {
@@ -157,23 +157,23 @@ func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
 // others by state. noun is "log" or "partition"; available and unavailable are the words for the
 // two states, as in "3 of 4 writable".
 func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *health.Group[ID]) statusRow {
-	f := statusRow{Name: noun + "s", State: "unknown", WorstState: health.Works}
+	f := statusRow{Name: noun + "s", State: "unknown", WorstState: health.Available}
 	switch {
-	case len(g.Stopped) > 0:
-		f.WorstState = health.Stopped
-	case len(g.Undecided) > 0:
-		f.WorstState = health.Undecided
+	case len(g.Unavailable) > 0:
+		f.WorstState = health.Unavailable
+	case len(g.Unknown) > 0:
+		f.WorstState = health.Unknown
 	case len(g.NoRedundancy) > 0:
 		f.WorstState = health.NoRedundancy
 	}
-	if len(g.Undecided) != g.Total {
-		stopped := slices.DeleteFunc(slices.Clone(g.Stopped), func(id ID) bool { return slices.Contains(before.Stopped, id) })
+	if len(g.Unknown) != g.Total {
+		stopped := slices.DeleteFunc(slices.Clone(g.Unavailable), func(id ID) bool { return slices.Contains(before.Unavailable, id) })
 		part := func(state string, ids []ID) string {
 			return textIf(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
 		}
-		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Stopped)-len(g.Undecided), g.Total, available)
-		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Stopped),
-			part("no redundancy", g.NoRedundancy), part("unknown", g.Undecided))
+		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Unavailable)-len(g.Unknown), g.Total, available)
+		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
+			part("no redundancy", g.NoRedundancy), part("unknown", g.Unknown))
 	}
 	return f
 }

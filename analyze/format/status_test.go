@@ -17,10 +17,12 @@ import (
 func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 	const gray = "../health/testdata/gray/"
 	for _, test := range []struct{ capture, text, never, page string }{
-		{"data directories", "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories.", "NO PROBLEMS|tolerates the loss", ">3 configured</b><span>Not observed</span>"},
+		{"data directories", "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories.",
+			"NO PROBLEMS|tolerates the loss", ">3 configured</b><span>Not observed</span>"},
 		{"one of the data directories",
 			"metadata    3 configured   not observed\n  logs        1 configured   not observed\n", "are up|writable", ">1 configured</b>"},
-		{gray + "one-link-cut-3-n2-dead.txtar", "error    N2 and N3 are unresponsive [node-dead]\n", "are down", `<em class="amber">unresponsive</em>`},
+		{gray + "one-link-cut-3-n2-dead.txtar", "error    N2 and N3 are unresponsive [node-dead]\n", "are down",
+			`<em class="amber">unresponsive</em>`},
 		{gray + "one-link-cut-3-n2-dead.txtar", "OUTAGE as seen by N1: ", "are down", "a restart restores partitions 0, 1, 2 and 3"},
 		{gray + "renamed-node-1-renamed.txtar", "N3 is down.", "are unresponsive", ">partition 3; metadata<"},
 		{gray + "etcd-down.txtar", "\nMETADATA OUTAGE: All partitions are available, ", "\nOUTAGE", "Metadata outage"},

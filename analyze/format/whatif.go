@@ -16,7 +16,7 @@ import (
 // WhatIf formats a failure simulation: the cluster status without the selected nodes, whether they
 // may be restarted, and the steps to take.
 func WhatIf(r *whatif.WhatIf) Answer {
-	return jsonAnswerCase(r, func(p *page, r *whatif.WhatIf) {
+	return newAnswer(r, func(p *page, r *whatif.WhatIf) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addBlankLine()
 		p.addLabelledStatus("Without "+wording.JoinAnd(r.AssumedDown), r.After).IsHeadline = true
@@ -110,7 +110,7 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 
 // Survey formats which node, zone and region failures a cluster survives.
 func Survey(v *whatif.FailureSurvey) Answer {
-	return jsonAnswerCase(v, func(p *page, v *whatif.FailureSurvey) {
+	return newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
 		p.addInventory(v.ClusterName, &v.Inventory)
 		p.addBlankLine()
 		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
@@ -125,7 +125,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 			if outage && loss.Domain == "" && minOutage == 0 {
 				minOutage = len(loss.Nodes)
 			}
-			if loss.Status.Service == health.UndecidedService && loss.Domain == "" && minOutage+minUndecided == 0 {
+			if loss.Status.Service == health.ServiceUnknown && loss.Domain == "" && minOutage+minUndecided == 0 {
 				minUndecided = len(loss.Nodes)
 			}
 			if outage || len(loss.Nodes) == 1 || loss.Domain != "" {
@@ -135,7 +135,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 		p.addBlankLine()
 		switch {
 		case v.Before.Service == health.Outage:
-		case minUndecided > 0 && minUndecided != minOutage && v.Before.Service != health.UndecidedService:
+		case minUndecided > 0 && minUndecided != minOutage && v.Before.Service != health.ServiceUnknown:
 			p.addLine("Losing ", wording.Count(minUndecided, "node"),
 				" may cause an outage, but the capture lacks the evidence to decide.",
 				textIf(minOutage > 0, fmt.Sprint(" Losing ", minOutage, " nodes can cause an outage."))).IsHeadline = true
@@ -143,7 +143,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 			p.addLine("Losing ", wording.Count(minOutage, "node"), " can cause an outage.").IsHeadline = true
 		case v.MaxSetSizeTried == 0:
 			p.addLine("The cluster is too large to simulate every node failure. Select nodes with --without.").IsHeadline = true
-		case v.Before.Service == health.UndecidedService:
+		case v.Before.Service == health.ServiceUnknown:
 			p.addLine("None of the simulated failures is known to cause an outage.").IsHeadline = true
 		default:
 			p.addLine("Losing up to ", wording.Count(v.MaxSetSizeTried, "node"), " causes no outage.").IsHeadline = true
@@ -153,7 +153,8 @@ func Survey(v *whatif.FailureSurvey) Answer {
 				name, c := cmp.Or(loss.Domain, wording.Join(loss.Nodes, "+")), loss.Status
 				metadata := string(c.Metadata.State) +
 					textIf(c.Metadata.Members > 0, fmt.Sprintf(" (%d of %d)", c.Metadata.Alive, c.Metadata.Members))
-				return []string{name, string(c.Service), metadata, wording.IDRanges(c.Logs.Stopped), wording.IDRanges(c.Partitions.Stopped)}
+				return []string{name, string(c.Service), metadata, wording.IDRanges(c.Logs.Unavailable),
+					wording.IDRanges(c.Partitions.Unavailable)}
 			}, showAllHint)
 		p.addGaps(v.Gaps)
 	})
@@ -161,7 +162,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 
 // Replication formats whether the cluster's nodes can satisfy a replication property.
 func Replication(r *whatif.ReplicationReport) Answer {
-	return jsonAnswerCase(r, func(p *page, r *whatif.ReplicationReport) {
+	return newAnswer(r, func(p *page, r *whatif.ReplicationReport) {
 		without := textIf(len(r.AssumedDown) > 0, ", without "+wording.JoinAnd(r.AssumedDown))
 		p.addSelection(&logSelectionLabels, r.Replication, without, &r.Logs)
 		if r.Partitions != nil {

@@ -25,12 +25,12 @@ func Assess(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Status {
 // AssessEvidence is like Assess, but reuses the evidence that was already derived from a capture.
 func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 	st := &Status{
-		Service:          UndecidedService,
-		Data:             UndecidedData,
-		Basis:            Configuration,
+		Service:          ServiceUnknown,
+		Data:             DataUnknown,
+		Basis:            MetadataOnly,
 		Unresponsive:     []cluster.NodeID{},
 		Impaired:         []Impairment{},
-		Metadata:         Metadata{State: Undecided},
+		Metadata:         Metadata{State: Unknown},
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
@@ -67,7 +67,7 @@ func (st *Status) assessWithoutNodes(s *snapshots.Snapshot) {
 		st.Headline = message.New("The capture contains only partition snapshots, which do not show the state of the cluster.")
 		st.details.OnlyRepository = true
 	} else if s.HasOnlySettings() {
-		st.Basis, st.Headline = Settings, settingsHeadline(s)
+		st.Basis, st.Headline = ConfigFilesOnly, settingsHeadline(s)
 	} else {
 		st.Headline = message.New("The capture has no nodes configuration.")
 	}
@@ -114,15 +114,15 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	}
 	a.assessData()
 	if st.Data == Safe && st.LacksEvidence(ClaimDataSafe) {
-		st.Data = UndecidedData
+		st.Data = DataUnknown
 	}
 	a.withdrawUnprovenOutage()
 	a.withdrawUnsupportedStates()
 	st.Service = a.overallService()
 	a.recordDetails()
 	a.writeHeadline()
-	if st.Service == Working && e.Snapshot.HasDamagedFiles() {
-		st.Service, st.Headline = UndecidedService, message.New("Part of the capture is unreadable. The rest shows no outage.")
+	if st.Service == ServiceAvailable && e.Snapshot.HasDamagedFiles() {
+		st.Service, st.Headline = ServiceUnknown, message.New("Part of the capture is unreadable. The rest shows no outage.")
 	}
 }
 

@@ -128,11 +128,11 @@ func TestAssess_MatchesFailureTrials(t *testing.T) {
 				killed = append(killed, id)
 			}
 			c := remediation.Diagnose(s.read(t, false), killed...)
-			stopped, undecided := strings.Trim(fmt.Sprint(c.Partitions.Stopped), "[]"), strings.Trim(fmt.Sprint(c.Partitions.Undecided), "[]")
+			stopped, undecided := strings.Trim(fmt.Sprint(c.Partitions.Unavailable), "[]"), strings.Trim(fmt.Sprint(c.Partitions.Unknown), "[]")
 			if stopped != s.facts["stopped"] || undecided != s.facts["either"] {
-				t.Errorf("partitions %s stop (undecided: %v), want %s", stopped, c.Partitions.Undecided, s.facts["stopped"])
+				t.Errorf("partitions %s stop (undecided: %v), want %s", stopped, c.Partitions.Unknown, s.facts["stopped"])
 			}
-			if majority := c.Metadata.State != health.Stopped; fmt.Sprint(majority) != s.facts["metadata"] {
+			if majority := c.Metadata.State != health.Unavailable; fmt.Sprint(majority) != s.facts["metadata"] {
 				t.Errorf("metadata majority: %t", majority)
 			}
 		})
@@ -145,8 +145,8 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 	list := loadSamples(t, "captures")
 	i := slices.IndexFunc(list, func(s sample) bool { return s.name == "faults-1.8.1-9-n3-n5-dead" })
 	c := remediation.Diagnose(list[i].read(t, false))
-	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0, 1}) ||
-		!slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
+	if !slices.Equal(c.Logs.Unavailable, []cluster.LogID{0, 1}) ||
+		!slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
 	want := "Start N3 or N5 (n2) with its existing data directory. One node is enough to end the outage."
@@ -264,7 +264,7 @@ func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := remediation.Diagnose(snapshot); c.Headline.String() != want || c.Service != health.UndecidedService {
+		if c := remediation.Diagnose(snapshot); c.Headline.String() != want || c.Service != health.ServiceUnknown {
 			t.Errorf("%s: %s: %s", file, c.Service, c.Headline)
 		}
 	}
@@ -315,7 +315,7 @@ func BenchmarkDiagnose(b *testing.B) {
 func checkMonotonic(t *testing.T, fewer, more *remediation.Diagnosis) {
 	t.Helper()
 	worse := []string{"available", "degraded", "unknown", "outage"}
-	states := []health.State{health.Works, health.NoRedundancy, health.Undecided, health.Stopped}
+	states := []health.State{health.Available, health.NoRedundancy, health.Unknown, health.Unavailable}
 	if slices.Index(worse, string(fewer.Service)) > slices.Index(worse, string(more.Service)) {
 		t.Errorf("service is %s without %v and %s without %v", fewer.Service, fewer.Unresponsive, more.Service, more.Unresponsive)
 	}
@@ -326,17 +326,17 @@ func checkMonotonic(t *testing.T, fewer, more *remediation.Diagnosis) {
 		t.Errorf("metadata is %s without %v and %s without %v", fewer.Metadata.State, fewer.Unresponsive,
 			more.Metadata.State, more.Unresponsive)
 	}
-	for _, id := range fewer.Logs.Stopped {
-		if !slices.Contains(more.Logs.Stopped, id) {
+	for _, id := range fewer.Logs.Unavailable {
+		if !slices.Contains(more.Logs.Unavailable, id) {
 			t.Errorf("log %d is stopped without %v and not without %v", id, fewer.Unresponsive, more.Unresponsive)
 		}
 	}
-	if (fewer.Metadata.State == health.Stopped) != (more.Metadata.State == health.Stopped) {
+	if (fewer.Metadata.State == health.Unavailable) != (more.Metadata.State == health.Unavailable) {
 		return // losing the metadata quorum can keep a partition available: see health.Assess
 	}
-	for _, id := range fewer.Partitions.Stopped {
+	for _, id := range fewer.Partitions.Unavailable {
 		// too few workers may be left to replace replicas
-		if state := more.Partitions.State(id); state != health.Stopped && state != health.Undecided {
+		if state := more.Partitions.State(id); state != health.Unavailable && state != health.Unknown {
 			t.Errorf("partition %d is stopped without %v and not without %v", id, fewer.Unresponsive, more.Unresponsive)
 		}
 	}
@@ -348,8 +348,8 @@ func TestAssess_NewReplicasNeedOldRecords(t *testing.T) {
 	all := loadSamples(t, "captures")
 	s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == "removed-node-1.7.12-0-before" })].read(t, false)
 	c := remediation.Diagnose(s, 3, 4)
-	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0}) || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 2}) {
-		t.Errorf("logs %v and partitions %v are stopped", c.Logs.Stopped, c.Partitions.Stopped)
+	if !slices.Equal(c.Logs.Unavailable, []cluster.LogID{0}) || !slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 2}) {
+		t.Errorf("logs %v and partitions %v are stopped", c.Logs.Unavailable, c.Partitions.Unavailable)
 	}
 }
 
@@ -365,7 +365,7 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
-		if c := remediation.Diagnose(s); (c.Service == health.Working) != whole || (c.Data == health.Safe) != whole ||
+		if c := remediation.Diagnose(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
 			strings.Contains(c.Headline.String(), "N3 is missing") == whole {
 			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
 		}
@@ -384,7 +384,7 @@ func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 	for _, failed := range []bool{false, true} {
 		request.Failed = failed
 		s.Manifest = &snapshots.Manifest{Requests: []snapshots.Request{request}}
-		if c := remediation.Diagnose(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Stopped) != failed {
+		if c := remediation.Diagnose(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Unavailable) != failed {
 			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, c.Headline)
 		}
 	}
@@ -394,7 +394,7 @@ func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 // the quorum.
 func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 	generated := testcluster.Cluster{Nodes: 5, Logs: 4}
-	for unreadable, want := range map[int]health.State{0: health.Works, 1: health.Works, 3: health.Undecided, 5: health.Undecided} {
+	for unreadable, want := range map[int]health.State{0: health.Available, 1: health.Available, 3: health.Unknown, 5: health.Unknown} {
 		fsys := fstest.MapFS{}
 		for _, name := range listFiles(generated.FS()) {
 			data, err := fs.ReadFile(generated.FS(), name)
@@ -410,7 +410,7 @@ func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := remediation.Diagnose(s); c.Metadata.State != want || want == health.Undecided && c.Service != health.UndecidedService {
+		if c := remediation.Diagnose(s); c.Metadata.State != want || want == health.Unknown && c.Service != health.ServiceUnknown {
 			t.Errorf("with %d unreadable nodes the metadata store is %s, want %s: %s", unreadable, c.Metadata.State, want, c.Headline)
 		}
 	}
@@ -433,7 +433,7 @@ func TestAssess_MixedClustersAreUndecided(t *testing.T) {
 	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")),
 		slices.DeleteFunc(live.Files, in("restatectl/")))}
 	c := remediation.Diagnose(newSample(t, "mixed", mixed).read(t, false), 1)
-	if c.Service != health.UndecidedService || c.ToleratesNodeFailure() ||
+	if c.Service != health.ServiceUnknown || c.ToleratesNodeFailure() ||
 		!strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}

@@ -159,17 +159,17 @@ func (a *assessor) assessAvailability() {
 			needed = append(needed, a.evidence.SourceLogServers(partition))
 		}
 		state := a.assessRedundancy(partition.ID, unknownIsCritical && partitionState.ReplicasKnown, query, needed...)
-		if state != Stopped && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
+		if state != Unavailable && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
 			return slices.Contains(isolated, id)
 		}) {
-			state = Undecided // that replica may become leader at any time, and cannot write
+			state = Unknown // that replica may become leader at any time, and cannot write
 		}
 		a.status.Partitions.add(partition.ID, state)
 	}
 }
 
 // stateByAvailability maps the result of an availability query to a State.
-var stateByAvailability = [...]State{sim.No: Stopped, sim.Unknown: Undecided, sim.Yes: Works}
+var stateByAvailability = [...]State{sim.No: Unavailable, sim.Unknown: Unknown, sim.Yes: Available}
 
 // assessRedundancy returns the state of the log or partition whose availability query evaluates. It
 // simulates the failure of each of candidates, and records the critical ones as affecting
@@ -181,7 +181,7 @@ func (a *assessor) assessRedundancy(
 	for _, id := range slices.Concat(candidates...) {
 		a.simulations++
 		if a.simulations > maxSimulations || len(a.scenariosByLostNode)*len(a.evidence.NodeStates) > maxSimulations ||
-			state == Stopped || state == Undecided {
+			state == Unavailable || state == Unknown {
 			break
 		}
 		if !a.status.IsUp(id) {
@@ -210,18 +210,18 @@ func (a *assessor) recordCritical(id cluster.NodeID, available sim.Tristate) *Im
 // whose failure can affect every log and partition.
 func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
 	alive, members := a.status.details.Scenarios[0].MetadataVoters()
-	store := Metadata{State: Works, Alive: alive, Members: members}
+	store := Metadata{State: Available, Alive: alive, Members: members}
 	if members > 0 {
 		store.Quorum = cluster.Majority(members)
 	}
 	switch hasQuorum := a.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum); {
 	case hasQuorum == sim.Unknown:
-		store.State = Undecided
+		store.State = Unknown
 	// the failure detectors have not caught up yet
 	case hasQuorum == sim.No && alive >= store.Quorum:
-		store = Metadata{State: Stopped}
+		store = Metadata{State: Unavailable}
 	case hasQuorum == sim.No:
-		store.State = Stopped
+		store.State = Unavailable
 	case members > 0 && (alive <= store.Quorum || a.status.details.Scenarios.HasNetworkPartition()):
 		for _, member := range a.upNodes((*snapshots.Node).IsMetadataMember) {
 			if a.scenariosWithout(member).Worst((*sim.Scenario).HasMetadataQuorum) != sim.Yes {
@@ -274,22 +274,23 @@ func (a *assessor) overallService() Service {
 	switch {
 	case a.snapshot.HasNoPartitions() || a.evidence.MigratingMetadata:
 		return Outage
-	case st.Metadata.State == Stopped || len(st.Logs.Stopped)+len(st.Partitions.Stopped) > 0 || a.status.Basis == SingleObserver:
+	case st.Metadata.State == Unavailable || len(st.Logs.Unavailable)+len(st.Partitions.Unavailable) > 0 ||
+		a.status.Basis == SingleObserver:
 		return Outage
-	case st.Metadata.State == Undecided || st.Logs.Total == 0 || len(a.lostAvailabilityEvidence()) > 0 ||
-		len(st.Logs.Undecided)+len(st.Partitions.Undecided)+len(a.missingDataDirs()) > 0:
-		return UndecidedService
+	case st.Metadata.State == Unknown || st.Logs.Total == 0 || len(a.lostAvailabilityEvidence()) > 0 ||
+		len(st.Logs.Unknown)+len(st.Partitions.Unknown)+len(a.missingDataDirs()) > 0:
+		return ServiceUnknown
 	case a.mayLackServices():
-		return UndecidedService
+		return ServiceUnknown
 	case st.hasLostStoreContents():
 		return Degraded
 	case len(a.sealedLogs()) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return Degraded
 	case st.PartitionsUnobserved:
-		return UndecidedService
+		return ServiceUnknown
 	}
-	return Working
+	return ServiceAvailable
 }
 
 // isPossiblyRunning reports whether an unresponsive node may still be running: it may be behind a
@@ -308,7 +309,7 @@ func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []clust
 	}
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
-		if state := a.status.Partitions.State(partition.ID); state != NoRedundancy && state != Stopped ||
+		if state := a.status.Partitions.State(partition.ID); state != NoRedundancy && state != Unavailable ||
 			a.evidence.TrimPoint(partition.Log) == 0 {
 			continue
 		}

@@ -21,7 +21,7 @@ func (a *assessor) assessData() {
 	lostNodes := make(nodeSet)
 	if len(loss.PossiblyWiped)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
 		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) {
-		st.worsenData(UndecidedData)
+		st.worsenData(DataUnknown)
 	}
 	unreadable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
@@ -31,7 +31,7 @@ func (a *assessor) assessData() {
 			log = used
 		}
 		if unreadable(log) {
-			st.worsenData(UndecidedData)
+			st.worsenData(DataUnknown)
 		}
 		a.assessLogCopies(log, lostNodes)
 	}
@@ -46,7 +46,7 @@ func (a *assessor) assessData() {
 }
 
 // dataByVerdict maps the verdicts of package durability to the values of Status.Data.
-var dataByVerdict = [...]Data{durability.Safe: Safe, durability.Undecided: UndecidedData, durability.AtRisk: AtRisk, durability.Lost: Lost}
+var dataByVerdict = [...]Data{durability.Safe: Safe, durability.Undecided: DataUnknown, durability.AtRisk: AtRisk, durability.Lost: Lost}
 
 // addPartitionData adds the durability of one partition to Data, SnapshotCoverage and DataRisks.
 func (st *Status) addPartitionData(p *durability.Partition) {

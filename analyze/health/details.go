@@ -41,8 +41,8 @@ type Details struct {
 	MissingNodes []cluster.NodeID
 	// MissingDataDirs are the log servers that are absent from a capture of data directories.
 	MissingDataDirs []cluster.NodeID
-	// StartingNodes are the nodes that are still starting and have no known fault. Outside an outage,
-	// only the nodes that consider themselves dead are included.
+	// StartingNodes are the nodes that are still starting and have no known fault. Outside an
+	// outage, only the nodes that consider themselves dead are included.
 	StartingNodes []cluster.NodeID
 	// MustKeepRunning are the critical nodes, except those that need a restart to be repaired.
 	MustKeepRunning []cluster.NodeID
@@ -132,7 +132,8 @@ func (st *Status) RenamedNode(node *snapshots.Node) *snapshots.Node {
 // because its leader election is frozen.
 func (st *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
 	state := st.evidence.PartitionState(id)
-	return state.LeadershipFrozen && !st.IsUp(state.Leader) && st.Metadata.State != Stopped && slices.ContainsFunc(state.Replicas, st.IsUp)
+	return state.LeadershipFrozen && !st.IsUp(state.Leader) && st.Metadata.State != Unavailable &&
+		slices.ContainsFunc(state.Replicas, st.IsUp)
 }
 
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
@@ -179,5 +180,5 @@ func (a *assessor) recordDetails() {
 	d.ExternalStore = a.externalStoreName()
 	d.UnjoinedPeers = a.unjoinedPeerAddresses()
 	d.ForeignSnapshots = a.hasForeignSnapshots()
-	d.HealthyDataDirs = a.status.Service == Working && a.hasOnlyDataDirs()
+	d.HealthyDataDirs = a.status.Service == ServiceAvailable && a.hasOnlyDataDirs()
 }

@@ -87,8 +87,8 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 		"stopped":         {testdump.Dump{RecordsWritten: 1}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c := remediation.Diagnose(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Stopped, test.stopped) {
-				t.Errorf("%v are stopped: %s", c.Partitions.Stopped, c.Headline)
+			if c := remediation.Diagnose(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Unavailable, test.stopped) {
+				t.Errorf("%v are stopped: %s", c.Partitions.Unavailable, c.Headline)
 			}
 		})
 	}
@@ -101,11 +101,11 @@ func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
 		silent, without []cluster.NodeID
 		want            health.State
 	}{
-		{nil, nil, health.Works},
+		{nil, nil, health.Available},
 		{[]cluster.NodeID{2}, nil, health.NoRedundancy},
 		{[]cluster.NodeID{2}, []cluster.NodeID{2}, health.NoRedundancy},
-		{[]cluster.NodeID{2}, []cluster.NodeID{1}, health.Undecided},
-		{[]cluster.NodeID{1, 2, 3}, nil, health.Undecided},
+		{[]cluster.NodeID{2}, []cluster.NodeID{1}, health.Unknown},
+		{[]cluster.NodeID{1, 2, 3}, nil, health.Unknown},
 	} {
 		dump := whole
 		for _, id := range test.silent {

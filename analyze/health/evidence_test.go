@@ -38,7 +38,7 @@ func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 					strings.Join(append(partialResultPattern.FindAllString(string(errorField), -1), ""), " it is late ") + `it is late"`)
 			})
 		}))
-		if changed && known.Service != health.Working && c.Service == health.Working {
+		if changed && known.Service != health.ServiceAvailable && c.Service == health.ServiceAvailable {
 			t.Errorf("%s: %s\nand with unknown reasons: %s", s.name, known.Headline, c.Headline)
 		}
 		for _, step := range c.Steps {
@@ -130,7 +130,7 @@ func TestAssess_IsolatedViewProvesNoOutage(t *testing.T) {
 // must still be subtracted from its votes.
 func TestAssess_FailedNodesDoNotVote(t *testing.T) {
 	s := networkSample(t, "loss-everywhere", func(fstest.MapFS) {})
-	if store := remediation.Diagnose(s, 1, 2).Metadata; store.State != health.Stopped || store.Alive != 1 {
+	if store := remediation.Diagnose(s, 1, 2).Metadata; store.State != health.Unavailable || store.Alive != 1 {
 		t.Errorf("with one node left, the metadata store is %+v", store)
 	}
 }
@@ -153,9 +153,9 @@ func TestAssess_FrozenPartitionLosesLeaderOnRestart(t *testing.T) {
 		return f.Name == "capture.json" || f.Name == "restatectl/status.txt"
 	})
 	c := remediation.Diagnose(newSample(t, path, archive).read(t, false))
-	if len(c.Unresponsive) > 0 || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{1, 2, 3}) ||
+	if len(c.Unresponsive) > 0 || !slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{1, 2, 3}) ||
 		c.Steps[0].Action != remediation.UnfreezeLeadership {
-		t.Errorf("partitions %v stop: %s", c.Partitions.Stopped, renderDiagnosis(c))
+		t.Errorf("partitions %v stop: %s", c.Partitions.Unavailable, renderDiagnosis(c))
 	}
 }
 
@@ -225,7 +225,7 @@ func TestAssess_NewRecordsDoNotHideWipedLogServer(t *testing.T) {
 		}
 		table.Data = row.ReplaceAll(table.Data, []byte("${1}161,"))
 	}))
-	if c.Data != health.UndecidedData || c.ToleratesNodeFailure() {
+	if c.Data != health.DataUnknown || c.ToleratesNodeFailure() {
 		t.Errorf("data is %s: %s", c.Data, c.Headline)
 	}
 }

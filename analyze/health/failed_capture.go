@@ -18,12 +18,12 @@ var captureFailures = map[snapshots.FailureReason]struct {
 	snapshots.Unprovisioned:     {Outage, "The server at {} is running, but does not belong to a cluster yet."},
 	snapshots.Joining:           {Outage, "The server at {} is waiting to join its cluster: too few metadata servers respond."},
 	snapshots.NotReady:          {Outage, "The server at {} is running, but has not found its cluster."},
-	snapshots.TLSMismatch:       {UndecidedService, "Nothing was captured: the cluster uses TLS, and this restatectl does not."},
-	snapshots.WrongPort:         {UndecidedService, "Nothing was captured: {} is not a node port. It may be the ingress or the admin API."},
-	snapshots.UnknownHost:       {UndecidedService, "Nothing was captured: the host name in {} cannot be resolved."},
-	snapshots.ConnectionClosed: {UndecidedService,
+	snapshots.TLSMismatch:       {ServiceUnknown, "Nothing was captured: the cluster uses TLS, and this restatectl does not."},
+	snapshots.WrongPort:         {ServiceUnknown, "Nothing was captured: {} is not a node port. It may be the ingress or the admin API."},
+	snapshots.UnknownHost:       {ServiceUnknown, "Nothing was captured: the host name in {} cannot be resolved."},
+	snapshots.ConnectionClosed: {ServiceUnknown,
 		"Nothing was captured: the connection to {} was closed without a response."},
-	snapshots.UnknownReason: {UndecidedService, "restatectl got no response from {}. Its error message is in capture.json."},
+	snapshots.UnknownReason: {ServiceUnknown, "restatectl got no response from {}. Its error message is in capture.json."},
 }
 
 // assessFailedCapture handles a capture in which no node returned metadata. An unlisted reason is
@@ -48,7 +48,7 @@ func (st *Status) assessFailedCapture(s *snapshots.Snapshot, reason snapshots.Fa
 // assessWithoutControlPlane handles a capture in which some nodes are running, but no metadata
 // server and no admin node responded. Only those can report on the cluster.
 func (st *Status) assessWithoutControlPlane(s *snapshots.Snapshot) {
-	st.Service, st.Metadata.State = Outage, Stopped
+	st.Service, st.Metadata.State = Outage, Unavailable
 	var offline []cluster.NodeID
 	for i := range s.Observations {
 		if s.Observations[i].State == snapshots.Offline {

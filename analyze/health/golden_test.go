@@ -122,11 +122,11 @@ func renderDiagnosis(c *remediation.Diagnosis) string {
 }
 
 func renderStatus(c *remediation.Diagnosis) string {
-	witness := string(c.Basis)
+	observer := string(c.Basis)
 	if c.Observer != 0 {
-		witness += " " + c.Observer.String()
+		observer += " " + c.Observer.String()
 	}
-	nodes := "silent " + cmp.Or(wording.Join(c.Unresponsive, ","), "nobody")
+	nodes := "unresponsive " + cmp.Or(wording.Join(c.Unresponsive, ","), "none")
 	for _, weak := range c.Impaired {
 		nodes += fmt.Sprintf(", %s %s", weak.Node, weak.Fault)
 	}
@@ -137,14 +137,14 @@ func renderStatus(c *remediation.Diagnosis) string {
 		}
 	}
 	return fmt.Sprintf("%s, %s: %s\n%s: %s; metadata %s, %d of %d alive; logs%s; partitions%s", c.Service, data, c.Headline.String(),
-		witness, nodes, c.Metadata.State, c.Metadata.Alive, c.Metadata.Members, renderGroup(c.Logs), renderGroup(c.Partitions))
+		observer, nodes, c.Metadata.State, c.Metadata.Alive, c.Metadata.Members, renderGroup(c.Logs), renderGroup(c.Partitions))
 }
 
 func renderGroup[ID ~uint32](g health.Group[ID]) (text string) {
 	for _, part := range []struct {
 		state health.State
 		ids   []ID
-	}{{health.Stopped, g.Stopped}, {health.NoRedundancy, g.NoRedundancy}, {health.Undecided, g.Undecided}} {
+	}{{health.Unavailable, g.Unavailable}, {health.NoRedundancy, g.NoRedundancy}, {health.Unknown, g.Unknown}} {
 		if len(part.ids) > 0 {
 			text += fmt.Sprintf(" %s %s", part.state, strings.Join(cluster.FormatRanges(part.ids), ","))
 		}

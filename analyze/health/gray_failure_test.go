@@ -83,19 +83,19 @@ func (s *sample) checkPartitions(t *testing.T, c *remediation.Diagnosis, when st
 	}
 	stopped, undecided, unsure := strings.Fields(want), strings.Fields(s.facts["undecided"+when]), strings.Fields(s.facts["unsure"+when])
 	got := make(map[health.State][]string)
-	for _, id := range c.Partitions.Stopped {
+	for _, id := range c.Partitions.Unavailable {
 		if !slices.Contains(unsure, fmt.Sprint(id)) {
-			got[health.Stopped] = append(got[health.Stopped], fmt.Sprint(id))
+			got[health.Unavailable] = append(got[health.Unavailable], fmt.Sprint(id))
 		}
 	}
-	for _, id := range c.Partitions.Undecided {
+	for _, id := range c.Partitions.Unknown {
 		if !slices.Contains(unsure, fmt.Sprint(id)) {
-			got[health.Undecided] = append(got[health.Undecided], fmt.Sprint(id))
+			got[health.Unknown] = append(got[health.Unknown], fmt.Sprint(id))
 		}
 	}
 	stopped = slices.DeleteFunc(stopped, func(id string) bool { return slices.Contains(undecided, id) || slices.Contains(unsure, id) })
-	if !slices.Equal(got[health.Stopped], stopped) || !slices.Equal(got[health.Undecided], undecided) {
-		t.Errorf("stopped%s: %v, undecided %v; want %v and %v: %s", when, got[health.Stopped], got[health.Undecided],
+	if !slices.Equal(got[health.Unavailable], stopped) || !slices.Equal(got[health.Unknown], undecided) {
+		t.Errorf("stopped%s: %v, undecided %v; want %v and %v: %s", when, got[health.Unavailable], got[health.Unknown],
 			stopped, undecided, c.Headline)
 	}
 }
@@ -123,7 +123,8 @@ func (s *sample) checkText(t *testing.T, c *remediation.Diagnosis) {
 func TestSamples_NeverPatternsCanMatch(t *testing.T) {
 	var printed strings.Builder
 	for _, name := range []string{"captures", "gray", "network", "trials"} {
-		golden, err := os.ReadFile("testdata/golden/" + name + ".txt") // TestDiagnosis_Golden keeps these current
+		// TestDiagnosis_Golden keeps these current
+		golden, err := os.ReadFile("testdata/golden/" + name + ".txt")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -237,6 +238,6 @@ func formatIDs(ids []cluster.PartitionID) string { return strings.Trim(fmt.Sprin
 
 // isFullyRedundant reports whether the diagnosis claims that any single node can fail.
 func isFullyRedundant(c *remediation.Diagnosis) bool {
-	return c.Metadata.State == health.Works && len(c.Logs.Stopped)+len(c.Logs.NoRedundancy)+len(c.Logs.Undecided) == 0 &&
-		len(c.Partitions.Stopped)+len(c.Partitions.NoRedundancy)+len(c.Partitions.Undecided) == 0 && c.ToleratesNodeFailure()
+	return c.Metadata.State == health.Available && len(c.Logs.Unavailable)+len(c.Logs.NoRedundancy)+len(c.Logs.Unknown) == 0 &&
+		len(c.Partitions.Unavailable)+len(c.Partitions.NoRedundancy)+len(c.Partitions.Unknown) == 0 && c.ToleratesNodeFailure()
 }

@@ -49,7 +49,7 @@ func (a *assessor) writeHeadline() {
 		"{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")
 	a.status.addNodesHeadline(a.isolatedSequencers(), "{nodes} cannot reach enough log servers.")
 	a.describeUnknownClaims()
-	if !a.status.hasLostStoreContents() && (a.status.Service == Degraded || a.status.Service == Working && !a.hasOnlyDataDirs()) {
+	if !a.status.hasLostStoreContents() && (a.status.Service == Degraded || a.status.Service == ServiceAvailable && !a.hasOnlyDataDirs()) {
 		a.describeRedundancy()
 	}
 	a.status.describeDataRisks()
@@ -60,11 +60,11 @@ func (a *assessor) writeHeadline() {
 	if a.hasNothingToReport() {
 		a.status.addHeadline("All logs are writable and all partitions are available.", message.Args{})
 	}
-	if a.status.Basis == Configuration && !hasMainProblem {
+	if a.status.Basis == MetadataOnly && !hasMainProblem {
 		a.status.addHeadline("The capture does not show which nodes are running.", message.Args{})
 	}
 	switch {
-	case a.status.Service != Working || a.status.Basis != Observed || a.status.Topic != "":
+	case a.status.Service != ServiceAvailable || a.status.Basis != Observed || a.status.Topic != "":
 	case a.status.Headline.StartsWithNodes():
 		a.status.Topic = TopicNodes
 	default:
@@ -74,7 +74,7 @@ func (a *assessor) writeHeadline() {
 
 // hasNothingToReport reports whether the cluster was observed, and the headline is still empty.
 func (a *assessor) hasNothingToReport() bool {
-	return len(a.status.Headline) == 0 && a.status.Basis != Configuration
+	return len(a.status.Headline) == 0 && a.status.Basis != MetadataOnly
 }
 
 // downPhrases describe unresponsive nodes. They are indexed by the constants in
@@ -170,7 +170,7 @@ func (a *assessor) describeRedundancy() {
 			a.status.Topic = TopicSingleNode
 		}
 		a.status.addHeadline("The cluster has only one node.", message.Args{})
-	case a.status.Basis == Configuration:
+	case a.status.Basis == MetadataOnly:
 		a.status.addHeadline("Losing any node would cause an outage.", message.Args{})
 	default:
 		a.status.addHeadline("Losing any running node would cause an outage.", message.Args{})
@@ -202,7 +202,7 @@ func (a *assessor) describeFaultTolerance() {
 	}
 	if a.status.IsStoreAccessUnverified() {
 		template += ", assuming that every node can connect to the external metadata store"
-	} else if a.status.Basis == Configuration {
+	} else if a.status.Basis == MetadataOnly {
 		template += ", assuming that the other nodes are up"
 	}
 	a.status.toleratesFailure = true
@@ -242,11 +242,11 @@ const maxSimulatedZones = 16
 // for them, the statements about both are added to the headline directly.
 func (a *assessor) mainProblem() (template message.Template, args message.Args) {
 	logs, partitions := a.status.Logs, a.status.Partitions
-	stopped := message.Args{Count: len(partitions.Stopped), Total: partitions.Total}
+	stopped := message.Args{Count: len(partitions.Unavailable), Total: partitions.Total}
 	allStopped := func(match func(cluster.PartitionID) bool) bool {
-		return stopped.Count > 0 && !slices.ContainsFunc(partitions.Stopped, func(id cluster.PartitionID) bool { return !match(id) })
+		return stopped.Count > 0 && !slices.ContainsFunc(partitions.Unavailable, func(id cluster.PartitionID) bool { return !match(id) })
 	}
-	storeUnresponsive := a.status.Metadata.State == Stopped && a.snapshot.Manifest.MetadataStoreUnresponsive() &&
+	storeUnresponsive := a.status.Metadata.State == Unavailable && a.snapshot.Manifest.MetadataStoreUnresponsive() &&
 		a.status.Metadata.Members == 0
 	switch {
 	case a.evidence.MigratingMetadata:
@@ -255,7 +255,7 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		template = "The cluster has no partitions, so it serves no requests."
 	case a.status.Basis == SingleObserver:
 		return a.observedOutage()
-	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
+	case len(logs.Unavailable) > 0 && len(logs.Unavailable) >= stopped.Count:
 		a.status.addHeadline(a.stoppedPartitions())
 		a.describeStoppedLogs()
 	case stopped.Count > 0 && !a.snapshot.CanReadSchema(a.evidence.Release()):
@@ -277,7 +277,7 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 	case storeUnresponsive:
 		template = "The metadata store is unresponsive, so the cluster cannot be reconfigured. " +
 			"Some nodes may be down although their peers still consider them alive."
-	case a.status.Metadata.State == Stopped:
+	case a.status.Metadata.State == Unavailable:
 		template = "The metadata store has no quorum, so the cluster cannot be reconfigured."
 	case len(a.lostAvailabilityEvidence()) > 0:
 		template = "The capture does not show whether the cluster is available: {}."
@@ -285,19 +285,19 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 			template = "The capture does not show whether the cluster would stay available: {}."
 		}
 		return template, message.Args{Text: describeAll(a.lostAvailabilityEvidence())}
-	case a.status.Metadata.State == Undecided:
+	case a.status.Metadata.State == Unknown:
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
 		return "The log data of {nodes} is missing from the capture, so it cannot be checked.", message.Nodes(a.missingDataDirs()...)
 	case a.mayLackServices():
 		template = "A node that restarted recently may have no services."
-	case a.status.Service == UndecidedService && a.status.PartitionsUnobserved && len(logs.Undecided)+len(partitions.Undecided) == 0:
+	case a.status.Service == ServiceUnknown && a.status.PartitionsUnobserved && len(logs.Unknown)+len(partitions.Unknown) == 0:
 		template = partitionsUnobservedText
-	case a.status.Service == UndecidedService && len(partitions.Undecided) > 0:
-		return "The capture does not show whether {partition} {is|are} available.", message.Partitions(partitions.Undecided...)
-	case a.status.Service == UndecidedService && len(logs.Undecided) > 0:
-		return "The capture does not show whether {log names} {is|are} writable.", logArgs(logs.Undecided)
-	case a.status.Service == UndecidedService:
+	case a.status.Service == ServiceUnknown && len(partitions.Unknown) > 0:
+		return "The capture does not show whether {partition} {is|are} available.", message.Partitions(partitions.Unknown...)
+	case a.status.Service == ServiceUnknown && len(logs.Unknown) > 0:
+		return "The capture does not show whether {log names} {is|are} writable.", logArgs(logs.Unknown)
+	case a.status.Service == ServiceUnknown:
 		template = "The capture does not show whether all logs and partitions are available."
 	case a.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(a.unlocatedLogServers()) > 0:
 		return "The log replication needs zones, but {nodes} {has|have} no zone. Logs can become unwritable at any time.",
@@ -322,7 +322,7 @@ func logArgs(ids []cluster.LogID) message.Args {
 // empty template if there are none.
 func (a *assessor) stoppedPartitions() (message.Template, message.Args) {
 	partitions := a.status.Partitions
-	args := message.Args{Partitions: partitions.Stopped, Count: len(partitions.Stopped), Total: partitions.Total}
+	args := message.Args{Partitions: partitions.Unavailable, Count: len(partitions.Unavailable), Total: partitions.Total}
 	switch args.Count {
 	case 0:
 		return "", args
@@ -350,10 +350,10 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 // describeStoppedLogs adds the unwritable logs to the headline. If no node is missing, it
 // also explains an unsatisfiable replication property.
 func (a *assessor) describeStoppedLogs() {
-	if logs := a.status.Logs; len(logs.Stopped) == logs.Total && logs.Total > 1 {
+	if logs := a.status.Logs; len(logs.Unavailable) == logs.Total && logs.Total > 1 {
 		a.status.addHeadline("No log is writable.", message.Args{})
 	} else {
-		a.status.addHeadline("{} {is|are} not writable.", logArgs(logs.Stopped))
+		a.status.addHeadline("{} {is|are} not writable.", logArgs(logs.Unavailable))
 	}
 	if a.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(a.missingNodes()) == 0 {
 		servers, copies := a.upNodes((*snapshots.Node).IsNodesetCandidate), a.snapshot.Logs.DefaultProvider.Replication.Copies()

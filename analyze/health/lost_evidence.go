@@ -74,10 +74,10 @@ func describeAll(lost []LostEvidence) string {
 // could not, or lost evidence leaves the safety of its data unknown. Input that was never requested
 // does not make a status inconclusive.
 func (st *Status) IsInconclusive() bool {
-	if st.Data == UndecidedData && st.LacksEvidence(ClaimDataSafe) {
+	if st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe) {
 		return true
 	}
-	if st.Service != UndecidedService || st.evidence == nil {
+	if st.Service != ServiceUnknown || st.evidence == nil {
 		return false
 	}
 	s := st.evidence.Snapshot
@@ -195,8 +195,8 @@ func (a *assessor) withdrawUnsupportedStates() {
 		case a.hasAssumedFailures:
 			showsLog, showsPartition = never, never
 			votesLost := lost.kind == snapshots.StatusRequest || lost.kind == snapshots.MetadataServersRequest
-			if votesLost && st.Metadata.Members > 0 && st.Metadata.State != Stopped {
-				st.Metadata = Metadata{State: Undecided}
+			if votesLost && st.Metadata.Members > 0 && st.Metadata.State != Unavailable {
+				st.Metadata = Metadata{State: Unknown}
 			}
 		case lost.kind == documents.LiveProcessors:
 			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return isLeaderObserved(e, id) }
@@ -255,37 +255,37 @@ func (a *assessor) withdrawUnprovenOutage() {
 		return
 	}
 	logs, partitions := st.StoppedIn(scenarios)
-	st.Logs.keepStopped(logs)
-	st.Partitions.keepStopped(partitions)
-	if st.Metadata.State == Stopped && scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&
+	st.Logs.keepUnavailable(logs)
+	st.Partitions.keepUnavailable(partitions)
+	if st.Metadata.State == Unavailable && scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&
 		!a.snapshot.Manifest.MetadataStoreUnresponsive() {
-		st.Metadata.State = Undecided
+		st.Metadata.State = Unknown
 	}
 	if st.Basis == SingleObserver && !st.HasOutageIn(scenarios[:1]) {
 		st.Basis, st.Observer = Observed, 0
 	}
 }
 
-// keepStopped changes the state of the unavailable ids to Undecided, except for those in proven,
+// keepUnavailable changes the state of the unavailable ids to Unknown, except for those in proven,
 // which must be in ascending order.
-func (g *Group[ID]) keepStopped(proven []ID) {
-	before := g.Stopped
-	g.Stopped = filter(before, func(id ID) bool {
+func (g *Group[ID]) keepUnavailable(proven []ID) {
+	before := g.Unavailable
+	g.Unavailable = filter(before, func(id ID) bool {
 		_, found := slices.BinarySearch(proven, id)
 		return found
 	})
 	g.withdraw(before)
 }
 
-// withdraw changes the state of ids to Undecided, except for those that are unavailable.
+// withdraw changes the state of ids to Unknown, except for those that are unavailable.
 func (g *Group[ID]) withdraw(ids []ID) {
-	g.Undecided = sortedUnique(append(filter(ids, func(id ID) bool { return g.State(id) != Stopped }), g.Undecided...))
+	g.Unknown = sortedUnique(append(filter(ids, func(id ID) bool { return g.State(id) != Unavailable }), g.Unknown...))
 	g.NoRedundancy = filter(g.NoRedundancy, func(id ID) bool {
-		_, withdrawn := slices.BinarySearch(g.Undecided, id)
+		_, withdrawn := slices.BinarySearch(g.Unknown, id)
 		return !withdrawn
 	})
-	if g.Undecided == nil {
-		g.Undecided = []ID{}
+	if g.Unknown == nil {
+		g.Unknown = []ID{}
 	}
 }
 
@@ -293,10 +293,10 @@ func (g *Group[ID]) withdraw(ids []ID) {
 // why. It adds nothing if the availability is unknown too, which mainProblem reports.
 func (a *assessor) describeUnknownClaims() {
 	st := a.status
-	if st.Service != Working && st.Service != Degraded {
+	if st.Service != ServiceAvailable && st.Service != Degraded {
 		return
 	}
-	dataUnknown, toleranceUnknown := st.Data == UndecidedData && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
+	dataUnknown, toleranceUnknown := st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
 	switch {
 	case dataUnknown && toleranceUnknown:
 		st.addHeadline("Data safety and fault tolerance are unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})

@@ -65,7 +65,7 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 		"N4 was removed, but still counts toward the metadata quorum.") {
 		t.Errorf("the headline is %q", headline)
 	}
-	if then := remediation.Diagnose(s, 3).Metadata; then.State != health.Stopped {
+	if then := remediation.Diagnose(s, 3).Metadata; then.State != health.Unavailable {
 		t.Errorf("without N3 it is %+v", then)
 	}
 }
@@ -91,8 +91,8 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 	if len(now.Impaired) != 1 || now.Impaired[0].Node != 1 || now.Impaired[0].Fault != health.FaultStoreUnreachable {
 		t.Errorf("impaired nodes are %+v", now.Impaired)
 	}
-	if then := remediation.Diagnose(s, 2); !slices.Equal(then.Partitions.Stopped, []cluster.PartitionID{1, 3}) {
-		t.Errorf("without N2, partitions %v stop, and %v are undecided", then.Partitions.Stopped, then.Partitions.Undecided)
+	if then := remediation.Diagnose(s, 2); !slices.Equal(then.Partitions.Unavailable, []cluster.PartitionID{1, 3}) {
+		t.Errorf("without N2, partitions %v stop, and %v are undecided", then.Partitions.Unavailable, then.Partitions.Unknown)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 	if made := testing.AllocsPerRun(1, func() { c = remediation.Diagnose(s) }); made > 10*nodes*nodes {
 		t.Errorf("it takes %.0f allocations", made)
 	}
-	if len(c.Impaired) < nodes/2 || c.Service == health.Working {
+	if len(c.Impaired) < nodes/2 || c.Service == health.ServiceAvailable {
 		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), c.Headline)
 	}
 }

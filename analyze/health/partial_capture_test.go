@@ -25,11 +25,11 @@ func TestAssess_PartialCaptures(t *testing.T) {
 `
 	whole := func(name string) bool { return name != "capture.json" }
 	for _, test := range []struct {
-		capture string
-		keep    func(name string) bool
-		change  []string // pairs of a pattern and its replacement
-		want    string   // prefix of the headline
-		silent  string
+		capture      string
+		keep         func(name string) bool
+		change       []string // pairs of a pattern and its replacement
+		want         string   // prefix of the headline
+		unresponsive string
 	}{
 		{"faults-1.8.1-1-n2-killed", whole, nil, "N2 is down.", "N2"},
 		{"faults-1.8.1-1-n2-killed", func(name string) bool { return strings.HasPrefix(name, "metadata/") }, nil,
@@ -80,7 +80,7 @@ func TestAssess_PartialCaptures(t *testing.T) {
 			t.Fatal(err)
 		}
 		if c := remediation.Diagnose(s); !strings.HasPrefix(c.Headline.String(), test.want) ||
-			wording.Join(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
+			wording.Join(c.Unresponsive, ",") != test.unresponsive || len(c.Impaired) > 0 {
 			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
 		}
 	}

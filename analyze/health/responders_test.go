@@ -64,7 +64,8 @@ func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 					t.Errorf("%s responded, but is reported as dead: %s", node, c.Headline)
 				}
 				for _, step := range c.Steps {
-					if slices.Contains(killOrStartActions, step.Action) && slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id) {
+					if slices.Contains(killOrStartActions, step.Action) &&
+						slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id) {
 						t.Errorf("%s responded, but a step is: %s", node, step.Do)
 					}
 				}

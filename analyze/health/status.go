@@ -50,7 +50,7 @@ type Status struct {
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
 	// DataRisks lists the partitions of which no correct new replica can be built.
 	DataRisks []DataRisk `json:"data_risks,omitempty"`
-	// UnknownReasons explain the states Undecided in Metadata, Logs and Partitions.
+	// UnknownReasons explain the Unknown states in Metadata, Logs and Partitions.
 	UnknownReasons []UnknownReason `json:"unknown_reasons,omitempty"`
 	// StoreDefects are the reasons why the metadata store cannot start a node. While there is one,
 	// no node may be restarted.
@@ -148,7 +148,7 @@ func (st *Status) Evidence() *sim.Evidence { return st.evidence }
 // IsDataIntact reports whether nothing indicates that records are lost or at risk. Unknown snapshot
 // coverage counts as intact, because few captures include the snapshot repository.
 func (st *Status) IsDataIntact() bool {
-	return st.Data == Safe || st.Data == UndecidedData && len(st.SnapshotCoverage.Unknown) > 0 && !st.LacksEvidence(ClaimDataSafe)
+	return st.Data == Safe || st.Data == DataUnknown && len(st.SnapshotCoverage.Unknown) > 0 && !st.LacksEvidence(ClaimDataSafe)
 }
 
 // A Topic classifies the first sentence of a headline.
@@ -241,21 +241,21 @@ func (st *Status) DependsOnLostNodes() bool { return st.dependsOnLostNodes }
 // IsValid reports whether Service and Data have known values. Use it to check a status that was
 // decoded from a report.
 func (st *Status) IsValid() bool {
-	return slices.Contains([]Service{Working, Degraded, UndecidedService, Outage}, st.Service) &&
+	return slices.Contains([]Service{ServiceAvailable, Degraded, ServiceUnknown, Outage}, st.Service) &&
 		slices.Contains(dataBySeverity, st.Data)
 }
 
 // Service is the overall availability of a cluster.
 type Service string
 
-// The values of Service, from best to worst. UndecidedService means that the capture lacks the
+// The values of Service, from best to worst. ServiceUnknown means that the capture lacks the
 // information to decide.
 const (
-	Working Service = "available"
+	ServiceAvailable Service = "available"
 	// fully available, or recovering unaided, with reduced redundancy
-	Degraded         Service = "degraded"
-	UndecidedService Service = "unknown"
-	Outage           Service = "outage" // something is unavailable and will not recover unaided
+	Degraded       Service = "degraded"
+	ServiceUnknown Service = "unknown"
+	Outage         Service = "outage" // something is unavailable and will not recover unaided
 )
 
 // Data is the safety of a cluster's log records, assuming that the disks of unresponsive nodes are
@@ -264,15 +264,15 @@ type Data string
 
 // The values of Data, from best to worst.
 const (
-	Safe          Data = "safe"
-	UndecidedData Data = "unknown"
+	Safe        Data = "safe"
+	DataUnknown Data = "unknown"
 	// records are under-replicated, or in neither a log nor a snapshot
 	AtRisk Data = "at-risk"
 	// some records are in no log, no snapshot, and no present or former replica
 	Lost Data = "lost"
 )
 
-var dataBySeverity = []Data{Safe, UndecidedData, AtRisk, Lost}
+var dataBySeverity = []Data{Safe, DataUnknown, AtRisk, Lost}
 
 // Basis is the source of the information about which nodes are up.
 type Basis string
@@ -284,11 +284,12 @@ const (
 	// SingleObserver means that the responsive nodes see an outage, but the other nodes may be
 	// running behind a network partition.
 	SingleObserver Basis = "single-observer"
-	// Configuration means that the capture has no liveness data, so every registered node is
+	// MetadataOnly means that the capture has no liveness data, so every registered node is
 	// assumed to be up.
-	Configuration Basis = "configuration"
-	// Settings means that the capture has only server configuration, and no state of a cluster.
-	Settings Basis = "settings"
+	MetadataOnly Basis = "configuration"
+	// ConfigFilesOnly means that the capture has only server configuration, and no state of a
+	// cluster.
+	ConfigFilesOnly Basis = "settings"
 )
 
 // State is the availability of the metadata store, of one log, or of one partition.
@@ -296,10 +297,10 @@ type State string
 
 // The values of State. NoRedundancy means available, but one more node failure may end that.
 const (
-	Works        State = "available"
+	Available    State = "available"
 	NoRedundancy State = "no-redundancy"
-	Undecided    State = "unknown"
-	Stopped      State = "unavailable"
+	Unknown      State = "unknown"
+	Unavailable  State = "unavailable"
 )
 
 // Metadata is the state of the metadata store. Alive is the number of members that can vote, and
@@ -312,12 +313,12 @@ type Metadata struct {
 }
 
 // A Group holds the states of all logs or of all partitions. An id that is in none of the lists has
-// the state Works.
+// the state Available.
 type Group[ID ~uint32] struct {
 	Total        int  `json:"total"`
-	Stopped      []ID `json:"unavailable"`
+	Unavailable  []ID `json:"unavailable"`
 	NoRedundancy []ID `json:"no_redundancy"`
-	Undecided    []ID `json:"unknown"`
+	Unknown      []ID `json:"unknown"`
 }
 
 // State returns the state of one log or partition.
@@ -325,27 +326,27 @@ func (g *Group[ID]) State(id ID) State {
 	for _, in := range []struct {
 		state State
 		ids   []ID
-	}{{Stopped, g.Stopped}, {NoRedundancy, g.NoRedundancy}, {Undecided, g.Undecided}} {
+	}{{Unavailable, g.Unavailable}, {NoRedundancy, g.NoRedundancy}, {Unknown, g.Unknown}} {
 		if _, found := slices.BinarySearch(in.ids, id); found {
 			return in.state
 		}
 	}
-	return Works
+	return Available
 }
 
 func newGroup[ID ~uint32]() Group[ID] {
-	return Group[ID]{Stopped: []ID{}, NoRedundancy: []ID{}, Undecided: []ID{}}
+	return Group[ID]{Unavailable: []ID{}, NoRedundancy: []ID{}, Unknown: []ID{}}
 }
 
 func (g *Group[ID]) add(id ID, state State) {
 	g.Total++
 	switch state {
-	case Stopped:
-		g.Stopped = append(g.Stopped, id)
+	case Unavailable:
+		g.Unavailable = append(g.Unavailable, id)
 	case NoRedundancy:
 		g.NoRedundancy = append(g.NoRedundancy, id)
-	case Undecided:
-		g.Undecided = append(g.Undecided, id)
+	case Unknown:
+		g.Unknown = append(g.Unknown, id)
 	}
 }
 

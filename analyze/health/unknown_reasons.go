@@ -48,16 +48,16 @@ func (a *assessor) explainUnknownStates() {
 			addPart(&st.UnknownReasons[i])
 		}
 	}
-	if st.Metadata.State == Undecided {
+	if st.Metadata.State == Unknown {
 		record(scenarios.WhyUnknown((*sim.Scenario).HasMetadataQuorum), func(r *UnknownReason) { r.Metadata = true })
 	}
-	for _, id := range st.Logs.Undecided {
+	for _, id := range st.Logs.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(id) })
 		record(reasons, func(r *UnknownReason) { r.Logs = append(r.Logs, id) })
 	}
 	isolated := a.isolatedSequencers()
 	isIsolated := func(id cluster.NodeID) bool { return slices.Contains(isolated, id) }
-	for _, id := range st.Partitions.Undecided {
+	for _, id := range st.Partitions.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) })
 		if slices.ContainsFunc(a.evidence.PartitionState(id).Replicas, isIsolated) {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})

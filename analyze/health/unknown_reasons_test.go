@@ -19,13 +19,13 @@ func TestAssess_EveryUnknownStateHasAReason(t *testing.T) {
 				t.Errorf("%s: %s %v is unknown, and the reasons are %v", s.Name, part, id, st.UnknownReasons)
 			}
 		}
-		if st.Details().Assessed && st.Metadata.State == health.Undecided {
+		if st.Details().Assessed && st.Metadata.State == health.Unknown {
 			check("the metadata", "quorum", func(r health.UnknownReason) bool { return r.Metadata })
 		}
-		for _, id := range st.Logs.Undecided {
+		for _, id := range st.Logs.Unknown {
 			check("log", id, func(r health.UnknownReason) bool { return slices.Contains(r.Logs, id) })
 		}
-		for _, id := range st.Partitions.Undecided {
+		for _, id := range st.Partitions.Unknown {
 			check("partition", id, func(r health.UnknownReason) bool { return slices.Contains(r.Partitions, id) })
 		}
 	}

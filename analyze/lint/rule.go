@@ -222,7 +222,8 @@ func (p *Pass) Report(finding Finding) {
 		p.findingsPerLog[*log]++
 	}
 	finding.Related = finding.Related[:min(len(finding.Related), maxRelated)]
-	finding.Steps = p.Health.Simulate(finding.Steps) // a copy: rules share steps between findings and captures
+	// a copy: rules share steps between findings and captures
+	finding.Steps = p.Health.Simulate(finding.Steps)
 	for i := range finding.Steps {
 		finding.Steps[i].Command = finding.Steps[i].Command.SparingInputs(p.Snapshot)
 	}

@@ -212,7 +212,8 @@ func (a *boundArgs) expand(placeholder string) string {
 		return wording.NounWithIDs("log", a.Logs)
 	case "{partition args}":
 		return RangeArgs(" ", a.Partitions)
-	case "{exact partition args}": // never widen the range: other partitions may be frozen on purpose
+	// never widen the range: other partitions may be frozen on purpose
+	case "{exact partition args}":
 		ranges := cluster.FormatRanges(a.Partitions)
 		return " " + strings.Join(ranges[:min(len(ranges), maxRanges)], " ")
 	case "{partition}":

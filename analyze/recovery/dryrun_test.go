@@ -108,7 +108,7 @@ func (p *dryRun) scenarios() sim.Scenarios {
 // isAvailable reports whether the metadata store and all partitions are available at the current
 // step.
 func (p *dryRun) isAvailable() bool {
-	migrates := p.done[StartFirst] && !p.done[StartSurvivors]
+	migrates := p.done[StartBootstrapNodes] && !p.done[StartSurvivors]
 	waits := p.done[FillStore] && len(p.trims[SkipGaps]) > 0 && !p.done[SkipGaps]
 	if p.store.Nodes == nil || migrates || waits {
 		return false
@@ -135,7 +135,7 @@ func (p *dryRun) updateNodes(ids []cluster.NodeID, change func(*snapshots.Node))
 // execute simulates an action, and records a violation if the action is unsafe at this point.
 func (p *dryRun) execute(a Action) {
 	nodes := a.Nodes
-	if p.startsFromScratch() && (a.Kind == StartFirst || a.Kind == StartSurvivors) {
+	if p.startsFromScratch() && (a.Kind == StartBootstrapNodes || a.Kind == StartSurvivors) {
 		nodes = []cluster.NodeID{1}
 	}
 	switch a.Kind {
@@ -148,13 +148,13 @@ func (p *dryRun) execute(a Action) {
 		}), func(n *snapshots.Node) {
 			n.Roles = slices.DeleteFunc(slices.Clone(n.Roles), func(role cluster.Role) bool { return role == cluster.RoleMetadataServer })
 		})
-	case RestoreBackups, DiscardCorruptPartitionStores, StartFirst:
+	case RestoreBackups, DiscardCorruptPartitionStores, StartBootstrapNodes:
 		p.check(p.done[SecureBackups], "%s changes the last copy of a disk", a.Kind)
 		p.check(len(p.running) == 0, "%s while %v run", a.Kind, p.running)
 		if a.Kind == DiscardCorruptPartitionStores {
 			p.moved = nodes
 		}
-		if a.Kind == StartFirst {
+		if a.Kind == StartBootstrapNodes {
 			p.check(p.done[ChangeSettings], "an empty server makes a cluster by itself")
 			p.check(p.done[StopReplacementServers] || len(p.dirPaths(DirOtherCluster, DirEmpty)) == 0,
 				"replacement servers are still running")
@@ -204,7 +204,7 @@ func (p *dryRun) execute(a Action) {
 
 // fillStore simulates put.sh.
 func (p *dryRun) fillStore() {
-	p.check(p.done[StartFirst], "no server is running to reach the store")
+	p.check(p.done[StartBootstrapNodes], "no server is running to reach the store")
 	if p.reuseStore {
 		p.check(p.done[SecureBackups], "the only copy of the metadata is overwritten")
 		p.check(p.scenarios().Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes, "the store is unavailable while %v run", p.running)

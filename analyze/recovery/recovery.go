@@ -98,8 +98,8 @@ const (
 	DiscardCorruptPartitionStores ActionKind = "discard-corrupt-partition-stores"
 	// ChangeSettings updates restate.toml on all servers.
 	ChangeSettings ActionKind = "change-settings"
-	// StartFirst starts the bootstrap nodes in metadata migration mode.
-	StartFirst ActionKind = "start-first"
+	// StartBootstrapNodes starts the bootstrap nodes in metadata migration mode.
+	StartBootstrapNodes ActionKind = "start-first"
 	// FillStore writes the plan's documents to the metadata store.
 	FillStore ActionKind = "fill-store"
 	// StartSurvivors restarts the surviving nodes in normal mode.

@@ -55,7 +55,7 @@ func (r *Plan) planActions(request Request) (actions []Action) {
 	}
 	availableWithoutReplacements, skips := !empty.RestoresAvailability, len(r.trims[SkipGaps]) > 0
 	start.RestoresAvailability = availableWithoutReplacements && !skips
-	actions = append(actions, Action{Kind: StartFirst, Nodes: r.bootstrapNodes()}, put, start)
+	actions = append(actions, Action{Kind: StartBootstrapNodes, Nodes: r.bootstrapNodes()}, put, start)
 	add(skips, Action{Kind: SkipGaps, RestoresAvailability: availableWithoutReplacements})
 	add(empty.RestoresAvailability, empty)
 	add(r.schemaRegistry == nil && !r.capture.HasNoSchema() && !r.reuseStore, Action{Kind: RegisterServices})
@@ -147,7 +147,7 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 		step.Do = r.nodesMessage(a.Nodes,
 			"Move the corrupt db directory, and any db-0, db-1 and so on, out of the data directory of {nodes}. "+
 				"The partitions will replay their logs.")
-	case ChangeSettings, StartFirst, FillStore, StartSurvivors:
+	case ChangeSettings, StartBootstrapNodes, FillStore, StartSurvivors:
 		if r.reuseStore {
 			step = r.reusedStoreStep(a, request.Dir)
 		} else {
@@ -218,8 +218,9 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 	return step
 }
 
-// newStoreStep returns the step for ChangeSettings, StartFirst, FillStore or StartSurvivors if the
-// recovery creates a new metadata store. dir is the directory of the plan's files.
+// newStoreStep returns the step for ChangeSettings, StartBootstrapNodes, FillStore or
+// StartSurvivors if the recovery creates a new metadata store. dir is the directory of the plan's
+// files.
 func (r *Plan) newStoreStep(a Action, dir string) (step remediation.Step) {
 	first := "the first server"
 	if !r.startsFromScratch() {
@@ -241,10 +242,10 @@ func (r *Plan) newStoreStep(a Action, dir string) (step remediation.Step) {
 			step.Do = step.Do.Append(newMessage("If the old cluster was provisioned by a release before 1.7, append --disable-feature " +
 				"controlled-idempotent-sharding to the command."))
 		}
-	case a.Kind == StartFirst && r.startsFromScratch():
+	case a.Kind == StartBootstrapNodes && r.startsFromScratch():
 		step.Do = newMessage("Start only the first server, with an empty data directory and --metadata-migration-mode. " +
 			"This server must be N1 and have the worker and log-server roles.")
-	case a.Kind == StartFirst:
+	case a.Kind == StartBootstrapNodes:
 		// a later recovery would mistake the old Raft database for current metadata
 		if metadataServers := r.survivorIDs(func(c *DataDir) bool { return c.Index > 0 }); len(metadataServers) > 0 {
 			step.Do = r.nodesMessage(metadataServers, "Move {} out of the data directory of {nodes}.", metadataServerDir)
@@ -272,10 +273,10 @@ func (r *Plan) reusedStoreStep(a Action, dir string) (step remediation.Step) {
 		step = fillStoreStep(dir, nodes.Get(first[0]).String(),
 			"Then write the recovered metadata to the metadata store. "+
 				"If that store is also lost, run restate-lint recover again with --new-store instead.")
-	case a.Kind == StartFirst && len(r.usedDirs) == 0:
+	case a.Kind == StartBootstrapNodes && len(r.usedDirs) == 0:
 		step.Do = newMessage("Start a server with an empty data directory, the node-name {} and --metadata-migration-mode.",
 			nodes.Get(a.Nodes[0]).Name.TOMLString())
-	case a.Kind == StartFirst:
+	case a.Kind == StartBootstrapNodes:
 		step.Do = r.nodesMessage(first, "Start {nodes} with --metadata-migration-mode.")
 	case len(r.usedDirs) == 0:
 		step.Do = newMessage("Stop the server that runs with --metadata-migration-mode.")

@@ -78,9 +78,9 @@ func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Verificati
 			applied = max(applied, processor.LastAppliedLSN)
 		}
 		switch state := status.Partitions.State(p.Partition); {
-		case state == health.Stopped || s.Partitions != nil && s.Partitions.Get(p.Partition) == nil:
+		case state == health.Unavailable || s.Partitions != nil && s.Partitions.Get(p.Partition) == nil:
 			r.Unavailable = append(r.Unavailable, p.Partition)
-		case state == health.Undecided || applied == cluster.InvalidLSN:
+		case state == health.Unknown || applied == cluster.InvalidLSN:
 			r.Unknown = append(r.Unknown, p.Partition)
 		case applied < p.RecoveredLSN:
 			r.BehindPlan = append(r.BehindPlan, p.Partition)

@@ -107,7 +107,7 @@ func findUnknownReference(t *testing.T, s *snapshots.Snapshot, step *remediation
 	t.Helper()
 	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes,
 		parseNodeIDs(t, step.Do.String()+step.Warning.String()+step.Command.String())) {
-		if s.EffectiveMetadata().Nodes.Class(id) != cluster.Active && s.Nodes.Class(id) != cluster.Active {
+		if s.EffectiveMetadata().Nodes.Class(id) != cluster.Registered && s.Nodes.Class(id) != cluster.Registered {
 			return id.String()
 		}
 	}

@@ -144,7 +144,7 @@ func (p *planner) plan() (steps []Step) {
 	)
 	simulator := newSimulator(p.status)
 	steps = simulator.annotate(simulator.postpone(buildSteps(p.snapshot, tasks, p.details.MustKeepRunning)))
-	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Undecided) > 0 && p.status.LostEvidence == nil {
+	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Unknown) > 0 && p.status.LostEvidence == nil {
 		return ActionSet{AwaitNewLeaders: {}}.Steps(p.snapshot) // a failover may be in progress
 	}
 	return steps
@@ -154,7 +154,7 @@ func (p *planner) plan() (steps []Step) {
 // still starting, which are usually waiting for it.
 func (p *planner) restoreMetadataStore() []task {
 	tasks := taskIfAny(AwaitStartup, message.Nodes(p.details.StartingNodes...))
-	if p.status.Metadata.State != health.Stopped {
+	if p.status.Metadata.State != health.Unavailable {
 		return tasks
 	}
 	if p.status.Metadata.Members > 0 && len(p.missing.withData) > 0 {
@@ -187,7 +187,7 @@ func (p *planner) resumeLogs() []task {
 // restoreLostCopies returns the tasks that restore the redundancy of records whose copies were
 // lost, and that let nodes without their data rejoin.
 func (p *planner) restoreLostCopies() (tasks []task) {
-	if p.status.Metadata.State == health.Stopped && len(p.missing.startable) > 0 {
+	if p.status.Metadata.State == health.Unavailable && len(p.missing.startable) > 0 {
 		return nil // no metadata can be changed until those nodes are back
 	}
 	loss, dataLost := &p.details.DataLoss, p.missing.dataLost
@@ -225,10 +225,11 @@ func (p *planner) checkPartitions() []task {
 		slices.ContainsFunc(p.status.SnapshotCoverage.Missing, func(id cluster.PartitionID) bool {
 			return p.evidence.Durability.Partition(id).SnapshotLSN == 0
 		})
-	if len(tasks) == 0 || mayBeUnreadable { // otherwise the missing snapshots explain the unready replicas
+	// otherwise the missing snapshots explain the unready replicas
+	if len(tasks) == 0 || mayBeUnreadable {
 		tasks = append(tasks, p.repairUnreadyReplicas()...)
 	}
-	if p.status.PartitionsUnobserved && p.status.Service == health.UndecidedService && p.status.LostEvidence == nil {
+	if p.status.PartitionsUnobserved && p.status.Service == health.ServiceUnknown && p.status.LostEvidence == nil {
 		tasks = append(tasks, task{id: VerifyPartitionsActive})
 	}
 	return tasks

@@ -56,7 +56,8 @@ func planFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) (s
 	if m := s.Manifest; m != nil && len(m.Addresses) > 0 && message.IsShellSafeAddress(string(m.Addresses[0])) {
 		args.Text = " --address " + string(m.Addresses[0])
 	}
-	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is damaged.
+	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is
+	// damaged.
 	if slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
 		actions = filter(actions, func(id ActionID) bool { return id != provisionCluster })
 	}

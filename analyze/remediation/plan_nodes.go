@@ -62,7 +62,7 @@ func (p *planner) repairImpairedNodes() (tasks []task) {
 			tasks = append(tasks, p.repairUnreachableNodes(nodes)...)
 		case fault == health.FaultMetadataStandby:
 			// Members rejoin one at a time, and only while the others form a quorum.
-			if store := p.status.Metadata; store.State != health.Stopped && len(nodes) <= store.Members-store.Quorum {
+			if store := p.status.Metadata; store.State != health.Unavailable && len(nodes) <= store.Members-store.Quorum {
 				tasks = append(tasks, faultTask(p.status, fault, nodes[0]))
 			}
 		default:
@@ -168,7 +168,7 @@ func (p *planner) startNodes() []task {
 			task{ReplaceLostNode, message.Nodes(startable...)})
 	}
 	tasks = append(tasks, task{id: VerifyNodesOnline})
-	if store := p.status.Metadata.State; store == health.Stopped || store == health.Undecided || len(p.status.Logs.Stopped) > 0 {
+	if store := p.status.Metadata.State; store == health.Unavailable || store == health.Unknown || len(p.status.Logs.Unavailable) > 0 {
 		tasks = append(tasks, task{id: CopyDataDirs})
 	}
 	if sufficient := filter(exited, p.endsOutageAlone); len(sufficient) > 0 {
@@ -233,10 +233,10 @@ func (p *planner) isOutageOverIn(scenarios sim.Scenarios) bool {
 // permanently lost. If a log cannot be sealed, one of candidates has to return with an empty disk.
 // It returns none without a metadata quorum, because nothing can be reconfigured then.
 func (p *planner) handlePermanentLoss(candidates []cluster.NodeID) (tasks []task) {
-	if p.status.Metadata.State == health.Stopped {
+	if p.status.Metadata.State == health.Unavailable {
 		return nil
 	}
-	for _, log := range p.status.Logs.Stopped {
+	for _, log := range p.status.Logs.Unavailable {
 		placement := p.evidence.TailSegment(log).Placement
 		if p.evidence.QuorumChecker(placement) == nil {
 			continue

@@ -18,14 +18,17 @@ import (
 // do not, the next capture results in a different plan.
 func (p *planner) repairRemainingOutage() []task {
 	status := p.status
-	if len(status.Logs.Stopped)+len(status.Partitions.Stopped) == 0 &&
+	if len(status.Logs.Unavailable)+len(status.Partitions.Unavailable) == 0 &&
 		p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
 		return nil
 	}
 	impaired := p.nodesWhere(func(n *sim.Node) bool { return status.IsImpaired(n.ID) })
-	repaired := p.details.Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(p.missing.withData, impaired), Logs: status.Logs.Stopped})
+	repaired := p.details.Scenarios.AfterRepair(&sim.Repair{
+		Nodes: slices.Concat(p.missing.withData, impaired),
+		Logs:  status.Logs.Unavailable,
+	})
 	stoppedLogs, stoppedPartitions := status.StoppedIn(repaired)
-	stoppedDespiteLog := filter(status.Partitions.Stopped, func(id cluster.PartitionID) bool {
+	stoppedDespiteLog := filter(status.Partitions.Unavailable, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
 		return !slices.Contains(stoppedLogs, log) &&
 			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
@@ -33,7 +36,7 @@ func (p *planner) repairRemainingOutage() []task {
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
 	return slices.Concat(
 		p.repairUnwritableLogs(repaired, stoppedLogs),
-		taskIfAny(UnfreezePlacement, message.Partitions(filter(status.Partitions.Stopped, p.isFrozenOnDownNodes)...)),
+		taskIfAny(UnfreezePlacement, message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
 		kill,
 		p.diagnoseFailedStarts(unexplained),
 		p.restoreLeaders(unexplained),
@@ -66,7 +69,7 @@ func (p *planner) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster
 	if repaired.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
 		return nil
 	}
-	unsealable := filter(p.status.Logs.Stopped, func(id cluster.LogID) bool { return slices.Contains(stopped, id) })
+	unsealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool { return slices.Contains(stopped, id) })
 	return taskIfAny(RepairLogMetadata, message.Logs(unsealable...))
 }
 
@@ -103,7 +106,8 @@ func (p *planner) diagnoseFailedStarts(stopped []cluster.PartitionID) []task {
 	s := p.snapshot
 	failing := filter(stopped, func(id cluster.PartitionID) bool {
 		gap := p.evidence.Durability.Partition(id).LastGap()
-		isExplained := gap != nil && gap.Covered == durability.No && !p.details.ForeignSnapshots // see protectDataTasks
+		// see protectDataTasks
+		isExplained := gap != nil && gap.Covered == durability.No && !p.details.ForeignSnapshots
 		return p.evidence.PartitionState(id).CannotStart && !isExplained
 	})
 	switch {

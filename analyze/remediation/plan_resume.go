@@ -47,7 +47,7 @@ func (p *planner) resumeProcedures() []task {
 // was placed while a log server was away.
 func (p *planner) widenNodesets() []task {
 	provider := p.snapshot.Logs.ReplicatedProvider()
-	if p.status.Basis != health.Observed || p.status.Service != health.Working {
+	if p.status.Basis != health.Observed || p.status.Service != health.ServiceAvailable {
 		return nil
 	}
 	candidates := p.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)
@@ -96,14 +96,14 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 // and that move the stopped logs to them. Without an outage, starting the nodes that are down is
 // the better remedy.
 func (p *planner) undoDrain() []task {
-	if p.status.Metadata.State == health.Stopped || len(p.status.Logs.Stopped) == 0 && len(p.details.MissingNodes) > 0 {
+	if p.status.Metadata.State == health.Unavailable || len(p.status.Logs.Unavailable) == 0 && len(p.details.MissingNodes) > 0 {
 		return nil
 	}
 	servers := ReadOnlyServersNeeded(p.status)
 	if len(servers) == 0 {
 		return nil
 	}
-	sealable := filter(p.status.Logs.Stopped, func(id cluster.LogID) bool {
+	sealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool {
 		placement := p.evidence.TailSegment(id).Placement
 		return p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
 	})

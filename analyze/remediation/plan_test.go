@@ -151,7 +151,7 @@ func simulatePlan(t *testing.T, s *snapshots.Snapshot, assumedDown ...cluster.No
 		case slices.Contains(repairActions, step.Action):
 			repair.Nodes = append(repair.Nodes, nodes...)
 		case strings.HasPrefix(step.Command.String(), "restatectl logs reconfigure"):
-			repair.Logs = diagnosis.Logs.Stopped
+			repair.Logs = diagnosis.Logs.Unavailable
 		case step.Action == remediation.StartOtherNodes:
 			repair.Nodes = append(repair.Nodes, diagnosis.Unresponsive...)
 		}
@@ -160,12 +160,12 @@ func simulatePlan(t *testing.T, s *snapshots.Snapshot, assumedDown ...cluster.No
 	if repairedState == nil || !isConclusive {
 		return
 	}
-	for _, id := range diagnosis.Logs.Stopped {
+	for _, id := range diagnosis.Logs.Unavailable {
 		if !repairedState.isLogWritable(id) {
 			t.Errorf("without %v, log %d is still unwritable after the last step: %+v", assumedDown, id, diagnosis.Steps)
 		}
 	}
-	for _, id := range diagnosis.Partitions.Stopped {
+	for _, id := range diagnosis.Partitions.Unavailable {
 		if !repairedState.isPartitionAvailable(id) {
 			t.Errorf("without %v, partition %d is still unavailable after the last step: %+v", assumedDown, id, diagnosis.Steps)
 		}
@@ -255,7 +255,7 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 			return slices.Equal(s.Args.Nodes, []cluster.NodeID{id}) &&
 				strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
 		})
-		if c.Data != health.UndecidedData || !asks {
+		if c.Data != health.DataUnknown || !asks {
 			t.Errorf("data is %s: %+v", c.Data, c.Steps)
 		}
 	}
@@ -275,7 +275,8 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
 	}
 	alone := diagnosis.Simulate(remediation.ActionSet{remediation.ConfigureSnapshots: {}}.Steps(s))[0].Warning.String()
-	if advice, losses, _ := strings.Cut(alone, "While "); !strings.Contains(advice, "N1") || !slices.Equal(parseNodeIDs(t, losses), critical) {
+	if advice, losses, _ := strings.Cut(alone, "While "); !strings.Contains(advice, "N1") ||
+		!slices.Equal(parseNodeIDs(t, losses), critical) {
 		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone)
 	}
 }

@@ -16,16 +16,16 @@ func TestRepair_EmptyRepairChangesNothing(t *testing.T) {
 		snapshot := s.read(t)
 		now, later := remediation.Diagnose(snapshot), applyRepair(sim.Repair{}, snapshot)
 		for log := range snapshot.EffectiveMetadata().Logs.All() {
-			if stopped := slices.Contains(now.Logs.Stopped, log.ID); later.isLogWritable(log.ID) == stopped {
+			if stopped := slices.Contains(now.Logs.Unavailable, log.ID); later.isLogWritable(log.ID) == stopped {
 				t.Errorf("%s: log %d stopped: %t", s.name, log.ID, stopped)
 			}
 		}
 		for partition := range snapshot.EffectiveMetadata().Partitions.All() {
-			if stopped := slices.Contains(now.Partitions.Stopped, partition.ID); later.isPartitionAvailable(partition.ID) == stopped {
+			if stopped := slices.Contains(now.Partitions.Unavailable, partition.ID); later.isPartitionAvailable(partition.ID) == stopped {
 				t.Errorf("%s: partition %d stopped: %t", s.name, partition.ID, stopped)
 			}
 		}
-		if stopped := now.Metadata.State == health.Stopped; later.hasMetadataQuorum() == stopped {
+		if stopped := now.Metadata.State == health.Unavailable; later.hasMetadataQuorum() == stopped {
 			t.Errorf("%s: metadata stopped: %t", s.name, stopped)
 		}
 	}

@@ -134,7 +134,7 @@ func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) (lost lo
 		lost.shortfall += int(sim.Yes - after)
 		// in metadata alone, what is unknown with all nodes up is no effect of the restart
 		lost.uncertain = lost.uncertain ||
-			after == sim.Unknown && (before == sim.Yes || before == sim.Unknown && m.status.Basis != health.Configuration)
+			after == sim.Unknown && (before == sim.Yes || before == sim.Unknown && m.status.Basis != health.MetadataOnly)
 		return before != sim.No && after == sim.No
 	}
 	lost.quorum = isLost((*sim.Scenario).HasMetadataQuorum, false)

@@ -227,7 +227,7 @@ func (s *Scenario) WritableMembers(placement *snapshots.Placement) (nodes []clus
 	for i := range s.components {
 		var here []cluster.NodeID
 		for _, member := range s.evidence.EffectiveNodes.Members(placement.Nodeset) {
-			if member.Class == cluster.Active && member.State.AcceptsWrites(s.evidence.release) &&
+			if member.Class == cluster.Registered && member.State.AcceptsWrites(s.evidence.release) &&
 				s.logServerResponds(&s.components[i], -1, member) {
 				here = append(here, member.Node)
 			}

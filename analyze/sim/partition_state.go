@@ -85,8 +85,8 @@ func IsReplicaWaiting(p *snapshots.ProcessorStatus) bool {
 		p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader && !advances
 }
 
-// CannotCatchUp reports whether a processor that is behind the log needs records that it cannot get:
-// they are on no log server and in no snapshot, or only in a local segment on another node.
+// CannotCatchUp reports whether a processor that is behind the log needs records that it cannot
+// get: they are on no log server and in no snapshot, or only in a local segment on another node.
 func (e *Evidence) CannotCatchUp(p *snapshots.ProcessorStatus) bool {
 	return p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader &&
 		e.Durability.Partition(p.Partition).StartOn(p.Node.ID).Possible == durability.No

@@ -97,18 +97,18 @@ const configuredServiceFact = "service by configuration"
 // availability inferred from the configuration are separate facts.
 func (state *State) addStatus(c *remediation.Diagnosis) {
 	facts, service := state.factsFor(analyze.Entity{Kind: "health"}), "service"
-	if c.Basis == health.Configuration {
+	if c.Basis == health.MetadataOnly {
 		service = configuredServiceFact
 	}
-	if c.Service != health.UndecidedService {
+	if c.Service != health.ServiceUnknown {
 		facts.Add(service, c.Service)
 	}
 	if c.IsDataIntact() {
 		facts.Add("data", health.Safe)
-	} else if c.Data != health.UndecidedData {
+	} else if c.Data != health.DataUnknown {
 		facts.Add("data", c.Data)
 	}
-	if c.Basis == health.Observed && c.Service != health.UndecidedService {
+	if c.Basis == health.Observed && c.Service != health.ServiceUnknown {
 		redundancy := analyze.NoneText
 		if c.ToleratesNodeFailure() {
 			redundancy = "any one node"

@@ -225,8 +225,8 @@ func TestHeadline_NoAllClearFromIncompleteLogs(t *testing.T) {
 	}
 }
 
-// A rotated log does not identify the generation that wrote it, which must not be taken for a gap
-// in the other logs.
+// A rotated log does not identify the generation that wrote it, which must not be mistaken for a
+// gap in the other logs.
 func TestNew_LateLogCausesNoGapInOthers(t *testing.T) {
 	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "orders"), func(m rawMessage) bool {
 		return m.server == "n1" && m.at[11:] < "07:20:00"

@@ -214,10 +214,10 @@ func (e *evaluator) checkClusterStatus() {
 		appendReason(&e.report.Blockers, item)
 	case now.LacksEvidence(health.ClaimRestartable):
 		appendReason(&e.report.Unknown, item) // its steps repeat the failed requests
-	case now.Service == health.UndecidedService && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
+	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
 		item.Steps = slices.Concat(item.Steps, captureAgainSteps)
 		appendReason(&e.report.Unknown, item)
-	case now.Service == health.UndecidedService, now.Basis == health.Configuration:
+	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
 		item.Missing = "sql/nodes, sql/partition_state"
 		appendReason(&e.report.Undecided, item)
 	case len(e.nodes) == 1: // a rule reports other single points of failure
@@ -316,7 +316,8 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 		switch {
 		// resolved by the restarts, or reported by a gate
-		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema && (e.CanReadSchema(target) || e.request.To.IsZero()):
+		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema &&
+			(e.CanReadSchema(target) || e.request.To.IsZero()):
 		case p.Outage && len(e.report.Blockers) > 0: // already reported by checkClusterStatus
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):

@@ -537,12 +537,12 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		commands := make(map[string]bool)
 		for _, step := range report.Steps {
 			if step.Do.String() == "" || strings.HasPrefix(step.Do.String(), "#") || commands[step.Command.String()] {
-				t.Errorf("%s: nobody knows what to do: %+v", capture, step)
+				t.Errorf("%s: no actionable step: %+v", capture, step)
 			}
 			commands[step.Command.String()] = step.Command.String() != ""
 		}
 		if len(report.Steps) == 0 {
-			t.Errorf("%s: nobody knows what to do", capture)
+			t.Errorf("%s: no actionable step", capture)
 		}
 	}
 }

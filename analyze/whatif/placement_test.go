@@ -20,12 +20,12 @@ func TestAssess_JudgesNextNodeset(t *testing.T) {
 		want           health.State
 	}{
 		{"all members stay", "aaa", cluster.Replication{Node: 2}, nil, ids{1}, health.NoRedundancy},
-		{"the new leader selects the dead node", "aaa", cluster.Replication{Node: 2}, ids{3}, ids{1}, health.Stopped},
+		{"the new leader selects the dead node", "aaa", cluster.Replication{Node: 2}, ids{3}, ids{1}, health.Unavailable},
 		{"a smaller nodeset is not adopted", "aaa", cluster.Replication{Node: 2}, ids{3}, ids{2}, health.NoRedundancy},
 		{"a spare node replaces the read-only one", "aaaa", cluster.Replication{Node: 2}, ids{3}, ids{1}, health.NoRedundancy},
-		{"no nodeset can be selected", "aaa", cluster.Replication{Node: 2}, ids{2, 3}, ids{1}, health.Stopped},
-		{"the hash chooses between a dead and a live node", "aaaaaaa", cluster.Replication{Node: 2}, ids{3}, ids{1, 4}, health.Undecided},
-		{"a read-only zone moves the log to a dead zone", "abcaa", cluster.Replication{Zone: 2}, ids{2}, ids{3}, health.Stopped},
+		{"no nodeset can be selected", "aaa", cluster.Replication{Node: 2}, ids{2, 3}, ids{1}, health.Unavailable},
+		{"the hash chooses between a dead and a live node", "aaaaaaa", cluster.Replication{Node: 2}, ids{3}, ids{1, 4}, health.Unknown},
+		{"a read-only zone moves the log to a dead zone", "abcaa", cluster.Replication{Zone: 2}, ids{2}, ids{3}, health.Unavailable},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := &syntheticCluster{logReplication: c.replication.String(), partitionReplication: "{node: 2}"}

@@ -172,7 +172,7 @@ func (r *removalChecker) recordMissingEvidence() {
 func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	node, refs := r.snapshot.Nodes.Get(id), r.references.Lookup(id)
 	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id), Restatectl: r.predictRestatectl(node, refs)}
-	registered := removal.Class == cluster.Active
+	registered := removal.Class == cluster.Registered
 	blockers := r.collectBlockers(node, refs, registered)
 	if registered {
 		removal.Name, removal.Roles = node.Name, slices.Sorted(slices.Values(node.Roles))
@@ -204,7 +204,8 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage {
 			steps = slices.Clone(r.status.Steps)
 			for _, step := range steps {
-				if step.Action.ProtectsData() { // the cluster's remediation already includes the action
+				// the cluster's remediation already includes the action
+				if step.Action.ProtectsData() {
 					delete(needs, step.Action)
 				}
 			}

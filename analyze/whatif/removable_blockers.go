@@ -362,7 +362,9 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 // evaluateJointRemoval evaluates removing the registered nodes among ids together. removals are the
 // verdicts on the individual nodes. It returns nil if fewer than two are registered.
 func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList, removals []NodeRemoval) *JointRemoval {
-	leaving := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return r.snapshot.Nodes.Class(id) != cluster.Active })
+	leaving := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool {
+		return r.snapshot.Nodes.Class(id) != cluster.Registered
+	})
 	if len(leaving) < 2 {
 		return nil
 	}

@@ -80,7 +80,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot
 			// be sealed keeps working if no node attempts the seal.
-			stopped := now.Metadata.State == health.Stopped || len(now.Logs.Stopped) > 0
+			stopped := now.Metadata.State == health.Unavailable || len(now.Logs.Unavailable) > 0
 			if stopped && loss.Status.Service != health.Outage {
 				t.Errorf("the loss of %v ends an outage", loss.Nodes)
 			}

@@ -23,7 +23,7 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if logs := w.After.Logs; !slices.Equal(logs.Undecided, []cluster.LogID{0}) || !slices.Equal(logs.Stopped, []cluster.LogID{1}) {
+	if logs := w.After.Logs; !slices.Equal(logs.Unknown, []cluster.LogID{0}) || !slices.Equal(logs.Unavailable, []cluster.LogID{1}) {
 		t.Errorf("one log names it, the other has lost its node: %+v", logs)
 	}
 	for _, ask := range []func() error{

@@ -93,7 +93,7 @@ func Decide(before, after *health.Status) Answer {
 	case before.Service == health.Outage || after.Service == health.Outage || after.Data == health.AtRisk || after.Data == health.Lost,
 		len(before.StoreDefects) > 0:
 		return No
-	case after.Service == health.UndecidedService || after.LacksEvidence(health.ClaimRestartable) ||
+	case after.Service == health.ServiceUnknown || after.LacksEvidence(health.ClaimRestartable) ||
 		before.PartitionsUnobserved && before.IsInconclusive():
 		return Unknown
 	}
@@ -130,8 +130,8 @@ func restartPrerequisites(findings []lint.Finding, w *WhatIf) (steps []remediati
 // HasUndecidedParts reports whether the capture leaves the availability of the metadata store, or
 // of any log or partition, undecided.
 func HasUndecidedParts(c *remediation.Diagnosis) bool {
-	return c.Service == health.UndecidedService || c.Metadata.State == health.Undecided ||
-		c.Logs.Total == 0 || len(c.Logs.Undecided) > 0 || c.Partitions.Total == 0 || len(c.Partitions.Undecided) > 0
+	return c.Service == health.ServiceUnknown || c.Metadata.State == health.Unknown ||
+		c.Logs.Total == 0 || len(c.Logs.Unknown) > 0 || c.Partitions.Total == 0 || len(c.Partitions.Unknown) > 0
 }
 
 // A FailureSurvey lists which further node, zone and region failures a captured cluster survives.

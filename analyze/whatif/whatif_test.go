@@ -110,7 +110,7 @@ func TestWhatIf_ReadOnlyWritabilityDependsOnRelease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := len(w.After.Logs.Stopped) == 0; got != want {
+		if got := len(w.After.Logs.Unavailable) == 0; got != want {
 			t.Errorf("Restate %s: writable %v, want %v", release, got, want)
 		}
 	}
@@ -126,7 +126,7 @@ func TestWhatIf_FrozenPartitionNeedsLastLeader(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := len(w.After.Partitions.Stopped) == 0; got != want {
+		if got := len(w.After.Partitions.Unavailable) == 0; got != want {
 			t.Errorf("without %s: works %v", word, got)
 		}
 	}

@@ -259,10 +259,12 @@ func TestMap_SimulationAgreesWithWhatIf(t *testing.T) {
 					do(t, tab, chromedp.Click(chromedp.CSS(strings.ReplaceAll(`tr[data-node="?"] button, .chip[data-node="?"], [data-domain="?"]`, "?", part))))
 				}
 				sentence := do(t, tab, chromedp.Text(chromedp.CSS(".summary span")))
-				unavailable := do(t, tab, chromedp.Evaluate[[]int](`[...document.querySelectorAll("th.unavailable:not(.metadata), .tiles .unavailable")].map(e => +e.dataset.column)`))
+				unavailable := do(t, tab,
+					chromedp.Evaluate[[]int](`[...document.querySelectorAll("th.unavailable:not(.metadata), .tiles .unavailable")].map(e => +e.dataset.column)`))
 				hasQuorum := do(t, tab, chromedp.Evaluate[bool](`!document.querySelector("th.metadata.unavailable")`))
 				do(t, tab, chromedp.Click(chromedp.CSS(".clear")))
-				if want := answer.After; !slices.Equal(unavailable, want.Partitions.Unavailable) || hasQuorum == (want.Metadata.State == "unavailable") {
+				if want := answer.After; !slices.Equal(unavailable, want.Partitions.Unavailable) ||
+					hasQuorum == (want.Metadata.State == "unavailable") {
 					t.Errorf("without %s the page shows %v, %v: %s; whatif says %+v", loss, unavailable, hasQuorum, sentence, want)
 				}
 				if first, _, _ := strings.Cut(strings.Replace(loss, ":", " ", 1), ","); !strings.HasPrefix(sentence, "If "+first) {
@@ -380,8 +382,8 @@ func TestCopyButtons(t *testing.T) {
 // Every control and image needs an accessible name.
 func TestPage_HasAccessibleNames(t *testing.T) {
 	for want, directory := range map[string]string{
-		"nodeset member, leader":   capture(t, "faults-1.8.1-9-n3-n5-dead"),
-		"60 partitions": large(t, 7, 60),
+		"nodeset member, leader": capture(t, "faults-1.8.1-9-n3-n5-dead"),
+		"60 partitions":          large(t, 7, 60),
 	} {
 		tab := open(t, pageOf(t, directory))
 		tree, err := chromedp.Call(tab, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})

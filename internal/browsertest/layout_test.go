@@ -16,7 +16,8 @@ func TestFindings_ShowNodesetsWithoutClick(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
 	// innerText omits the content of collapsed elements
 	visible := do(t, tab, chromedp.Evaluate[string](`document.querySelector(".findings").innerText`))
-	if !regexp.MustCompile(`Log \d, segment \d\s+\[.*N4\p{Zs}\(removed\).*\]`).MatchString(visible) || strings.Contains(visible, "Evidence") {
+	if !regexp.MustCompile(`Log \d, segment \d\s+\[.*N4\p{Zs}\(removed\).*\]`).MatchString(visible) ||
+		strings.Contains(visible, "Evidence") {
 		t.Errorf("want collapsed findings with their nodesets, got:\n%s", visible)
 	}
 }

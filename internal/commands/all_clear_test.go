@@ -56,7 +56,8 @@ var allClearChecks = []allClearCheck{
 	// advertised host names.
 	{
 		command: "check captured-through-one-port/capture.tar.gz",
-		exit:    []int{0, 3}, says: []string{`the machine that took this capture`}, never: []string{outagePattern, `Restore the metadata store`},
+		exit:    []int{0, 3}, says: []string{`the machine that took this capture`},
+		never: []string{outagePattern, `Restore the metadata store`},
 	},
 	{
 		command: "whatif --without N2 captured-through-one-port/capture.tar.gz",

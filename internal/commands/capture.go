@@ -41,7 +41,7 @@ func captureCommand() commandSpec {
 				calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellQuote(format.Sanitize(name)) + "\n")
 			}
 		}
-		// a single pass, so a flag value is never taken for a placeholder
+		// a single pass, so a flag value is never mistaken for a placeholder
 		c.print(strings.NewReplacer(
 			"address=''\n", "address="+wording.ShellQuote(format.Sanitize(strings.Join(c.StringSlice("address"), ",")))+"\n",
 			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",

@@ -300,7 +300,8 @@ exit 1`
 		t.Fatal(err)
 	}
 	_, output, _ := runCLI(t, bytes.NewReader(archive), "check", "-")
-	if unwrapped := strings.Join(strings.Fields(output), " "); !strings.Contains(unwrapped, "/n1/fabric.sock is running, but does not belong") {
+	if unwrapped := strings.Join(strings.Fields(output), " "); !strings.Contains(unwrapped,
+		"/n1/fabric.sock is running, but does not belong") {
 		t.Error(output)
 	}
 }

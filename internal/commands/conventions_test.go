@@ -14,7 +14,7 @@ import (
 // already has a flag, use that flag instead.
 var flagValues = map[string]string{
 	"format": "FORMAT[=FILE]", "output": "FILE DIR", "quiet": "", "color": "auto|always|never", "all": "", "force": "",
-	"to": "RELEASE", "from": "RELEASE", "rollback-to": "RELEASE", "uses": "FEATURE,...",
+	"to": "RELEASE", "target-version": "RELEASE", "from": "RELEASE", "rollback-to": "RELEASE", "uses": "FEATURE,...",
 	"rule": "RULE,...", "skip": "RULE,...", "profile": "NAME", "config": "FILE", "no-config": "",
 	"fail-on": "error|warning|note|never", "show": "warning|note|error", "show-suppressed": "", "require-complete": "", "root": "DIR",
 	"without": "NODE,...", "lost": "NODE,...", "node": "NODE,...", "partition": "ID,...", "since": "TIME", "until": "TIME",

@@ -26,11 +26,11 @@ func TestWorstExitCode(t *testing.T) {
 		{nil, exitOK},
 		{[]exitCode{exitOK, exitOK}, exitOK},
 		{[]exitCode{exitFindings, exitOK}, exitFindings},
-		{[]exitCode{exitFindings, exitUnreadable}, exitUnreadable},
+		{[]exitCode{exitFindings, exitIncomplete}, exitIncomplete},
 		{[]exitCode{exitUnknown, exitOK}, exitUnknown},
 		{[]exitCode{exitUnknown, exitFindings}, exitFindings},
-		{[]exitCode{exitUnreadable, exitUsage, exitFindings}, exitUsage},
-		{[]exitCode{exitUsage, exitCrashed, exitUnreadable, exitFindings, exitOK}, exitCrashed},
+		{[]exitCode{exitIncomplete, exitUsage, exitFindings}, exitUsage},
+		{[]exitCode{exitUsage, exitCrashed, exitIncomplete, exitFindings, exitOK}, exitCrashed},
 	}
 	for _, test := range tests {
 		if got := worstExitCode(test.codes...); got != test.want {
@@ -84,13 +84,13 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 		t       thresholds
 		want    exitCode
 	}{
-		{health.Working, health.Lost, thresholds{failOn: lint.Error, requireComplete: true}, exitOK},
+		{health.ServiceAvailable, health.Lost, thresholds{failOn: lint.Error, requireComplete: true}, exitOK},
 		{health.Degraded, health.Safe, thresholds{failOn: lint.Note, requireComplete: true}, exitOK},
 		{health.Outage, health.Safe, thresholds{failOn: lint.Error}, exitFindings},
 		{health.Outage, health.Safe, thresholds{failOn: severityNever}, exitOK},
-		{health.UndecidedService, health.Safe, thresholds{failOn: lint.Error}, exitOK},
-		{health.UndecidedService, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnknown},
-		{health.Outage, health.UndecidedData, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
+		{health.ServiceUnknown, health.Safe, thresholds{failOn: lint.Error}, exitOK},
+		{health.ServiceUnknown, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnknown},
+		{health.Outage, health.DataUnknown, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
 	} {
 		result := &analyze.Result{Health: &remediation.Diagnosis{Status: health.Status{Service: test.service, Data: test.data}}}
 		if got := test.t.exitCodeFor(result); got != test.want {
@@ -137,7 +137,7 @@ func TestRun_ReportsStdoutWriteError(t *testing.T) {
 	} {
 		env, _, stderr := bufferedEnvironment()
 		env.Stdout = fullDiskWriter{}
-		if code := Run(arguments, env); code != int(exitUnreadable) ||
+		if code := Run(arguments, env); code != int(exitIncomplete) ||
 			stderr.String() != "restate-lint: standard output: no space left on device\n" {
 			t.Errorf("%q: exit code %d, %q", arguments, code, stderr)
 		}

@@ -220,7 +220,7 @@ func (run *goldenRun) reportVerdict(verdict *golden.Verdict) {
 	if !run.fromPending && verdict.State == golden.Missing {
 		run.printError("%s: no golden file %s", displayName(verdict.Capture), displayName(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {
-		run.reportIOError(verdict.Err)
+		run.reportIOError(verdict.ReadErr)
 	}
 }
 

@@ -60,7 +60,8 @@ func TestHelp_ExamplesWork(t *testing.T) {
 				command := exec.Command("bash", "-o", "pipefail", "-c", example) //nolint:gosec // the command comes from this repository
 				command.Dir, command.Env, command.Stderr = dir, env, &stderr
 				err := command.Run()
-				// Exit code 1 reports findings. Exit code 3 without a message reports missing evidence.
+				// Exit code 1 reports findings. Exit code 3 without a message reports missing
+				// evidence.
 				if code := command.ProcessState.ExitCode(); code != 0 && code != 1 && (code != 3 || stderr.Len() > 0) {
 					t.Errorf("%s: %v\n%s", example, err, &stderr)
 				}

@@ -34,7 +34,7 @@ func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
 		}
 	}
 	slices.Sort(absent)
-	return slices.DeleteFunc(slices.Compact(absent), func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Active })
+	return slices.DeleteFunc(slices.Compact(absent), func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Registered })
 }
 
 // reportedFindings returns the severity, fingerprint and message of each finding in a JSON report
@@ -57,7 +57,8 @@ func reportedFindings(t *testing.T, report string) []string {
 }
 
 // For every real capture with an absent node in a nodeset, the nodes configuration and the log
-// metadata give the same result as loose files, as a directory, on standard input and as an archive.
+// metadata give the same result as loose files, as a directory, on standard input and as an
+// archive.
 func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
 	captures := testcapture.FindAll(t, "../../snapshots/examples", "../../snapshots/testdata/captures",
 		"../../analyze/health/testdata/*/*.txtar")

@@ -98,7 +98,7 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 		"captures/upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1",
 	} {
 		s := readRecordedCapture(t, "../../analyze/health/testdata/"+name+".txtar").load(t)
-		if st := health.Assess(s); st.Service != health.Working || st.LostEvidence != nil || checkExitCode(s) != exitOK {
+		if st := health.Assess(s); st.Service != health.ServiceAvailable || st.LostEvidence != nil || checkExitCode(s) != exitOK {
 			t.Errorf("%s: exit code %d, %s, lost %v: %s", name, checkExitCode(s), st.Service, st.LostEvidence, st.Headline)
 		}
 	}
@@ -142,7 +142,9 @@ func (whole answers) reversalsIn(damaged *snapshots.Snapshot) (reversals []strin
 			reversals = append(reversals, fmt.Sprintf(format, args...)+": "+after.Headline.String())
 		}
 	}
-	serves := func(st *health.Status) bool { return st.Service == health.Working || st.Service == health.Degraded }
+	serves := func(st *health.Status) bool {
+		return st.Service == health.ServiceAvailable || st.Service == health.Degraded
+	}
 	atRisk := func(st *health.Status) bool { return st.Data == health.AtRisk || st.Data == health.Lost }
 	report(before.Service == health.Outage && serves(after), "an outage became %s", after.Service)
 	report(before.Service != health.Outage && after.Service == health.Outage, "%s became an outage", before.Service)

@@ -120,22 +120,22 @@ func (c *operationCapture) holds(t *testing.T, statement string) bool {
 	if nodes, ok := strings.CutPrefix(strings.TrimSuffix(kind, ", unavailable"), "without "); ok {
 		var prediction struct{ After remediation.Diagnosis }
 		c.decode(t, &prediction, "whatif", "--without", nodes)
-		return formatPartitions(prediction.After.Partitions.Stopped) == want && len(prediction.After.Partitions.Undecided) == 0
+		return formatPartitions(prediction.After.Partitions.Unavailable) == want && len(prediction.After.Partitions.Unknown) == 0
 	}
 	switch kind {
 	case "run":
 		c.exitCode, c.output, _ = runCLI(t, nil, append(strings.Fields(want), c.path)...)
 		return c.output != ""
 	case "unavailable":
-		return formatPartitions(status.Partitions.Stopped) == want
+		return formatPartitions(status.Partitions.Unavailable) == want
 	case "responded":
-		return !anyListedIs(health.Stopped)
+		return !anyListedIs(health.Unavailable)
 	case "did not respond":
-		return !anyListedIs(health.Works, health.NoRedundancy)
+		return !anyListedIs(health.Available, health.NoRedundancy)
 	case "fault tolerant":
 		p, l := status.Partitions, status.Logs
-		return isAccepted(status.Metadata.State == health.Works &&
-			len(slices.Concat(p.Stopped, p.NoRedundancy, p.Undecided))+len(slices.Concat(l.Stopped, l.NoRedundancy, l.Undecided)) == 0)
+		return isAccepted(status.Metadata.State == health.Available &&
+			len(slices.Concat(p.Unavailable, p.NoRedundancy, p.Unknown))+len(slices.Concat(l.Unavailable, l.NoRedundancy, l.Unknown)) == 0)
 	case "service":
 		return isAccepted(status.Service)
 	case "data":

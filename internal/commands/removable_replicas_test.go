@@ -19,7 +19,8 @@ func TestRemovable_WaitsForActiveReplacements(t *testing.T) {
 	table := filepath.Join(capture, "restatectl/sql-partition_state.json")
 	rows, err := os.ReadFile(table)
 	if err == nil {
-		err = os.WriteFile(table, bytes.Replace(rows, []byte(`"replay_status":"active"`), []byte(`"replay_status":"catching_up"`), 1), 0o600)
+		err = os.WriteFile(table, bytes.Replace(rows, []byte(`"replay_status":"active"`),
+			[]byte(`"replay_status":"catching_up"`), 1), 0o600)
 	}
 	if err != nil {
 		t.Fatal(err)

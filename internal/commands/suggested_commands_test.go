@@ -235,7 +235,8 @@ func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 	if len(tried) < 30 {
 		t.Errorf("only %d commands were suggested", len(tried))
 	}
-	w.assertFilesUnchanged("nodes_config-2.json", "sql-logs-2.json", "sql-partitions-2.json", "logs.json", "sql-logs.json", "partitions.json", "sql-partitions.json")
+	w.assertFilesUnchanged("nodes_config-2.json", "sql-logs-2.json", "sql-partitions-2.json", "logs.json",
+		"sql-logs.json", "partitions.json", "sql-partitions.json")
 }
 
 // Suggested commands must work even if the capture or plan directory has a name that needs quoting.

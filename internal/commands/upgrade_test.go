@@ -20,7 +20,8 @@ var upgradeChecks = []struct {
 	exit        int
 	says, never []string
 }{
-	// An empty node of 1.6.2 joined a cluster of 1.8.1. After a restart, repeated requests ran twice.
+	// An empty node of 1.6.2 joined a cluster of 1.8.1. After a restart, repeated requests ran
+	// twice.
 	{
 		command: "diff cluster-features-erased/before cluster-features-erased/after",
 		exit:    1, says: []string{`error The cluster lost controlled-idempotent-sharding`},

@@ -50,12 +50,12 @@ func TestWhatIf_MatchesLiveClusterTrials(t *testing.T) {
 				t.Fatalf("%v: %s", err, stderr.String())
 			}
 			after := answer.After
-			stopped, _ := json.Marshal(after.Partitions.Stopped)
+			stopped, _ := json.Marshal(after.Partitions.Unavailable)
 			if want := "[" + strings.Join(fact("stopped"), ",") + "]"; string(stopped) != want ||
-				len(after.Partitions.Undecided) != len(fact("either")) {
-				t.Errorf("partitions %s stop, want %s; undecided %v", stopped, want, after.Partitions.Undecided)
+				len(after.Partitions.Unknown) != len(fact("either")) {
+				t.Errorf("partitions %s stop, want %s; undecided %v", stopped, want, after.Partitions.Unknown)
 			}
-			if majority := after.Metadata.State != health.Stopped; majority != (fact("metadata")[0] == "true") {
+			if majority := after.Metadata.State != health.Unavailable; majority != (fact("metadata")[0] == "true") {
 				t.Errorf("metadata majority: %t", majority)
 			}
 			if (code == 1) != (after.Service == health.Outage) {

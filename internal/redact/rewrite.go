@@ -73,7 +73,8 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Manifest != nil || f.Name == load.StoreSummaryFile || len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
+		s.Manifest != nil || f.Name == load.StoreSummaryFile ||
+		len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing
 	case len(s.ServerLogs) > 0:

@@ -21,10 +21,11 @@ import (
 
 // ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
 // as positions and hashes.
-var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "node_name", "part", "pointer", "sha256", "source", "stores"}
+var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "node_name", "part", "pointer",
+	"sha256", "source", "stores"}
 
-// errorTextPaths are the fields of a report that quote error messages, of which redaction keeps only
-// known phrases.
+// errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
+// only known phrases.
 var errorTextPaths = []string{"gaps/reason", "health/lost_evidence/error"}
 
 // verifySameReport returns an error unless the redacted files produce the same report as original,
@@ -46,7 +47,8 @@ func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []l
 		return fmt.Errorf("the redacted capture cannot be read: %w", err)
 	}
 	if original.Repository != nil && redacted.Repository != nil {
-		redacted.Repository.IsCopy = original.Repository.IsCopy // a listing has replaced the data files
+		// a listing has replaced the data files
+		redacted.Repository.IsCopy = original.Repository.IsCopy
 	}
 	unescapes := []string{`\x24`, "$", `\x60`, "`"}
 	pairs := slices.Clone(unescapes)

@@ -19,7 +19,7 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 		}
 		var members []Member
 		for i, location := range rapid.SliceOfN(rapid.SampledFrom(labels), 1, 9).Draw(r, "locations") {
-			members = append(members, Member{Node: NodeID(i + 1), Class: Active, State: StorageReadWrite, Location: location})
+			members = append(members, Member{Node: NodeID(i + 1), Class: Registered, State: StorageReadWrite, Location: location})
 		}
 		factor := rapid.Uint8Range(0, 12)
 		asked := Replication{Node: factor.Draw(r, "node"), Zone: factor.Draw(r, "zone"), Region: factor.Draw(r, "region")}
@@ -83,7 +83,7 @@ func TestLowerReplication_KeepsScopes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			members = append(members, Member{Node: NodeID(i + 1), Class: Active, State: StorageReadWrite, Location: location})
+			members = append(members, Member{Node: NodeID(i + 1), Class: Registered, State: StorageReadWrite, Location: location})
 		}
 		return members
 	}

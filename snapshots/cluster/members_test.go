@@ -9,7 +9,7 @@ import (
 
 func TestChecker_WriteAndSealVerdicts(t *testing.T) {
 	member := func(id cluster.NodeID, state cluster.StorageState) cluster.Member {
-		return cluster.Member{Node: id, Class: cluster.Active, State: state}
+		return cluster.Member{Node: id, Class: cluster.Registered, State: state}
 	}
 	in := func(member cluster.Member, region, zone string) cluster.Member {
 		member.Location = cluster.Location{Region: region, Zone: zone}
@@ -124,9 +124,9 @@ func isWritable(checker *cluster.Checker, release cluster.Release) bool {
 
 func ExampleChecker() {
 	members := []cluster.Member{
-		{Node: 3, Class: cluster.Active, State: cluster.StorageReadWrite},
+		{Node: 3, Class: cluster.Registered, State: cluster.StorageReadWrite},
 		{Node: 4, Class: cluster.Removed},
-		{Node: 1, Class: cluster.Active, State: cluster.StorageDataLoss},
+		{Node: 1, Class: cluster.Registered, State: cluster.StorageDataLoss},
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 2})
 	fmt.Println(cluster.FormatMembers(members))

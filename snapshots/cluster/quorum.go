@@ -7,7 +7,7 @@ import (
 )
 
 // Member is one entry of a nodeset, with its properties from the nodes configuration. State and
-// Location are meaningful only if Class is Active.
+// Location are meaningful only if Class is Registered.
 type Member struct {
 	Node     NodeID
 	Class    Class
@@ -194,9 +194,9 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 // MemberCounts counts the distinct members of a nodeset by their class and storage state.
 type MemberCounts struct {
 	Distinct int
-	// Undetermined, Unknown and Removed count the members of those classes, and Disabled the Active
-	// members whose storage is disabled. If Undetermined is not 0, the evidence is too incomplete
-	// to decide quorums.
+	// Undetermined, Unknown and Removed count the members of those classes, and Disabled the
+	// Registered members whose storage is disabled. If Undetermined is not 0, the evidence is too
+	// incomplete to decide quorums.
 	Undetermined, Unknown, Removed, Disabled int
 	// Lost counts the members that have no usable copy of the records.
 	Lost int
@@ -212,7 +212,7 @@ func (c *MemberCounts) Add(member Member) {
 		c.Unknown++
 	case member.Class == Removed:
 		c.Removed++
-	case member.Class != Active:
+	case member.Class != Registered:
 		c.Undetermined++
 	case member.State.HoldsNoData():
 		c.Disabled++
@@ -240,24 +240,26 @@ func (checker *Checker) Shortfalls() []Shortfall {
 // AcceptsWrites reports whether the member stores new records while it is running. For a read-only
 // member this depends on release, which is zero if unknown.
 func (member Member) AcceptsWrites(release Release) bool {
-	return member.Class == Active && member.State.AcceptsWrites(release)
+	return member.Class == Registered && member.State.AcceptsWrites(release)
 }
 
 // CanRespond reports whether the member takes part in sealing and in finding the tail while it is
 // running.
-func (member Member) CanRespond() bool { return member.Class == Active && member.State.CanRespond() }
+func (member Member) CanRespond() bool {
+	return member.Class == Registered && member.State.CanRespond()
+}
 
 // IsLost reports whether the member has no usable copy of the nodeset's records.
 func (member Member) IsLost() bool {
 	lost := member.State == StorageDataLoss || member.State == StorageGone || member.State.HoldsNoData()
-	return member.Class == Removed || member.Class == Unknown || member.Class == Active && lost
+	return member.Class == Removed || member.Class == Unknown || member.Class == Registered && lost
 }
 
-// Label returns the member's storage state if it is Active and not read-write, and otherwise its
-// class. An unknown state is quoted, because it may contain any text.
+// Label returns the member's storage state if it is Registered and not read-write, and otherwise
+// its class. An unknown state is quoted, because it may contain any text.
 func (member Member) Label() string {
 	switch {
-	case member.Class != Active || member.State == StorageReadWrite:
+	case member.Class != Registered || member.State == StorageReadWrite:
 		return member.Class.String()
 	case member.State.Known():
 		return string(member.State)
@@ -271,7 +273,7 @@ func FormatMembers(members []Member) string {
 	printed := make([]string, len(members))
 	for i, member := range members {
 		printed[i] = member.Node.String()
-		if label := member.Label(); label != Active.String() {
+		if label := member.Label(); label != Registered.String() {
 			printed[i] += " (" + label + ")"
 		}
 	}

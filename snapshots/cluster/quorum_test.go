@@ -48,7 +48,7 @@ func TestChecker_AgreesWithRestate(t *testing.T) {
 			if err != nil {
 				t.Fatalf("line %d: %v", count, err)
 			}
-			nodes[node.ID] = cluster.Member{Node: node.ID, Class: cluster.Active, State: node.StorageState, Location: location}
+			nodes[node.ID] = cluster.Member{Node: node.ID, Class: cluster.Registered, State: node.StorageState, Location: location}
 			if node.Tombstone {
 				nodes[node.ID] = cluster.Member{Node: node.ID, Class: cluster.Removed}
 			}
@@ -80,7 +80,11 @@ func TestChecker_AgreesWithRestate(t *testing.T) {
 func TestChecker_WorkedExamples(t *testing.T) {
 	flat := func(count int) (members []cluster.Member) {
 		for id := range count {
-			members = append(members, cluster.Member{Node: cluster.NodeID(id + 1), Class: cluster.Active, State: cluster.StorageReadWrite})
+			members = append(members, cluster.Member{
+				Node:  cluster.NodeID(id + 1),
+				Class: cluster.Registered,
+				State: cluster.StorageReadWrite,
+			})
 		}
 		return members
 	}
@@ -144,13 +148,13 @@ func TestChecker_WorkedExamples(t *testing.T) {
 func TestChecker_TreatsUnknownMembersAsProvisioning(t *testing.T) {
 	checker := cluster.NewChecker([]cluster.Member{
 		{Node: 1, Class: cluster.Unknown, State: cluster.StorageDisabled, Location: cluster.Location{Region: "r", Zone: "a"}},
-		{Node: 2, Class: cluster.Active, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
+		{Node: 2, Class: cluster.Registered, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
 		{Node: 3, Class: cluster.Removed, State: cluster.StorageReadWrite},
-		{Node: 4, Class: cluster.Active, State: cluster.StorageDisabled},
+		{Node: 4, Class: cluster.Registered, State: cluster.StorageDisabled},
 	}, cluster.Replication{Node: 2, Zone: 1})
 	want := []cluster.Member{
 		{Node: 1, Class: cluster.Unknown, State: cluster.StorageProvisioning},
-		{Node: 2, Class: cluster.Active, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
+		{Node: 2, Class: cluster.Registered, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
 	}
 	if got := checker.Effective(); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
@@ -170,7 +174,7 @@ func TestChecker_TreatsUnknownMembersAsProvisioning(t *testing.T) {
 func TestChecker_MajorityOfLargeNodeset(t *testing.T) {
 	var members []cluster.Member
 	for id := range 130 {
-		members = append(members, cluster.Member{Node: cluster.NodeID(id), Class: cluster.Active, State: cluster.StorageReadWrite})
+		members = append(members, cluster.Member{Node: cluster.NodeID(id), Class: cluster.Registered, State: cluster.StorageReadWrite})
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 65})
 	even := func(member cluster.Member) bool { return member.Node%2 == 0 }
@@ -188,7 +192,7 @@ func TestChecker_HandlesHugeNodesets(t *testing.T) {
 		location := cluster.Location{Region: fmt.Sprint("region-", id%1000), Zone: fmt.Sprint(id)}
 		members = append(members, cluster.Member{
 			Node:     cluster.NodeID(id),
-			Class:    cluster.Active,
+			Class:    cluster.Registered,
 			State:    cluster.StorageReadWrite,
 			Location: location,
 		})
@@ -210,7 +214,7 @@ func drawNodeset(t *rapid.T) []cluster.Member {
 	for id := range rapid.IntRange(0, 6).Draw(t, "size") {
 		members = append(members, cluster.Member{
 			Node: cluster.NodeID(id + 1),
-			Class: rapid.SampledFrom([]cluster.Class{cluster.Active, cluster.Active, cluster.Active, cluster.Active,
+			Class: rapid.SampledFrom([]cluster.Class{cluster.Registered, cluster.Registered, cluster.Registered, cluster.Registered,
 				cluster.Removed, cluster.Unknown}).Draw(t, "class"),
 			State:    rapid.SampledFrom(states).Draw(t, "state"),
 			Location: rapid.SampledFrom(locations).Draw(t, "location"),

@@ -20,7 +20,7 @@ func membersAt(t *testing.T, locations ...string) []cluster.Member {
 		}
 		members = append(members, cluster.Member{
 			Node:     cluster.NodeID(i + 1),
-			Class:    cluster.Active,
+			Class:    cluster.Registered,
 			State:    cluster.StorageReadWrite,
 			Location: location,
 		})
@@ -140,7 +140,7 @@ func randomCluster(random *rand.Rand, most int) ([]cluster.Member, cluster.Repli
 	for i := range members {
 		members[i] = cluster.Member{
 			Node:     cluster.NodeID(i + 1),
-			Class:    cluster.Active,
+			Class:    cluster.Registered,
 			State:    cluster.StorageReadWrite,
 			Location: labels[random.IntN(len(labels))],
 		}

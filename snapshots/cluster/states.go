@@ -10,8 +10,8 @@ const (
 	// Undetermined is the class of a node whose entry in the nodes configuration was not captured
 	// or cannot be read.
 	Undetermined Class = iota
-	// Active is the class of a registered node, whether or not its process is running.
-	Active
+	// Registered is the class of a registered node, whether or not its process is running.
+	Registered
 	// Removed is the class of a node that left the cluster and is kept as a tombstone. Restate
 	// treats it as a disabled node: it silently drops out of every nodeset.
 	Removed

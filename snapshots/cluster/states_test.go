@@ -66,13 +66,13 @@ func TestRole_AcceptsLegacyMetadataStoreName(t *testing.T) {
 
 func TestClass_ZeroValueIsNotActive(t *testing.T) {
 	var class cluster.Class
-	if class == cluster.Active || class.String() != "not captured" {
+	if class == cluster.Registered || class.String() != "not captured" {
 		t.Errorf("got %s", class)
 	}
 	for class, want := range map[cluster.Class]string{
-		cluster.Active:  "registered",
-		cluster.Removed: "removed",
-		cluster.Unknown: "unknown",
+		cluster.Registered: "registered",
+		cluster.Removed:    "removed",
+		cluster.Unknown:    "unknown",
 	} {
 		if class.String() != want {
 			t.Errorf("got %s, want %s", class, want)

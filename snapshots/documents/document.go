@@ -72,8 +72,8 @@ func SkippedInput(source text.Untrusted, reason string) Gap {
 	return Gap{Source: source, Reason: reason, Cause: Skipped}
 }
 
-// A GapCause classifies a gap that results from a failed request or from skipped input. It is "" for
-// all other gaps.
+// A GapCause classifies a gap that results from a failed request or from skipped input. It is ""
+// for all other gaps.
 type GapCause string
 
 // The causes of gaps. The values appear in JSON reports.

@@ -137,7 +137,7 @@ func TestRead_DetectsDirectoryListingByContent(t *testing.T) {
 		s, _ := readFileMap(map[string]string{"listing.txt": c.text})
 		if c.nodes == 0 {
 			if len(s.Listings) != 0 {
-				t.Errorf("%s: taken for a listing", name)
+				t.Errorf("%s: mistaken for a listing", name)
 			}
 			continue
 		}
@@ -160,7 +160,7 @@ func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
 	}
 	write("data/.cluster-marker", markerText)
 	if _, err := Open(dir + "/data"); err == nil {
-		t.Error("a data directory was taken for a capture")
+		t.Error("a data directory was mistaken for a capture")
 	}
 	write("capture/.cluster-marker", markerText)
 	write("capture/.hidden", markerText)

@@ -80,7 +80,7 @@ func TestFind_GroupsMetadataServerDatabases(t *testing.T) {
 		t.Errorf("tables alone: %v", err)
 	}
 	if captures, err := Find("partition/..."); err == nil {
-		t.Errorf("a partition snapshot is taken for %s", formatCaptures(captures))
+		t.Errorf("a partition snapshot is mistaken for %s", formatCaptures(captures))
 	}
 	for path, want := range map[string]string{
 		"members": "3", "members/n1": "1", "members/...": "1 1 1",

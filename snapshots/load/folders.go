@@ -27,7 +27,8 @@ const minIOFileName = "xl.meta"
 var errMinIOFormat = errors.New("contains MinIO's on-disk files (xl.meta) instead of the objects of a bucket: " +
 	"copy the bucket through a running MinIO, with `mc mirror` or `rclone copy`")
 
-// Limits on the survey of one folder, which may be a large tree that has nothing to do with Restate.
+// Limits on the survey of one folder, which may be a large tree that has nothing to do with
+// Restate.
 const (
 	maxSurveyDepth   = 8
 	maxSurveyEntries = 1000 // files and directories, apart from those of snapshot repositories

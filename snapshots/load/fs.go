@@ -137,8 +137,8 @@ type location struct {
 	displayPath string // path for error messages, based on the user's argument
 }
 
-// diskPath returns the absolute path of the location, or of the archive that contains it. It returns
-// "" for standard input and pipes.
+// diskPath returns the absolute path of the location, or of the archive that contains it. It
+// returns "" for standard input and pipes.
 func (loc location) diskPath() string {
 	if onDisk := filepath.FromSlash(cmp.Or(loc.archivePath, loc.absPath)); filepath.IsAbs(onDisk) {
 		return onDisk

@@ -192,7 +192,7 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 			continue
 		}
 		if got, ok := s.Documents[0].Kind.Table(); len(s.Documents) != 1 || !ok || got != table {
-			t.Errorf("%s was taken for %q", path, got)
+			t.Errorf("%s was mistaken for %q", path, got)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
 		}) {
 			t.Errorf("%s: no anomaly reported: %v", entry, s.Anomalies)
 		}
-		if s.Nodes.Class(1) != cluster.Active || s.Nodes.Class(2) != cluster.Unknown || s.Nodes.MaxID() != 3 {
+		if s.Nodes.Class(1) != cluster.Registered || s.Nodes.Class(2) != cluster.Unknown || s.Nodes.MaxID() != 3 {
 			t.Errorf("%s: the other nodes are different", entry)
 		}
 	}
@@ -52,7 +52,7 @@ func TestNodes_InvalidGenerationIsZero(t *testing.T) {
 		`,"current_generation":[2,7]`, `,"current_generation":[1,0]`,
 		`,"current_generation":[1]`, `,"current_generation":[1,-1]`} {
 		s := readNodeEntries(t, `[1,{"Node":{"name":"a"`+generation+`}}]`, `[2,{"Node":{"name":"b","current_generation":[2,1]}}]`)
-		if node := s.Nodes.Get(1); node.Generation != (cluster.GenerationalNodeID{}) || s.Nodes.Class(1) != cluster.Active {
+		if node := s.Nodes.Get(1); node.Generation != (cluster.GenerationalNodeID{}) || s.Nodes.Class(1) != cluster.Registered {
 			t.Errorf("%s: the generation is %v", generation, node.Generation)
 		}
 		if len(s.Anomalies) != 1 || !s.IsFullyCaptured(documents.NodesConfig) {

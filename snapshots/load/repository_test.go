@@ -132,7 +132,7 @@ func TestRepository_IgnoresOtherText(t *testing.T) {
 		strings.Repeat("2026-11-23 INFO something else\n", 3) + "INFO uploaded s3://b/7/" + newerSnapshotDir + "/metadata.json\n",
 	} {
 		if r := readRepository(t, map[string]string{"restatectl/out.txt": text}); r.HasListing {
-			t.Errorf("%q is taken for a listing", text)
+			t.Errorf("%q is mistaken for a listing", text)
 		}
 	}
 }

@@ -63,10 +63,10 @@ func TestNodes_LookupByID(t *testing.T) {
 	}
 	for id, want := range map[cluster.NodeID]cluster.Class{
 		1:  cluster.Unknown,
-		2:  cluster.Active,
+		2:  cluster.Registered,
 		3:  cluster.Unknown,
 		7:  cluster.Removed,
-		9:  cluster.Active,
+		9:  cluster.Registered,
 		10: cluster.Unknown,
 	} {
 		if got := s.Nodes.Class(id); got != want {

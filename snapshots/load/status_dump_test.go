@@ -84,7 +84,7 @@ func TestStatusDump_OnlyConnectWarningsMarkNodeOffline(t *testing.T) {
 		}
 		unreached := 0
 		for i := range s.Observations {
-			if sight := &s.Observations[i]; sight.Target.ID == 1 && sight.State == snapshots.Offline {
+			if observation := &s.Observations[i]; observation.Target.ID == 1 && observation.State == snapshots.Offline {
 				unreached++
 			}
 		}

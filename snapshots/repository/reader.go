@@ -100,7 +100,8 @@ func ReadListing(scanner *text.Scanner, source *text.Source, repository func() *
 	}
 }
 
-// IsListing reports whether head, the start of a file, belongs to a listing in any supported format.
+// IsListing reports whether head, the start of a file, belongs to a listing in any supported
+// format.
 func IsListing(head []byte) bool { return IsJSONListing(head) || isTextListing(head) }
 
 // jsonStartPattern matches the start of a JSON object or array, but not the date in brackets with

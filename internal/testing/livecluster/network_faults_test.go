@@ -183,7 +183,7 @@ func (b *networkTrial) run() {
 	var report analyze.Report
 	b.lintJSON(capture, &report, "check")
 	now := report.Captures[0].Health
-	b.record("%s: %s Undecided: %v", now.Service, now.Headline, now.Partitions.Undecided)
+	b.record("%s: %s Undecided: %v", now.Service, now.Headline, now.Partitions.Unknown)
 	seen := now.Partitions.Total > 0 // false if no admin node and no metadata server responded
 	if seen {
 		b.compareWithTruth("check", now, b.truth.Available, b.truth.Unavailable)
@@ -228,9 +228,9 @@ func (b *networkTrial) compareWithTruth(question string, status *remediation.Dia
 	for id := range uint64(b.partitions) {
 		state := status.Partitions.State(cluster.PartitionID(id))
 		switch {
-		case len(answered[id]) > 0 && state == health.Stopped:
+		case len(answered[id]) > 0 && state == health.Unavailable:
 			b.recordWrongAnswer("%s says that partition %d stops, and it answers through %v", question, id, answered[id])
-		case slices.Contains(failed, id) && state != health.Stopped && state != health.Undecided:
+		case slices.Contains(failed, id) && state != health.Unavailable && state != health.Unknown:
 			b.recordWrongAnswer("%s says that partition %d works (%s), but it is unavailable", question, id, state)
 		}
 	}
@@ -310,7 +310,7 @@ func (b *networkTrial) killOne(capture []byte) {
 	now, stopped := b.awaitRecovery(b.truth.Available)
 	b.truth.AfterKill = now
 	b.record("without N%d %v answer, and %v stopped; whatif: %s Undecided: %v", id, now, stopped,
-		prediction.After.Headline, prediction.After.Partitions.Undecided)
+		prediction.After.Headline, prediction.After.Partitions.Unknown)
 	b.compareWithTruth("whatif --without "+b.truth.Killed, prediction.After, now, stopped)
 }
 

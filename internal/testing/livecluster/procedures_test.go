@@ -142,7 +142,7 @@ func (op *operator) settledCheck() (result *analyze.Result) {
 	op.t.Helper()
 	op.Eventually("see the end of the failover", func() error {
 		result = op.check()
-		if status := result.Health; status.Service == health.UndecidedService || len(status.Impaired) > 0 {
+		if status := result.Health; status.Service == health.ServiceUnknown || len(status.Impaired) > 0 {
 			return fmt.Errorf("%s", status.Headline)
 		}
 		return nil

@@ -558,7 +558,9 @@ func (r *recoveryOperator) waitForPlacement() {
 
 // prepare does the manual part of an action, and reports whether its command should be run.
 func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText, plan *recovery.Plan) bool {
-	first := plan.Actions[slices.IndexFunc(plan.Actions, func(a recovery.Action) bool { return a.Kind == recovery.StartFirst })].Nodes
+	first := plan.Actions[slices.IndexFunc(plan.Actions, func(a recovery.Action) bool {
+		return a.Kind == recovery.StartBootstrapNodes
+	})].Nodes
 	fromScratch := len(first) == 0 // the node ids are lost, and N1 starts alone
 	if fromScratch {
 		first = []cluster.NodeID{1}
@@ -587,7 +589,8 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 	case recovery.DiscardCorruptPartitionStores:
 		r.shell("mv %s/db* %s", data(a.Nodes[0]), r.aside)
 	case recovery.ChangeSettings:
-		if _, err := os.Stat(filepath.Join(r.plan, "restate.toml")); err == nil { // the plan creates a new store
+		// the plan creates a new store
+		if _, err := os.Stat(filepath.Join(r.plan, "restate.toml")); err == nil {
 			r.applyPlanSettings()
 			break
 		}
@@ -595,7 +598,7 @@ func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText,
 			r.shell("{ echo '%s'; grep -v ^auto-provision %s; } > changed; mv changed %[2]s",
 				regexp.MustCompile(`auto-provision = \w+`).FindString(step.Do), r.Config(i+1))
 		}
-	case recovery.StartFirst:
+	case recovery.StartBootstrapNodes:
 		if strings.Contains(step.Do, "replicated-metadata-server") {
 			for _, id := range plan.Survivors {
 				r.shell("mkdir %s/%v; mv %s/replicated-metadata-server %[1]s/%[2]v", r.aside, id, data(id))

@@ -94,7 +94,8 @@ func (op *operator) applies(action remediation.ActionID, nodes []int) bool {
 // runCommand runs the command of a step, if there is one, and returns its output. It returns an
 // error if the output lacks the text that the verification quotes.
 func (op *operator) runCommand(step remediation.Step) (string, error) {
-	if step.Command == nil || step.Action == remediation.KillHungProcess { // a hung node would fail the query
+	// a hung node would fail the query
+	if step.Command == nil || step.Action == remediation.KillHungProcess {
 		return "", nil
 	}
 	output, err := op.runChecked(step.Command.String())
@@ -177,7 +178,7 @@ func (op *operator) startIfDown(nodes ...int) {
 // restartWhileStalled waits up to a minute for new leaders, as the preceding step says. It then
 // restarts the nodes one at a time, for as long as a partition is unavailable.
 func (op *operator) restartWhileStalled(nodes []int) {
-	isStalled := func() bool { return len(op.check().Health.Partitions.Stopped) > 0 }
+	isStalled := func() bool { return len(op.check().Health.Partitions.Unavailable) > 0 }
 	for end := time.Now().Add(time.Minute); time.Now().Before(end) && isStalled(); {
 		time.Sleep(time.Second)
 	}
@@ -267,7 +268,8 @@ func (op *operator) verify(verification string) error {
 	case strings.Contains(claim, "Member"):
 		holds = showsCount(` Member `, len(op.nodes))
 	case strings.Contains(claim, "{node: 2}"):
-		holds = func(output string) bool { return strings.Count(output, "{node: 2}") > partitions } // and the default
+		// and the default
+		holds = func(output string) bool { return strings.Count(output, "{node: 2}") > partitions }
 	default:
 		op.t.Fatalf("the test cannot verify this: %s", verification)
 	}

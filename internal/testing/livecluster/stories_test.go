@@ -74,7 +74,7 @@ var stories = []struct {
 		op.Restart(3)
 		// certain only if N3 sequenced some records
 		op.Eventually("see that N3 has lost records, or may have", func() error {
-			if c := op.check().Health; c.Data != health.UndecidedData && c.Data != health.AtRisk ||
+			if c := op.check().Health; c.Data != health.DataUnknown && c.Data != health.AtRisk ||
 				len(c.Impaired)+len(c.Unresponsive) > 0 {
 				return errors.New(c.Headline.String())
 			}
@@ -112,7 +112,7 @@ var stories = []struct {
 		op.Restart(3)
 		op.Eventually("see that N3 does not vote", func() error {
 			if c := op.check().Health; !slices.Equal(c.Impaired,
-				[]health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || len(c.Partitions.Stopped) > 0 {
+				[]health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || len(c.Partitions.Unavailable) > 0 {
 				return errors.New(c.Headline.String())
 			}
 			return nil
@@ -253,7 +253,7 @@ var stories = []struct {
 		op.repository += "worker.snapshots.num-retained = 3\n"
 		op.restartAll(op.repository)
 		op.Eventually("see that all nodes reach each other again", func() error {
-			if c := op.check().Health; c.Service != health.Working {
+			if c := op.check().Health; c.Service != health.ServiceAvailable {
 				return errors.New(c.Headline.String())
 			}
 			return nil
@@ -360,7 +360,7 @@ func openProblems(result *analyze.Result) (found []string) {
 			found = append(found, problem.Rule())
 		}
 	}
-	if c := result.Health; len(found) == 0 && (c.Service != health.Working || !c.IsDataIntact()) {
+	if c := result.Health; len(found) == 0 && (c.Service != health.ServiceAvailable || !c.IsDataIntact()) {
 		found = append(found, c.Headline.String())
 	}
 	return found

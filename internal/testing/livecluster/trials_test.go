@@ -187,8 +187,8 @@ func (t *trial) run() {
 	t.record("killed %v", names)
 	now, prediction := t.whatIf(capture, names)
 	if t.grayFailure && !t.predicted(now, before, impaired) {
-		t.Errorf("partitions %v did not answer, and check said %v (undecided: %v)", before, now.Partitions.Stopped,
-			now.Partitions.Undecided)
+		t.Errorf("partitions %v did not answer, and check said %v (undecided: %v)", before, now.Partitions.Unavailable,
+			now.Partitions.Unknown)
 	}
 	time.Sleep(22 * time.Second)
 	// Failover takes longer on a busy machine, so measure again after a mismatch.
@@ -197,7 +197,7 @@ func (t *trial) run() {
 	for range 3 {
 		stopped, majority = t.unavailable(), t.hasMetadataQuorum()
 		if agree = t.predicted(prediction, stopped, impaired) &&
-			(t.grayFailure || majority == (prediction.Metadata.State != health.Stopped)); agree {
+			(t.grayFailure || majority == (prediction.Metadata.State != health.Unavailable)); agree {
 			break
 		}
 		t.record("partitions %v stopped, metadata majority: %v", stopped, majority)
@@ -214,7 +214,7 @@ func (t *trial) run() {
 	}
 	if !agree {
 		t.Errorf("without %v, partitions %v stopped, and whatif said %v (undecided: %v); metadata majority: %v, and whatif said %s; KEEP=DIRECTORY keeps the capture",
-			names, stopped, prediction.Partitions.Stopped, prediction.Partitions.Undecided, majority, prediction.Metadata.State)
+			names, stopped, prediction.Partitions.Unavailable, prediction.Partitions.Unknown, majority, prediction.Metadata.State)
 	}
 }
 
@@ -223,7 +223,7 @@ func (t *trial) run() {
 // matters), and with a log replication of 1. A node with a wrong advertised address may still lead,
 // although the status must not count on that.
 func (t *trial) predicted(status *remediation.Diagnosis, stopped []cluster.PartitionID, impaired []int) bool {
-	if !t.grayFailure && (t.killed < 2 && !t.oneCopy || status.Metadata.State == health.Stopped) && len(status.Partitions.Undecided) > 0 {
+	if !t.grayFailure && (t.killed < 2 && !t.oneCopy || status.Metadata.State == health.Unavailable) && len(status.Partitions.Unknown) > 0 {
 		return false
 	}
 	if status.Basis == health.SingleObserver { // an isolated observer knows nothing of the others
@@ -232,8 +232,8 @@ func (t *trial) predicted(status *remediation.Diagnosis, stopped []cluster.Parti
 	leads := slices.ContainsFunc(impaired, func(i int) bool { return t.nodes[i].advertised != "" })
 	for id := range cluster.PartitionID(t.partitions) {
 		state := status.Partitions.State(id)
-		if failed := slices.Contains(stopped, id); failed && state != health.Stopped && state != health.Undecided ||
-			!failed && state == health.Stopped && !leads {
+		if failed := slices.Contains(stopped, id); failed && state != health.Unavailable && state != health.Unknown ||
+			!failed && state == health.Unavailable && !leads {
 			return false
 		}
 	}

@@ -116,7 +116,8 @@ type replayer struct {
 	namespaces    map[string]*namespace // by key prefix
 	unrelatedKeys map[string]bool
 	revision      uint64
-	prefixNote    string // names the key prefix for Store.Format; set by finalize, and empty without one
+	// names the key prefix for Store.Format; set by finalize, and empty without one
+	prefixNote string
 }
 
 func newReplayer(s *stores.Store) *replayer {
@@ -195,7 +196,8 @@ func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVe
 }
 
 // finalize adds the last state of each metadata key to the store, and reports keys whose version
-// key is missing or malformed. It returns an error if the store has several clusters to choose from.
+// key is missing or malformed. It returns an error if the store has several clusters to choose
+// from.
 func (replay *replayer) finalize() error {
 	s := replay.store
 	ns, err := replay.selectNamespace()

@@ -102,7 +102,10 @@ type reader struct {
 func (r *reader) catchPanic(name string, read func()) {
 	defer func() {
 		if crash := recover(); crash != nil {
-			r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Reason: fmt.Sprintf("internal error while reading: %v", crash)})
+			r.Unreadable = append(r.Unreadable, stores.Problem{
+				Source: name,
+				Reason: fmt.Sprintf("internal error while reading: %v", crash),
+			})
 		}
 	}()
 	read()
