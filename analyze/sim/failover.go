@@ -194,6 +194,9 @@ var (
 	ruleNextSegment = &Rule{
 		Name: "next-segment", Source: "Cached metadata lacks the default provider, and Restate breaks ties between log servers by a hash.",
 		Doubt: "The log needs a new segment, and the capture does not show which log servers it would get.",
+		// A further failure can change the next sequencer, which Restate puts first in the new
+		// nodeset, where it may displace a dead member. This follows from Restate's source.
+		MayImprove: true,
 	}
 	ruleLocalLoglet = &Rule{
 		Name: "local-loglet", Source: "The metadata does not name the node that stores a local or in-memory segment.",

@@ -86,8 +86,7 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	if len(selector.candidates) > maxRankedCandidates {
 		return Unknown
 	}
-	sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID))
-	writableIfTiesGoTo := func(responsive bool) bool {
+	writable := func(sequencer cluster.NodeID, tiesGoToResponsive bool) bool {
 		nodeset := selector.selectBy(func(m cluster.Member) (rank int) {
 			if m.Node == sequencer {
 				return -1
@@ -95,15 +94,20 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 			if previous == nil || !slices.Contains(previous.Nodeset, m.Node) {
 				rank = 2
 			}
-			if responds(m) != responsive {
+			if responds(m) != tiesGoToResponsive {
 				rank++
 			}
 			return rank
 		})
 		return cluster.NewChecker(nodeset, selector.replication).WriteQuorum(responds)
 	}
-	if worst := writableIfTiesGoTo(false); worst == writableIfTiesGoTo(true) {
-		return tristateOf(worst)
+	// Leadership may pass through other replicas while failures are detected one by one, so a Yes
+	// must not depend on which node becomes the sequencer.
+	switch sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID)); {
+	case !writable(sequencer, true):
+		return No
+	case writable(sequencer, false) && writable(NoNode, false):
+		return Yes
 	}
 	return Unknown
 }
