@@ -809,7 +809,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 	s := testcapture.ReadFile(t, "../health/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
 	for _, node := range []cluster.NodeID{3, 4} {
 		want := []string{
-			"restatectl --address http://127.0.0.1:22030/ status", // N3 may be hung
+			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
 			"restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force",
 			"restatectl snapshots create 2 --trim-log",
 		}
