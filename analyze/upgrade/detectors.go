@@ -20,10 +20,17 @@ type detection struct {
 	observed  []string
 	positions []text.Position
 	missing   string
+	// isLive is set if a running node reports the setting that was detected.
+	isLive bool
 }
 
 func (a *detection) add(at text.Position, format string, args ...any) {
 	a.observed, a.positions = append(a.observed, fmt.Sprintf(format, args...)), append(a.positions, at)
+}
+
+// merge appends the observations of other.
+func (a *detection) merge(other detection) {
+	a.observed, a.positions = append(a.observed, other.observed...), append(a.positions, other.positions...)
 }
 
 const maxLocations = 8

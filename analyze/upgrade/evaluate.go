@@ -161,6 +161,7 @@ func (e *evaluator) evaluate() {
 		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
 	e.checkClusterStatus()
 	e.checkEvidence()
+	e.checkOptionVariables()
 	e.listUncapturedUsages()
 	if to.IsZero() {
 		e.checkRules(rollbackTo)
@@ -185,7 +186,8 @@ func (e *evaluator) finishChecks() {
 		if judged := compat.JudgedAs(release); judged != release {
 			appendReason(&judgements, Reason{
 				Check: upgradeBlockedID, GateID: newerPatchID,
-				Message: fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, so read its release notes.", release, judged),
+				Message: fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, plus any risks that are "+
+					"already known for later patches, so read its release notes.", release, judged),
 			})
 		}
 	}
@@ -365,6 +367,7 @@ func (e *evaluator) evaluateUpgrade() {
 	e.checkRules(next)
 	e.checkCompatibility(upgradeBlockedID, next, maxRelease(e.newest, next))
 	e.checkOptionUpgrades(next)
+	e.checkOptionStarts(upgradeBlockedID, next)
 	for i := range upgradeGates {
 		if g := &upgradeGates[i]; e.oldest.Compare(g.since) < 0 && g.since.Compare(next) <= 0 {
 			e.reportGate(g, upgradeBlockedID, g.detect(e.Snapshot))
@@ -535,6 +538,7 @@ func (e *evaluator) checkRollback() {
 		e.reportGate(&g, noRollbackID, e.runningReleases())
 	}
 	e.checkCompatibility(noRollbackID, target, newest)
+	e.checkOptionStarts(noRollbackID, target)
 	for _, g := range rollbackGates {
 		if target.Compare(g.since) >= 0 || g.since.Compare(newest) > 0 {
 			continue

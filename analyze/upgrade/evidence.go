@@ -1,11 +1,15 @@
 package upgrade
 
 import (
+	"encoding/json"
+	"io"
+	"maps"
 	"slices"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -44,7 +48,10 @@ func (e *evaluator) checkEvidence() {
 			failed.add(text.Position{}, "%s", gap)
 		}
 	}
-	if e.Document(documents.LiveConfig) != nil {
+	failed.merge(e.unreportedReplicas())
+	columns, _ := e.missingFeatureColumns()
+	failed.merge(columns)
+	if e.Document(documents.LiveConfig) != nil || e.hasEmptySettings() {
 		if silent := nodesWithoutLiveSettings(e.Snapshot, func(n *snapshots.Node) bool {
 			return n.Release.AtLeast(1, 7, 0) && !e.status.IsUnresponsive(n.ID)
 		}); len(silent) > 0 {
@@ -55,4 +62,101 @@ func (e *evaluator) checkEvidence() {
 		id: "failed-evidence", steps: captureAgainSteps,
 		message: "A part of the capture failed or is damaged, so it may hide a blocker.",
 	})
+}
+
+// hasEmptySettings reports whether the table config was queried without an error, and returned no
+// rows. Such a result leaves neither a document nor a gap, only the request or the file.
+func (e *evaluator) hasEmptySettings() bool {
+	const file = "sql-config.json"
+	isInput := e.OutputFileName(file) != file
+	return e.oldest.AtLeast(1, 7, 0) && e.Document(documents.LiveConfig) == nil && (isInput || e.WasRequested(documents.LiveConfig)) &&
+		!slices.ContainsFunc(e.Gaps, func(gap documents.Gap) bool { return gap.Kind == documents.LiveConfig && gap.KeyNotFound })
+}
+
+// unreportedReplicas finds the replicas on responsive nodes that have no row in a captured table
+// partition_state. If the replica set of a partition was not captured, it compares the number of
+// rows with the replication.
+func (e *evaluator) unreportedReplicas() (a detection) {
+	if e.Document(documents.LiveProcessors) == nil {
+		return a
+	}
+	byNode := make(map[cluster.NodeID][]cluster.PartitionID)
+	for _, epoch := range e.Epochs {
+		if epoch.Current == nil {
+			continue
+		}
+		reported := make(map[cluster.NodeID]bool)
+		for _, p := range e.Live.ProcessorsOf(epoch.Partition) {
+			reported[p.Node.ID] = true
+		}
+		for _, id := range epoch.Current.ReplicaSet {
+			if !reported[id] && !e.status.IsUnresponsive(id) {
+				byNode[id] = append(byNode[id], epoch.Partition)
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(byNode)) {
+		a.add(text.Position{}, "%s has no row of %v for partition %s", documents.LiveProcessors, id, wording.IDRanges(byNode[id]))
+	}
+	workers := 0
+	if e.Nodes != nil {
+		workers = len(e.Nodes.Registered(e.Nodes.ReplicaCandidateFilter()))
+	}
+	var short []cluster.PartitionID
+	for partition := range e.Partitions.All() {
+		epoch, want := e.Epoch(partition.ID), max(1, min(e.Partitions.Replication.Copies(), workers))
+		if (epoch == nil || epoch.Current == nil) && len(e.Live.ProcessorsOf(partition.ID)) < want {
+			short = append(short, partition.ID)
+		}
+	}
+	if len(short) > 0 && len(e.status.Unresponsive) == 0 {
+		a.add(text.Position{}, "%s has fewer rows than replicas for partition %s", documents.LiveProcessors, wording.IDRanges(short))
+	}
+	return a
+}
+
+// missingFeatureColumns finds the nodes on Restate 1.7 or newer whose rows in partition_state lack
+// the partition features or the storage features. Restate 1.7.12 and 1.8.1 print an empty list as
+// [], so from 1.7.12 on, a row with only one of the two columns is returned in failed. Any other
+// absence sets isUncaptured: the query may not have selected the columns, and restatectl omits NULL
+// values. The rows of one node have the same columns, so only the first is examined.
+func (e *evaluator) missingFeatureColumns() (failed detection, isUncaptured bool) {
+	seen := make(map[cluster.NodeID]bool)
+	for i := 0; e.Live != nil && i < len(e.Live.Processors); i++ {
+		p := &e.Live.Processors[i]
+		if node := e.Nodes.Get(p.Node.ID); seen[p.Node.ID] || node == nil || !maxRelease(node.Release, e.oldest).AtLeast(1, 7, 0) {
+			continue
+		}
+		seen[p.Node.ID] = true
+		row := readRow(p.Pos())
+		hasFeatures := len(p.Features) > 0 || row["enabled_features"] != nil
+		hasStorage := len(p.StorageFeatures) > 0 || row["enabled_storage_features"] != nil || row["storage_version"] != nil
+		switch {
+		case hasFeatures && hasStorage:
+		case !hasFeatures && !hasStorage, !e.oldest.AtLeast(1, 7, 12):
+			isUncaptured = true
+		case hasFeatures:
+			failed.add(p.Pos(), "%s has no enabled_storage_features of %v", documents.LiveProcessors, p.Node.ID)
+		default:
+			failed.add(p.Pos(), "%s has no enabled_features of %v", documents.LiveProcessors, p.Node.ID)
+		}
+	}
+	return failed, isUncaptured
+}
+
+// maxRowBytes bounds the size of a row that readRow decodes.
+const maxRowBytes = 64 << 10
+
+// readRow returns the columns of the table row at the given position, or nil if it cannot be read.
+// A ProcessorStatus does not distinguish an absent column from an empty list.
+func readRow(at text.Position) (row map[string]any) {
+	r, err := at.Source.Open(at.Offset)
+	if err != nil {
+		return nil
+	}
+	defer r.Close()
+	if json.NewDecoder(io.LimitReader(r, maxRowBytes)).Decode(&row) != nil {
+		return nil
+	}
+	return row
 }

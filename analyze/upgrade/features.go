@@ -81,32 +81,58 @@ func featureUsages(s *snapshots.Snapshot) (usages []usage) {
 	return usages
 }
 
-// isExperimental reports whether setting is the name of an experimental option. Servers ignore the
-// table common, although release notes show it.
+// isExperimental reports whether setting is the name of an experimental option, or is in a table
+// called experimental. Servers ignore the table common, although release notes show it.
 func isExperimental(setting string) bool {
-	return strings.Contains("."+setting, ".experimental-") && !strings.HasPrefix(setting, "common.")
+	path := "." + setting + "."
+	return (strings.Contains(path, ".experimental-") || strings.Contains(path, ".experimental.")) && !strings.HasPrefix(path, ".common.")
+}
+
+// maxSettingDepth bounds the nesting of lists and tables in a value. No setting nests that deeply.
+const maxSettingDepth = 10
+
+// optionsWithin returns the experimental options that the setting name enables with value: the
+// setting itself, or fields of the tables that value contains. As in the settings catalog, "[]"
+// follows the name of a list. depth is the number of enclosing values.
+func optionsWithin(name string, value any, depth int) (options []string) {
+	table, _ := value.(map[string]any)
+	switch {
+	case value == false, depth > maxSettingDepth:
+		return nil
+	case isExperimental(name) && len(table) == 0:
+		return []string{name}
+	}
+	list, _ := value.([]any)
+	for _, element := range list {
+		options = append(options, optionsWithin(name+"[]", element, depth+1)...)
+	}
+	for field, element := range table {
+		options = append(options, optionsWithin(name+"."+field, element, depth+1)...)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(options)))
 }
 
 // enabledOptions returns the evidence for each experimental option that a restate.toml or a running
 // node enables, keyed by name.
 func enabledOptions(s *snapshots.Snapshot) map[string]detection {
 	options := make(map[string]detection)
-	add := func(name string, at text.Position, format string, source any) {
+	add := func(name string, at text.Position, isLive bool, format string, source any) {
 		name = text.Untrusted(name).String()
 		found := options[name]
 		found.add(at, format, source, name)
+		found.isLive = found.isLive || isLive
 		options[name] = found
 	}
 	for _, c := range s.Configs {
-		for name := range c.All() {
-			if isExperimental(name) && !c.IsDisabled(name) {
-				add(name, c.Pos(name), "%s sets %s", c.Source.Name)
+		for setting, value := range c.All() {
+			for _, name := range optionsWithin(setting, value, 0) {
+				add(name, c.Pos(setting), false, "%s sets %s", c.Source.Name)
 			}
 		}
 	}
 	for i := 0; s.Live != nil && i < len(s.Live.Settings); i++ {
 		if setting := &s.Live.Settings[i]; isExperimental(setting.Key) && !setting.IsDisabled() {
-			add(setting.Key, setting.Pos(), "%v runs with %s", setting.Node)
+			add(setting.Key, setting.Pos(), true, "%v runs with %s", setting.Node)
 		}
 	}
 	return options
@@ -123,21 +149,56 @@ func (e *evaluator) usedOptions() map[string]detection {
 	return options
 }
 
+// checkOptionVariables reports as unknown each experimental option that an environment variable
+// sets to a value that the capture does not show.
+func (e *evaluator) checkOptionVariables() {
+	hasAllSettings := e.IsFullyCaptured(documents.LiveConfig) &&
+		len(nodesWithoutLiveSettings(e.Snapshot, func(*snapshots.Node) bool { return true })) == 0
+	hidden := make(map[string]bool)
+	for _, name := range e.EnvOverrides {
+		// The table config omits the options that a node reads and that are disabled.
+		setting := serverconfig.LookupSetting(name)
+		isShown := len(e.Live.SettingsOf(name)) > 0 || hasAllSettings && setting != nil && setting.IsReadBy(e.oldest)
+		if isExperimental(name) && !isShown {
+			hidden[name] = true
+		}
+	}
+	for _, name := range firstKeys(hidden) {
+		if slices.ContainsFunc(e.Configs, func(c *serverconfig.Server) bool { return c.Get(name) != nil && !c.IsSetInFile(name) }) {
+			continue // the capture also has the environment with its values
+		}
+		var found detection
+		variable := text.Untrusted(serverconfig.VariableForSetting(name))
+		found.add(text.Position{}, "%s is set", variable)
+		e.reportUnknown(upgradeBlockedID, found, &gate{
+			id:      "option-value-unknown",
+			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.", text.Untrusted(name)),
+			steps: []remediation.Step{{Do: message.New("Add a .env file with the value of {} to the capture, or unset the variable.",
+				variable.String())}},
+		})
+	}
+}
+
 // optionUsages returns the usages of those usedOptions that a release up to newest can have acted
-// on. An option is left out if the features that it
-// enables are visible, because those are the better evidence.
+// on. The tables cannot rule that out for an option that a running node reports, nor for an option
+// of a later release if a patch is newer than all known ones. An option is left out if the features
+// that it enables are visible, because those are the better evidence.
 func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
 	found, known := e.usedOptions(), make(map[string]cluster.Release)
 	for _, option := range compat.Options() {
 		known[option.Name] = option.Since
 	}
+	isNewerPatch := func(release cluster.Release) bool { return compat.JudgedAs(release) != release }
+	hasNewerPatch := slices.ContainsFunc([]cluster.Release{e.oldest, e.newest, e.newestEver, newest}, isNewerPatch)
 	for _, name := range firstKeys(found) {
 		limit, setting := compat.OptionLimit(name, newest), serverconfig.LookupSetting(name)
+		isLater := setting == nil && known[name].Compare(newest) > 0 ||
+			setting != nil && !isReadByAny(setting, compat.Release(0, 0), newest)
+		isRetired := setting != nil && !isLater && !limit.IsKnown() && !isReadByAny(setting, e.oldest, newest)
 		switch {
 		// harmless until the registry changes, which has its own gates
-		case name == compactSchemaOption:
-		case setting == nil && known[name].Compare(newest) > 0, setting != nil && !isReadByAny(setting, compat.Release(0, 0), newest):
-		case setting != nil && !limit.IsKnown() && !isReadByAny(setting, e.oldest, newest):
+		case name == compactSchemaOption && newest.AtLeast(1, 8, 0):
+		case !found[name].isLive && (isRetired || isLater && !hasNewerPatch):
 		case len(limit.Traces) > 0 && !slices.ContainsFunc(limit.Traces, func(trace string) bool { return !e.hasFeature(trace) }):
 		default:
 			usages = append(usages, usage{compat.Option, []string{name}, limit, found[name]})
@@ -174,6 +235,12 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 				steps: []remediation.Step{{Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
 					u.names[0])}},
 			})
+		// Only the source code promises support, and the cluster does not demonstrate it.
+		case support == compat.Supported && u.limit.Support(compat.JudgedAs(target)) != compat.Supported &&
+			(target.Compare(newest) < 0 || u.limit.Support(e.newest) != compat.Supported):
+			g.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v supports it.", u, target)
+			g.steps, g.oldestAllowed = nil, cluster.Release{}
+			e.reportUnknown(check, u.detection, &g)
 		case target.Compare(newest) >= 0 && (u.kind == compat.Option || support == compat.Unknown):
 			// The cluster already runs with it, and target is no older.
 		case support == compat.Unsupported:
@@ -219,6 +286,49 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 	})
 }
 
+// checkOptionStarts blocks a change to target if target itself was measured to fail with an enabled
+// option, unless all partitions already have the option's features. Reasons are reported under the
+// rule id check.
+func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
+	options := enabledOptions(e.Snapshot)
+	for _, known := range compat.Options() {
+		found, isEnabled := options[known.Name]
+		failure := compat.StartFailure(known.Name, target)
+		if !isEnabled || failure == "" || e.allPartitionsHave(compat.OptionLimit(known.Name, target).Traces) {
+			continue
+		}
+		g := &gate{
+			id: "option-not-startable", isBlocker: true, evidence: failure,
+			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, and the capture does not show that all partitions "+
+				"have applied it.", target, known.Name),
+			steps: []remediation.Step{{Do: message.New("Choose a newer patch than {}.", target)}},
+		}
+		if e.Document(documents.LiveProcessors) == nil {
+			e.reportUnknown(check, found, g)
+		} else {
+			e.reportGate(g, check, found)
+		}
+	}
+}
+
+// allPartitionsHave reports whether every partition has processors, and every processor has all the
+// named partition or storage features. It returns false if names is empty.
+func (e *evaluator) allPartitionsHave(names []string) bool {
+	if len(names) == 0 || e.Live == nil || len(e.Live.Processors) == 0 {
+		return false
+	}
+	for partition := range e.Partitions.All() {
+		if len(e.Live.ProcessorsOf(partition.ID)) == 0 {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(e.Live.Processors, func(p snapshots.ProcessorStatus) bool {
+		return slices.ContainsFunc(names, func(name string) bool {
+			return !slices.Contains(p.Features, name) && !slices.Contains(p.StorageFeatures, name)
+		})
+	})
+}
+
 // listUncapturedUsages lists as not checked the sources of features and options that the capture
 // lacks, unless the operator declares that nothing else is in use.
 func (e *evaluator) listUncapturedUsages() {
@@ -233,6 +343,10 @@ func (e *evaluator) listUncapturedUsages() {
 	}
 	if e.newestEver.AtLeast(1, 7, 0) && e.Document(documents.LiveProcessors) == nil {
 		add("partition-features", "The features and storage features of the partitions.", string(documents.LiveProcessors))
+	}
+	if _, isUncaptured := e.missingFeatureColumns(); isUncaptured {
+		add("partition-features", "The features and storage features of the partitions.",
+			"the feature columns of "+string(documents.LiveProcessors))
 	}
 	if missing := missingSettings(e.Snapshot); missing != "" {
 		add("options", "The experimental options of the nodes.", missing)

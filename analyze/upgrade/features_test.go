@@ -15,10 +15,13 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-const unknownName = "experimental-enable-tomorrow"
+const (
+	plainName   = "enable-tomorrow"
+	unknownName = "experimental-" + plainName
+)
 
-// unknownNameAdders each add unknownName to one place of a capture. They return false if the
-// capture lacks that place.
+// unknownNameAdders each add a name that ends in plainName to one place of a capture. They return
+// false if the capture lacks that place.
 var unknownNameAdders = map[string]func(*snapshots.Snapshot) bool{
 	"cluster feature": func(s *snapshots.Snapshot) bool {
 		if s.Nodes != nil {
@@ -30,20 +33,35 @@ var unknownNameAdders = map[string]func(*snapshots.Snapshot) bool{
 	"storage feature": changeLastProcessor(func(p *snapshots.ProcessorStatus) {
 		p.StorageFeatures = append(p.StorageFeatures, unknownName)
 	}),
-	"running option": func(s *snapshots.Snapshot) bool {
+	"running option":            addLiveSetting("worker." + unknownName),
+	"running option in a table": addLiveSetting("experimental." + plainName),
+	"option in a file":          addConfigFile(unknownName + " = true\n"),
+	"option in a table":         addConfigFile("[experimental]\n" + plainName + " = true\n"),
+	"option in a list":          addConfigFile("[[ingress.kafka-clusters]]\nname = \"k\"\n" + unknownName + " = true\n"),
+	"variable name": func(s *snapshots.Snapshot) bool {
+		s.EnvOverrides = append(s.EnvOverrides, unknownName)
+		return true
+	},
+}
+
+func addLiveSetting(key string) func(*snapshots.Snapshot) bool {
+	return func(s *snapshots.Snapshot) bool {
 		if s.Live == nil || len(s.Live.Settings) == 0 {
 			return false
 		}
 		setting := s.Live.Settings[0]
-		setting.Key, setting.Value = "worker."+unknownName, "true"
+		setting.Key, setting.Value = key, "true"
 		s.Live.Settings = append(s.Live.Settings, setting)
 		slices.SortStableFunc(s.Live.Settings, func(a, b snapshots.Setting) int { return strings.Compare(a.Key, b.Key) })
 		return true
-	},
-	"option in a file": func(s *snapshots.Snapshot) bool {
-		s.Configs = append(s.Configs, serverconfig.ParseFile(&text.Source{Name: "restate.toml"}, []byte(unknownName+" = true\n")))
+	}
+}
+
+func addConfigFile(content string) func(*snapshots.Snapshot) bool {
+	return func(s *snapshots.Snapshot) bool {
+		s.Configs = append(s.Configs, serverconfig.ParseFile(&text.Source{Name: "restate.toml"}, []byte(content)))
 		return true
-	},
+	}
 }
 
 func changeLastProcessor(change func(*snapshots.ProcessorStatus)) func(*snapshots.Snapshot) bool {
@@ -78,7 +96,7 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 					for ; report != nil; report = report.Alternative {
 						changed[place]++
 						isNamed := slices.ContainsFunc(report.Unknown, func(r Reason) bool {
-							return strings.Contains(r.Message, unknownName)
+							return strings.Contains(r.Message, plainName)
 						})
 						if report.Verdict == VerdictGo || !isNamed {
 							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.Unknown)
@@ -171,6 +189,12 @@ func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
 			files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","restatectl_version":"restatectl 1.7.12","asked":[
 {"command":"restatectl sql --json SELECT * FROM partition_state","seconds":3,"exit":1,"error":"Error: timed out"}]}`
 		}, VerdictUnknown},
+		"replica without a row": {func(files map[string]string) {
+			rows := strings.Split(files[processors], "\n")
+			i := slices.IndexFunc(rows, func(row string) bool { return strings.Contains(row, `"effective_mode":"Follower"`) })
+			files[processors] = strings.Join(slices.Delete(rows, i, i+1), "\n")
+		}, VerdictUnknown},
+		"no settings": {func(files map[string]string) { files["sql-config.json"] = "[]" }, VerdictUnknown},
 		"settings of one node only": {func(files map[string]string) {
 			files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
 		}, VerdictUnknown},
@@ -180,6 +204,75 @@ func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
 		report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(8, 1)})
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%s: %v, %+v", name, err, report)
+		}
+	}
+}
+
+// Each case adds files to a single node. reason is among the blockers or the unknown reasons, or
+// for "go" among the checks that lack evidence.
+func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
+	const toml, settings, processors, variables = "restate.toml", "sql-config.json", "sql-partition_state.json", "env-names.txt"
+	type files = map[string]string
+	inFile := func(name string) string { return "cluster-name = \"c\"\nexperimental-enable-" + name + " = true\n" }
+	live := func(name, value string) string {
+		return fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"experimental-enable-%s","value":%q}]`, name, value)
+	}
+	with := func(feature string) string {
+		return processorRow(`"enabled_features":["` + feature + `"],"enabled_storage_features":[]`)
+	}
+	const table = `{"version":1,"num_partitions":2,"replication":{"limit":"{node: 1}"},"partitions":[
+[0,{"log_id":0,"key_range":{"start":0,"end":9}}],[1,{"log_id":1,"key_range":{"start":10,"end":18446744073709551615}}]]}`
+	for name, c := range map[string]struct {
+		running, to, back string
+		files             files
+		want              Verdict
+		reason            string
+	}{
+		"later option, live": {"1.8.1", "", "1.7", files{settings: live("retire-journal-v1", "true")},
+			VerdictNoGo, "journal-v1-retired"},
+		"later option, in a file": {"1.8.1", "", "1.7", files{toml: inFile("retire-journal-v1")}, VerdictGo, ""},
+		"later option, newer patch runs": {"1.8.2", "", "1.7", files{toml: inFile("invocation-creation-seq")},
+			VerdictNoGo, "invocation-creation-seq"},
+		"later option, newer patch will run": {"1.7.12", "1.8.2", "1.7", files{toml: inFile("invocation-creation-seq")},
+			VerdictNoGo, "invocation-creation-seq"},
+		"rollback stalls": {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues"), processors: with("journal_v2")},
+			VerdictNoGo, "option-not-startable"},
+		"upgrade stalls": {"1.7.0", "1.7.2", "", files{toml: inFile("vqueues"), processors: with("journal_v2")},
+			VerdictNoGo, "option-not-startable"},
+		"rollback may stall": {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues")}, VerdictUnknown, "option-not-startable"},
+		"already migrated":   {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues"), processors: with("vqueues")}, VerdictGo, ""},
+		"partition without a row": {"1.7.12", "1.8", "", files{"partition_table.json": table, processors: with("journal_v2")},
+			VerdictUnknown, "failed-evidence"},
+		"no storage column": {"1.7.12", "", "1.7.6", files{processors: processorRow(`"enabled_features":["journal_v2"]`)},
+			VerdictUnknown, "failed-evidence"},
+		"no feature column": {"1.8.1", "", "1.7", files{processors: processorRow(`"enabled_storage_features":[]`)},
+			VerdictUnknown, "failed-evidence"},
+		"columns not selected": {"1.8.1", "", "1.7", files{processors: processorRow(`"leader_epoch":1`)}, VerdictGo, "partition-features"},
+		"column may be NULL": {"1.7.6", "", "1.7.4", files{processors: processorRow(`"storage_version":1`)},
+			VerdictGo, "partition-features"},
+		"variable without a value": {"1.6.2", "1.7", "", files{variables: "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES\n"},
+			VerdictUnknown, "option-value-unknown"},
+		"variable is false": {"1.7.12", "1.8", "", files{variables: "RESTATE_EXPERIMENTAL_ENABLE_ZZ\n", settings: live("zz", "false")},
+			VerdictGo, ""},
+		"variable of a known option that is off": {"1.7.12", "1.8", "",
+			files{variables: "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES\n", settings: live("protocol-v7", "true")}, VerdictGo, ""},
+		"feature of a newer patch": {"1.8.1", "1.8.2", "", files{processors: with("byte_offsets")}, VerdictUnknown, "byte-offsets"},
+		"feature already runs":     {"1.8.2", "1.8.3", "", files{processors: with("byte_offsets")}, VerdictGo, ""},
+	} {
+		maps.Copy(c.files, singleNodeFiles(c.running))
+		report, err := Evaluate("test", snapshotOf(t, c.files), nil, Request{
+			To:         mustParseTarget(t, c.to),
+			RollbackTo: mustParseTarget(t, c.back),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		reasons := reasonIDs(slices.Concat(report.Blockers, report.Unknown))
+		if report.Verdict == VerdictGo {
+			reasons = reasonIDs(report.Undecided)
+		}
+		if report.Verdict != c.want || c.reason != "" && !slices.Contains(reasons, c.reason) {
+			t.Errorf("%s: %s because of %q, want %s because of %q", name, report.Verdict, reasons, c.want, c.reason)
 		}
 	}
 }

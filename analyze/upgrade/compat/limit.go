@@ -200,6 +200,20 @@ func UpgradeFailure(option string, from, to cluster.Release) string {
 	return ""
 }
 
+// StartFailure describes the measured failure of release itself to run when option is first
+// enabled. It returns "" if there was none, or if the option's prerequisites failed without it.
+func StartFailure(option string, release cluster.Release) string {
+	failed := measured().where(func(r *row) bool { return r.release == release && !r.hasRun() })
+	for _, r := range failed.where(func(r *row) bool { return r.isAbout(option) }) {
+		isPrerequisite := func(other *row) bool { return slices.Equal(other.options, r.options[:len(r.options)-1]) }
+		i := slices.IndexFunc(r.trials, func(t trial) bool { return t.release == release })
+		if i >= 0 && !slices.ContainsFunc(failed, isPrerequisite) {
+			return "measured: with this option newly enabled, " + r.trials[i].describe()
+		}
+	}
+	return ""
+}
+
 // Options returns the names of all experimental options that were measured or are documented, in
 // ascending order, with the oldest release that reads each.
 func Options() []KnownOption {
