@@ -19,7 +19,8 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		logs := pass.Health.UntrimmableLogs()
 		down := remediation.NodesBlockingTrim(pass.Snapshot, pass.Health, logs)
-		if len(down) == 0 {
+		// The rule does not apply during an outage, which an unreadable log could hide.
+		if len(down) == 0 || !pass.IsComplete(documents.BifrostConfig) {
 			return
 		}
 		first := pass.Snapshot.Logs.Get(logs[0])

@@ -48,7 +48,7 @@ func TestRead_LimitsSizeAndStaysInRoot(t *testing.T) {
 	if text, err := safefile.Read(root, "file", 1<<20+1); err != nil || len(text) != 1<<20+1 {
 		t.Error(len(text), err)
 	}
-	if _, err := safefile.Read(root, "file", 1<<20); err == nil || !strings.Contains(err.Error(), "more than 1024 KiB") {
+	if _, err := safefile.Read(root, "file", 1<<20); err == nil || !strings.Contains(err.Error(), "larger than 1024 KiB") {
 		t.Error(err)
 	}
 	if _, err := safefile.Read(root, "none", 1); !errors.Is(safefile.StripPath(err), fs.ErrNotExist) {
