@@ -42,12 +42,14 @@ const nodesWithN2Dead = `[{"plain_node_id":"N1","gen_node_id":"N1:2","state":"al
 func TestObservations_InferObserverFromWarningsAndTables(t *testing.T) {
 	const stderr = "WARNING (partial results): N3: External error: handshake failed: tcp connect error WARNING (partial results): N2: External error: node N2:1 was shut down or removed"
 	_, got := readObservations(t, map[string]string{
-		"capture.json": string(manifestFile(commandResult("sql --json SELECT * FROM loglet_workers", 0, stderr)).Data),
-		"nodes.json":   nodesWithN2Dead,
+		"capture.json": string(manifestFile( // one failed query alone would only be lost evidence
+			commandResult("sql --json SELECT * FROM loglet_workers", 0, stderr),
+			commandResult("sql --json SELECT * FROM partition_state", 0, stderr)).Data),
+		"nodes.json": nodesWithN2Dead,
 	})
 	want := []string{"N1: N1:2 alive", "N1: N2:0 offline shut down", "N1: N2:1 dead", "N1: N3:0 offline no connection", "N1: N3:1 alive"}
 	slices.Sort(got)
-	if !slices.Equal(got, want) {
+	if !slices.Equal(slices.Compact(got), want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }

@@ -74,7 +74,9 @@ func describeAll(lost []LostEvidence) string {
 // could not, or lost evidence leaves the safety of its data unknown. Input that was never requested
 // does not make a status inconclusive.
 func (st *Status) IsInconclusive() bool {
-	if st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe) {
+	// Any lost request counts: a missing uptime or replica set can hide a replica that is stuck
+	// behind a trim gap.
+	if st.Data == DataUnknown && len(st.LostEvidence) > 0 {
 		return true
 	}
 	if st.Service != ServiceUnknown || st.evidence == nil {
@@ -167,7 +169,8 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 		lost.Request = "the metadata request through " + failed.Through.String()
 		lost.Command = "restatectl --single-address " + address + " metadata get --key nodes_config"
 	default:
-		lost.Request, lost.Command = "the listing of the snapshot repository", "restate-lint capture --snapshots BUCKET | sh > capture.tar"
+		capture := message.New("restate-lint capture --snapshots BUCKET | sh").RedirectTo("capture.tar")
+		lost.Request, lost.Command = "the listing of the snapshot repository", capture.SparingInputs(e.Snapshot).String()
 	}
 	return lost
 }

@@ -137,7 +137,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*sn
 	if failures, err := c.findCaptures(arguments...); err != nil {
 		return nil, err
 	} else if len(failures) > 0 {
-		return nil, &exitError{code: exitIncomplete}
+		return nil, &exitError{code: exitUnreadable}
 	}
 	if found := len(c.inputs) - before; found != 1 && len(arguments) > 1 {
 		return nil, usageErrorf("%s takes %s, but the arguments name %d. Only metadata documents and SQL tables are combined into one",

@@ -103,7 +103,7 @@ func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 			if err := os.WriteFile(file, damages[tried%len(damages)](whole), 0o600); err != nil {
 				return err
 			}
-			if code, out, _ := runBuffered(append(command, dir)); code != int(exitIncomplete) {
+			if code, out, _ := runBuffered(append(command, dir)); code != int(exitUnreadable) {
 				t.Errorf("exit code %d without a part of %s\n%s", code, file, out)
 			}
 			for _, name := range formatNames(format.Formats()) {

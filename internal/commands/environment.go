@@ -87,15 +87,15 @@ const (
 	exitOK         exitCode = 0 // no finding at or above the --fail-on threshold
 	exitFindings   exitCode = 1 // a finding at or above the threshold, or a golden mismatch
 	exitUsage      exitCode = 2 // invalid flags, arguments or configuration file
-	exitIncomplete exitCode = 3 // unreadable input, unwritable output, or an unknown answer
+	exitUnreadable exitCode = 3 // unreadable input or unwritable output
 	exitCrashed    exitCode = 4 // a rule or the program panicked
 	// exitUnknown means that a question could not be answered. The process exits with the same code
-	// as for exitIncomplete, but only if no other code applies.
+	// as for exitUnreadable, but only if no other code applies.
 	exitUnknown exitCode = -1
 )
 
 // exitCodePrecedence lists the nonzero exit codes from highest to lowest precedence.
-var exitCodePrecedence = [...]exitCode{exitCrashed, exitUsage, exitIncomplete, exitFindings, exitUnknown}
+var exitCodePrecedence = [...]exitCode{exitCrashed, exitUsage, exitUnreadable, exitFindings, exitUnknown}
 
 // worstExitCode returns the code with the highest precedence, or exitOK if codes is empty.
 func worstExitCode(codes ...exitCode) exitCode {

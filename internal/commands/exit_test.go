@@ -26,11 +26,11 @@ func TestWorstExitCode(t *testing.T) {
 		{nil, exitOK},
 		{[]exitCode{exitOK, exitOK}, exitOK},
 		{[]exitCode{exitFindings, exitOK}, exitFindings},
-		{[]exitCode{exitFindings, exitIncomplete}, exitIncomplete},
+		{[]exitCode{exitFindings, exitUnreadable}, exitUnreadable},
 		{[]exitCode{exitUnknown, exitOK}, exitUnknown},
 		{[]exitCode{exitUnknown, exitFindings}, exitFindings},
-		{[]exitCode{exitIncomplete, exitUsage, exitFindings}, exitUsage},
-		{[]exitCode{exitUsage, exitCrashed, exitIncomplete, exitFindings, exitOK}, exitCrashed},
+		{[]exitCode{exitUnreadable, exitUsage, exitFindings}, exitUsage},
+		{[]exitCode{exitUsage, exitCrashed, exitUnreadable, exitFindings, exitOK}, exitCrashed},
 	}
 	for _, test := range tests {
 		if got := worstExitCode(test.codes...); got != test.want {
@@ -137,7 +137,7 @@ func TestRun_ReportsStdoutWriteError(t *testing.T) {
 	} {
 		env, _, stderr := bufferedEnvironment()
 		env.Stdout = fullDiskWriter{}
-		if code := Run(arguments, env); code != int(exitIncomplete) ||
+		if code := Run(arguments, env); code != int(exitUnreadable) ||
 			stderr.String() != "restate-lint: standard output: no space left on device\n" {
 			t.Errorf("%q: exit code %d, %q", arguments, code, stderr)
 		}

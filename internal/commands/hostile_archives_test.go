@@ -174,7 +174,7 @@ func TestRun_HostileArchiveMembersAreContained(t *testing.T) {
 		}
 		before = readTree(t, root)
 		if code, text := check("export", "-o", out, archive+"/metadata"); code != 2 ||
-			!strings.Contains(text, "nodes_config.json exists: nothing was written") {
+			!strings.Contains(text, "nodes_config.json already exists, so nothing was written") {
 			t.Errorf("%s: exit code %d: %s", form, code, text)
 		}
 		if after := readTree(t, root); !maps.Equal(after, before) {

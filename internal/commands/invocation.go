@@ -96,11 +96,11 @@ func (c *invocation) printError(text string, args ...any) {
 	_, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n"))
 }
 
-// reportIOError prints a read or write error and raises the exit code to exitIncomplete, so that
+// reportIOError prints a read or write error and raises the exit code to exitUnreadable, so that
 // the command can continue. It does nothing if err is nil.
 func (c *invocation) reportIOError(err error) {
 	if err != nil {
-		c.raiseExitCode(exitIncomplete)
+		c.raiseExitCode(exitUnreadable)
 		c.printError("%v", err)
 	}
 }
@@ -117,7 +117,7 @@ func (c *invocation) finish(err error) exitCode {
 	}
 	printed := make(map[string]bool)
 	for _, err := range splitErrors(err) {
-		exitErr := &exitError{code: exitIncomplete, message: err.Error()}
+		exitErr := &exitError{code: exitUnreadable, message: err.Error()}
 		errors.As(err, &exitErr)
 		c.raiseExitCode(exitErr.code)
 		if exitErr.message != "" && !printed[exitErr.message] {
@@ -126,7 +126,7 @@ func (c *invocation) finish(err error) exitCode {
 		}
 	}
 	if c.exitCode == exitUnknown {
-		return exitIncomplete
+		return exitUnreadable
 	}
 	return c.exitCode
 }

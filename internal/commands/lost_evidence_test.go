@@ -89,6 +89,16 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 	}
 }
 
+// The stored metadata is the evidence for a removal, so a defect in the store leaves it unknown.
+func TestStoreDefect_LeavesRemovalUnknown(t *testing.T) {
+	capture := readRecordedCapture(t, "../../analyze/health/testdata/captures/faults-1.8.1-3-n2-removed.txtar")
+	capture.files["metadata/partition_table.json"] = &fstest.MapFile{Data: []byte("null\n")}
+	report, err := whatif.NewRemovalReport("", capture.load(t), []string{"N2"})
+	if err != nil || report.Nodes[0].Verdict != whatif.RemovalUndecided {
+		t.Errorf("got %+v, %v", report, err)
+	}
+}
+
 // Requests fail on healthy clusters too: nodes without the admin role refuse queries, and old
 // releases lack tables.
 func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {

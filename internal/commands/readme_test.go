@@ -140,6 +140,8 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// The fake restatectl fails most queries, so the right verdict on its full capture is UNKNOWN.
+	isUnknownVerdict := func(report string) bool { return strings.Contains(report, "\nUNKNOWN: ") }
 	for _, b := range readmeCodeBlocks(t) {
 		if b.language != "sh" {
 			continue
@@ -149,7 +151,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 			command := exec.Command("sh", "-c", line) //nolint:gosec // the command comes from this repository
 			command.Dir = dir
 			command.Env = append(os.Environ(), runAsProgramEnv+"=1", "CAPTURE="+capture, "PATH="+tools+":"+os.Getenv("PATH"))
-			if output, err := command.CombinedOutput(); err != nil {
+			if output, err := command.CombinedOutput(); err != nil && !isUnknownVerdict(string(output)) {
 				t.Errorf("%s: %s: %v\n%s", b.pos, line, err, output)
 			}
 		}
@@ -157,7 +159,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 		if strings.Contains(strings.Join(b.lines, "\n"), "> capture.tar") {
 			exported = filepath.Join(dir, "capture.tar")
 		}
-		if code, output, _ := runCLI(t, nil, "check", exported); code != 0 ||
+		if code, output, _ := runCLI(t, nil, "check", exported); code != 0 && !isUnknownVerdict(output) ||
 			!strings.Contains(output, "3 nodes, 8 logs") {
 			t.Errorf("%s: the capture gives %d: %s", b.pos, code, output)
 		}

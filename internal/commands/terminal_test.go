@@ -289,7 +289,8 @@ func TestGoldenReview_QuitsOnEOF(t *testing.T) {
 	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
-	if !strings.Contains(term.readGolden("a"), "removed-too-early@") || strings.Contains(term.readGolden("b"), "removed-too-early@") {
+	const secondDifference = "nodeset-removed-node@"
+	if !strings.Contains(term.readGolden("a"), secondDifference) || strings.Contains(term.readGolden("b"), secondDifference) {
 		t.Errorf("goldens:\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
 	}
 	if !strings.Contains(term.fullOutput(), "\x1b[") {

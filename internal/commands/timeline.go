@@ -40,7 +40,7 @@ func runTimeline(c *invocation) error {
 	}
 	for _, problem := range splitErrors(err) {
 		c.printError("%v", problem)
-		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), exitIncomplete)
+		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), exitUnreadable)
 	}
 	timelines := timeline.NewPerCluster(logs, captures...)
 	if len(timelines) == 0 {

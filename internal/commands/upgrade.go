@@ -69,8 +69,8 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 		return analysisError(s, "", err)
 	}
 	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictNoGo, exitFindings)
-	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, exitIncomplete)
-	c.raiseExitCodeIf(s.HasDamagedFiles(), exitIncomplete)
+	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, exitUnreadable)
+	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	for _, crash := range report.CrashedRules {
 		c.raiseExitCode(exitCrashed)
 		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Sanitize(crash))

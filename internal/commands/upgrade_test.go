@@ -84,7 +84,7 @@ var upgradeChecks = []struct {
 	},
 	{command: "upgrade --to 1.8.2 upgrade-drops-state-change/before", says: []string{`^go`, `judged as 1\.8\.1`}},
 	{command: "upgrade --to 1.9 upgrade-drops-state-change/before", exit: 3, says: []string{`^unknown`}, never: []string{`Restart N1`}},
-	{command: "check --to 1.8 upgrade-drops-state-change/before", exit: 2, says: []string{`restate-lint upgrade --to 1\.8\.1`}},
+	{command: "check --target-version 1.8 upgrade-drops-state-change/before", exit: 2, says: []string{`restate-lint upgrade --to 1\.8\.1`}},
 }
 
 func TestUpgrade_MatchesRealChanges(t *testing.T) {

@@ -44,7 +44,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	}
 	answer := func(a format.Answer, stops, undecided bool) error {
 		c.raiseExitCodeIf(stops, exitFindings)
-		c.raiseExitCodeIf(s.HasDamagedFiles(), exitIncomplete)
+		c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), exitUnknown)
 		return c.writeAnswer(a)
 	}

@@ -27,6 +27,7 @@ func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 		lines = append(lines, fmt.Sprint(log.Lines, log.Warnings, len(log.Processes)))
 		for _, m := range log.Messages {
 			m.Process, m.Source, m.Offset = nil, nil, 0
+			m.Quote = "" // free text, which redaction has to shorten
 			lines = append(lines, fmt.Sprintf("%+v", m))
 		}
 	}
