@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -154,6 +155,25 @@ func (r *Result) UpdateVerdict() {
 	r.Verdict = v
 }
 
+// verdictTitle returns the sentence that stands for a non-empty list of findings of one rule in the
+// verdict. If they report the same problem of several partitions, it names all of these partitions.
+// Otherwise it is the title of the first finding.
+func verdictTitle(findings []*lint.Finding) string {
+	first := findings[0]
+	var partitions []cluster.PartitionID
+	for _, f := range findings {
+		if f.Subject.Partition != nil && f.PluralPhrase == first.PluralPhrase {
+			partitions = append(partitions, *f.Subject.Partition)
+		}
+	}
+	slices.Sort(partitions)
+	partitions = slices.Compact(partitions)
+	if len(partitions) < 2 || first.PluralPhrase == "" {
+		return first.Title
+	}
+	return wording.Capitalize(wording.NounWithIDs("partition", partitions)) + " " + first.PluralPhrase
+}
+
 // verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
 // the order of Result.Problems, and must not be empty.
 func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
@@ -169,7 +189,7 @@ func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
 	inHeadline := headline != "" && worst.Causes[0].Urgency.InHeadline && (!available || worst.Severity < lint.Error)
 	var sentences []string
 	if i := slices.IndexFunc(worst.Causes, func(f *lint.Finding) bool { return f.Clause.IsZero() }); i >= 0 && !inHeadline {
-		sentences = append(sentences, worst.Causes[i].Title)
+		sentences = append(sentences, verdictTitle(worst.Causes[i:]))
 	}
 	sentences = append(sentences, lint.MergeClauses(slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool {
 		return f.Severity < lint.Warning

@@ -68,7 +68,8 @@ func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected s
 		f.Observed = "address " + node.Address.String()
 		f.AddRelated(node.AddressPos, "the advertised address of %v", node.ID)
 		if pass.Health.HasSingleBrokenLink() {
-			f.Phrase, f.PluralPhrase = "is running, but not every node can reach it", "are running, but not every node can reach them"
+			f.Phrase = "is running, but unreachable from one of its peers"
+			f.PluralPhrase = "are running, but each is unreachable from one of its peers"
 		}
 	}
 	addLogEvidence(pass, &f, node.ID, nil)

@@ -22,7 +22,8 @@ var _ = register(lint.Rule{
 			}
 			f := trimGapFinding(pass, model, p)
 			f.Title = ""
-			f.Phrase, f.PluralPhrase = "can be recovered only from a data directory", "can be recovered only from a data directory"
+			f.Phrase = "cannot be recovered if the data directories are lost"
+			f.PluralPhrase = f.Phrase
 			f.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, regardless of snapshots."
 			switch {
 			case model.Destinations != durability.NoDestination:

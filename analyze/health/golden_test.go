@@ -65,7 +65,7 @@ func renderAllFailures(s *snapshots.Snapshot) []renderedDiagnosis {
 		afterFailure := renderedDiagnosis{dead.ID.String(), renderDiagnosis(remediation.Diagnose(s, dead.ID))}
 		var others []string
 		for _, node := range living {
-			afterFailure.text = strings.ReplaceAll(afterFailure.text, " ("+string(node.Name)+")", "")
+			afterFailure.text = strings.ReplaceAll(afterFailure.text, node.String(), node.ID.String())
 			if node != dead {
 				others = append(others, node.ID.String())
 			}

@@ -133,7 +133,7 @@ func (a *assessor) describeImpairedNodes() {
 		case known.fault == FaultPartitioned:
 			a.status.addHeadline("{network partition} All of these nodes are running.", message.Args{Groups: a.status.details.Components})
 		case known.fault == FaultClockSkew && len(nodes) == 1 && first.ClockLead > 0:
-			a.status.addHeadline("The clock of {nodes} is at least {count} s ahead, so its peers consider the node dead.",
+			a.status.addHeadline("The clock of {nodes} is at least {count} s ahead, so the other nodes consider {ids} dead.",
 				message.Args{Nodes: nodes, Count: int(first.ClockLead / time.Second)})
 		case link && len(nodes) == 2 && slices.Contains(nodes, ends[0]):
 			a.status.addNodesHeadline(nodes, "{nodes} cannot connect to each other.")

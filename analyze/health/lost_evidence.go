@@ -33,7 +33,7 @@ type LostEvidence struct {
 // Describe returns a clause that names the request and how it failed.
 func (l *LostEvidence) Describe() string {
 	if len(l.MissingNodes) > 0 {
-		return l.Request + " lacks the rows of " + wording.JoinAnd(l.MissingNodes)
+		return l.Request + " returned no rows from " + wording.JoinAnd(l.MissingNodes)
 	}
 	return l.Request + " failed"
 }
@@ -64,6 +64,9 @@ func describeAll(lost []LostEvidence) string {
 	case 1:
 		return lost[0].Describe()
 	case 2:
+		if len(lost[0].MissingNodes) > 0 && slices.Equal(lost[0].MissingNodes, lost[1].MissingNodes) {
+			return lost[0].Request + " and " + lost[1].Describe()
+		}
 		return lost[0].Describe() + ", and " + lost[1].Describe()
 	default:
 		return lost[0].Describe() + ", and " + wording.Count(len(lost)-1, "other request") + " failed or returned partial results"
@@ -302,10 +305,11 @@ func (a *assessor) describeUnknownClaims() {
 	dataUnknown, toleranceUnknown := st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
 	switch {
 	case dataUnknown && toleranceUnknown:
-		st.addHeadline("Data safety and fault tolerance are unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
+		st.addHeadline("Data safety is unknown, and fault tolerance is partly unknown: {}.",
+			message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
 	case toleranceUnknown:
-		st.addHeadline("Fault tolerance is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
+		st.addHeadline("Fault tolerance is partly unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
 	}
 }

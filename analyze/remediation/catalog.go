@@ -3,10 +3,10 @@ package remediation
 // Warnings that several actions share.
 const (
 	neverEmptyWarning   = "Never start a node with an empty data directory: its records would be lost."
-	onlyWithDataWarning = "Run this command only if the old data is in place. Otherwise records are lost."
+	onlyWithDataWarning = "Running this command without the old data in place loses records."
 	keepRunningWarning  = "Keep {nodes} running until the fault is fixed: stopping {it|one of them} could cause an outage."
 	keepDataDirsWarning = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning = "Stop each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed. " +
+	gracefulStopWarning = "Restart each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed. " +
 		"A partition is unavailable while its only usable replica restarts."
 	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
@@ -41,7 +41,7 @@ const (
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	configureSnapshotsInstruction = "On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
-		"Then restart the nodes one at a time. Logs cannot be trimmed without snapshots."
+		"Then restart the nodes one at a time. After that, you can create snapshots and trim the logs."
 	trimInstruction          = "Create snapshots and trim the logs."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
 	startEmptyInstruction    = "Delete the data {directory|directories} of {nodes}, then start the {node|nodes}."
@@ -209,7 +209,7 @@ var catalog = []action{
 	},
 	{
 		id: CollectDataDirs, phase: phaseInvestigate,
-		do: "Copy the data {directory|directories} of {nodes} too, then check all directories together. " +
+		do: "Add {a copy|copies} of the data {directory|directories} of {nodes} to the directory that you checked, then check it again. " +
 			"If {that disk is|those disks are} permanently lost, see `restate-lint recover --help`.",
 	},
 
@@ -277,9 +277,8 @@ var catalog = []action{
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "Look for the old {disk|disks} of {nodes}. " +
-			"If you find {it|them}, reattach {it|them}, run this command, and start the {node|nodes}. In that case no data is lost: " +
-			"skip the remaining steps.",
+		do: "If you still have the old {disk|disks} of {nodes}, reattach {it|them}, run this command, and start the {node|nodes}. " +
+			"No data is lost in that case, so skip the remaining steps.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
@@ -517,18 +516,20 @@ var catalog = []action{
 	{
 		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
 		do: "Set worker.snapshots.destination to a new, empty location on all workers, restart them one at a time, " +
-			"and create snapshots. The existing snapshots of {partition} are from a history that the restore abandoned.",
-		command:      "restatectl snapshots create",
-		warning:      "Until then, do not add a worker or delete a partition store: a new replica would mix both histories.",
+			"and create snapshots. The existing snapshots of {partition} contain changes that the restored logs do not have.",
+		command: "restatectl snapshots create",
+		warning: "Until then, do not add a worker or delete a partition store: " +
+			"a new replica would apply the restored log to a snapshot that does not match it.",
 		verification: verifySnapshotted,
 
 		takesDown: restartsAnyNode,
 	},
 	{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
-		do:      "Create {a new snapshot|new snapshots} of {partition}. No snapshot is known to cover the records that are no longer in the log.",
+		do: "Create {a new snapshot|new snapshots} of {partition}. " +
+			"{Its log is|Their logs are} missing records that may not be in any usable snapshot.",
 		command: "restatectl snapshots create{partition args}",
-		warning: "Do not stop the nodes that run {partition} until the {snapshot exists|snapshots exist}: " +
+		warning: "From this step on, do not stop the nodes that run {partition} until the {snapshot exists|snapshots exist}: " +
 			"those nodes have the only copies of the data.",
 		verification: verifySnapshotted,
 	},
@@ -729,7 +730,7 @@ var catalog = []action{
 		id: RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
-		warning: "First check that `restatectl status` shows a majority of the other metadata servers as Member. " +
+		warning: "Run this command only if more than half of the other metadata servers are listed as Member in `restatectl status`. " +
 			"Otherwise the metadata store permanently loses its quorum.",
 	},
 	{
@@ -768,7 +769,7 @@ var catalog = []action{
 	{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
 		do: "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk. " +
-			"Some logs cannot be written or trimmed without {this node|these nodes}.",
+			"Without {this node|these nodes}, some log segments have no write quorum and cannot be trimmed.",
 		command: allowEmptyDiskCommand,
 		warning: keepLogServersWarning,
 	},
@@ -834,12 +835,12 @@ var catalog = []action{
 	},
 	{
 		id: RepeatTrim, phase: phaseTrim,
-		do:      "Trim a second time. After a restart, the first trim often does nothing but reports success.",
+		do:      "Trim a second time. After a restart, the first trim often reports success but has no effect.",
 		command: trimCommand,
 	},
 	{
 		id: VerifyLogsTrimmed, phase: phaseTrim,
-		do: "Check that each log has only one segment left. If a log has more, let its partition process new invocations, " +
+		do: "Check that each log has only one segment left. If a log has several, send new invocations to its partition, " +
 			"then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.",
 		command: "restatectl logs describe{log args}",
 	},

@@ -83,7 +83,7 @@ func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Ste
 		}
 		description := request.Request + ", which failed (" + strings.TrimSuffix(request.Error, ".") + ")"
 		if request.MissingNodes != nil {
-			description = request.Request + ", which lacks the rows of " + wording.JoinAnd(request.MissingNodes)
+			description = request.Request + ", which returned no rows from " + wording.JoinAnd(request.MissingNodes)
 		} else if request.Error == "" {
 			description = request.Request + ", which failed"
 		}

@@ -557,7 +557,7 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 	const step = "# On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
-		"Then restart the nodes one at a time. Logs cannot be trimmed without snapshots."
+		"Then restart the nodes one at a time. After that, you can create snapshots and trim the logs."
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)
 	}

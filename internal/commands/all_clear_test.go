@@ -92,7 +92,7 @@ var allClearChecks = []allClearCheck{
 	{
 		command: "check lost-evidence/1-status-timed-out.tar.gz",
 		exit:    []int{0}, never: []string{allClearPattern},
-		says: []string{"(?i)fault tolerance is unknown: `restatectl status` failed", `Run: restatectl status`,
+		says: []string{"(?i)fault tolerance is partly unknown: `restatectl status` failed", `Run: restatectl status`,
 			`no answer within 10 seconds`},
 	},
 	{
@@ -118,7 +118,7 @@ var allClearChecks = []allClearCheck{
 	// The missing rows of N4 would have shown an outage.
 	{
 		command: "check lost-evidence/2b-loglet_workers-lacks-one-node.tar.gz",
-		exit:    []int{3}, says: []string{`(?m)^UNKNOWN`, `loglet_workers lacks the rows of N4`}, never: []string{allClearPattern},
+		exit:    []int{3}, says: []string{`(?m)^UNKNOWN`, `loglet_workers returned no rows from N4`}, never: []string{allClearPattern},
 	},
 	// All logs were writable.
 	{command: "check lost-evidence/2c-loglet_workers-false-outage.tar.gz", exit: []int{1, 3}, never: []string{outagePattern}},

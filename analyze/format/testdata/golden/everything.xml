@@ -106,9 +106,9 @@ error: N4 was removed too early: 6 log segments still need it
   fix        Run: restatectl snapshots create 0-3 --trim-log
   fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
   fix        If restatectl reports that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.
-  fix        Trim a second time. After a restart, the first trim often does nothing but reports success.
+  fix        Trim a second time. After a restart, the first trim often reports success but has no effect.
   fix        Run: restatectl snapshots create 0-3 --trim-log
-  fix        Check that each log has only one segment left. If a log has more, let its partition process new invocations, then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.
+  fix        Check that each log has only one segment left. If a log has several, send new invocations to its partition, then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.
   fix        Run: restatectl logs describe 0-3
 
 effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed (3 similar findings: logs 0-2)
