@@ -249,7 +249,7 @@ func TestParse_CountsProblemsBeyondTheLimit(t *testing.T) {
 
 func TestParse_RejectsMalformedFiles(t *testing.T) {
 	for want, text := range map[string][]byte{
-		"is not valid UTF-8":          []byte("version: 1 # \xff"),
+		"is not valid UTF-8":    []byte("version: 1 # \xff"),
 		"is larger than":        bytes.Repeat([]byte("#\n"), 200<<10),
 		"null was used":         []byte("null\n"),
 		"is empty":              {},

@@ -8,7 +8,7 @@ import (
 
 func ExampleUntrusted() {
 	fmt.Println(text.Untrusted("restate-0"))
-	fmt.Println(text.Untrusted("$(reboot)\n"))
+	fmt.Printf("%v\n", text.Untrusted("$(reboot)\n"))
 	// Output:
 	// restate-0
 	// "\x24(reboot)\n"
