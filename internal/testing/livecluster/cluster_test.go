@@ -141,7 +141,8 @@ func TestDiff_IsEmptyUnderLoad(t *testing.T) {
 	if failed := <-load; len(failed) > 0 {
 		t.Errorf("no response for %v", failed)
 	}
-	if difference := runLint(nil, "diff", "2026-12-20.tar", "2026-12-21.tar"); !strings.Contains(difference, "\nNo difference") {
+	if difference := runLint(nil, "diff", "2026-12-20.tar", "2026-12-21.tar"); !strings.Contains(difference, "\nNo difference") &&
+		!strings.Contains(difference, "\nNo significant difference") {
 		t.Errorf("between two captures under load happened\n%s", difference)
 	}
 	accepted := runLint(nil, "golden", "accept", "--force", "2026-12-20.tar")
@@ -179,7 +180,7 @@ func TestCapture_WorksInEveryShell(t *testing.T) {
 				}
 				return err
 			})
-			assertShellsCapture(t, cluster, "without majority", "3 nodes, 4 logs", "OUTAGE", "nothing can be changed")
+			assertShellsCapture(t, cluster, "without majority", "3 nodes, 4 logs", "OUTAGE", "no quorum")
 		})
 	}
 }

@@ -145,6 +145,8 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 		op.reconfigure(nodes[0])
 	case remediation.RestoreNodeName:
 		op.restoreNodeNames()
+	case remediation.AwaitStartup:
+		time.Sleep(20 * time.Second) // a node counts as starting for 15 s
 	case remediation.VerifyNodesOnline:
 		op.diagnoseExits()
 		return op.showsNoneOffline(output)
@@ -228,6 +230,10 @@ func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
 	switch step.Action {
 	case "":
 		return op.verify(verification)
+	case remediation.AwaitActiveReplicas:
+		return op.expect(step.Command.String(), func(output string) bool {
+			return strings.Contains(output, "Active") && !strings.Contains(output, "Starting") && !strings.Contains(output, "Catching")
+		})
 	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder:
 		holds = op.showsNoneOffline
 	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination, remediation.RestartNodes,
