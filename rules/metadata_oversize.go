@@ -180,7 +180,10 @@ func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact b
 	}
 	switch d.Kind {
 	case documents.SchemaRegistry:
-		f.Steps = []lint.Step{{Command: message.New("restate deployments list")}, {Command: message.New("restate deployments remove ID")}}
+		f.Steps = []lint.Step{
+			{Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
+			{Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
+		}
 	case documents.BifrostConfig:
 		f.Steps = trimSteps(pass)
 	}

@@ -27,8 +27,8 @@ func explainUnrecognizedFile(f *inputFile) string {
 	start := f.Head(512)
 	kind := GapForFile(string(f.Name), "").Kind
 	switch base := path.Base(string(f.Name)); {
-	case bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff")):
-		return "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
+	case isUTF16(start):
+		return reasonUTF16
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
 		return "a single file of a RocksDB database: pass the database directory instead"
 	case bytes.Contains(start, []byte("EFF-NODESET")):
@@ -40,18 +40,36 @@ func explainUnrecognizedFile(f *inputFile) string {
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
 		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", start[:min(len(start), 8)])
 	case kind == "" && path.Ext(base) != ".json":
-		return cmp.Or(f.resemblance(), "not Restate metadata, restatectl output or a server configuration")
+		return cmp.Or(Resemblance(f.Source), "not Restate metadata, restatectl output or a server configuration")
 	}
 	return reasonNotJSON
 }
 
-// resemblanceSniffSize is the number of bytes that resemblance inspects.
-const resemblanceSniffSize = 8 << 10
+// reasonUTF16 is the reason of a gap for a file in UTF-16.
+const reasonUTF16 = "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
 
-// resemblance returns the reason of a gap if an unrecognized file looks like evidence in an
-// unsupported format, and otherwise "".
-func (f *inputFile) resemblance() string {
-	switch head := f.Head(resemblanceSniffSize); {
+// isUTF16 reports whether head, the start of a file, is a byte order mark of UTF-16.
+func isUTF16(head []byte) bool {
+	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
+}
+
+// Resemblance returns the reason of a gap if source, an unrecognized file, looks like evidence in
+// an unsupported format, and otherwise "".
+func Resemblance(source *text.Source) string {
+	head := repository.ListingHead(source.Head)
+	if !isUTF16(head) {
+		return textResemblance(head)
+	}
+	// without its zero bytes, ASCII text in UTF-16 is ASCII
+	if textResemblance(bytes.ReplaceAll(head, []byte{0}, nil)) != "" {
+		return reasonUTF16
+	}
+	return ""
+}
+
+// textResemblance is Resemblance for the start of a file in UTF-8.
+func textResemblance(head []byte) string {
+	switch {
 	case repository.MentionsSnapshotFiles(head):
 		return "looks like a listing of the snapshot repository, in an unsupported format: use `aws s3 ls --recursive` or `rclone lsjson -R`"
 	case bytes.Contains(head, []byte("_config::version")):
@@ -85,6 +103,9 @@ type inputFile struct {
 	documentCount, unrecognizedCount, nullCount int
 	// hasGap is set once a gap was created for the file.
 	hasGap bool
+	// isRepositoryListing is set once the file was read as a text listing of the snapshot
+	// repository.
+	isRepositoryListing bool
 }
 
 func newInputFile(source *text.Source, key string, explicit bool) *inputFile {
@@ -131,10 +152,10 @@ func (f *inputFile) shouldHaveRows() bool {
 	return kind == documents.LiveNodes || kind != "" && !empty || textFileKind(string(f.Name)) == kindStatus
 }
 
-// isTruncatedText reports whether a text file written by the capture script ends in the middle of a
-// line.
+// isTruncatedText reports whether a listing of the snapshot repository, or a text file written by
+// the capture script, ends in the middle of a line.
 func (f *inputFile) isTruncatedText() bool {
-	if textFileKind(string(f.Name)) == "" || f.Size == 0 {
+	if textFileKind(string(f.Name)) == "" && !f.isRepositoryListing || f.Size == 0 {
 		return false
 	}
 	end, err := f.Open(f.Size - 1)
@@ -151,6 +172,9 @@ func (f *inputFile) newGap(reason string) documents.Gap {
 	f.hasGap = true
 	if f.key != "" {
 		return documents.Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
+	}
+	if kind := documents.SnapshotRepository; f.isRepositoryListing {
+		return documents.Gap{Key: string(kind), Kind: kind, Source: f.Name, Reason: reason}
 	}
 	return GapForFile(string(f.Name), reason)
 }

@@ -131,8 +131,8 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 	case scanner.Err() != nil:
 		r.addFileGap(f, text.UnwrapPathError(scanner.Err()).Error())
 	case found > 0 || f.hasGap:
-	case !explicit && key == "" && (!f.expected || f.unrecognizedCount > 0) && f.resemblance() != "":
-		r.AddGap(documents.SkippedInput(f.Name, f.resemblance()))
+	case !explicit && key == "" && (!f.expected || f.unrecognizedCount > 0) && Resemblance(source) != "":
+		r.AddGap(documents.SkippedInput(f.Name, Resemblance(source)))
 	case !f.expected:
 	case source.Size == 0 && path.Ext(string(source.Name)) == ".toml":
 	case source.Size == 0:
@@ -153,7 +153,7 @@ func (r *Reader) addFileGap(f *inputFile, reason string) { r.AddGap(f.newGap(rea
 // readJSONListing reads the file if it is a listing of the snapshot repository in JSON, and reports
 // whether it is.
 func (r *Reader) readJSONListing(f *inputFile) bool {
-	if !repository.IsJSONListing(r.scanner.Lookahead(documentSniffSize)) || nextIsDump(&r.scanner) {
+	if !repository.IsJSONListing(repository.ListingHead(r.scanner.Lookahead)) || nextIsDump(&r.scanner) {
 		return false
 	}
 	d, err := r.snapshot.ensureRepository().ReadJSONListing(&r.scanner, f.Source)
@@ -446,7 +446,7 @@ func (r *Reader) readAuxiliaryFile(f *inputFile) bool {
 	}
 	if d, ok := repository.ReadListing(scanner, f.Source, s.ensureRepository); ok {
 		s.Documents = append(s.Documents, d)
-		found = true
+		found, f.isRepositoryListing = true, true
 		if !d.Complete {
 			r.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
 		}

@@ -95,6 +95,9 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 		}
 	case len(s.Listings) > 0 || len(s.Documents) > 0:
 		out.Content = r.redactListing(f.Content)
+		if len(gaps) > 0 && !bytes.HasSuffix(f.Content, []byte("\n")) { // a truncated listing stays truncated
+			out.Content = bytes.TrimSuffix(out.Content, []byte("\n"))
+		}
 	case len(s.Observations) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
 		out.Content = formatNodeTable(s.Observations)
 	case len(gaps) > 0 && gaps[0].Cause == documents.Skipped:
@@ -478,7 +481,7 @@ func (r *rewriter) redactListing(content []byte) (out []byte) {
 			break
 		}
 		columns := strings.Fields(string(line))
-		if len(columns) == 0 || columns[0] == "total" {
+		if len(columns) == 0 || columns[0] == "total" || repository.ListsMetadataKey(line) {
 			continue
 		}
 		name := r.replacePath(columns[len(columns)-1])

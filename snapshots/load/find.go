@@ -259,7 +259,7 @@ func (f *finder) addRepository(loc location) (found bool) {
 	}
 	files = slices.DeleteFunc(files, func(name string) bool {
 		return !repository.IsRepositoryPath(name) &&
-			!repository.IsListing(text.NewSource(subFS(loc.fsys, loc.dir), name).Head(logSniffSize))
+			!repository.IsListing(repository.ListingHead(text.NewSource(subFS(loc.fsys, loc.dir), name).Head))
 	})
 	f.addCapture(loc, newDirCapture(loc, files), 1)
 	return true

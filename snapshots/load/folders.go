@@ -40,7 +40,7 @@ type survey struct {
 	partitionDirs []string
 	// stores holds the files of each etcd database, etcdctl output and directory of bucket objects.
 	stores [][]string
-	// textFiles are server logs and bucket listings.
+	// textFiles are server logs, bucket listings, and evidence in unsupported formats.
 	textFiles []string
 	// configFiles are server configurations and manifests, which may describe another cluster.
 	configFiles []string
@@ -49,6 +49,9 @@ type survey struct {
 	hasMinIOFiles              bool
 	// truncated is set if the folder exceeds the limits of a survey.
 	truncated bool
+	// hidden is the survey of all hidden directories below the folder, or nil if there are none.
+	// It has limits of its own, so that a directory such as .git does not truncate this survey.
+	hidden *survey
 
 	entryCount int
 }
@@ -72,7 +75,7 @@ func (f *finder) surveyDir(s *survey, fsys fs.FS, dir string) {
 	case slices.Contains(nodeDatabaseDirs, name):
 		s.hasDatabases = true
 		return
-	case slices.Contains(ignoredDatabaseDirs, name) && strings.Contains(dir, "/"):
+	case slices.Contains(ignoredDatabaseDirs, name) && strings.Contains(dir, "/") && hasDatabaseFiles(fsys, dir):
 		return
 	case !s.admitEntry() || strings.Count(dir, "/") == maxSurveyDepth:
 		s.truncated = true
@@ -84,10 +87,15 @@ func (f *finder) surveyDir(s *survey, fsys fs.FS, dir string) {
 		switch name := path.Join(dir, entry.Name()); {
 		case s.hasDocuments:
 			return
-		case strings.HasPrefix(entry.Name(), "."):
+		case entry.IsDir() && isHidden(name):
+			if s.hidden == nil {
+				s.hidden = new(survey)
+				s.hidden.hidden = s.hidden
+			}
+			f.surveyDir(s.hidden, fsys, name)
 		case entry.IsDir():
 			f.surveyDir(s, fsys, name)
-		case !entry.Type().IsRegular():
+		case isHidden(name) || !entry.Type().IsRegular():
 		// a cluster has an object for each partition, so these do not count toward the limit
 		case len(objects) > 0 && objectstore.KeyFromFileName(name) == entry.Name():
 			objects = append(objects, name)
@@ -100,6 +108,14 @@ func (f *finder) surveyDir(s *survey, fsys fs.FS, dir string) {
 	if len(objects) > 0 {
 		s.stores = append(s.stores, objects)
 	}
+}
+
+func isHidden(name string) bool { return strings.HasPrefix(path.Base(name), ".") }
+
+// hasDatabaseFiles reports whether the directory dir has files of a RocksDB database in it.
+func hasDatabaseFiles(fsys fs.FS, dir string) bool {
+	entries, _ := fs.ReadDir(fsys, dir)
+	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool { return rocksdb.IsDBFileName(entry.Name()) })
 }
 
 // admitEntry counts a file or directory, and reports whether it is within maxSurveyEntries.
@@ -121,12 +137,15 @@ func (f *finder) surveyFile(s *survey, fsys fs.FS, name string) (isObject bool) 
 		return true
 	case storescan.IsStoreCandidate(name, head, source.Size):
 		s.stores = append(s.stores, []string{name})
-	case serverlog.IsLog(head), repository.IsListing(head):
+	case serverlog.IsLog(head), repository.IsListing(repository.ListingHead(source.Head)):
 		s.textFiles = append(s.textFiles, name)
 	case f.hasDocument(fsys, []string{name}):
 		s.hasDocuments = true
 	case snapshots.HasConfigExtension(name) && f.reader.ContainsServerConfig(source):
 		s.configFiles = append(s.configFiles, name)
+	// the write-ahead log of an etcd member contains its keys, but is not an export
+	case path.Ext(name) != ".wal" && snapshots.Resemblance(source) != "":
+		s.textFiles = append(s.textFiles, name)
 	}
 	return false
 }
@@ -230,6 +249,8 @@ func (f *finder) skippedFolders(loc location, files []string, withCaptures bool)
 			reason = errMinIOFormat.Error()
 		case claimed && len(s.configFiles) > 0 && !slices.Contains(files, s.configFiles[0]):
 			name, reason = s.configFiles[0], "a server configuration: move it into the directory config to include it"
+		case s.truncated && !s.hasDocuments && !s.hasDatabases:
+			reason = "too large or too deeply nested to search: move any evidence in it into the capture's directory"
 		case claimed:
 		case s.hasDocuments || s.hasDatabases || len(s.stores) > 0:
 			if withCaptures {
@@ -244,6 +265,29 @@ func (f *finder) skippedFolders(loc location, files []string, withCaptures bool)
 		}
 		if reason != "" {
 			gaps = append(gaps, documents.SkippedInput(text.Untrusted(name), reason))
+		}
+	}
+	return append(gaps, f.hiddenSnapshots(loc, files)...)
+}
+
+// hiddenSnapshots returns a gap for each subdirectory of loc that has partition snapshots in a
+// hidden directory, because those are never read. files are the files of the capture.
+func (f *finder) hiddenSnapshots(loc location, files []string) (gaps []documents.Gap) {
+	entries, _ := fs.ReadDir(loc.fsys, loc.dir)
+	for _, entry := range entries {
+		if !entry.IsDir() || isListedFully(files, entry.Name()) {
+			continue
+		}
+		s := f.survey(loc, entry.Name())
+		if s.hasDocuments {
+			continue // a capture of its own
+		}
+		if !isHidden(entry.Name()) || len(s.partitionDirs) == 0 {
+			s = s.hidden
+		}
+		if s != nil && len(s.partitionDirs) > 0 {
+			gaps = append(gaps, documents.SkippedInput(text.Untrusted(path.Dir(s.partitionDirs[0])),
+				"contains partition snapshots, but is hidden: remove the leading dot to include them"))
 		}
 	}
 	return gaps

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"unicode"
 
 	"github.com/tidwall/gjson"
 
@@ -19,7 +20,7 @@ var jsonListingPattern = text.LazyRegexp(`(?s)\A\s*(?:\[\s*)?\{.*?"(?:[Kk]ey|Pat
 // IsJSONListing reports whether head, the start of a file, belongs to a listing that
 // ReadJSONListing reads.
 func IsJSONListing(head []byte) bool {
-	head = head[:min(len(head), listingSniffSize)]
+	head = limitHead(head)
 	return mayContainPaths(head) && jsonListingPattern().Match(head)
 }
 
@@ -56,7 +57,12 @@ func appendListingLine(lines []byte, name string, size *uint64) []byte {
 	if size != nil {
 		lines = fmt.Appendf(lines, "%d ", *size)
 	}
-	return fmt.Appendln(lines, strings.Join(strings.Fields(name), "_"))
+	return fmt.Appendln(lines, strings.Map(func(c rune) rune {
+		if unicode.IsSpace(c) || strings.ContainsRune(columnSeparators, c) {
+			return '_'
+		}
+		return c
+	}, name))
 }
 
 var (

@@ -66,8 +66,33 @@ func isSnapshotFolderName(name string) bool {
 	return ok && err == nil && strings.HasPrefix(id, "snap_")
 }
 
-// listingSniffSize is the number of bytes inspected to recognize a file as a listing.
-const listingSniffSize = 64 << 10
+// The number of bytes inspected to recognize a file as a listing. The larger size applies to the
+// listing of a whole bucket, in which the metadata store may come first, with a key per partition.
+const (
+	listingSniffSize       = 64 << 10
+	bucketListingSniffSize = 8 << 20
+)
+
+// ListingHead returns as much of the start of a file as is needed to recognize a listing. read
+// returns at least the first n bytes of the file, or all of a shorter file.
+func ListingHead[N int | int64](read func(n N) []byte) []byte {
+	head := read(listingSniffSize)
+	if size := sniffSize(head); size > listingSniffSize {
+		head = read(N(size))
+	}
+	return limitHead(head)
+}
+
+// sniffSize returns the number of bytes to inspect of the file that starts with head.
+func sniffSize(head []byte) int {
+	const manyKeys = 32 // every format fits more entries into listingSniffSize
+	if len(head) >= listingSniffSize && bytes.Count(head[:listingSniffSize], []byte("pp_epoch_")) >= manyKeys {
+		return bucketListingSniffSize
+	}
+	return listingSniffSize
+}
+
+func limitHead(head []byte) []byte { return head[:min(len(head), sniffSize(head))] }
 
 // maxListingLines limits the lines read from a listing. Real repositories have fewer files.
 const maxListingLines = 1 << 23
@@ -77,9 +102,10 @@ const maxListingLines = 1 << 23
 // Repository that the function repository returns.
 //
 // The source counts as a listing if at least half of its first lines name repository files, which
-// excludes server logs. Otherwise ok is false, nothing is consumed, and repository is not called.
+// excludes server logs. Lines with keys of the metadata store are not counted. Otherwise ok is
+// false, nothing is consumed, and repository is not called.
 func ReadListing(scanner *text.Scanner, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
-	if !isTextListing(scanner.Lookahead(listingSniffSize)) {
+	if !isTextListing(ListingHead(scanner.Lookahead)) {
 		return nil, false
 	}
 	d = &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: true}
@@ -109,7 +135,7 @@ func IsListing(head []byte) bool { return IsJSONListing(head) || isTextListing(h
 var jsonStartPattern = text.LazyRegexp(`\A\s*(?:\{|\[\D)`)
 
 func isTextListing(head []byte) bool {
-	head = head[:min(len(head), listingSniffSize)]
+	head = limitHead(head)
 	if !mayContainPaths(head) || bytes.IndexByte(head, 0) >= 0 || jsonStartPattern().Match(head) {
 		return false
 	}
@@ -117,12 +143,23 @@ func isTextListing(head []byte) bool {
 	for line := range bytes.Lines(head) {
 		if _, _, ok := parseListingLine(line); ok {
 			named++
-		} else if len(bytes.TrimSpace(line)) > 0 {
+		} else if len(bytes.TrimSpace(line)) > 0 && !ListsMetadataKey(line) {
 			others++
 		}
 	}
 	return named > 0 && named >= others
 }
+
+// ListsMetadataKey reports whether line, a line of a text listing, ends in a key of the metadata
+// store.
+func ListsMetadataKey(line []byte) bool {
+	line = bytes.TrimSpace(line)
+	return documents.KindOf(string(line[bytes.LastIndexAny(line, "/ \t")+1:])) != ""
+}
+
+// columnSeparators separate the columns of unsupported formats, such as CSV. A field of a listing
+// that contains one is more than a path.
+const columnSeparators = `,;|"`
 
 // snapshotFilePattern matches the path of a file in a snapshot's folder, with any separator.
 var snapshotFilePattern = text.LazyRegexp(`lsn_\d{20}-snap_\w+(?:\\*/|\\+|%2F|:\r?\n)`)
@@ -148,7 +185,7 @@ func parseListingLine(line []byte) (file repositoryFile, size *uint64, ok bool) 
 	column := 0 // counts columns of ls -l: the mode is the first, the size the fifth
 	for field := range strings.FieldsSeq(string(line)) {
 		field = trimScheme(strings.TrimPrefix(strings.Trim(field, `"',`), "./"))
-		if file, ok := parsePath(field); ok {
+		if file, ok := parsePath(field); ok && !strings.ContainsAny(field, columnSeparators) {
 			return file, size, true
 		}
 		if column > 0 || len(field) >= len("-rw-r--r--") && field[0] == '-' {
@@ -169,30 +206,6 @@ func trimScheme(name string) string {
 		return rest
 	}
 	return name
-}
-
-// addListedFile records a file that a listing shows. size is in bytes, or nil if unknown.
-func (r *Repository) addListedFile(file repositoryFile, size *uint64) {
-	r.partitions[file.partition] = true
-	if file.folder == "" {
-		return
-	}
-	r.HasListing = true
-	folder := r.ensureFolder(file)
-	switch file.name {
-	case "metadata.json":
-		folder.HasMetadata, folder.metadataListed = true, true
-	case "":
-	default:
-		r.listsDataFiles = true
-		folder.FileCount++
-		if folder.FileCount <= maxSnapshotFiles {
-			if folder.Sizes == nil {
-				folder.Sizes = make(map[string]*uint64)
-			}
-			folder.Sizes[strings.Clone(file.name)] = size
-		}
-	}
 }
 
 // Add decodes a latest.json or metadata.json and adds it to the repository. A file without a
@@ -235,7 +248,7 @@ func (r *Repository) Add(d *documents.RawDocument) {
 	}
 	if file, ok := parsePath(string(d.Source.Name)); ok && file.folder != "" {
 		stored.Path = file.folder
-		r.ensureFolder(file).HasMetadata = true
+		r.captured[folderKey{file.partition, file.folder}] = true
 	}
 	r.Stored = append(r.Stored, stored)
 }

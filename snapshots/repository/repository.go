@@ -37,14 +37,19 @@ type Repository struct {
 	// from the copy only.
 	IsCopy bool
 
-	listsDataFiles bool // a listing includes data files, not only JSON
-	folders        map[folderKey]*SnapshotFolder
-	partitions     map[cluster.PartitionID]bool
+	roots       map[string]*listedRoot // by path prefix
+	ownRoots    []*listedRoot          // the roots that belong to the captured files, sorted by prefix
+	folderCount int                    // in all roots
+	overflowed  bool                   // the listings exceed maxListedRoots or maxListedFolders
+	captured    map[folderKey]bool     // folders whose metadata.json was captured
+	partitions  map[cluster.PartitionID]bool
 }
 
 // New returns an empty Repository.
 func New() *Repository {
-	return &Repository{folders: make(map[folderKey]*SnapshotFolder), partitions: make(map[cluster.PartitionID]bool)}
+	return &Repository{
+		roots: make(map[string]*listedRoot), captured: make(map[folderKey]bool), partitions: make(map[cluster.PartitionID]bool),
+	}
 }
 
 // A folderKey identifies the folder of a snapshot. It omits the path prefix, which differs between
@@ -126,8 +131,6 @@ type SnapshotFolder struct {
 	// sizes in bytes, or to nil if the listing shows no size.
 	FileCount int
 	Sizes     map[string]*uint64
-
-	metadataListed bool // metadata.json is listed, so the upload had finished
 }
 
 // A SnapshotFile is a data file that a snapshot's metadata.json refers to.
@@ -162,16 +165,32 @@ func (r *Repository) HasPartition(id cluster.PartitionID) bool { return r != nil
 // the listing lacks the file or shows a different size than metadata.json. It returns the snapshot,
 // the file and the listed size (0 if missing), or nil if no such file is known. The receiver may be
 // nil.
+//
+// If several path prefixes hold the snapshot, each must be intact, because the capture does not
+// show which of them the cluster uses.
 func (r *Repository) FindDamagedFile(
 	partition cluster.PartitionID, path string,
 ) (snapshot *StoredSnapshot, file *SnapshotFile, size uint64) {
-	if r == nil || !r.listsDataFiles {
+	if r == nil {
 		return nil, nil, 0
 	}
-	folder := r.folders[folderKey{partition, path}]
-	if folder == nil || !folder.metadataListed || folder.FileCount > maxSnapshotFiles {
-		return nil, nil, 0
+	for _, root := range r.ownRoots {
+		// Restate uploads metadata.json last, so without it the upload may still be running.
+		folder := root.folders[folderKey{partition, path}]
+		if !root.listsDataFiles || folder == nil || !folder.HasMetadata || folder.FileCount > maxSnapshotFiles {
+			continue
+		}
+		if snapshot, file, size = r.findDamagedFileIn(folder, partition, path); snapshot != nil {
+			return snapshot, file, size
+		}
 	}
+	return nil, nil, 0
+}
+
+// findDamagedFileIn is FindDamagedFile for one listed folder of the snapshot.
+func (r *Repository) findDamagedFileIn(
+	folder *SnapshotFolder, partition cluster.PartitionID, path string,
+) (snapshot *StoredSnapshot, file *SnapshotFile, size uint64) {
 	first, _ := slices.BinarySearchFunc(r.Stored, partition, func(s *StoredSnapshot, id cluster.PartitionID) int {
 		return cmp.Compare(s.Partition, id)
 	})
@@ -195,25 +214,30 @@ func (r *Repository) FindDamagedFile(
 }
 
 // Folder returns the known contents of the snapshot folder path in the partition of latest. known
-// is false if the capture cannot show whether the folder exists, because it has only latest.json
-// files.
+// is false if the capture cannot show whether the folder exists: it has only latest.json files, or
+// the folder was captured but a listing, which may be from another time, lacks it.
 func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder SnapshotFolder, known bool) {
-	if found := r.folders[folderKey{latest.Partition, path}]; found != nil {
-		return *found, true
-	}
-	return SnapshotFolder{}, latest.HasPathPartition && (r.HasListing || len(r.Stored) > 0)
-}
-
-func (r *Repository) ensureFolder(file repositoryFile) *SnapshotFolder {
-	key := folderKey{file.partition, file.folder}
-	found := r.folders[key]
-	if found == nil {
-		found = &SnapshotFolder{}
-		if len(r.folders) < 16*text.MaxElements {
-			r.folders[key] = found
+	key := folderKey{latest.Partition, path}
+	listed := false
+	for _, root := range r.ownRoots {
+		found := root.folders[key]
+		if !r.overflowed && root.hasDanglingLatest(latest.Partition) {
+			return *cmp.Or(found, &SnapshotFolder{}), true
+		}
+		if found != nil && !folder.HasMetadata {
+			folder, listed = *found, true
 		}
 	}
-	return found
+	switch {
+	case r.overflowed:
+		return folder, false
+	case folder.HasMetadata:
+		return folder, true
+	case r.captured[key]:
+		folder.HasMetadata = true
+		return folder, len(r.roots) == 0 || r.IsCopy
+	}
+	return folder, listed || latest.HasPathPartition && (r.HasListing || len(r.Stored) > 0)
 }
 
 // Finalize sorts the snapshots and, if one repository belongs to clusterName, drops those of the
@@ -240,6 +264,7 @@ func (r *Repository) Finalize(clusterName text.Untrusted) {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.MinAppliedLSN, b.MinAppliedLSN),
 			cmp.Compare(a.Document.Source.Name, b.Document.Source.Name))
 	})
+	r.selectOwnRoots()
 }
 
 // A repositoryFile is the parsed path of a file in a repository. The file's content may contradict
