@@ -35,8 +35,12 @@ var _ = register(lint.Rule{
 			f.Severity = lint.Warning
 			f.Title = fmt.Sprintf("The metadata store may hold an older %s than the nodes use", defect.Key)
 			f.Why = "Either the document changed during the capture, or the store was restored from a backup."
+			readAgain := message.New("Read the document again. Its version must be at least {}.", defect.Used)
+			if defect.Document == documents.EpochMetadata {
+				readAgain = message.New("Read the document again. Its epoch must be at least {}.", defect.Used)
+			}
 			f.Steps = []lint.Step{{
-				Do:      message.New("Read the document again. Its version must be at least {}.", defect.Used),
+				Do:      readAgain,
 				Command: metadataGetCommand(defect.Key),
 				Warning: message.New("Do not restart any node until you have checked the version."),
 				Risk:    remediation.RiskRestart,

@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -76,6 +77,27 @@ type lostRows struct {
 func (s *Snapshot) WasRequested(kind documents.Kind) bool {
 	return s.Document(kind) != nil || s.Manifest != nil &&
 		slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return r.Kind == kind })
+}
+
+// HasQueryResult reports whether the manifest records a successful query of table, and the input
+// contains its undamaged result, which may have no rows.
+func (s *Snapshot) HasQueryResult(table documents.Kind) bool {
+	d := s.Document(table)
+	return s.Manifest.successfulRequest(string(table)) != nil && (d != nil && d.Complete || slices.Contains(s.emptyTables, table))
+}
+
+// emptyResultSize is the largest size in bytes of a file that is recognized as an empty result.
+const emptyResultSize = 16
+
+// recordEmptyTable notes if f is the result of a query without rows. Only the file name then
+// identifies the table.
+func (s *Snapshot) recordEmptyTable(f *inputFile) {
+	if f.Size > emptyResultSize || strings.Join(strings.Fields(string(f.Head(emptyResultSize))), "") != "[]" {
+		return
+	}
+	if table, ok := strings.CutPrefix(path.Base(string(f.Name)), "sql-"); ok {
+		s.emptyTables = append(s.emptyTables, documents.Kind(documents.LivePrefix+strings.TrimSuffix(table, ".json")))
+	}
 }
 
 // unknownColumnError is part of the error for a query that uses a column of a newer release.

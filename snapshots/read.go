@@ -95,6 +95,7 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 		return
 	}
 	defer content.Close()
+	r.snapshot.recordEmptyTable(f)
 	scanner := &r.scanner
 	scanner.Reset(content)
 	if isManifest(scanner.Lookahead(manifestSniffSize)) && source.Size <= maxAuxiliaryFileSize {

@@ -92,6 +92,8 @@ type Snapshot struct {
 	completeStore text.Untrusted
 	release       cluster.Release
 	hasDump       bool // a status dump was read
+
+	emptyTables []documents.Kind // tables whose file has no rows
 }
 
 // A DuplicateDocument is a pair of documents with the same key, of which only Kept is used.

@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -116,20 +117,39 @@ func (s *Snapshot) documentPos(kind documents.Kind) text.Position {
 	return text.Position{File: source, Line: 1, Column: 1}
 }
 
-// SuspectedStoreDefects returns the documents that only operators change and of which the nodes
-// use a newer version than the captured one, if the capture cannot show which was read first.
-// Documents that Restate changes by itself are left out: nodes of healthy clusters are often a few
-// versions ahead of the captured bifrost_config.
+// SuspectedStoreDefects returns the documents of which the nodes use a newer version than the
+// captured one, if the capture cannot show which was read first. Small leads in documents that
+// Restate changes by itself are left out: nodes of healthy clusters are often a few versions ahead
+// of the captured bifrost_config.
 func (s *Snapshot) SuspectedStoreDefects() (defects []StoreDefect) {
 	if s.ClusterMismatch() != nil {
 		return nil
 	}
 	for _, lead := range s.versionLeads() {
-		if !lead.proven && isChangedByOperators(lead.Document) {
+		if !lead.proven && (lead.Kind == StoreLacksDocument || lead.Used-lead.Stored > s.harmlessLead(lead.Document)) {
 			defects = append(defects, lead.StoreDefect)
 		}
 	}
 	return defects
+}
+
+// fewVersions is how often Restate is assumed to change a document during a capture, apart from the
+// changes for each log or node. Real captures of healthy clusters show leads of up to 3 versions.
+const fewVersions = 10
+
+// harmlessLead returns by how many versions, or leader epochs, the nodes may be ahead of the
+// captured document without raising suspicion. It allows for sealing and extending every log, and
+// for a restart of every node.
+func (s *Snapshot) harmlessLead(kind documents.Kind) uint64 {
+	switch {
+	case isChangedByOperators(kind):
+		return 0
+	case kind == documents.BifrostConfig:
+		return fewVersions + 2*uint64(s.Logs.Len())
+	case kind == documents.NodesConfig:
+		return fewVersions + uint64(len(s.Live.Nodes))
+	}
+	return fewVersions
 }
 
 func isChangedByOperators(kind documents.Kind) bool {
@@ -224,7 +244,31 @@ func (s *Snapshot) versionLeads() (leads []versionLead) {
 		}
 	}
 	compare(documents.SchemaRegistry, schema)
-	return leads
+	return s.appendAbsentEpoch(leads)
+}
+
+// appendAbsentEpoch appends a lead if the store lacks the epoch metadata of a partition that has had
+// a leader. Of several such partitions it selects the one that has been idle longest, which is the
+// best evidence against a first election during the capture.
+func (s *Snapshot) appendAbsentEpoch(leads []versionLead) []versionLead {
+	absent := make(map[string]bool)
+	for _, gap := range s.Gaps {
+		if gap.Kind == documents.EpochMetadata && gap.KeyNotFound {
+			absent[gap.Key] = true
+		}
+	}
+	defect, view := StoreDefect{Kind: StoreLacksDocument, Document: documents.EpochMetadata}, nodeView{}
+	for i := range s.Live.Processors {
+		p := &s.Live.Processors[i]
+		if p.LeaderEpoch == 0 || s.epochs[p.Partition] != nil || view.version > 0 && p.IdleDuration <= view.age {
+			continue
+		}
+		if key := fmt.Sprintf("pp_epoch_%d", p.Partition); absent[key] {
+			defect.Key = key
+			view = nodeView{version: uint64(p.LeaderEpoch), table: documents.LiveProcessors, pos: p.Pos, age: p.IdleDuration}
+		}
+	}
+	return s.appendLead(leads, defect, nil, view)
 }
 
 // appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
@@ -260,6 +304,9 @@ func (s *Snapshot) rulesOutRace(defect *StoreDefect, view nodeView) bool {
 	switch {
 	case window <= 0:
 		return true
+	case defect.Document == documents.EpochMetadata:
+		// A partition that did not exist cannot have had many leaders within seconds.
+		return defect.Kind == StoreLacksDocument && window <= maxOperatorRace && defect.Used > fewVersions
 	case defect.Document == documents.NodesConfig:
 		// The script probes all nodes before it reads the nodes configuration.
 		return slices.ContainsFunc(s.Live.observations, func(o Observation) bool {

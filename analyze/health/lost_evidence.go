@@ -15,7 +15,7 @@ import (
 type LostEvidence struct {
 	// Request names the request, such as "`restatectl status`" or "the query of loglet_workers".
 	Request string `json:"request"`
-	// Error is the beginning of the error output.
+	// Error is the beginning of the error output. It is empty if rows are missing without a warning.
 	Error string `json:"error"`
 	// MissingNodes are the running nodes whose rows the result lacks. It is empty if the whole
 	// request failed.
@@ -97,7 +97,7 @@ func (st *Status) findLostEvidence() (list []LostEvidence) {
 	if e.Snapshot.NoResponseReason() != "" {
 		return nil // the headline names the one cause of all failed requests
 	}
-	failures := e.Snapshot.Manifest.FailedRequests()
+	failures := slices.Concat(e.Snapshot.Manifest.FailedRequests(), silentFailures(e))
 	for _, requirement := range Requirements {
 		for _, kind := range requirement.Sources {
 			failed := st.firstLoss(failures, kind, requirement)

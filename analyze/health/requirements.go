@@ -35,7 +35,7 @@ var (
 )
 
 // A Requirement is one kind of evidence, with the requests that provide it and the claims that need
-// in README.md.
+// it.
 type Requirement struct {
 	// Evidence describes what the capture has to show.
 	Evidence string

@@ -167,13 +167,14 @@ record_metadata() (
 	if [ -n "$store" ]; then record "metadata/$1.json" restatectl $single_address_flag "$store" metadata get --key "$1"; fi
 )
 
-# record_final_version KEY adds the current version of a document to the manifest. It adds nothing
-# if the document cannot be read.
+# record_final_version KEY adds the current version of a document to the manifest. It adds null if
+# the document cannot be read.
 record_final_version() (
 	unset RESTATECTL_ADDRESS
 	if [ -z "$store" ]; then exit; fi
-	timeout 10 restatectl $single_address_flag "$store" metadata get --key "$1" </dev/null 2>/dev/null |
-		sed -n "s/^  \"version\": \([0-9]\{1,10\}\),\{0,1\}\$/\"$1\": \1/p" >>"$work/versions"
+	version=$(timeout 10 restatectl $single_address_flag "$store" metadata get --key "$1" </dev/null 2>/dev/null |
+		sed -n "s/^  \"version\": \([0-9]\{1,10\}\),\{0,1\}\$/\1/p")
+	printf '"%s": %s\n' "$1" "${version:-null}" >>"$work/versions"
 )
 
 # record_epochs fetches the epoch metadata of all partitions, 16 at a time: there may be thousands.

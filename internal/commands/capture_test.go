@@ -23,6 +23,8 @@ if [ "$1" = --single-address ]; then
 fi
 echo "$RESTATECTL_ADDRESS $*" | head -n 1 >>calls
 case "$RESTATECTL_ADDRESS $1" in http://dead*' sql' | *,*' sql') exit 1 ;; esac
+# Only the final read of a document writes to a pipe.
+if [ "$4" = schema_registry ] && [ -p /dev/stdout ]; then exit 1; fi
 case "$*" in
 *"SELECT plain_node_id, address FROM nodes") cat <<'END' ;;
 [{"plain_node_id":"N1","address":"http://alone:5122/"},{"plain_node_id":"N2","address":"http://alive:5122/"},{"plain_node_id":"N3","address":"http://x/;touch run"},{"plain_node_id":"N4","address":"--run"},{"plain_node_id":"N5","address":"http://$(touch run)/"},{"plain_node_id":"N6","address":"http://dead:5122/"}]
@@ -185,6 +187,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 				`"node": "N2"`,
 				`"final_versions": {"bifrost_config": `,
 				`, "nodes_config": `,
+				`"schema_registry": null}`,
 				`"exit": 1, "error": "invalid TOML"}`,
 				`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
 				`http://alone:5122/ metadata get --key nodes_config", "at": `,

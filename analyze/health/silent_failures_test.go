@@ -1,0 +1,48 @@
+package health_test
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/analyze/health"
+)
+
+// Each case removes rows from the capture of a healthy cluster, and adds no warning to the
+// manifest.
+func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
+	type row = map[string]any
+	all := func(row) bool { return true }
+	ofN2 := func(r row) bool { return r["plain_node_id"] == "N2" }
+	for _, test := range []struct {
+		name, table string
+		remove      func(row) bool
+		unknown     health.Claim // "" if no evidence is lost
+	}{
+		{"nothing", "partition_state", func(row) bool { return false }, ""},
+		{"all settings", "config", all, health.ClaimAvailable},
+		{"settings of one node", "config", ofN2, health.ClaimAvailable},
+		{"all loglets", "loglet_workers", all, health.ClaimDataSafe},
+		{"followers", "partition_state", func(r row) bool { return r["effective_mode"] == "follower" }, health.ClaimRestartable},
+		{"processors of one node", "partition_state", ofN2, health.ClaimRestartable},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			st := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+				file := files["restatectl/sql-"+test.table+".json"]
+				var rows []row
+				err := json.Unmarshal(file.Data, &rows)
+				if err == nil {
+					file.Data, err = json.Marshal(slices.DeleteFunc(rows, test.remove))
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}))
+			intact := test.unknown == ""
+			if st.ToleratesNodeFailure() != intact || !intact && !st.LacksEvidence(test.unknown) || st.Service == health.Outage {
+				t.Errorf("%s, lost %v: %s", st.Service, st.LostEvidence, st.Headline)
+			}
+		})
+	}
+}
