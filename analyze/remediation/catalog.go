@@ -527,7 +527,7 @@ var catalog = []action{
 	{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do: "Create {a new snapshot|new snapshots} of {partition}. " +
-			"{Its log is|Their logs are} missing records that may not be in any usable snapshot.",
+			"{Its log was|Their logs were} trimmed, and no usable snapshot is known to cover the trimmed records.",
 		command: "restatectl snapshots create{partition args}",
 		warning: "From this step on, do not stop the nodes that run {partition} until the {snapshot exists|snapshots exist}: " +
 			"those nodes have the only copies of the data.",
