@@ -276,7 +276,7 @@ func newRecoveryOperator(t *testing.T, scenario disaster) *recoveryOperator {
 	if scenario.etcd {
 		r.etcd = startEtcd(t)
 	}
-	settings := strings.NewReplacer(scenario.settings...).Replace(r.bucket.settings())
+	settings := strings.NewReplacer(scenario.settings...).Replace(r.bucket.settings() + rareSnapshots)
 	if scenario.dedicatedMetadata {
 		metadata, data := "roles = [\"admin\", \"http-ingress\", \"metadata-server\"]\n"+settings, "roles = [\"worker\", \"log-server\", \"http-ingress\"]\n"+settings
 		r.Cluster = launch(t, "1.8.1", 3, []string{metadata, metadata, metadata, data, data}, "--num-partitions",
