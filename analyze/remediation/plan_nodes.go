@@ -164,7 +164,7 @@ func (p *planner) startNodes() []task {
 	}
 	if p.status.Service != health.Outage {
 		tasks = append(tasks, taskIfAny(StartNodes, startOrder)...)
-		return append(tasks, task{VerifyNodesOnline, message.Nodes(p.status.CriticalNodes()...)},
+		return append(tasks, task{VerifyNodesOnline, message.Nodes(p.nodesToKeepRunning()...)},
 			task{ReplaceLostNode, message.Nodes(startable...)})
 	}
 	tasks = append(tasks, task{id: VerifyNodesOnline})
@@ -257,4 +257,27 @@ func (p *planner) handlePermanentLoss(candidates []cluster.NodeID) (tasks []task
 // must be at least one. The command names a single node, because each recreation loses copies.
 func recreateArgs(candidates []cluster.NodeID) message.Args {
 	return message.Args{Nodes: candidates[:1], OtherNodes: candidates[1:]}
+}
+
+// maxFailuresSimulated bounds the product of nodes and partitions for which nodesToKeepRunning
+// simulates every further failure.
+const maxFailuresSimulated = 4096
+
+// nodesToKeepRunning returns the nodes whose failure would or might cause an outage. The critical
+// nodes of the status are not enough while others are down: they omit the log servers that only the
+// next segment needs, and the nodes of a log or partition whose state is unknown.
+func (p *planner) nodesToKeepRunning() []cluster.NodeID {
+	e := p.status.Evidence()
+	if len(e.NodeStates)*len(e.EffectivePartitions) > maxFailuresSimulated {
+		return p.status.CriticalNodes()
+	}
+	causesOutage := func(id cluster.NodeID) bool {
+		without := p.details.Scenarios.Without(id)
+		return slices.ContainsFunc(e.EffectivePartitions, func(partition snapshots.Partition) bool {
+			return without.Unanimous(func(s *sim.Scenario) sim.Tristate {
+				return min(s.LogWritable(partition.Log), s.PartitionAvailable(partition.ID))
+			}) == sim.No
+		})
+	}
+	return p.nodesWhere(func(n *sim.Node) bool { return p.status.IsCritical(n.ID) || p.status.IsUp(n.ID) && causesOutage(n.ID) })
 }

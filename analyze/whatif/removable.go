@@ -145,9 +145,6 @@ func (r *removalChecker) recordMissingEvidence() {
 	if r.status.IsInconclusive() && !r.status.LacksEvidence(health.ClaimRemovable) {
 		r.undecided.Add("live state", "the capture does not show whether the cluster is available")
 	}
-	if len(r.status.StoreDefects) > 0 {
-		r.undecided.Add("metadata store", "the stored metadata is outdated or damaged, so it may not show everything that needs a node")
-	}
 	if s.ClusterMismatch() != nil {
 		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
@@ -169,6 +166,10 @@ func (r *removalChecker) recordMissingEvidence() {
 	}
 	if !s.IsFullyCaptured(documents.PartitionTable) {
 		r.undecided.Add("capacity", "the capture does not show the partition replication", documents.PartitionTable)
+	}
+	// otherwise a more specific reason is given
+	if len(r.status.StoreDefects) > 0 && len(r.undecided) == 0 {
+		r.undecided.Add("metadata store", "the stored metadata is outdated or damaged, so it may not show everything that needs a node")
 	}
 }
 
