@@ -12,9 +12,9 @@ import (
 	"restate-lint/snapshots"
 )
 
-// A world is the true state of a cluster with one partition, including what a capture cannot show.
-// Node ids start at 1, and N1 leads the partition.
-type world struct {
+// A groundTruth is the true state of a cluster with one partition, including what a capture cannot
+// show. Node ids start at 1, and N1 leads the partition.
+type groundTruth struct {
 	nodes     int
 	mode      string // worker.durability-mode, or "" for the default
 	segments  []segment
@@ -31,7 +31,7 @@ type world struct {
 	archived           int // LSN that the leader reports as archived, or 0
 }
 
-// A segment has the LSNs from base to end-1. The last segment of a world is open.
+// A segment has the LSNs from base to end-1. The last segment of a groundTruth is open.
 type segment struct {
 	base, end, sequencer int
 	// stored maps each member of the nodeset to the number of records that it has, from base on.
@@ -40,13 +40,13 @@ type segment struct {
 
 type store struct{ applied, durable int }
 
-func (w *world) tail() int { return w.segments[len(w.segments)-1].end - 1 }
+func (truth *groundTruth) tail() int { return truth.segments[len(truth.segments)-1].end - 1 }
 
 // isInLog reports whether some log server can supply the record with the given LSN.
-func (w *world) isInLog(lsn int) bool {
-	return lsn > w.trimPoint && slices.ContainsFunc(w.segments, func(s segment) bool {
+func (truth *groundTruth) isInLog(lsn int) bool {
+	return lsn > truth.trimPoint && slices.ContainsFunc(truth.segments, func(s segment) bool {
 		for node, stored := range s.stored {
-			if !w.dataLoss[node] && s.base <= lsn && lsn < s.base+stored {
+			if !truth.dataLoss[node] && s.base <= lsn && lsn < s.base+stored {
 				return true
 			}
 		}
@@ -54,17 +54,17 @@ func (w *world) isInLog(lsn int) bool {
 	})
 }
 
-// judge is the oracle. It looks up every record, and reports whether a new replica could be built
+// oracle is the oracle. It looks up every record, and reports whether a new replica could be built
 // and whether a record exists nowhere.
-func (w *world) judge() (rebuildable, lost bool) {
+func (truth *groundTruth) oracle() (rebuildable, lost bool) {
 	rebuildable = true
-	for lsn := w.snapshot + 1; lsn <= w.tail(); lsn++ {
-		if w.isInLog(lsn) {
+	for lsn := truth.snapshot + 1; lsn <= truth.tail(); lsn++ {
+		if truth.isInLog(lsn) {
 			continue
 		}
 		inStore := false
-		for node := 1; node <= w.nodes; node++ {
-			inStore = inStore || max(w.replicas[node].applied, w.formerStores[node]) >= lsn
+		for node := 1; node <= truth.nodes; node++ {
+			inStore = inStore || max(truth.replicas[node].applied, truth.formerStores[node]) >= lsn
 		}
 		rebuildable, lost = false, lost || !inStore
 	}
@@ -78,8 +78,8 @@ func row(node int, columns object) object {
 	return columns
 }
 
-// capture returns what a capture of the world shows.
-func (w *world) capture(t *testing.T) *snapshots.Snapshot {
+// capture returns what a capture of the groundTruth shows.
+func (truth *groundTruth) capture(t *testing.T) *snapshots.Snapshot {
 	t.Helper()
 	encode := func(value any) []byte {
 		data, err := json.Marshal(value)
@@ -89,27 +89,27 @@ func (w *world) capture(t *testing.T) *snapshots.Snapshot {
 		return data
 	}
 	var chain, loglets []any
-	for i, s := range w.segments {
-		if s.end-1 <= w.trimPoint && i+1 < len(w.segments) {
+	for i, s := range truth.segments {
+		if s.end-1 <= truth.trimPoint && i+1 < len(truth.segments) {
 			continue // a trimmed segment leaves the chain
 		}
 		var nodeset []int
-		trimmed := max(w.trimPoint-s.base+1, 0)
-		for node := 1; node <= w.nodes; node++ {
+		trimmed := max(truth.trimPoint-s.base+1, 0)
+		for node := 1; node <= truth.nodes; node++ {
 			stored, isMember := s.stored[node]
 			if isMember {
 				nodeset = append(nodeset, node)
 			}
-			if isMember && !w.dataLoss[node] {
+			if isMember && !truth.dataLoss[node] {
 				loglets = append(loglets, row(node, object{
 					"loglet_id": fmt.Sprint("0_", i), "local_tail": stored + 1, "known_global_tail": s.end - s.base + 1,
-					"trim_point": min(trimmed, stored), "is_sealed": i+1 < len(w.segments),
+					"trim_point": min(trimmed, stored), "is_sealed": i+1 < len(truth.segments),
 				}))
 			}
 		}
 		params := object{
 			"loglet_id": i, "sequencer": fmt.Sprintf("N%d:1", s.sequencer),
-			"replication": object{"node": min(w.nodes, 2)}, "nodeset": nodeset,
+			"replication": object{"node": min(truth.nodes, 2)}, "nodeset": nodeset,
 		}
 		chain = append(chain, []any{s.base, object{"index": i, "kind": "replicated", "params": string(encode(params))}})
 	}
@@ -118,32 +118,32 @@ func (w *world) capture(t *testing.T) *snapshots.Snapshot {
 		archive.Files = append(archive.Files, txtar.File{Name: name, Data: encode(value)})
 	}
 	names := object{}
-	for node := 1; node <= w.nodes; node++ {
+	for node := 1; node <= truth.nodes; node++ {
 		names[fmt.Sprint("n", node)] = node
 	}
-	add("nodes_config.json", object{"version": 5, "cluster_name": "c", "name_lookup": names, "nodes": w.nodeEntries()})
+	add("nodes_config.json", object{"version": 5, "cluster_name": "c", "name_lookup": names, "nodes": truth.nodeEntries()})
 	add("bifrost_config.json", object{"version": 7, "logs": []any{[]any{0, object{"chain": chain}}}})
 	add("partition_table.json", object{"version": 1, "num_partitions": 1, "partitions": []any{
 		[]any{0, object{"key_range": object{"start": 0, "end": ^uint64(0)}, "log_id": 0}},
 	}})
-	add("sql-partition_state.json", w.processorRows())
-	add("sql-config.json", w.settingRows())
+	add("sql-partition_state.json", truth.processorRows())
+	add("sql-config.json", truth.settingRows())
 	if len(loglets) > 0 {
 		add("sql-loglet_workers.json", loglets)
 	}
-	if w.repositoryCaptured && w.snapshot > 0 {
+	if truth.repositoryCaptured && truth.snapshot > 0 {
 		add("snapshots/0/latest.json", object{
 			"version": "V1", "partition_id": 0, "cluster_name": "c", "node_name": "n1", "created_at": "2026-01-01T00:00:00Z",
-			"snapshot_id": "snap_1", "min_applied_lsn": w.snapshot, "path": fmt.Sprintf("lsn_%020d-snap_1", w.snapshot),
+			"snapshot_id": "snap_1", "min_applied_lsn": truth.snapshot, "path": fmt.Sprintf("lsn_%020d-snap_1", truth.snapshot),
 		})
 	}
-	return testcapture.ReadArchive(t, "world", archive)
+	return testcapture.ReadArchive(t, "generated", archive)
 }
 
-func (w *world) nodeEntries() (entries []any) {
-	for node := 1; node <= w.nodes; node++ {
+func (truth *groundTruth) nodeEntries() (entries []any) {
+	for node := 1; node <= truth.nodes; node++ {
 		state := "read-write"
-		if w.dataLoss[node] {
+		if truth.dataLoss[node] {
 			state = "data-loss"
 		}
 		entries = append(entries, []any{node, object{"Node": object{
@@ -155,9 +155,9 @@ func (w *world) nodeEntries() (entries []any) {
 	return entries
 }
 
-func (w *world) processorRows() (rows []any) {
-	for node := 1; node <= w.nodes; node++ {
-		replica, isReplica := w.replicas[node]
+func (truth *groundTruth) processorRows() (rows []any) {
+	for node := 1; node <= truth.nodes; node++ {
+		replica, isReplica := truth.replicas[node]
 		columns := object{
 			"partition_id": 0, "effective_mode": "follower", "replay_status": "active",
 			"applied_log_lsn": replica.applied, "durable_log_lsn": replica.durable,
@@ -165,28 +165,28 @@ func (w *world) processorRows() (rows []any) {
 		switch {
 		case !isReplica:
 			continue
-		case replica.applied == 0 && w.trimPoint > 0:
+		case replica.applied == 0 && truth.trimPoint > 0:
 			columns["replay_status"] = "starting"
-		case replica.applied < w.tail():
+		case replica.applied < truth.tail():
 			columns["replay_status"] = "catching_up"
 		case node == 1:
-			columns["effective_mode"], columns["archived_log_lsn"] = "leader", w.archived
+			columns["effective_mode"], columns["archived_log_lsn"] = "leader", truth.archived
 		}
 		rows = append(rows, row(node, columns))
 	}
 	return rows
 }
 
-func (w *world) settingRows() (rows []any) {
+func (truth *groundTruth) settingRows() (rows []any) {
 	destination := "null"
-	if w.hasRepository {
+	if truth.hasRepository {
 		destination = "s3://bucket/snapshots"
 	}
-	for node := 1; node <= w.nodes; node++ {
+	for node := 1; node <= truth.nodes; node++ {
 		rows = append(rows, row(node, object{"key": snapshots.SettingSnapshotDestination, "value": destination}),
 			row(node, object{"key": snapshots.SettingSnapshotsRetained, "value": "1"}))
-		if w.mode != "" {
-			rows = append(rows, row(node, object{"key": snapshots.SettingDurabilityMode, "value": w.mode}))
+		if truth.mode != "" {
+			rows = append(rows, row(node, object{"key": snapshots.SettingDurabilityMode, "value": truth.mode}))
 		}
 	}
 	return rows
