@@ -24,6 +24,9 @@ type Cluster struct {
 	// Nodes is the number of registered nodes (default 3), with ids from 1. RemovedNodes is the
 	// number of tombstones, whose ids follow.
 	Nodes, RemovedNodes int
+	// AbsentNodes is the number of ids after the tombstones that are in nodesets like any other
+	// node, but have no entry in the nodes configuration.
+	AbsentNodes int
 	// Zones is the number of zones that the nodes are spread over. If it is 0, nodes have no
 	// location.
 	Zones int
@@ -47,9 +50,12 @@ func (c Cluster) withDefaults() Cluster {
 	c.Logs = cmp.Or(c.Logs, 4)
 	c.Segments = cmp.Or(c.Segments, 3)
 	c.SegmentsPerNodeset = cmp.Or(c.SegmentsPerNodeset, 1)
-	c.NodesetSize = min(cmp.Or(c.NodesetSize, 3), c.Nodes+c.RemovedNodes)
+	c.NodesetSize = min(cmp.Or(c.NodesetSize, 3), c.candidates())
 	return c
 }
+
+// candidates returns the number of node ids that nodesets are drawn from.
+func (c Cluster) candidates() int { return c.Nodes + c.RemovedNodes + c.AbsentNodes }
 
 // FS returns a capture of the cluster, with the documents in the directory metadata.
 func (c Cluster) FS() fs.FS {
@@ -180,7 +186,7 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 				}
 				next.nodeset = slices.Clone(nodeset)
 				if unknown[log*c.Segments+i] {
-					next.nodeset[random.IntN(c.NodesetSize)] = c.Nodes + c.RemovedNodes + 1 + random.IntN(1000)
+					next.nodeset[random.IntN(c.NodesetSize)] = c.candidates() + 1 + random.IntN(1000)
 				}
 				chain = append(chain, next)
 				next = segment{base: next.base + 1 + random.Uint64N(1_000_000), index: next.index + 1 + random.Uint64N(2)}
@@ -196,7 +202,7 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 }
 
 func (c Cluster) randomNodeset(random *rand.Rand) []int {
-	nodes := random.Perm(c.Nodes + c.RemovedNodes)[:c.NodesetSize]
+	nodes := random.Perm(c.candidates())[:c.NodesetSize]
 	for i := range nodes {
 		nodes[i]++
 	}

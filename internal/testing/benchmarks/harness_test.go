@@ -1,0 +1,190 @@
+//go:build unix
+
+// Package benchmarks measures the CPU time and peak memory of whole restate-lint processes. Every
+// result is a ratio to another process of the same run, so it holds on slow and busy machines too.
+//
+//	go test -run '^$' -bench . -benchtime 1x ./internal/testing/benchmarks
+//
+// To compare with an older commit as well, set RESTATE_LINT_BASELINE to the absolute path of a
+// binary that was built from it.
+package benchmarks
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"syscall"
+	"testing"
+)
+
+const (
+	// baselineEnv names a restate-lint binary of an older commit. It is optional.
+	baselineEnv = "RESTATE_LINT_BASELINE"
+	// helperEnv makes the test binary run the named entry of helpers instead of the benchmarks.
+	helperEnv = "RESTATE_LINT_BENCHMARK_HELPER"
+)
+
+// helpers holds the small programs that the test binary can act as, by name.
+var helpers = map[string]func(arguments []string) error{"launch": launch, "validate": validateJSON}
+
+// buildDir is the temporary directory that holds the program under test.
+var buildDir string
+
+func TestMain(m *testing.M) {
+	if helper := helpers[os.Getenv(helperEnv)]; helper != nil {
+		if err := helper(os.Args[1:]); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(2)
+		}
+		return
+	}
+	m.Run()
+	if buildDir != "" {
+		_ = os.RemoveAll(buildDir)
+	}
+}
+
+// buildProgram builds restate-lint on the first call, and returns the path of the binary.
+var buildProgram = sync.OnceValues(func() (path string, err error) {
+	if buildDir, err = os.MkdirTemp("", "restate-lint-benchmarks"); err != nil {
+		return "", err
+	}
+	path = filepath.Join(buildDir, "restate-lint")
+	if output, err := exec.Command("go", "build", "-o", path, "restate-lint").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("go build: %w: %s", err, output)
+	}
+	return path, nil
+})
+
+// A command is a program followed by its arguments.
+type command []string
+
+// restateLint returns the command that runs the program under test with the given arguments.
+func restateLint(b *testing.B, arguments ...string) command {
+	b.Helper()
+	path, err := buildProgram()
+	if err != nil {
+		b.Fatal(err)
+	}
+	return append(command{path}, arguments...)
+}
+
+// baseline returns the command that runs the binary named by baselineEnv with the given arguments.
+// It skips the benchmark if the variable is not set.
+func baseline(b *testing.B, arguments ...string) command {
+	b.Helper()
+	path := os.Getenv(baselineEnv)
+	if path == "" {
+		b.Skipf("set %s to a restate-lint binary of an older commit", baselineEnv)
+	}
+	return append(command{path}, arguments...)
+}
+
+// helper returns the command that runs the named entry of helpers with the given arguments.
+func helper(name string, arguments ...string) command {
+	return append(command{"env", helperEnv + "=" + name, os.Args[0]}, arguments...)
+}
+
+// writeCapture copies files into a new temporary directory, and returns its path.
+func writeCapture(b *testing.B, files fs.FS) string {
+	b.Helper()
+	dir := b.TempDir()
+	if err := os.CopyFS(dir, files); err != nil {
+		b.Fatal(err)
+	}
+	return dir
+}
+
+// A comparison measures one command relative to another.
+type comparison struct {
+	subject, reference command
+	// maxTime is the highest allowed ratio of the subject's CPU time to the reference's. 0 means
+	// that the ratio is only reported.
+	maxTime float64
+	// maxMemory is the same for peak memory.
+	maxMemory float64
+	// maxMB is the highest allowed peak memory of the subject in MB, or 0 for no limit.
+	maxMB float64
+}
+
+// run runs both commands in turn, reports the metrics x-time, x-memory and peak-MB, and fails if a
+// limit is exceeded. Machine load only adds to the cost of a process, so the cheapest run of each
+// command counts, and runs are repeated while a limit is exceeded.
+func (c comparison) run(b *testing.B) {
+	b.Helper()
+	const minRounds, maxRounds = 3, 8
+	unlimited := math.Inf(1)
+	subject, reference := usage{unlimited, unlimited}, usage{unlimited, unlimited}
+	withinLimits := func() bool {
+		return subject.seconds/reference.seconds <= cmp.Or(c.maxTime, unlimited) &&
+			subject.peakMB/reference.peakMB <= cmp.Or(c.maxMemory, unlimited) &&
+			subject.peakMB <= cmp.Or(c.maxMB, unlimited)
+	}
+	for b.Loop() {
+		for round := 0; round < minRounds || round < maxRounds && !withinLimits(); round++ {
+			subject = subject.lowest(measure(b, c.subject))
+			// The noise of a long run is small, and repeating it is expensive.
+			if round == 0 || reference.seconds < 5 {
+				reference = reference.lowest(measure(b, c.reference))
+			}
+		}
+	}
+	b.ReportMetric(0, "ns/op") // omits the wall time of all rounds together
+	b.ReportMetric(subject.seconds/reference.seconds, "x-time")
+	b.ReportMetric(subject.peakMB/reference.peakMB, "x-memory")
+	b.ReportMetric(subject.peakMB, "peak-MB")
+	if !withinLimits() {
+		b.Errorf("used %v, and the reference %v; the limits (0 is none) are %g times its time, %g times its memory, and %g MB",
+			subject, reference, c.maxTime, c.maxMemory, c.maxMB)
+	}
+}
+
+// usage is the cost of one process: its CPU time (user and system) and its peak resident memory.
+type usage struct{ seconds, peakMB float64 }
+
+func (u usage) String() string { return fmt.Sprintf("%.3f s and %.0f MB", u.seconds, u.peakMB) }
+
+// lowest returns the lower time and the lower memory of u and other.
+func (u usage) lowest(other usage) usage {
+	return usage{min(u.seconds, other.seconds), min(u.peakMB, other.peakMB)}
+}
+
+// measure runs c once and returns its cost.
+//
+// Linux counts the memory of the parent towards the peak of a new process. This process holds the
+// generated inputs, so a small intermediate process starts the command.
+func measure(b *testing.B, c command) (u usage) {
+	b.Helper()
+	launcher := helper("launch", c...)
+	output, err := exec.Command(launcher[0], launcher[1:]...).CombinedOutput()
+	if err == nil {
+		_, err = fmt.Sscan(string(output), &u.seconds, &u.peakMB)
+	}
+	if err != nil {
+		b.Fatalf("%v: %v: %s", c, err, output)
+	}
+	return u
+}
+
+// launch runs a command, and prints its CPU time in seconds and its peak memory in MB. Exit code 1
+// is not an error, because restate-lint uses it for findings.
+func launch(arguments []string) error {
+	process := exec.Command(arguments[0], arguments[1:]...)
+	output, err := process.CombinedOutput()
+	state := process.ProcessState
+	if err != nil && (state == nil || state.ExitCode() != 1) {
+		return fmt.Errorf("%w: %.1000s", err, output)
+	}
+	peakBytes := float64(state.SysUsage().(*syscall.Rusage).Maxrss)
+	if runtime.GOOS != "darwin" { // other systems report kilobytes
+		peakBytes *= 1024
+	}
+	_, err = fmt.Println((state.UserTime() + state.SystemTime()).Seconds(), peakBytes/(1<<20))
+	return err
+}
