@@ -58,7 +58,7 @@ func buildCachedMetadata(results map[*documents.Document]*cachedRows) (cached Ca
 		switch d.Kind {
 		case documents.LiveNodes:
 			cached.Nodes = &NodesConfiguration{Document: d, FingerprintPos: at, FeaturesPos: at, allListed: d.Complete}
-			cached.Nodes.nodes = sortUnique(m.nodes, compareNodeIDs)
+			cached.Nodes.setNodes(m.nodes)
 			for _, node := range cached.Nodes.nodes {
 				cached.Nodes.NameLookup = append(cached.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
 			}
@@ -112,8 +112,7 @@ func (n *NodesConfiguration) addTombstones(all ...*Logs) {
 			}
 		}
 	}
-	n.nodes = slices.AppendSeq(n.nodes, maps.Values(missing))
-	slices.SortFunc(n.nodes, compareNodeIDs)
+	n.setNodes(slices.AppendSeq(n.nodes, maps.Values(missing)))
 }
 
 // addJoinedNodes adds the nodes that are registered in newer but missing from n: they joined after
@@ -122,5 +121,5 @@ func (n *NodesConfiguration) addJoinedNodes(newer *NodesConfiguration) {
 	for _, node := range newer.Registered(func(node *Node) bool { return n.Get(node.ID) == nil }) {
 		n.nodes, n.NameLookup = append(n.nodes, node), append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
 	}
-	slices.SortFunc(n.nodes, compareNodeIDs)
+	n.setNodes(n.nodes)
 }

@@ -52,7 +52,7 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 	rank := func(node *Node) int {
 		return map[cluster.Class]int{cluster.Registered: 2, cluster.Removed: 1}[node.class()]
 	}
-	n.nodes = mergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
+	distinct := mergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
 		return -cmp.Or(cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.StorageState, b.StorageState),
 			cmp.Compare(a.WorkerState, b.WorkerState),
@@ -67,6 +67,7 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 			Expected: "one entry for each node id",
 		})
 	})
+	n.setNodes(distinct)
 }
 
 // decodeNode decodes an entry [id, "Tombstone"] or [id, {"Node": …}]. On failure ok is false, and

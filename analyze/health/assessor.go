@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
@@ -143,6 +144,10 @@ func (a *assessor) assessAvailability() {
 	unknownIsCritical := a.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
 		a.status.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
 	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+		if a.status.details.Scenarios.LogSurvivesAnyFailure(log.ID) {
+			a.status.Logs.add(log.ID, Available)
+			continue
+		}
 		query := func(scenario *sim.Scenario) sim.Tristate { return scenario.LogWritable(log.ID) }
 		a.status.Logs.add(log.ID, a.assessRedundancy(a.evidence.PartitionOfLog(log.ID), unknownIsCritical, query,
 			sharedDependencies, nodeset(log.ID), []cluster.NodeID{a.evidence.TailSegment(log.ID).Sequencer.ID}))
@@ -399,14 +404,7 @@ func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 // findImpairedNodes sets Status.Impaired to the running or crash-looping nodes that have a fault.
 // It skips the nodes in assumedDown, which count as failed instead.
 func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
-	inOpenNodeset := make(nodeSet)
-	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
-		if placement := a.evidence.TailSegment(log.ID).Placement; placement != nil {
-			for _, id := range placement.Nodeset {
-				inOpenNodeset[id] = true
-			}
-		}
-	}
+	inOpenNodeset := sync.OnceValue(a.membersOfOpenNodesets)
 	components := a.status.details.Components
 	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
 	for i := range a.evidence.NodeStates {
@@ -433,7 +431,7 @@ func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 			fault = FaultUnreachable
 		case a.snapshot.Live.RejectsWrites(node.ID):
 			fault = FaultWritesRejected
-		case inOpenNodeset[node.ID] && node.LacksLogServerRole && node.StorageState != cluster.StorageDisabled:
+		case node.LacksLogServerRole && node.StorageState != cluster.StorageDisabled && inOpenNodeset()[node.ID]:
 			fault = FaultNoLogServerRole
 		case node.IsMetadataMember() && a.snapshot.Observations.IsStandby(node.ID):
 			fault = FaultMetadataStandby
@@ -456,6 +454,19 @@ func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
 			a.status.Impaired = append(a.status.Impaired, Impairment{node.ID, fault})
 		}
 	}
+}
+
+// membersOfOpenNodesets returns the nodes that are in the nodeset of some open segment.
+func (a *assessor) membersOfOpenNodesets() nodeSet {
+	members := make(nodeSet)
+	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+		if placement := a.evidence.TailSegment(log.ID).Placement; placement != nil {
+			for _, id := range placement.Nodeset {
+				members[id] = true
+			}
+		}
+	}
+	return members
 }
 
 // needsRestart reports whether repairing an impaired node takes, or may take, a restart. An

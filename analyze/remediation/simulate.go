@@ -56,6 +56,8 @@ type clusterState struct {
 	scenarios sim.Scenarios
 	// losses caches the results of lossWithout.
 	losses map[cluster.NodeID]loss
+	// fragileLogs caches the result of logsToSimulate. It is nil before the first call.
+	fragileLogs []cluster.LogID
 }
 
 // progress is the effect of the steps that are done. Its lists are in ascending order.
@@ -87,7 +89,7 @@ func (m *simulator) stateAfter(done progress) *clusterState {
 			return state
 		}
 	}
-	state := &clusterState{done, m.status.Details().Scenarios, make(map[cluster.NodeID]loss)}
+	state := &clusterState{progress: done, scenarios: m.status.Details().Scenarios, losses: make(map[cluster.NodeID]loss)}
 	if m.spendWork() && len(done.repaired)+len(done.leftMetadata) > 0 {
 		state.scenarios = state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired})
 		if gone := filter(done.leftMetadata, func(id cluster.NodeID) bool { return !m.isRunning(state, id) }); len(gone) > 0 {
@@ -145,14 +147,31 @@ func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) (lost lo
 			lost.partitions = append(lost.partitions, partition)
 		}
 	}
-	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
-		_, moved := slices.BinarySearch(state.movedLogs, log.ID)
-		if e.EffectivePartitions == nil && isLost(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log.ID) }, moved) {
-			lost.partitions = append(lost.partitions, e.PartitionOfLog(log.ID))
+	for _, log := range m.logsToSimulate(state) {
+		_, moved := slices.BinarySearch(state.movedLogs, log)
+		if isLost(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }, moved) {
+			lost.partitions = append(lost.partitions, e.PartitionOfLog(log))
 		}
 	}
 	state.losses[id] = lost
 	return lost
+}
+
+// logsToSimulate returns the logs that stand for their partitions because there is no partition
+// table, except those that certainly stay writable in state while any one node is down.
+func (m *simulator) logsToSimulate(state *clusterState) []cluster.LogID {
+	e := m.status.Evidence()
+	if e.EffectivePartitions != nil || state.fragileLogs != nil {
+		return state.fragileLogs
+	}
+	state.fragileLogs = []cluster.LogID{}
+	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+		// stopping a node that left the metadata store also changes the size of the quorum
+		if len(state.leftMetadata) > 0 || !state.scenarios.LogSurvivesAnyFailure(log.ID) {
+			state.fragileLogs = append(state.fragileLogs, log.ID)
+		}
+	}
+	return state.fragileLogs
 }
 
 type scenarioQuery = func(*sim.Scenario) sim.Tristate

@@ -14,10 +14,13 @@ func (s *Scenario) logServerResponds(c *component, from int, member cluster.Memb
 	return c.contains(i) && s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
 }
 
+// storesRecords is like logServerResponds, but also requires a storage state that accepts writes.
+func (s *Scenario) storesRecords(c *component, from int, member cluster.Member) bool {
+	return member.State.AcceptsWrites(s.evidence.release) && s.logServerResponds(c, from, member)
+}
+
 func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuorum) bool {
-	return quorum.WriteQuorum(func(m cluster.Member) bool {
-		return m.State.AcceptsWrites(s.evidence.release) && s.logServerResponds(c, from, m)
-	})
+	return quorum.WriteQuorum(func(m cluster.Member) bool { return s.storesRecords(c, from, m) })
 }
 
 // hasFMajorityIn reports whether the log servers that respond in component c form an f-majority,

@@ -109,7 +109,7 @@ type Evidence struct {
 	// only the roles admin and metadata-server.
 	MigratingMetadata bool
 
-	indexByID    map[cluster.NodeID]int // index into NodeStates
+	indexByID    cluster.IDMap[cluster.NodeID, int] // index into NodeStates, plus one
 	observed     *observed
 	links        linkMatrix   // the observed links, completed and corrected by inferences
 	connectivity [][]Tristate // connectivity[i][j] is whether node i can connect to node j.
@@ -124,9 +124,12 @@ type Evidence struct {
 	hasDisabledScheduler bool             // some node has Node.SchedulerDisabled
 	metadataMembers      []cluster.NodeID // voters of the metadata store
 	release              cluster.Release
-	logs                 map[cluster.LogID]*logState
+	logs                 cluster.IDMap[cluster.LogID, *logState]
 	sequencerInBackoff   map[cluster.LogID]bool // logs whose sequencer waits to retry an append
-	partitionStates      map[cluster.PartitionID]*PartitionState
+	partitionStates      cluster.IDMap[cluster.PartitionID, *PartitionState]
+	// partitionOfBareLog infers the state of a log's partition on demand, because few of them are
+	// needed without a partition table. It is nil if there is a partition table.
+	partitionOfBareLog func(cluster.LogID) *PartitionState
 	// nodes that reported the status of their partition processors
 	reportedProcessors map[cluster.NodeID]bool
 	quorums            map[*snapshots.Placement]*nodesetQuorum
@@ -209,10 +212,10 @@ func (l *logState) tail() *snapshots.Segment {
 
 // logState returns the state of a log, or an empty state if the log is not in the metadata.
 func (e *Evidence) logState(id cluster.LogID) *logState {
-	if e.logs[id] == nil {
-		return &logState{Log: &snapshots.Log{ID: id}, partitionID: cluster.PartitionID(id)}
+	if state := e.logs.Get(id); state != nil {
+		return state
 	}
-	return e.logs[id]
+	return &logState{Log: &snapshots.Log{ID: id}, partitionID: cluster.PartitionID(id)}
 }
 
 // TrimPoint returns the highest LSN of a log that is known to be trimmed, or 0 if there is none.
@@ -221,12 +224,7 @@ func (e *Evidence) TrimPoint(id cluster.LogID) cluster.LSN {
 }
 
 // nodeIndex returns the index of a node in NodeStates, or -1 if the node is not registered.
-func (e *Evidence) nodeIndex(id cluster.NodeID) int {
-	if i, known := e.indexByID[id]; known {
-		return i
-	}
-	return -1
-}
+func (e *Evidence) nodeIndex(id cluster.NodeID) int { return e.indexByID.Get(id) - 1 }
 
 // Node returns the inferred state of a node, or nil if the node is not registered.
 func (e *Evidence) Node(id cluster.NodeID) *Node {
@@ -310,10 +308,13 @@ type PartitionState struct {
 // PartitionState returns the state of a partition, or a state without leader and replicas if the
 // partition is not known. Without a partition table, id is the id of the partition's log.
 func (e *Evidence) PartitionState(id cluster.PartitionID) *PartitionState {
-	if e.partitionStates[id] == nil {
-		return &PartitionState{Leader: NoNode}
+	if state := e.partitionStates.Get(id); state != nil {
+		return state
 	}
-	return e.partitionStates[id]
+	if e.partitionOfBareLog != nil && e.logs.Get(cluster.LogID(id)) != nil {
+		return e.partitionOfBareLog(cluster.LogID(id))
+	}
+	return &PartitionState{Leader: NoNode}
 }
 
 // A nodesetQuorum checks write quorums and f-majorities for the nodeset of a segment.
@@ -325,10 +326,15 @@ type nodesetQuorum struct {
 	needsNewNodeset bool
 }
 
-// quorumOf returns the cached quorum checker for placement. It returns nil if placement is nil, or
-// if its replication property or the state of a member could not be read.
+// hasKnownQuorums reports whether placement is not nil, and its replication property and the states
+// of all members could be read.
+func hasKnownQuorums(placement *snapshots.Placement) bool {
+	return placement != nil && placement.Replication.Copies() > 0 && placement.MemberCounts.Undetermined == 0
+}
+
+// quorumOf returns the cached quorum checker for placement, or nil if its quorums are not known.
 func (e *Evidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
-	if placement == nil || placement.Replication.Copies() == 0 || placement.MemberCounts.Undetermined > 0 {
+	if !hasKnownQuorums(placement) {
 		return nil
 	}
 	if e.quorums[placement] == nil {

@@ -18,16 +18,14 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 	effective := s.EffectiveMetadata()
 	e := &Evidence{
 		Snapshot: s, EffectiveNodes: effective.Nodes, release: s.Release(),
-		logs: make(map[cluster.LogID]*logState), partitionStates: make(map[cluster.PartitionID]*PartitionState),
-		quorums:   make(map[*snapshots.Placement]*nodesetQuorum),
-		indexByID: make(map[cluster.NodeID]int), reportedProcessors: make(map[cluster.NodeID]bool),
+		quorums: make(map[*snapshots.Placement]*nodesetQuorum), reportedProcessors: make(map[cluster.NodeID]bool),
 		uncertainLinks: make(map[[2]int]linkDoubt), sequencerInBackoff: make(map[cluster.LogID]bool),
 	}
 	if e.EffectiveNodes == nil {
 		e.EffectiveNodes = new(snapshots.NodesConfiguration)
 	}
 	for _, node := range e.EffectiveNodes.Registered(func(*snapshots.Node) bool { return true }) {
-		e.indexByID[node.ID] = len(e.NodeStates)
+		e.indexByID.Set(node.ID, len(e.NodeStates)+1)
 		e.NodeStates = append(e.NodeStates, Node{Node: node, Running: Yes})
 		if node.IsMetadataMember() {
 			e.metadataMembers = append(e.metadataMembers, node.ID)
@@ -51,11 +49,12 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 		}
 	}
 	for log := range effective.Logs.All() {
-		e.logs[log.ID] = e.newLogState(log)
+		e.logs.Set(log.ID, e.newLogState(log))
 	}
 	if effective.Partitions == nil {
-		for _, log := range e.logs {
-			e.partitionStates[log.partitionID] = e.newPartitionState(log.partitionID, log)
+		// The closure binds e, so the result is the same for the copies that a repair modifies.
+		e.partitionOfBareLog = func(id cluster.LogID) *PartitionState {
+			return e.newPartitionState(cluster.PartitionID(id), e.logState(id))
 		}
 		return e
 	}
@@ -63,7 +62,7 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 		e.EffectivePartitions = append(e.EffectivePartitions, *partition)
 		log := e.logState(partition.Log)
 		log.partitionID = partition.ID
-		e.partitionStates[partition.ID] = e.newPartitionState(partition.ID, log)
+		e.partitionStates.Set(partition.ID, e.newPartitionState(partition.ID, log))
 	}
 	return e
 }

@@ -16,6 +16,9 @@ type nodesetSelector struct {
 	replication cluster.Replication
 	targetSize  int // the configured nodeset size, or 0 for automatic
 	size        int // the size of the selected nodeset, or 0 if the selection fails
+	// toleratedFailures is the number of unresponsive candidates that leave every possible nodeset
+	// a write quorum. It is -1 if the selection fails.
+	toleratedFailures int
 }
 
 // newNodesetSelector returns the selector for the effective nodes configuration, or nil if the
@@ -30,7 +33,14 @@ func (e *Evidence) newNodesetSelector() *nodesetSelector {
 		replication: provider.Replication,
 		targetSize:  int(provider.TargetNodesetSize),
 	}
-	selector.size = cluster.SelectNodeset(selector.candidates, selector.replication, selector.targetSize).Size
+	selection := cluster.SelectNodeset(selector.candidates, selector.replication, selector.targetSize)
+	selector.size = selection.Size
+	switch {
+	case !selection.Possible():
+		selector.toleratedFailures = -1
+	case len(selector.candidates) <= maxRankedCandidates:
+		selector.toleratedFailures = max(selection.ToleratedFailures(selector.replication), 0)
+	}
 	return selector
 }
 
@@ -80,7 +90,7 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 		previous.Replication == selector.replication && len(previous.Nodeset) == selector.size && quorum.WriteQuorum(responds) {
 		return Yes // the same nodes are selected again
 	}
-	if !slices.ContainsFunc(selector.candidates, func(m cluster.Member) bool { return !responds(m) }) {
+	if s.countUnresponsiveCandidates(c) <= selector.toleratedFailures {
 		return Yes
 	}
 	if len(selector.candidates) > maxRankedCandidates {

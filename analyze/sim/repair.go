@@ -28,7 +28,7 @@ func (s *Scenario) afterRepair(repair *Repair) *Scenario {
 		next.restoreNodes(repair.Nodes)
 	}
 	evidence.sequencerInBackoff = maps.Clone(s.evidence.sequencerInBackoff)
-	evidence.partitionStates = maps.Clone(s.evidence.partitionStates)
+	evidence.partitionStates = s.evidence.partitionStates.Clone()
 	maps.DeleteFunc(evidence.sequencerInBackoff, func(id cluster.LogID, _ bool) bool {
 		placement := s.evidence.TailSegment(id).Placement
 		return slices.Contains(repair.Logs, id) ||
@@ -38,7 +38,7 @@ func (s *Scenario) afterRepair(repair *Repair) *Scenario {
 	})
 	for i := range s.evidence.EffectivePartitions {
 		partition := &s.evidence.EffectivePartitions[i]
-		evidence.partitionStates[partition.ID] = s.partitionAfterRepair(partition, repair)
+		evidence.partitionStates.Set(partition.ID, s.partitionAfterRepair(partition, repair))
 	}
 	next.computeComponents()
 	return &next
@@ -47,7 +47,7 @@ func (s *Scenario) afterRepair(repair *Repair) *Scenario {
 // restoreNodes makes the given nodes running, healthy and fully connected, and adds those that are
 // not registered. It modifies s.evidence, which must be a private copy.
 func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
-	nodes, index := slices.Clone(s.evidence.NodeStates), maps.Clone(s.evidence.indexByID)
+	nodes, index := slices.Clone(s.evidence.NodeStates), s.evidence.indexByID.Clone()
 	s.voting = slices.Clone(s.voting)
 	var entries []*snapshots.Node
 	for _, id := range ids {
@@ -57,10 +57,10 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 		}
 		entry.StorageState, entry.WorkerState = cluster.StorageReadWrite, cluster.WorkerActive
 		entries = append(entries, &entry)
-		i, known := index[id]
-		if !known {
+		i := index.Get(id) - 1
+		if i < 0 {
 			i = len(nodes)
-			index[id] = i
+			index.Set(id, i+1)
 			nodes = append(nodes, Node{})
 			s.running = append(s.running, false)
 			s.voting = append(s.voting, false)

@@ -40,13 +40,14 @@ type Scenario struct {
 // Without a network partition there is one component.
 type component struct {
 	members          []bool
-	voters           int         // most votes that one metadata server can collect
-	metadataQuorum   Tristate    // whether the component can commit metadata changes
-	hasController    bool        // an admin node can elect leaders and assign replicas
-	hasIngress       bool        // some node accepts client requests
-	canPlaceSegment  Tristate    // there are enough log servers for a new segment
-	canPlaceReplicas bool        // there are enough workers for a new replica set
-	withoutEndpoints []component // cached result of withoutEachBrokenEndpoint
+	voters           int            // most votes that one metadata server can collect
+	metadataQuorum   Tristate       // whether the component can commit metadata changes
+	hasController    bool           // an admin node can elect leaders and assign replicas
+	hasIngress       bool           // some node accepts client requests
+	canPlaceSegment  Tristate       // there are enough log servers for a new segment
+	canPlaceReplicas bool           // there are enough workers for a new replica set
+	withoutEndpoints []component    // cached result of withoutEachBrokenEndpoint
+	logRedundancy    *logRedundancy // created by the first call of toleratedFailures
 }
 
 // markGossipOnlyLinks marks the pairs of nodes that consider each other alive although they are in

@@ -165,6 +165,10 @@ func (s *Scenario) HasIngress() Tristate {
 // LogWritable reports whether the log accepts appends in some component.
 func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 	log := s.evidence.logState(id)
+	// Counting spare log servers decides most logs, but makes no decisions that could be traced.
+	if s.decisions == nil && s.toleratedFailures(log) >= 0 {
+		return Yes
+	}
 	return s.bestComponentResult(func(c *component) Tristate { return s.logWritableIn(c, log) })
 }
 

@@ -53,14 +53,15 @@ func Majority(voters int) int { return voters/2 + 1 }
 type Checker struct {
 	replication Replication
 	effective   []Member
-	domains     map[Scope][][]Member
+	// domains groups effective by failure domain, for each scope that replication constrains.
+	domains [len(scopes)][][]Member
 }
 
 // NewChecker returns a checker for the effective nodeset: the members that are neither Removed nor
 // disabled. Unknown members count as provisioning nodes without a location, regardless of their
 // other fields; Undetermined members are taken as given. Of duplicate members, the first counts.
 func NewChecker(members []Member, replication Replication) *Checker {
-	checker := &Checker{replication: replication, effective: Distinct(members), domains: make(map[Scope][][]Member)}
+	checker := &Checker{replication: replication, effective: Distinct(members)}
 	checker.effective = slices.DeleteFunc(checker.effective, func(member Member) bool {
 		return member.Class == Removed || member.Class != Unknown && member.State.HoldsNoData()
 	})
@@ -70,7 +71,9 @@ func NewChecker(members []Member, replication Replication) *Checker {
 		}
 	}
 	for _, scope := range scopes {
-		checker.domains[scope] = DomainsAt(scope, checker.effective)
+		if _, constrained := replication.Factor(scope); constrained {
+			checker.domains[scope] = DomainsAt(scope, checker.effective)
+		}
 	}
 	return checker
 }
@@ -125,7 +128,7 @@ func (checker *Checker) Effective() []Member { return checker.effective }
 
 // Domains returns the number of distinct domains of the effective nodeset at a scope, constrained
 // or not. Members without a label at the scope belong to none.
-func (checker *Checker) Domains(scope Scope) int { return len(checker.domains[scope]) }
+func (checker *Checker) Domains(scope Scope) int { return len(DomainsAt(scope, checker.effective)) }
 
 // WriteQuorum reports whether the effective members selected by in span as many failure domains as
 // the replication property requires, at every scope that it constrains. It ignores storage states,
@@ -135,7 +138,10 @@ func (checker *Checker) WriteQuorum(in func(Member) bool) bool {
 	for _, scope := range scopes {
 		factor, _ := checker.replication.Factor(scope)
 		for _, domain := range checker.domains[scope] {
-			if factor > 0 && slices.ContainsFunc(domain, in) {
+			if factor == 0 {
+				break
+			}
+			if slices.ContainsFunc(domain, in) {
 				factor--
 			}
 		}
@@ -166,7 +172,7 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 		if !constrained {
 			continue
 		}
-		needed := max(checker.Domains(scope)-factor, 0) + 1
+		needed := max(len(checker.domains[scope])-factor, 0) + 1
 		// complete domains in which no member, and every member, lost data
 		intactDomains, lossyDomains := 0, 0
 		for _, domain := range checker.domains[scope] {
@@ -288,9 +294,24 @@ func shortfalls(members []Member, replication Replication) (missing []Shortfall)
 		if !constrained {
 			continue
 		}
-		if have := len(DomainsAt(scope, members)); have < want {
+		if have := countDomains(scope, members, want); have < want {
 			missing = append(missing, Shortfall{Scope: scope, Have: have, Want: want})
 		}
 	}
 	return missing
+}
+
+// countDomains returns the number of failure domains at scope that the distinct members span, but
+// at most limit.
+func countDomains(scope Scope, members []Member, limit int) int {
+	if scope == NodeScope {
+		return min(len(members), limit)
+	}
+	seen := make([]Location, 0, 8)
+	for i := 0; i < len(members) && len(seen) < limit; i++ {
+		if domain, labelled := members[i].Location.Domain(scope); labelled && !slices.Contains(seen, domain) {
+			seen = append(seen, domain)
+		}
+	}
+	return len(seen)
 }

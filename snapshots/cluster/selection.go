@@ -90,6 +90,19 @@ func (selection Selection) Nodeset() (chosen []Member) {
 	return chosen
 }
 
+// ToleratedFailures returns how many nodes may fail while every nodeset that Restate might select
+// keeps its write quorum, or -1 if no write quorum is certain. replication must be the property
+// that was passed to SelectNodeset.
+func (selection Selection) ToleratedFailures(replication Replication) int {
+	// Restate spreads a nodeset evenly over the domains of the largest constrained scope, so all
+	// nodesets have domains of the same sizes there. It does not spread over the zones of a region.
+	if replication.Zone > 0 && replication.Region > 0 {
+		return -1
+	}
+	nodeset := selection.Nodeset()
+	return NewPool(nodeset).ToleratedFailures(IDs(nodeset), replication)
+}
+
 // NodesetSize returns the nodeset size that Restate aims for if there are enough candidates:
 // target, raised to the minimum at which the replication factor tolerates node failures, and capped
 // at MaxNodesetSize.

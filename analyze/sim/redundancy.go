@@ -1,0 +1,71 @@
+package sim
+
+import (
+	"math"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// LogSurvivesAnyFailure reports whether the log is writable in all scenarios, and stays so after
+// the failure of any one node. It only counts spare log servers, which is much faster than
+// simulating each failure. False means that counting does not prove it.
+func (ss Scenarios) LogSurvivesAnyFailure(id cluster.LogID) bool {
+	return !slices.ContainsFunc(ss, func(s *Scenario) bool { return s.toleratedFailures(s.evidence.logState(id)) < 1 })
+}
+
+// logRedundancy holds what toleratedFailures needs to know of a component, for all logs.
+type logRedundancy struct {
+	// writers are the log servers that accept records.
+	writers *cluster.Pool
+	// forNewSegments is the number of further failures after which a segment that Restate opens
+	// still has a write quorum. It is negative if such a segment may already lack one.
+	forNewSegments int
+}
+
+// toleratedFailures returns a lower bound on the number of nodes that may fail while log stays
+// writable, or a negative number if it cannot even tell that log is writable now. The open segment
+// must keep its write quorum, and so must any segment that Restate may replace it with.
+func (s *Scenario) toleratedFailures(log *logState) int {
+	tail := log.tail()
+	if s.reachable != nil || tail.Kind != snapshots.Replicated || !hasKnownQuorums(tail.Placement) ||
+		len(log.sealedOn) > 0 || s.evidence.sequencerInBackoff[log.ID] {
+		return -1
+	}
+	c := &s.components[0] // the only one, because all links work
+	if c.logRedundancy == nil {
+		c.logRedundancy = s.newLogRedundancy(c)
+	}
+	// Without a metadata quorum, Restate cannot open a segment.
+	forNewSegments := c.logRedundancy.forNewSegments
+	if c.metadataQuorum == No {
+		forNewSegments = math.MaxInt
+	}
+	return min(forNewSegments, c.logRedundancy.writers.ToleratedFailures(tail.Placement.Nodeset, tail.Placement.Replication))
+}
+
+func (s *Scenario) newLogRedundancy(c *component) *logRedundancy {
+	writers := make([]cluster.Member, 0, len(s.evidence.NodeStates))
+	for i := range s.evidence.NodeStates {
+		if member := s.evidence.EffectiveNodes.Member(s.evidence.NodeStates[i].ID); s.storesRecords(c, -1, member) {
+			writers = append(writers, member)
+		}
+	}
+	redundancy := &logRedundancy{writers: cluster.NewPool(writers), forNewSegments: -1}
+	if selector := s.evidence.selector; selector != nil {
+		redundancy.forNewSegments = selector.toleratedFailures - s.countUnresponsiveCandidates(c)
+	}
+	return redundancy
+}
+
+// countUnresponsiveCandidates returns the number of log servers that Restate may select for a new
+// segment although they do not respond in component c. The evidence must have a selector.
+func (s *Scenario) countUnresponsiveCandidates(c *component) (count int) {
+	for _, candidate := range s.evidence.selector.candidates {
+		if !s.logServerResponds(c, -1, candidate) {
+			count++
+		}
+	}
+	return count
+}

@@ -1,0 +1,80 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// randomLogCluster returns the evidence of a cluster with random nodesets, in which some nodes are
+// down, read-only, gone or unable to store records.
+func randomLogCluster(t *testing.T, random *rand.Rand) *Evidence {
+	c := testcluster.Cluster{
+		Seed: random.Uint64(), Nodes: 3 + random.IntN(7), RemovedNodes: random.IntN(2), AbsentNodes: random.IntN(2),
+		Zones: random.IntN(5), NodesetSize: 2 + random.IntN(5), Logs: 8, Segments: 1, SealedEvery: 8,
+	}
+	s, err := load.Read("random", fstest.MapFS{"nodes.json": {Data: c.NodesConfig()}, "logs.json": {Data: c.LogsConfig()}},
+		"nodes.json", "logs.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for node := range s.Nodes.All() {
+		if !node.Removed && random.IntN(8) == 0 {
+			node.StorageState = []cluster.StorageState{cluster.StorageReadOnly, cluster.StorageGone}[random.IntN(2)]
+		}
+	}
+	e := NewEvidence(s)
+	for i := range e.NodeStates {
+		switch node := &e.NodeStates[i]; random.IntN(20) {
+		case 0:
+			node.Running = No
+		case 1:
+			node.Running = Unknown
+		case 2:
+			node.AcceptsRecords = false
+		case 3, 4, 5:
+			node.Voting = No
+		}
+	}
+	return e
+}
+
+func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
+	random, proven, unproven := rand.New(rand.NewPCG(1, 2)), 0, 0
+	for round := range 200 {
+		e := randomLogCluster(t, random)
+		// The reference predicts each new nodeset, and traces its queries, so it takes no shortcut.
+		reference, selector := *e, *e.selector
+		selector.toleratedFailures, reference.selector = -1, &selector
+		failures := [][]cluster.NodeID{nil}
+		for _, node := range e.NodeStates {
+			failures = append(failures, []cluster.NodeID{node.ID})
+		}
+		captured := e.Scenarios()
+		for _, failed := range failures {
+			scenarios, references := captured.Without(failed...), reference.Scenarios().Without(failed...)
+			for log := range e.Snapshot.Logs.All() {
+				survives := captured.LogSurvivesAnyFailure(log.ID)
+				if survives {
+					proven++
+				} else {
+					unproven++
+				}
+				for i := range scenarios {
+					want, _ := references[i].trace(func(s *Scenario) Tristate { return s.LogWritable(log.ID) })
+					if got := scenarios[i].LogWritable(log.ID); got != want || survives && want != Yes {
+						t.Fatalf("cluster %d without %v: log %d is writable: %v, want %v; survives any failure: %t",
+							round, failed, log.ID, got, want, survives)
+					}
+				}
+			}
+		}
+	}
+	if proven < 1000 || unproven < 1000 {
+		t.Errorf("counting proved redundancy %d times, and failed to %d times; want many of each", proven, unproven)
+	}
+}

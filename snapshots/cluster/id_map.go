@@ -1,0 +1,45 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+)
+
+// An IDMap maps the ids of nodes, logs or partitions to values. Restate assigns these ids in
+// sequence, so most of them index a slice, which is several times faster than a Go map. The zero
+// value is an empty map.
+type IDMap[ID ~uint32, V any] struct {
+	dense []V // indexed by id
+	// sparse holds the ids that would leave most of dense empty. All of them are beyond dense.
+	sparse map[ID]V
+	writes int
+}
+
+// Get returns the value for id, or the zero value if there is none.
+func (m *IDMap[ID, V]) Get(id ID) V {
+	if uint(id) < uint(len(m.dense)) {
+		return m.dense[id]
+	}
+	return m.sparse[id]
+}
+
+// Set sets the value for id. The map is fastest if ids are set in ascending order.
+func (m *IDMap[ID, V]) Set(id ID, value V) {
+	const slack = 256
+	m.writes++
+	switch {
+	case uint(id) < uint(len(m.dense)):
+		m.dense[id] = value
+	case m.sparse != nil:
+		m.sparse[id] = value
+	case uint(id) < uint(2*m.writes+slack):
+		m.dense = append(append(m.dense, make([]V, int(id)-len(m.dense))...), value)
+	default:
+		m.sparse = map[ID]V{id: value}
+	}
+}
+
+// Clone returns a copy that can be changed independently of m.
+func (m *IDMap[ID, V]) Clone() IDMap[ID, V] {
+	return IDMap[ID, V]{slices.Clone(m.dense), maps.Clone(m.sparse), m.writes}
+}

@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"math"
+	"slices"
+)
+
+// A Pool is a set of usable log servers. It measures the redundancy of many nodesets much faster
+// than a Checker for each could, because it looks up the failure domains of each server only once.
+// A Pool is not safe for concurrent use.
+type Pool struct {
+	servers IDMap[NodeID, *pooledServer]
+	queries int             // the number of calls of ToleratedFailures
+	members []*pooledServer // reused for the members of the current nodeset
+	sizes   []int           // reused for the sizes of its domains
+}
+
+type pooledServer struct {
+	// domains holds the server's domain at each scope above NodeScope, or nil if it has no label.
+	domains   [len(scopes)]*pooledDomain
+	lastQuery int // the last query whose nodeset contained the server
+}
+
+type pooledDomain struct {
+	lastQuery int // the last query whose nodeset had a member in the domain
+	index     int // the index of the domain in Pool.sizes during that query
+}
+
+// NewPool returns the pool of the given servers. Only their ids and locations matter.
+func NewPool(servers []Member) *Pool {
+	pool, domains := new(Pool), make(map[Location]*pooledDomain)
+	pooled := make([]pooledServer, len(servers))
+	for i, server := range servers {
+		for _, scope := range scopes[1:] {
+			if location, labelled := server.Location.Domain(scope); labelled {
+				if domains[location] == nil {
+					domains[location] = new(pooledDomain)
+				}
+				pooled[i].domains[scope] = domains[location]
+			}
+		}
+		pool.servers.Set(server.Node, &pooled[i])
+	}
+	return pool
+}
+
+// ToleratedFailures returns the largest number of servers that may fail, whichever they are, so
+// that the members of nodeset in the pool still form a write quorum for replication. It returns -1
+// if they do not form one even without a failure.
+func (pool *Pool) ToleratedFailures(nodeset []NodeID, replication Replication) int {
+	if replication == (Replication{}) {
+		return -1
+	}
+	pool.queries++
+	pool.members = pool.members[:0]
+	for _, id := range nodeset {
+		if server := pool.servers.Get(id); server != nil && server.lastQuery != pool.queries {
+			server.lastQuery = pool.queries
+			pool.members = append(pool.members, server)
+		}
+	}
+	tolerated := math.MaxInt
+	for _, scope := range scopes {
+		if factor, constrained := replication.Factor(scope); constrained {
+			tolerated = min(tolerated, pool.failuresToBreak(scope, factor)-1)
+		}
+	}
+	return tolerated
+}
+
+// failuresToBreak returns the fewest failures after which the members of the current nodeset span
+// fewer than factor domains at scope.
+func (pool *Pool) failuresToBreak(scope Scope, factor int) (failures int) {
+	if scope == NodeScope {
+		return max(len(pool.members)-factor+1, 0)
+	}
+	pool.sizes = pool.sizes[:0]
+	for _, member := range pool.members {
+		switch domain := member.domains[scope]; {
+		case domain == nil:
+		case domain.lastQuery == pool.queries:
+			pool.sizes[domain.index]++
+		default:
+			domain.lastQuery, domain.index = pool.queries, len(pool.sizes)
+			pool.sizes = append(pool.sizes, 1)
+		}
+	}
+	slices.Sort(pool.sizes) // the smallest domains take the fewest failures
+	for _, size := range pool.sizes[:max(len(pool.sizes)-factor+1, 0)] {
+		failures += size
+	}
+	return failures
+}
