@@ -79,14 +79,14 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	if e.HasLivenessData {
 		st.Basis = Observed
 	}
-	st.details.Scenarios = e.Scenarios().Without(assumedDown...)
+	st.details.Failure = e.Sweep().Without(assumedDown...)
+	st.details.Scenarios = st.details.Failure.Scenarios()
 	a := &assessor{
-		snapshot:            e.Snapshot,
-		evidence:            e,
-		status:              st,
-		assumedDown:         assumedDown,
-		unresponsive:        make(nodeSet),
-		scenariosByLostNode: make(map[cluster.NodeID]sim.Scenarios),
+		snapshot:     e.Snapshot,
+		evidence:     e,
+		status:       st,
+		assumedDown:  assumedDown,
+		unresponsive: make(nodeSet),
 	}
 	for i := range e.NodeStates {
 		if node := &e.NodeStates[i]; node.Running != sim.Yes || slices.Contains(assumedDown, node.ID) {

@@ -27,9 +27,6 @@ type assessor struct {
 	// unresponsive is Status.Unresponsive as a set.
 	unresponsive       nodeSet
 	hasAssumedFailures bool // the caller assumed a running node to be down
-	// scenariosByLostNode caches the results of scenariosWithout.
-	scenariosByLostNode map[cluster.NodeID]sim.Scenarios
-	simulations         int
 	// isEvenSplit is true if there is a network partition, and no evidence singles out one
 	// component as the cluster from which the others are isolated.
 	isEvenSplit         bool
@@ -42,14 +39,6 @@ type scenarioQuery = func(*sim.Scenario) sim.Tristate
 // isRuledOut reports whether query is false in every scenario.
 func (a *assessor) isRuledOut(query scenarioQuery) bool {
 	return a.status.details.Scenarios.Unanimous(query) == sim.No
-}
-
-// scenariosWithout returns the scenarios in which the given node has also failed.
-func (a *assessor) scenariosWithout(id cluster.NodeID) sim.Scenarios {
-	if a.scenariosByLostNode[id] == nil {
-		a.scenariosByLostNode[id] = a.status.details.Scenarios.Without(id)
-	}
-	return a.scenariosByLostNode[id]
 }
 
 // nodesWhere returns the registered nodes for which match is true, in ascending order.
@@ -113,10 +102,9 @@ func (a *assessor) singleBrokenLink() (ends []cluster.NodeID) {
 	return ends
 }
 
-// maxSimulations limits the work spent on simulating one more node failure. Real clusters need
-// about ten simulations per partition. The first simulation for a node costs time in proportion to
-// the number of nodes, so that product has the same limit.
-const maxSimulations = 1 << 20
+// maxSimulationWork limits the work spent on simulating one more node failure, as measured by
+// sim.Failure.Work. Real clusters need about ten units per partition.
+const maxSimulationWork = 1 << 20
 
 // assessAvailability determines the state of the metadata store and of each log and partition, and
 // finds the critical nodes.
@@ -132,6 +120,7 @@ func (a *assessor) assessAvailability() {
 	if a.status.details.Scenarios.HasNetworkPartition() {
 		sharedDependencies = append(sharedDependencies, a.upNodes(anyNode)...)
 	}
+	shared := a.status.details.Failure.GroupNodes(sharedDependencies)
 	writers := a.upNodes((*snapshots.Node).IsNodesetCandidate)
 	nodeset := func(id cluster.LogID) []cluster.NodeID {
 		if placement := a.evidence.TailSegment(id).Placement; placement != nil {
@@ -148,22 +137,21 @@ func (a *assessor) assessAvailability() {
 			a.status.Logs.add(log.ID, Available)
 			continue
 		}
-		query := func(scenario *sim.Scenario) sim.Tristate { return scenario.LogWritable(log.ID) }
-		a.status.Logs.add(log.ID, a.assessRedundancy(a.evidence.PartitionOfLog(log.ID), unknownIsCritical, query,
-			sharedDependencies, nodeset(log.ID), []cluster.NodeID{a.evidence.TailSegment(log.ID).Sequencer.ID}))
+		a.status.Logs.add(log.ID, a.assessRedundancy(sim.LogPart(log.ID), a.evidence.PartitionOfLog(log.ID), unknownIsCritical,
+			shared, nodeset(log.ID), []cluster.NodeID{a.evidence.TailSegment(log.ID).Sequencer.ID}))
 	}
 	isolated := a.isolatedSequencers()
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
 		partitionState := a.evidence.PartitionState(partition.ID)
 		a.hasUnknownPlacement = a.hasUnknownPlacement || !partitionState.ReplicasKnown
-		query := func(scenario *sim.Scenario) sim.Tristate { return scenario.PartitionAvailable(partition.ID) }
-		needed := [][]cluster.NodeID{sharedDependencies, nodeset(partition.Log), partitionState.Replicas, {partitionState.Leader}}
+		var sources []cluster.NodeID
 		// a new replica has to read the old segments
 		if !slices.ContainsFunc(partitionState.Replicas, a.status.IsUp) {
-			needed = append(needed, a.evidence.SourceLogServers(partition))
+			sources = a.evidence.SourceLogServers(partition)
 		}
-		state := a.assessRedundancy(partition.ID, unknownIsCritical && partitionState.ReplicasKnown, query, needed...)
+		state := a.assessRedundancy(sim.PartitionPart(partition.ID), partition.ID, unknownIsCritical && partitionState.ReplicasKnown,
+			shared, nodeset(partition.Log), partitionState.Replicas, []cluster.NodeID{partitionState.Leader}, sources)
 		if state != Unavailable && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
 			return slices.Contains(isolated, id)
 		}) {
@@ -176,29 +164,40 @@ func (a *assessor) assessAvailability() {
 // stateByAvailability maps the result of an availability query to a State.
 var stateByAvailability = [...]State{sim.No: Unavailable, sim.Unknown: Unknown, sim.Yes: Available}
 
-// assessRedundancy returns the state of the log or partition whose availability query evaluates. It
-// simulates the failure of each of candidates, and records the critical ones as affecting
-// partition. If unknownIsCritical is set, a failure with an unknown outcome counts as critical.
+// assessRedundancy returns the state of a log or partition. It simulates the failure of each node
+// in shared and own, and records the critical ones as affecting partition. If unknownIsCritical is
+// set, a failure with an unknown outcome counts as critical.
 func (a *assessor) assessRedundancy(
-	partition cluster.PartitionID, unknownIsCritical bool, query scenarioQuery, candidates ...[]cluster.NodeID,
+	part sim.Part, partition cluster.PartitionID, unknownIsCritical bool, shared sim.NodeGroups, own ...[]cluster.NodeID,
 ) State {
-	state := stateByAvailability[a.status.details.Scenarios.Unanimous(query)]
-	for _, id := range slices.Concat(candidates...) {
-		a.simulations++
-		if a.simulations > maxSimulations || len(a.scenariosByLostNode)*len(a.evidence.NodeStates) > maxSimulations ||
-			state == Unavailable || state == Unknown {
-			break
-		}
-		if !a.status.IsUp(id) {
-			continue
-		}
-		if worst := a.scenariosWithout(id).Worst(query); worst == sim.No || worst == sim.Unknown && unknownIsCritical {
+	prediction := a.status.details.Failure.Predict(part)
+	state := stateByAvailability[prediction.Unanimous]
+	if state != Available || !a.maySimulate() {
+		return state
+	}
+	record := func(id cluster.NodeID, after sim.Availability) {
+		if after.Worst == sim.No || after.Worst == sim.Unknown && unknownIsCritical {
 			state = NoRedundancy
-			impact := a.recordCritical(id, a.scenariosWithout(id).Unanimous(query))
+			impact := a.recordCritical(id, after.Unanimous)
 			impact.Partitions = append(impact.Partitions, partition)
 		}
 	}
+	for id, after := range prediction.HarmfulLosses(shared) {
+		record(id, after)
+	}
+	for _, ids := range own {
+		for _, id := range ids {
+			if a.status.IsUp(id) && a.maySimulate() {
+				record(id, prediction.AfterLosing(id))
+			}
+		}
+	}
 	return state
+}
+
+// maySimulate reports whether another node failure may be simulated within maxSimulationWork.
+func (a *assessor) maySimulate() bool {
+	return a.status.details.Failure.Work() <= maxSimulationWork
 }
 
 // recordCritical marks a node as critical and returns its Impact for the caller to fill in.
@@ -228,10 +227,11 @@ func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
 	case hasQuorum == sim.No:
 		store.State = Unavailable
 	case members > 0 && (alive <= store.Quorum || a.status.details.Scenarios.HasNetworkPartition()):
+		prediction := a.status.details.Failure.Predict(sim.MetadataPart())
 		for _, member := range a.upNodes((*snapshots.Node).IsMetadataMember) {
-			if a.scenariosWithout(member).Worst((*sim.Scenario).HasMetadataQuorum) != sim.Yes {
+			if after := prediction.AfterLosing(member); after.Worst != sim.Yes {
 				store.State, sharedDependencies = NoRedundancy, append(sharedDependencies, member)
-				a.recordCritical(member, a.scenariosWithout(member).Unanimous((*sim.Scenario).HasMetadataQuorum)).Metadata = true
+				a.recordCritical(member, after.Unanimous).Metadata = true
 			}
 		}
 	}

@@ -31,6 +31,8 @@ type Details struct {
 	// Scenarios are the states of nodes and links that fit the evidence, with the failures that
 	// the caller assumed.
 	Scenarios sim.Scenarios
+	// Failure has the same scenarios, and predicts the effect of further node failures.
+	Failure *sim.Failure
 	// Components are the nodes that are up, grouped by network connectivity, the largest first.
 	Components [][]cluster.NodeID
 	// BrokenLink holds the two nodes that cannot connect to each other, if that link is the only

@@ -271,13 +271,17 @@ func (p *planner) nodesToKeepRunning() []cluster.NodeID {
 	if len(e.NodeStates)*len(e.EffectivePartitions) > maxFailuresSimulated {
 		return p.status.CriticalNodes()
 	}
-	causesOutage := func(id cluster.NodeID) bool {
-		without := p.details.Scenarios.Without(id)
-		return slices.ContainsFunc(e.EffectivePartitions, func(partition snapshots.Partition) bool {
-			return without.Unanimous(func(s *sim.Scenario) sim.Tristate {
-				return min(s.LogWritable(partition.Log), s.PartitionAvailable(partition.ID))
-			}) == sim.No
-		})
+	nodes := p.status.CriticalNodes()
+	others := p.details.Failure.GroupNodes(p.nodesWhere(func(n *sim.Node) bool {
+		return p.status.IsUp(n.ID) && !p.status.IsCritical(n.ID)
+	}))
+	for _, partition := range e.EffectivePartitions {
+		prediction := p.details.Failure.Predict(sim.PartitionWithLogPart(partition.ID))
+		for id, after := range prediction.HarmfulLosses(others) {
+			if after.Unanimous == sim.No {
+				nodes = append(nodes, id)
+			}
+		}
 	}
-	return p.nodesWhere(func(n *sim.Node) bool { return p.status.IsCritical(n.ID) || p.status.IsUp(n.ID) && causesOutage(n.ID) })
+	return sortedUnique(nodes)
 }

@@ -19,6 +19,9 @@
 // they disagree. [Scenarios.Without], [Scenarios.AfterRemoval] and [Scenarios.AfterRepair] derive
 // hypothetical clusters without changing the original.
 //
+// A [Sweep] serves callers that try many sets of failures. It evaluates a log or partition once for
+// all sets that differ only in interchangeable nodes.
+//
 // # Rules
 //
 // Each inference and each case of the failover model is a [Rule], with a name, a source and the
@@ -74,6 +77,7 @@
 package sim
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -134,6 +138,8 @@ type Evidence struct {
 	reportedProcessors map[cluster.NodeID]bool
 	quorums            map[*snapshots.Placement]*nodesetQuorum
 	selector           *nodesetSelector // nil unless new segments are known to be replicated
+	roster             *roster
+	sweep              *Sweep // cached result of Sweep
 }
 
 // A Node is an entry of the nodes configuration together with its inferred runtime state.
@@ -216,6 +222,20 @@ func (e *Evidence) logState(id cluster.LogID) *logState {
 		return state
 	}
 	return &logState{Log: &snapshots.Log{ID: id}, partitionID: cluster.PartitionID(id)}
+}
+
+// partition returns the entry of EffectivePartitions with the given id, or nil if there is none.
+func (e *Evidence) partition(id cluster.PartitionID) *snapshots.Partition {
+	// fast path: ids are usually dense, from 0
+	if uint64(id) < uint64(len(e.EffectivePartitions)) && e.EffectivePartitions[id].ID == id {
+		return &e.EffectivePartitions[id]
+	}
+	i, known := slices.BinarySearchFunc(e.EffectivePartitions, id,
+		func(p snapshots.Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
+	if !known {
+		return nil
+	}
+	return &e.EffectivePartitions[i]
 }
 
 // TrimPoint returns the highest LSN of a log that is known to be trimmed, or 0 if there is none.
@@ -361,20 +381,25 @@ func (e *Evidence) QuorumChecker(placement *snapshots.Placement) *cluster.Checke
 // set in included and whose edges are defined by adjacent. Each component is a mask over the same
 // indexes.
 func connectedComponents(included []bool, adjacent func(a, b int) bool) (sets [][]bool) {
-	unvisited := slices.Clone(included)
-	for first := range unvisited {
-		if !unvisited[first] {
-			continue
+	unvisited, queue := make([]int, 0, len(included)), make([]int, 0, len(included))
+	for i := range included {
+		if included[i] {
+			unvisited = append(unvisited, i)
 		}
-		members := make([]bool, len(unvisited))
-		unvisited[first] = false
-		for queue := []int{first}; len(queue) > 0; queue = queue[1:] {
+	}
+	for len(unvisited) > 0 {
+		members := make([]bool, len(included))
+		for queue, unvisited = append(queue, unvisited[0]), unvisited[1:]; len(queue) > 0; queue = queue[1:] {
 			members[queue[0]] = true
-			for other := range unvisited {
-				if unvisited[other] && adjacent(queue[0], other) {
-					unvisited[other], queue = false, append(queue, other)
+			remaining := unvisited[:0]
+			for _, other := range unvisited {
+				if adjacent(queue[0], other) {
+					queue = append(queue, other)
+				} else {
+					remaining = append(remaining, other)
 				}
 			}
+			unvisited = remaining
 		}
 		sets = append(sets, members)
 	}

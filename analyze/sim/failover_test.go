@@ -121,6 +121,7 @@ func TestQueryRules(t *testing.T) {
 		{rulePartitionNotCaptured, Unknown, func(s subject) nodes { s.EffectivePartitions = nil; return nil }},
 		{ruleQuorumNotCaptured, Unknown, func(s subject) nodes {
 			s.EffectiveNodes = s.EffectiveNodes.WithNodes(&snapshots.Node{ID: 9, Unreadable: true})
+			s.roster = s.newRoster()
 			return nodes{s.state.Leader}
 		}},
 		{ruleNextSegment, Unknown, func(s subject) nodes {

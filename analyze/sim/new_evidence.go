@@ -42,7 +42,7 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 	for _, step := range steps {
 		step.apply(e)
 	}
-	e.selector = e.newNodesetSelector()
+	e.selector, e.roster = e.newNodesetSelector(), e.newRoster()
 	if s.Live != nil {
 		for i := range s.Live.Processors {
 			e.reportedProcessors[s.Live.Processors[i].Node.ID] = true

@@ -33,6 +33,8 @@ func (e *Evidence) newNodesetSelector() *nodesetSelector {
 		replication: provider.Replication,
 		targetSize:  int(provider.TargetNodesetSize),
 	}
+	// Ties in selectBy must not depend on node ids, or equal nodes would not be interchangeable.
+	slices.SortStableFunc(selector.candidates, func(a, b cluster.Member) int { return a.Location.Compare(b.Location) })
 	selection := cluster.SelectNodeset(selector.candidates, selector.replication, selector.targetSize)
 	selector.size = selection.Size
 	switch {

@@ -73,6 +73,7 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	isRestored := func(i int) bool { return slices.Contains(ids, nodes[i].ID) }
 	if s.reachable != nil {
 		s.reachable = resetLinks(s.reachable, len(nodes), isRestored, true)
+		s.brokenLinks = findBrokenLinks(s.reachable)
 		s.evidence.links = resetLinks(s.evidence.links, len(nodes), isRestored, link{Yes, Yes})
 		if s.gossipOnly != nil {
 			s.gossipOnly = resetLinks(s.gossipOnly, len(nodes), isRestored, false)
@@ -81,7 +82,7 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	s.evidence.NodeStates, s.evidence.indexByID = nodes, index
 	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.WithNodes(entries...)
 	s.evidence.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
-	s.evidence.selector = s.evidence.newNodesetSelector()
+	s.evidence.selector, s.evidence.roster = s.evidence.newNodesetSelector(), s.evidence.newRoster()
 }
 
 // resetLinks returns a copy of matrix, grown to the given number of nodes, in which the rows and

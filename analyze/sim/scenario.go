@@ -14,6 +14,8 @@ type Scenario struct {
 	running, voting []bool
 	// reachable[i][j] is whether node i can connect to node j. It is nil if all links work.
 	reachable [][]bool
+	// brokenLinks are the pairs of node indexes that are not reachable in both directions.
+	brokenLinks [][2]int
 	// gossipOnly[i][j] is true if nodes i and j consider each other alive although neither can
 	// connect to the other, because only small messages get through.
 	gossipOnly [][]bool
@@ -48,6 +50,18 @@ type component struct {
 	canPlaceReplicas bool           // there are enough workers for a new replica set
 	withoutEndpoints []component    // cached result of withoutEachBrokenEndpoint
 	logRedundancy    *logRedundancy // created by the first call of toleratedFailures
+}
+
+// findBrokenLinks returns the value of Scenario.brokenLinks for the matrix reachable.
+func findBrokenLinks(reachable [][]bool) (pairs [][2]int) {
+	for a := range reachable {
+		for b := range a {
+			if !reachable[a][b] || !reachable[b][a] {
+				pairs = append(pairs, [2]int{a, b})
+			}
+		}
+	}
+	return pairs
 }
 
 // markGossipOnlyLinks marks the pairs of nodes that consider each other alive although they are in
@@ -128,15 +142,10 @@ func (s *Scenario) newComponent(nodeMask []bool) component {
 	c := component{members: nodeMask, voters: s.countVoters(nodeMask)}
 	c.metadataQuorum = s.hasMetadataQuorumIn(&c)
 	c.hasController = s.anyHasRole(nodeMask, cluster.RoleAdmin)
-	all := slices.Repeat([]bool{true}, len(nodeMask))
-	c.hasIngress = s.anyHasRole(nodeMask, cluster.RoleHTTPIngress) || !s.anyHasRole(all, cluster.RoleHTTPIngress) ||
+	c.hasIngress = s.anyHasRole(nodeMask, cluster.RoleHTTPIngress) || !s.evidence.roster.hasIngressRole ||
 		!s.evidence.release.AtLeast(1, 5, 0)
 	c.canPlaceSegment = s.canSelectNodeset(nodeMask)
-	workers := s.placementCandidates(nodeMask, s.evidence.EffectiveNodes.ReplicaCandidateFilter(), -1)
-	c.canPlaceReplicas = s.repair.PartitionReplication || len(workers) > 0
-	if !s.repair.PartitionReplication && s.evidence.Snapshot.Partitions != nil && s.evidence.Snapshot.Partitions.Replication.Copies() > 0 {
-		c.canPlaceReplicas = cluster.SelectReplicas(workers, s.evidence.Snapshot.Partitions.Replication).Possible()
-	}
+	c.canPlaceReplicas = s.canSelectReplicas(nodeMask)
 	return c
 }
 
@@ -150,17 +159,15 @@ func (s *Scenario) withoutEachBrokenEndpoint(c *component) []component {
 	if c.withoutEndpoints != nil {
 		return c.withoutEndpoints
 	}
-	hasBrokenLink := func(a int) bool {
-		for b := range c.members {
-			if c.members[a] && c.members[b] && !(s.reachable[a][b] && s.reachable[b][a]) {
-				return true
-			}
+	hasBrokenLink := make([]bool, len(c.members))
+	for _, pair := range s.brokenLinks {
+		if c.members[pair[0]] && c.members[pair[1]] {
+			hasBrokenLink[pair[0]], hasBrokenLink[pair[1]] = true, true
 		}
-		return false
 	}
 	c.withoutEndpoints = []component{}
 	for end := range c.members {
-		if hasBrokenLink(end) && len(c.withoutEndpoints) <= maxBrokenLinkEndpoints {
+		if hasBrokenLink[end] && len(c.withoutEndpoints) <= maxBrokenLinkEndpoints {
 			nodeMask := slices.Clone(c.members)
 			nodeMask[end] = false
 			c.withoutEndpoints = append(c.withoutEndpoints, s.newComponent(nodeMask))
@@ -178,15 +185,18 @@ func (s *Scenario) anyHasRole(nodeMask []bool, role cluster.Role) bool {
 	return false
 }
 
-// placementCandidates returns the nodes in nodeMask that satisfy want and that the node at index
-// from can connect to. A from of -1 skips the connectivity check.
-func (s *Scenario) placementCandidates(nodeMask []bool, want func(*snapshots.Node) bool, from int) (members []cluster.Member) {
-	for i := range nodeMask {
-		if nodeMask[i] && want(s.evidence.NodeStates[i].Node) && (from < 0 || s.canConnect(from, i)) {
-			members = append(members, s.evidence.EffectiveNodes.Member(s.evidence.NodeStates[i].ID))
-		}
+// canSelectReplicas reports whether nodeMask has enough workers for a new replica set. If the
+// replication is not known, one worker is enough.
+func (s *Scenario) canSelectReplicas(nodeMask []bool) bool {
+	if s.repair.PartitionReplication {
+		return true
 	}
-	return members
+	replication := cluster.Replication{Node: 1}
+	if table := s.evidence.Snapshot.Partitions; table != nil && table.Replication.Copies() > 0 {
+		replication = table.Replication
+	}
+	workers := s.evidence.roster.workers.sample(replication, func(i int) bool { return nodeMask[i] })
+	return cluster.SelectReplicas(workers, replication).Possible()
 }
 
 // canSelectNodeset reports whether some node in nodeMask can reach enough log servers for a new
@@ -204,7 +214,9 @@ func (s *Scenario) canSelectNodeset(nodeMask []bool) Tristate {
 		return Yes
 	}
 	possible := func(from int) bool {
-		servers := s.placementCandidates(nodeMask, (*snapshots.Node).IsNodesetCandidate, from)
+		servers := s.evidence.roster.logServers.sample(provider.Replication, func(i int) bool {
+			return nodeMask[i] && (from < 0 || s.canConnect(from, i))
+		})
 		return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).Possible()
 	}
 	if s.reachable == nil {
@@ -249,8 +261,11 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 		}
 		votes := 0
 		for j := range nodeMask {
+			if !s.running[j] || !s.voting[j] {
+				continue
+			}
 			connected := i == j || s.canConnect(i, j) && s.canConnect(j, i) || nodeMask[j] && s.mutuallyAlive(i, j)
-			if s.running[j] && s.voting[j] && (connected || s.evidence.NodeStates[j].GenerationReused) {
+			if connected || s.evidence.NodeStates[j].GenerationReused {
 				votes++
 			}
 		}
@@ -265,7 +280,7 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 // hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
 // configuration entry is unreadable may be voters too; the result is Unknown if that matters.
 func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
-	entries, listed := s.evidence.EffectiveNodes.UnreadableIDs()
+	entries, listed := s.evidence.roster.unreadable, s.evidence.roster.allListed
 	living := 0
 	for _, id := range entries {
 		if c.contains(s.evidence.nodeIndex(id)) {
@@ -282,7 +297,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 		return Unknown
 	// the metadata may be in an external store such as etcd
 	case len(s.evidence.metadataMembers) == 0:
-		return tristateOf(!slices.ContainsFunc(s.evidence.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleMetadataServer) }))
+		return tristateOf(!s.evidence.roster.hasMetadataServerRole)
 	}
 	return tristateOf(quorumOfAll)
 }

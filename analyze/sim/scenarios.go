@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"slices"
 
 	"restate-lint/snapshots"
@@ -45,6 +44,7 @@ func (e *Evidence) newScenario(threshold Tristate) *Scenario {
 	if fullyConnected {
 		s.reachable = nil
 	}
+	s.brokenLinks = findBrokenLinks(s.reachable)
 	s.computeComponents()
 	if s.reachable != nil && s.markGossipOnlyLinks() {
 		s.computeComponents()
@@ -175,14 +175,13 @@ func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 // PartitionAvailable reports whether the partition serves requests in some component. It returns
 // Unknown for a partition that is not in the partition table.
 func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
-	i, known := slices.BinarySearchFunc(s.evidence.EffectivePartitions, id,
-		func(p snapshots.Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
-	if !known {
+	partition := s.evidence.partition(id)
+	if partition == nil {
 		return s.decide(rulePartitionNotCaptured, Unknown)
 	}
 	return s.bestComponentResult(func(c *component) Tristate {
-		found := s.partitionAvailableIn(c, &s.evidence.EffectivePartitions[i])
-		if !s.unmodified && s.reachable != nil && !s.isPlacementIndependent(c, &s.evidence.EffectivePartitions[i], found) {
+		found := s.partitionAvailableIn(c, partition)
+		if !s.unmodified && s.reachable != nil && !s.isPlacementIndependent(c, partition, found) {
 			found = s.decide(ruleLeaderPlacement, Unknown)
 		}
 		return min(found, s.runsInvocationsIn(c, id))

@@ -1,0 +1,136 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"unsafe"
+
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// A randomCluster draws the configuration and the state of a cluster. Its nodes are of a few kinds
+// and mostly healthy, so that many are interchangeable and results depend on further failures.
+type randomCluster struct {
+	*rand.Rand
+	nodes  int
+	kindOf []int // by node index
+}
+
+// randomEvidence returns the evidence of a cluster of 8 to 10 nodes that is determined by seed.
+func randomEvidence(t *testing.T, seed uint64) *Evidence {
+	t.Helper()
+	r := randomCluster{Rand: rand.New(rand.NewPCG(seed, 0))}
+	r.nodes = 8 + r.IntN(3)
+	for kinds := 1 + r.IntN(4); len(r.kindOf) < r.nodes; {
+		r.kindOf = append(r.kindOf, min(r.IntN(kinds), r.IntN(kinds+2)))
+	}
+	generated := testcluster.Cluster{
+		Seed: seed, Nodes: r.nodes, RemovedNodes: r.IntN(2), Logs: 2, Segments: 1 + r.IntN(2), NodesetSize: 2 + r.IntN(3),
+		SealedEvery: pick(r, 0, 0, 2),
+	}
+	s, err := load.Read("random", generated.FS(), generated.MetadataFiles()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.configure(s)
+	e := inferEvidence(s, append(slices.Clone(inferences), inference{apply: r.impairNodes}, inference{apply: r.breakLinks}))
+	for _, partition := range e.EffectivePartitions {
+		state := e.PartitionState(partition.ID)
+		state.Leader, state.Replicas = r.node(), []cluster.NodeID{r.node(), r.node()}[:1+r.IntN(2)]
+		r.perturb(state, 12)
+		r.perturb(e.logState(partition.Log), 12)
+	}
+	return e
+}
+
+func pick[T any](r randomCluster, choices ...T) T { return choices[r.IntN(len(choices))] }
+
+func (r randomCluster) node() cluster.NodeID { return cluster.NodeID(1 + r.IntN(r.nodes)) }
+
+// forKind returns a generator that draws the same values for all nodes of a kind.
+func (r randomCluster) forKind(seed uint64, kind int) randomCluster {
+	r.Rand = rand.New(rand.NewPCG(seed, uint64(kind)))
+	return r
+}
+
+// configure changes the nodes configuration and the default replication.
+func (r randomCluster) configure(s *snapshots.Snapshot) {
+	seed, zones := r.Uint64(), pick(r, 0, 0, 2, 3)
+	for i, kind := range r.kindOf {
+		node, r := s.Nodes.Get(cluster.NodeID(i+1)), r.forKind(seed, kind)
+		node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(cluster.Role) bool { return r.IntN(5) == 0 })
+		if r.IntN(5) == 0 {
+			node.StorageState = pick(r, cluster.StorageReadOnly, cluster.StorageDisabled, cluster.StorageProvisioning)
+		}
+		if r.IntN(5) == 0 {
+			node.WorkerState = cluster.WorkerDraining
+		}
+		if r.IntN(2) == 0 {
+			node.MetadataServerState = cluster.MetadataStandby
+		}
+		if zones > 0 {
+			node.Location = cluster.Location{Region: "region", Zone: []string{"a", "b", "c"}[i%zones]}
+		}
+	}
+	for _, replication := range []*cluster.Replication{&s.Logs.DefaultProvider.Replication, &s.Partitions.Replication} {
+		*replication = cluster.Replication{Node: pick[uint8](r, 2, 2, 3, 4, 6), Zone: uint8(min(zones, pick(r, 0, 2)))}
+	}
+}
+
+// impairNodes changes the inferred state of some kinds of nodes.
+func (r randomCluster) impairNodes(e *Evidence) {
+	seed := r.Uint64()
+	for i, kind := range r.kindOf {
+		if kind > 0 {
+			r.forKind(seed, kind).perturb(&e.NodeStates[i], 10)
+		}
+		e.hasDisabledScheduler = e.hasDisabledScheduler || e.NodeStates[i].SchedulerDisabled
+	}
+}
+
+// breakLinks puts some links in doubt or breaks them: single ones, or all between two kinds.
+func (r randomCluster) breakLinks(e *Evidence) {
+	for range r.IntN(4) {
+		from, to, wholeKinds := r.IntN(r.nodes), r.IntN(r.nodes), r.IntN(3) == 0
+		connects, considersAlive := pick(r, No, No, Unknown, Yes), pick(r, No, Unknown, Yes)
+		for i := range e.links {
+			for j := range e.links {
+				if i != j && (i == from && j == to || wholeKinds && r.kindOf[i] == r.kindOf[from] && r.kindOf[j] == r.kindOf[to]) {
+					e.connectivity[i][j], e.links[i][j] = connects, link{connects, considersAlive}
+				}
+			}
+		}
+	}
+}
+
+// perturb changes each flag, Tristate and list of nodes in the struct that pointer points to, with
+// a probability of 1 in n. It uses reflection to include the fields that are added later.
+func (r randomCluster) perturb(pointer any, n int) {
+	for _, field := range fieldsOf(pointer) {
+		if r.IntN(n) != 0 {
+			continue
+		}
+		switch field := field.(type) {
+		case *bool:
+			*field = !*field
+		case *Tristate:
+			*field = pick(r, No, Unknown, Yes)
+		case *[]cluster.NodeID:
+			*field = append(*field, r.node())
+		}
+	}
+}
+
+// fieldsOf returns pointers to all fields, exported or not, of the struct that pointer points to.
+func fieldsOf(pointer any) (fields []any) {
+	value := reflect.ValueOf(pointer).Elem()
+	for i := range value.NumField() {
+		fields = append(fields, reflect.NewAt(value.Field(i).Type(), unsafe.Pointer(value.Field(i).UnsafeAddr())).Interface())
+	}
+	return fields
+}

@@ -1,0 +1,75 @@
+package sim
+
+import (
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A roster holds the facts about the nodes configuration that every component needs, so that a
+// simulated failure does not have to derive them again.
+type roster struct {
+	// logServers are the candidates for a new nodeset, and workers those for a new replica set.
+	logServers, workers candidatePool
+	// hasIngressRole and hasMetadataServerRole are true if some registered node has that role.
+	hasIngressRole, hasMetadataServerRole bool
+	// unreadable and allListed are the results of NodesConfiguration.UnreadableIDs.
+	unreadable []cluster.NodeID
+	allListed  bool
+}
+
+func (e *Evidence) newRoster() *roster {
+	anyHasRole := func(role cluster.Role) bool {
+		return slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(role) })
+	}
+	r := &roster{
+		logServers:            e.newCandidatePool((*snapshots.Node).IsNodesetCandidate),
+		workers:               e.newCandidatePool(e.EffectiveNodes.ReplicaCandidateFilter()),
+		hasIngressRole:        anyHasRole(cluster.RoleHTTPIngress),
+		hasMetadataServerRole: anyHasRole(cluster.RoleMetadataServer),
+	}
+	r.unreadable, r.allListed = e.EffectiveNodes.UnreadableIDs()
+	return r
+}
+
+// A candidatePool holds the nodes from which Restate selects a nodeset or a replica set, with one
+// list for each location.
+type candidatePool [][]candidate
+
+type candidate struct {
+	cluster.Member
+	index int // into Evidence.NodeStates
+}
+
+func (e *Evidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) (pool candidatePool) {
+	listByLocation := make(map[cluster.Location]int)
+	for i := range e.NodeStates {
+		if !isCandidate(e.NodeStates[i].Node) {
+			continue
+		}
+		member := e.EffectiveNodes.Member(e.NodeStates[i].ID)
+		list, known := listByLocation[member.Location]
+		if !known {
+			list, pool = len(pool), append(pool, nil)
+			listByLocation[member.Location] = list
+		}
+		pool[list] = append(pool[list], candidate{member, i})
+	}
+	return pool
+}
+
+// sample returns enough of the usable candidates to decide whether they can satisfy replication.
+// Once a location has a node for each copy, its other nodes make no difference. usable is called
+// with indexes into Evidence.NodeStates.
+func (pool candidatePool) sample(replication cluster.Replication, usable func(int) bool) (members []cluster.Member) {
+	enough := int(max(replication.Node, replication.Zone, replication.Region))
+	for _, candidates := range pool {
+		for i, taken := 0, 0; i < len(candidates) && taken < enough; i++ {
+			if usable(candidates[i].index) {
+				members, taken = append(members, candidates[i].Member), taken+1
+			}
+		}
+	}
+	return members
+}

@@ -1,0 +1,319 @@
+package sim
+
+import (
+	"iter"
+	"slices"
+
+	"restate-lint/snapshots/cluster"
+)
+
+// A Part is the metadata store, a log or a partition. The zero value is the metadata store.
+type Part struct {
+	kind partKind
+	id   uint32
+}
+
+type partKind uint32
+
+const (
+	metadataPart partKind = iota
+	logPart
+	partitionPart
+	partitionWithLogPart
+)
+
+// MetadataPart returns the Part for the metadata store, which is available if it has a quorum.
+func MetadataPart() Part { return Part{} }
+
+// LogPart returns the Part for a log, which is available if it is writable.
+func LogPart(id cluster.LogID) Part { return Part{logPart, uint32(id)} }
+
+// PartitionPart returns the Part for a partition, which is available if it serves requests.
+func PartitionPart(id cluster.PartitionID) Part { return Part{partitionPart, uint32(id)} }
+
+// PartitionWithLogPart returns the Part that is available if a partition serves requests and its
+// log is writable.
+func PartitionWithLogPart(id cluster.PartitionID) Part { return Part{partitionWithLogPart, uint32(id)} }
+
+// availableIn reports whether the part is available in s.
+func (p Part) availableIn(s *Scenario) Tristate {
+	switch p.kind {
+	case logPart:
+		return s.LogWritable(cluster.LogID(p.id))
+	case partitionPart:
+		return s.PartitionAvailable(cluster.PartitionID(p.id))
+	case partitionWithLogPart:
+		available := s.PartitionAvailable(cluster.PartitionID(p.id))
+		if partition := s.evidence.partition(cluster.PartitionID(p.id)); partition != nil {
+			return min(available, s.LogWritable(partition.Log))
+		}
+		return available
+	}
+	return s.HasMetadataQuorum()
+}
+
+// An Availability summarizes whether a part is available in each of several scenarios.
+type Availability struct {
+	// Unanimous is the common result of all scenarios, or Unknown if they disagree.
+	Unanimous Tristate
+	// Worst is the lowest result of any scenario.
+	Worst Tristate
+}
+
+func (ss Scenarios) availability(part Part) Availability {
+	worst, best := Yes, No
+	for _, s := range ss {
+		result := part.availableIn(s)
+		worst, best = min(worst, result), max(best, result)
+	}
+	if worst != best {
+		return Availability{Unanimous: Unknown, Worst: worst}
+	}
+	return Availability{Unanimous: worst, Worst: worst}
+}
+
+// A Sweep simulates many sets of node failures in one cluster, and computes each distinct result
+// once. A log or partition names only a few nodes: its replicas, its nodesets and its sequencer. Of
+// any other node, only the class matters to it (see classifyNodes). So two sets of failures have
+// the same effect on a part if they have the same named nodes, and equally many other nodes of
+// each class.
+//
+// The results equal those of [Scenarios.Without]. A Sweep is not safe for concurrent use.
+type Sweep struct {
+	base     Scenarios
+	evidence *Evidence
+	classOf  []int                     // see classifyNodes
+	named    map[Part][]cluster.NodeID // cached results of nodesNamedBy
+	outcomes map[outcomeKey]*outcome
+}
+
+// NewSweep returns a sweep in which nodes fail on top of the scenarios ss.
+func (ss Scenarios) NewSweep() *Sweep {
+	return &Sweep{
+		base: ss, evidence: ss[0].evidence, classOf: ss.classifyNodes(),
+		named: make(map[Part][]cluster.NodeID), outcomes: make(map[outcomeKey]*outcome),
+	}
+}
+
+// Sweep returns the sweep over e.Scenarios(), which all analyses of e share.
+func (e *Evidence) Sweep() *Sweep {
+	if e.sweep == nil || e.sweep.evidence != e { // a modified copy of evidence needs its own
+		e.sweep = e.Scenarios().NewSweep()
+	}
+	return e.sweep
+}
+
+// nodesNamedBy is a cached Evidence.nodesNamedBy.
+func (w *Sweep) nodesNamedBy(part Part) []cluster.NodeID {
+	named, known := w.named[part]
+	if !known {
+		named = w.evidence.nodesNamedBy(part)
+		w.named[part] = named
+	}
+	return named
+}
+
+// A nodeKey identifies one node, or any node of a class that a part does not name. Nodes have
+// positive keys and classes negative ones. All nodes that are not registered have the key 0.
+type nodeKey int32
+
+func (w *Sweep) keyOfNode(id cluster.NodeID) nodeKey { return nodeKey(w.evidence.nodeIndex(id) + 1) }
+
+func (w *Sweep) keyOfClass(member cluster.NodeID) nodeKey {
+	if i := w.evidence.nodeIndex(member); i >= 0 {
+		return -nodeKey(w.classOf[i] + 1)
+	}
+	return 0
+}
+
+// A sweep shares the outcomes of at most maxSharedFailures simultaneous failures, and keeps at
+// most maxOutcomes of them. Any other outcome is computed each time. So is the outcome without a
+// failure, which most runs request only once.
+const (
+	maxSharedFailures = 6
+	maxOutcomes       = 1 << 18
+)
+
+// An outcomeKey identifies the sets of failures that have the same effect on a part.
+type outcomeKey struct {
+	part   Part
+	count  int32
+	failed [maxSharedFailures]nodeKey // the first count are used, in ascending order
+}
+
+// An outcome is the availability of a part after some nodes have failed.
+type outcome struct {
+	availability Availability
+	// further holds the results for one more failure, as far as they have been requested.
+	further []furtherFailure
+}
+
+type furtherFailure struct {
+	node         nodeKey
+	availability Availability
+}
+
+// A Failure is the cluster of a sweep after some nodes have failed at the same time.
+type Failure struct {
+	sweep     *Sweep
+	failed    []cluster.NodeID
+	scenarios Scenarios                    // cached result of Scenarios
+	further   map[cluster.NodeID]Scenarios // cached results of scenariosWithout
+	work      int                          // see Work
+}
+
+// Without returns the cluster in which the given nodes have failed. Duplicate ids count once.
+func (w *Sweep) Without(ids ...cluster.NodeID) *Failure {
+	failed := slices.Clone(ids)
+	slices.Sort(failed)
+	return &Failure{sweep: w, failed: slices.Compact(failed), further: make(map[cluster.NodeID]Scenarios)}
+}
+
+// Scenarios returns the scenarios after the failure.
+func (f *Failure) Scenarios() Scenarios {
+	if f.scenarios == nil {
+		f.scenarios = f.sweep.base.Without(f.failed...)
+	}
+	return f.scenarios
+}
+
+// scenariosWithout returns the scenarios in which node id fails after the others.
+func (f *Failure) scenariosWithout(id cluster.NodeID) Scenarios {
+	if f.further[id] == nil {
+		f.further[id] = f.Scenarios().Without(id)
+		f.work += len(f.sweep.classOf)
+	}
+	return f.further[id]
+}
+
+// Work measures the effort spent on further failures so far: 1 for each result, and the number of
+// nodes for each failure that had to be simulated.
+func (f *Failure) Work() int { return f.work }
+
+// A Prediction is the availability of one part after a Failure. It can also predict the effect of
+// one more node failure.
+type Prediction struct {
+	Availability
+
+	failure *Failure
+	part    Part
+	outcome *outcome
+}
+
+// Predict returns the availability of part after the failure.
+func (f *Failure) Predict(part Part) Prediction {
+	key, isShared := f.outcomeKey(part)
+	found := f.sweep.outcomes[key]
+	if found == nil {
+		found = &outcome{availability: f.Scenarios().availability(part)}
+		if isShared && len(f.sweep.outcomes) < maxOutcomes {
+			f.sweep.outcomes[key] = found
+		}
+	}
+	return Prediction{found.availability, f, part, found}
+}
+
+// outcomeKey returns the key of the failure's effect on part. If that outcome is not to be shared,
+// it returns false, and a key under which nothing is stored.
+func (f *Failure) outcomeKey(part Part) (key outcomeKey, isShared bool) {
+	if len(f.failed) == 0 || len(f.failed) > maxSharedFailures {
+		return key, false
+	}
+	named := f.sweep.nodesNamedBy(part)
+	for i, id := range f.failed {
+		if containsNode(named, id) {
+			key.failed[i] = f.sweep.keyOfNode(id)
+		} else {
+			key.failed[i] = f.sweep.keyOfClass(id)
+		}
+	}
+	slices.Sort(key.failed[:len(f.failed)])
+	key.part, key.count = part, int32(len(f.failed))
+	return key, true
+}
+
+// containsNode reports whether ids, which must be in ascending order, contains id.
+func containsNode(ids []cluster.NodeID, id cluster.NodeID) bool {
+	_, found := slices.BinarySearch(ids, id)
+	return found
+}
+
+// AfterLosing returns the availability of the part if node id fails too, once the cluster has
+// reacted to the earlier failures. id must not be one of the nodes that have failed.
+func (p *Prediction) AfterLosing(id cluster.NodeID) Availability {
+	return p.afterLosing(id, p.failure.sweep.keyOfNode(id))
+}
+
+// afterLosing is AfterLosing with the key under which the result is cached.
+func (p *Prediction) afterLosing(id cluster.NodeID, key nodeKey) Availability {
+	p.failure.work++
+	for _, known := range p.outcome.further {
+		if known.node == key {
+			return known.availability
+		}
+	}
+	availability := p.failure.scenariosWithout(id).availability(p.part)
+	p.outcome.further = append(p.outcome.further, furtherFailure{key, availability})
+	return availability
+}
+
+// NodeGroups is a set of nodes, grouped by class so that Prediction.HarmfulLosses need not try each
+// of them. The zero value is the empty set.
+type NodeGroups struct {
+	all     []cluster.NodeID // in ascending order
+	byClass [][]cluster.NodeID
+}
+
+// GroupNodes returns the set of the given nodes, without those that have failed or are not
+// registered.
+func (f *Failure) GroupNodes(ids []cluster.NodeID) (groups NodeGroups) {
+	w := f.sweep
+	groups.all = slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool {
+		return containsNode(f.failed, id) || w.evidence.nodeIndex(id) < 0
+	})
+	slices.Sort(groups.all)
+	groups.all = slices.Compact(groups.all)
+	groupByClass := make(map[int]int)
+	for _, id := range groups.all {
+		class := w.classOf[w.evidence.nodeIndex(id)]
+		if i, known := groupByClass[class]; known {
+			groups.byClass[i] = append(groups.byClass[i], id)
+		} else {
+			groupByClass[class], groups.byClass = len(groups.byClass), append(groups.byClass, []cluster.NodeID{id})
+		}
+	}
+	return groups
+}
+
+// HarmfulLosses yields each of nodes after whose loss the part is not available in every scenario,
+// with the result of AfterLosing. The order is unspecified.
+func (p *Prediction) HarmfulLosses(nodes NodeGroups) iter.Seq2[cluster.NodeID, Availability] {
+	return func(yield func(cluster.NodeID, Availability) bool) {
+		if len(nodes.all) == 0 {
+			return
+		}
+		named := p.failure.sweep.nodesNamedBy(p.part)
+		for _, id := range named {
+			if !containsNode(nodes.all, id) {
+				continue
+			}
+			if after := p.AfterLosing(id); after.Worst != Yes && !yield(id, after) {
+				return
+			}
+		}
+		for _, group := range nodes.byClass {
+			for _, id := range group {
+				if containsNode(named, id) {
+					continue
+				}
+				after := p.afterLosing(id, p.failure.sweep.keyOfClass(id))
+				if after.Worst == Yes {
+					break // the rest of the class is harmless too
+				}
+				if !yield(id, after) {
+					return
+				}
+			}
+		}
+	}
+}
