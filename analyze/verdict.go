@@ -174,6 +174,21 @@ func verdictTitle(findings []*lint.Finding) string {
 	return wording.Capitalize(wording.NounWithIDs("partition", partitions)) + " " + first.PluralPhrase
 }
 
+// isInHeadline reports whether the headline of status already states the problem.
+func (p *Problem) isInHeadline(status *health.Status) bool {
+	cause := p.Causes[0]
+	switch partition := cause.Subject.Partition; {
+	case partition != nil && cause.Urgency.DataRisk:
+		return slices.ContainsFunc(status.DataRisks, func(risk health.DataRisk) bool { return risk.Partition == *partition })
+	case partition != nil && p.Outage && slices.Contains(status.Partitions.Unavailable, *partition):
+		return true
+	case cause.Subject.Node != nil && p.Severity < lint.Error && status.IsImpaired(*cause.Subject.Node):
+		return true
+	}
+	// The headline of an available cluster describes only risks, so it cannot stand for an error.
+	return cause.Urgency.InHeadline && (status.Service != health.ServiceAvailable || p.Severity < lint.Error)
+}
+
 // verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
 // the order of Result.Problems, and must not be empty.
 func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
@@ -185,8 +200,7 @@ func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
 	if isAssumedAvailable(status) || available && (status.Topic == health.TopicFaultTolerant || status.Topic == health.TopicSingleNode) {
 		headline = "" // reassurance does not belong next to a problem
 	}
-	// The headline of an available cluster describes only risks, so it cannot stand for an error.
-	inHeadline := headline != "" && worst.Causes[0].Urgency.InHeadline && (!available || worst.Severity < lint.Error)
+	inHeadline := headline != "" && worst.isInHeadline(status)
 	var sentences []string
 	if i := slices.IndexFunc(worst.Causes, func(f *lint.Finding) bool { return f.Clause.IsZero() }); i >= 0 && !inHeadline {
 		sentences = append(sentences, verdictTitle(worst.Causes[i:]))
@@ -209,7 +223,11 @@ func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
 	// With liveness data, it gives both: "AVAILABLE, 1 ERROR: …"
 	case available && status.Topic != health.TopicDataDirs:
 		v = newVerdict(statusOnly.Label+", "+count, append(sentences, headline)...)
-	// An unhealthy status comes first. The count follows only if the findings are more severe.
+	// The error of a degraded cluster is usually the cause of its status.
+	case status.Service == health.Degraded && worst.Severity == lint.Error && statusOnly.Severity < lint.Error:
+		v = newVerdict(statusOnly.Label+", "+count, append(sentences, headline)...)
+	// Any other unhealthy status comes first. The count follows only if the findings are more
+	// severe.
 	case statusOnly.Severity < worst.Severity:
 		v = newVerdict(statusOnly.Label+", "+count, append([]string{headline}, sentences...)...)
 	default:

@@ -6,7 +6,9 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
 )
@@ -34,6 +36,8 @@ var _ = register(lint.Rule{
 				if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
 					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
 						serverconfig.FormatPlaceholder(found) + " in its address was not expanded"
+					f.Steps = stepsFor(pass, remediation.FixAddressPlaceholder,
+						message.Args{Nodes: []cluster.NodeID{node.ID}, Text: serverconfig.FormatPlaceholder(found)})
 				}
 				pass.Report(f)
 				continue

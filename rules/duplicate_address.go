@@ -44,7 +44,7 @@ var _ = register(lint.Rule{
 			down := filter(same, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 			if newest := same[len(same)-1]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(newest.ID) &&
 				down[0].Name != newest.Name {
-				f.Title = fmt.Sprintf("The server of %s registered as a new node, %s", down[0].String(), newest.String())
+				f.Title = fmt.Sprintf("%s registered as a new node at the address of %s", newest.String(), down[0].String())
 				f.Why = "The server's node-name changed, or a new server took its place. The capture does not show whether the data of " +
 					down[0].ID.String() + " still exists."
 				actions := remediation.ActionSet{}

@@ -17,6 +17,7 @@ var _ = register(lint.Rule{
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig},
 	Explains: []lint.Explanation{delaysReplica},
+	Urgency:  lint.Urgency{DataRisk: true},
 	Run: func(pass *lint.Pass) {
 		if !pass.Require(pass.Snapshot.ClusterMismatch() == nil, documents.NodesConfig) {
 			return // the rows and the chains may describe different logs

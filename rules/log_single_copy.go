@@ -54,11 +54,14 @@ var _ = register(lint.Rule{
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
-		toReplicated := message.New("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1)))
+		toReplicated := []lint.Step{{
+			Do:      message.New("Switch to replicated logs."),
+			Command: message.New("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1))),
+		}}
 		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
 			Title: "Logs are stored only in the memory of one node",
 			Why:   "Every restart loses all records. The in-memory provider is only for tests.",
-			Steps: []lint.Step{{Command: toReplicated}},
+			Steps: toReplicated,
 		})
 		switch open := local.Filter(noderefs.Open); {
 		case len(open) > 0 || kind(snapshots.Local):
@@ -68,7 +71,7 @@ var _ = register(lint.Rule{
 			report("local", open, kind(snapshots.Local), lint.Finding{
 				Title: "New records are stored on the disk of only one node",
 				Why:   "If that disk fails, the records are lost. No other node can read them or take over.",
-				Steps: []lint.Step{{Command: toReplicated}},
+				Steps: toReplicated,
 			})
 		// an unreadable log may still write to a local segment
 		case len(local) > 0 && pass.IsComplete(documents.BifrostConfig):
@@ -84,6 +87,7 @@ var _ = register(lint.Rule{
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
 				f.Steps = []lint.Step{{
+					Do:           message.New("Raise the replication to two copies."),
 					Command:      message.New("restatectl config set --log-replication 2 --partition-replication 2"),
 					Verification: message.New("restatectl logs list shows {node: 2} for each log, after a while."),
 				}}

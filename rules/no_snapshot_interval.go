@@ -17,6 +17,7 @@ var _ = register(lint.Rule{
 	ID:       "no-snapshot-interval",
 	Severity: lint.Warning,
 	Category: lint.Partitions,
+	Urgency:  lint.Urgency{Priority: -10},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
 		s, last := pass.Snapshot, lastReleaseWithoutDefaultInterval
@@ -24,7 +25,7 @@ var _ = register(lint.Rule{
 			return
 		}
 		f := lint.Finding{
-			Title:    "No snapshots are created automatically: no snapshot-interval is set",
+			Title:    "No snapshots are created automatically, because no snapshot-interval is set",
 			Expected: "snapshot-interval or snapshot-interval-num-records",
 			Why: "Up to Restate " + last.String() + ", a destination alone creates no snapshots. " +
 				"Logs that are trimmed only up to a snapshot grow until the disks are full.",

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -44,9 +45,8 @@ var _ = register(lint.Rule{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
 			Expected: "the same snapshot destination on all workers",
 			Pos:      slices.Concat(without, with)[0].Pos(),
-			Steps: []lint.Step{restartStep(
-				message.New("Set worker.snapshots.destination to the same value on all workers, and restart them one at a time.")),
-				{Command: message.New("restatectl snapshots create")}},
+			Steps: append(stepsFor(pass, remediation.ShareSnapshotRepository, message.Args{}),
+				lint.Step{Do: message.New("Create the first snapshots."), Command: message.New("restatectl snapshots create")}),
 		}
 		switch {
 		case len(without) > 0 && len(with) > 0:

@@ -69,7 +69,7 @@ func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected s
 		f.AddRelated(node.AddressPos, "the advertised address of %v", node.ID)
 		if pass.Health.HasSingleBrokenLink() {
 			f.Phrase = "is running, but unreachable from one of its peers"
-			f.PluralPhrase = "are running, but each is unreachable from one of its peers"
+			f.PluralPhrase = "are running, but cannot connect to each other"
 		}
 	}
 	addLogEvidence(pass, &f, node.ID, nil)

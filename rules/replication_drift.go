@@ -99,7 +99,10 @@ func checkLogDrift(pass *lint.Pass) {
 		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
 		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
 		Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-		Steps:    []lint.Step{{Command: reconfigureLogsCommand(logIDs(behind)...)}},
+		Steps: []lint.Step{{
+			Do:      message.New("Reconfigure these logs, so that their new segments get the configured replication."),
+			Command: reconfigureLogsCommand(logIDs(behind)...),
+		}},
 	})
 }
 

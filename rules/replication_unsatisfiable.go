@@ -104,14 +104,14 @@ func checkLogReplication(pass *lint.Pass) {
 	pass.Report(f)
 }
 
-// formatShortage returns a clause such as "the replication needs 5 nodes, but there are 3". missing
-// must not be empty.
+// formatShortage returns a clause such as "the replication needs 5 nodes, but only 3 are
+// eligible". missing must not be empty.
 func formatShortage(missing []cluster.Shortfall) string {
 	have, want := formatShortfalls(missing)
 	if len(missing) == 1 {
 		have = strconv.Itoa(missing[0].Have)
 	}
-	return "the replication needs " + want + ", but there " + wording.Plural(missing[0].Have, "is ", "are ") + have
+	return "the replication needs " + want + ", but only " + have + wording.Plural(missing[0].Have, " is", " are") + " eligible"
 }
 
 func checkPartitionReplication(pass *lint.Pass) {

@@ -3,6 +3,7 @@ package rules
 import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -52,9 +53,9 @@ var _ = register(lint.Rule{
 					"A disabled log server refuses to start, and the whole process exits.",
 					node.StorageStatePos, manualStep("Remove log-server from the roles of {} before its next restart.", node))
 			case !logServer && node.StorageState == cluster.StorageReadWrite:
-				report("can be selected for new nodesets, but lacks the log-server role", "storage state read-write",
+				report("lacks the log-server role, but can be selected for nodesets", "storage state read-write",
 					"The node never responds to log server requests.",
-					node.StorageStatePos, restart("Add log-server to the roles of {} and restart it."))
+					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
 			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
 				report("never started as a worker", "worker state provisioning",

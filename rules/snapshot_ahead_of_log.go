@@ -13,6 +13,7 @@ var _ = register(lint.Rule{
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveProcessors},
 	Explains: []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap", "log-records-lost")},
+	Urgency:  lint.Urgency{DataRisk: true},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		for _, p := range pass.Health.Evidence().Durability.Partitions() {

@@ -194,8 +194,10 @@ func combinedTitle(findings []*lint.Finding) string {
 		return f.PluralPhrase != first.PluralPhrase
 	}):
 		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
+	case first.Subject.Segment != nil:
+		return first.Title + " (" + wording.Count(len(findings), "segment") + " in all, of " + formatSubjects(findings) + ")"
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
-		return first.Title + " (" + wording.Count(len(findings)-1, "similar finding") + ": " + formatSubjects(findings[1:]) + ")"
+		return first.Title + " (also affected: " + formatSubjects(findings[1:]) + ")"
 	}
 	var titles []string
 	for _, f := range findings {

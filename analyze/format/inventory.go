@@ -51,10 +51,13 @@ func formatInventory(clusterName text.Untrusted, counts *analyze.Inventory, dama
 	for _, release := range counts.Releases {
 		releases = append(releases, release)
 	}
-	if counts.ReleasesUnknown || len(releases) == 0 {
-		releases = append(releases, "unknown version")
+	if counts.ReleasesUnknown {
+		releases = append(releases, "an unknown version")
 	}
 	name, restate := clusterName.String(), "Restate "+wording.JoinAnd(releases)
+	if len(counts.Releases) == 0 {
+		restate = "Restate version unknown"
+	}
 	if counts.Nodes <= 0 {
 		name, restate = cmp.Or(name, "cluster of unknown name"), ""
 	}
@@ -165,6 +168,13 @@ func missingDocuments(r *analyze.Result) (list []missingDocument) {
 	}
 	slices.SortStableFunc(list, func(a, b missingDocument) int { return len(b.rules) - len(a.rules) })
 	return list
+}
+
+// optionalDocumentNames holds the names in prose of the documents that a capture includes only on
+// request.
+var optionalDocumentNames = map[documents.Kind]string{
+	documents.SnapshotRepository: "the snapshot repository", documents.ServerConfigs: "restate.toml",
+	documents.ClusterMarker: "the cluster markers", documents.LogStore: "the log stores",
 }
 
 // captureFlags maps each optional document to the flag of the capture command that includes it. All

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -173,6 +174,7 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 		case gap.Cause == documents.Skipped:
 			skipped = append(skipped, formatGapSource(gap)+": "+gap.Reason)
 		case gap.Damaged || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
+		case isPartialResponse(r, gap) && explainsPartialResponses(r.Health):
 		case isPartialResponse(r, gap):
 			incompleteByReason[reason] = append(incompleteByReason[reason], gap.Kind)
 		case gap.Kind == "status":
@@ -208,6 +210,12 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 	}
 }
 
+// explainsPartialResponses reports whether the verdict already names the nodes that did not respond
+// to a query, or what is unknown without their rows.
+func explainsPartialResponses(c *remediation.Diagnosis) bool {
+	return len(c.Unresponsive)+len(c.LostEvidence) > 0
+}
+
 // lacksLiveState reports whether the capture has metadata, but no liveness data.
 func lacksLiveState(r *analyze.Result) bool {
 	return r.Health.Basis == health.MetadataOnly && r.Health.Topic != health.TopicDataDirs
@@ -232,7 +240,7 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 	var missing, flags []string
 	for _, absent := range missingDocuments(r) {
 		if kind := documents.Kind(absent.document); p.ShowAllMissingDocuments || couldChangeVerdict(r, kind) {
-			missing, flags = append(missing, absent.document), append(flags, captureFlags[kind])
+			missing, flags = append(missing, cmp.Or(optionalDocumentNames[kind], absent.document)), append(flags, captureFlags[kind])
 		}
 	}
 	slices.Sort(flags)

@@ -63,15 +63,22 @@ func (p *page) addStatusRows(list []statusRow) {
 	p.addBlock(block{Kind: statusBlock, StatusRows: list})
 }
 
-// addUnknownReasons adds a line for each reason why the state of a part of the cluster is unknown.
+// addUnknownReasons adds the reasons why the state of a part of the cluster is unknown. The status
+// rows name these parts, so the reasons do so only if they apply to different parts. Of the reasons
+// for the same parts, only the first is shown unless ShowAll is set.
 func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
+	partsOf := func(r health.UnknownReason) string {
+		return joinNonEmpty("; ", textIf(r.Metadata, "metadata"), textIf(len(r.Logs) > 0, wording.NounWithIDs("log", r.Logs)),
+			textIf(len(r.Partitions) > 0, wording.NounWithIDs("partition", r.Partitions)))
+	}
+	if !p.ShowAll {
+		reasons = slices.CompactFunc(slices.Clone(reasons), func(a, b health.UnknownReason) bool { return partsOf(a) == partsOf(b) })
+	}
 	if len(reasons) > 0 {
 		p.addBlankLine()
 	}
 	for _, r := range reasons {
-		parts := joinNonEmpty("; ", textIf(r.Metadata, "metadata"), textIf(len(r.Logs) > 0, wording.NounWithIDs("log", r.Logs)),
-			textIf(len(r.Partitions) > 0, wording.NounWithIDs("partition", r.Partitions)))
-		p.addItem(2, 0, "", "Unknown ("+parts+"): "+r.Reason.String())
+		p.addItem(2, 0, "", "Why unknown"+textIf(len(reasons) > 1, " ("+partsOf(r)+")")+": "+r.Reason.String())
 	}
 }
 

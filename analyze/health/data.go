@@ -75,8 +75,13 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 	st.DataRisks = append(st.DataRisks, risk)
 }
 
-// describeDataRisks adds the causes in DataRisks to the headline, with the disks to keep.
+// describeDataRisks adds the missing copies of records and the causes in DataRisks to the headline,
+// with the disks to keep.
 func (st *Status) describeDataRisks() {
+	hasLostRecords := func(risk DataRisk) bool { return risk.Cause == RecordsMissing || risk.Cause == ReplicaAheadOfLog }
+	if st.Data != Lost && !slices.ContainsFunc(st.DataRisks, hasLostRecords) {
+		st.addNodesHeadline(st.details.DataLoss.Nodes, "Some records are under-replicated: their copies on {nodes} are missing.")
+	}
 	var keep []cluster.NodeID
 	describe := func(template message.Template, causes ...RiskCause) {
 		var partitions []cluster.PartitionID
@@ -91,8 +96,8 @@ func (st *Status) describeDataRisks() {
 	}
 	describe("The {log|logs} of {partition} {has|have} lost records.", RecordsMissing, ReplicaAheadOfLog)
 	describe("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.", SnapshotAheadOfLog)
-	describe("{Partition} {has|have} no usable snapshot.", RecordsTrimmed)
-	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}.")
+	describe("{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.", RecordsTrimmed)
+	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}: {it|they} may hold the last {copy|copies} of some records.")
 }
 
 // worsenData sets Data to the given value, unless it is already worse.

@@ -25,7 +25,7 @@ func (st *Status) addNodesHeadline(nodes []cluster.NodeID, template message.Temp
 }
 
 // writeHeadline sets Headline and Topic. The headline covers, in this order: what is unavailable,
-// which nodes have problems, the effect of another failure, risks to the data, and the limits of
+// which nodes have problems, risks to the data, the effect of another failure, and the limits of
 // the capture. A limit that came first would read as the cause of the verdict.
 func (a *assessor) writeHeadline() {
 	if a.status.SelfProvisioned() {
@@ -48,15 +48,11 @@ func (a *assessor) writeHeadline() {
 	}),
 		"{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")
 	a.status.addNodesHeadline(a.isolatedSequencers(), "{nodes} cannot reach enough log servers.")
-	a.describeUnknownClaims()
+	a.status.describeDataRisks()
 	if !a.status.hasLostStoreContents() && (a.status.Service == Degraded || a.status.Service == ServiceAvailable && !a.hasOnlyDataDirs()) {
 		a.describeRedundancy()
 	}
-	a.status.describeDataRisks()
-	if a.status.Data != Lost {
-		a.status.addNodesHeadline(a.status.details.DataLoss.Nodes,
-			"Some records are under-replicated: their copies on {nodes} are missing.")
-	}
+	a.describeUnknownClaims()
 	if a.hasNothingToReport() {
 		a.status.addHeadline("All logs are writable and all partitions are available.", message.Args{})
 	}
@@ -151,6 +147,9 @@ func (a *assessor) describeRedundancy() {
 	members := a.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })
 	if !single && len(members) == 1 && a.status.IsCritical(members[0]) {
 		a.status.addNodesHeadline(members, "{nodes} is the only metadata server.")
+	}
+	if a.status.Service == ServiceAvailable && len(members) == 2 && a.status.Metadata.State == NoRedundancy {
+		a.status.addHeadline("The metadata store has only two members.", message.Args{})
 	}
 	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && a.status.IsCritical(ingress[0]) {
 		a.status.addNodesHeadline(ingress, "Only {nodes} accepts ingress requests.")
@@ -308,7 +307,10 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		return "{} {is|are} sealed, and {needs|need} a new segment for the next write.", logArgs(a.sealedLogs())
 	case a.hasOnlyDataDirs():
 		a.status.Topic = TopicDataDirs
-		template = "The capture contains only data directories. If the cluster is down, start all its nodes."
+		template = "The capture contains only data directories."
+		if len(a.status.StoreDefects) == 0 {
+			template += " If the cluster is down, start all its nodes."
+		}
 	}
 	return template, message.Args{}
 }

@@ -38,6 +38,10 @@ func (l *LostEvidence) Describe() string {
 	return l.Request + " failed"
 }
 
+// IsExplainedByFault reports whether the result lacks only rows that a known fault of the cluster
+// withheld, such as a broken link. It returns false for a status that was decoded from a report.
+func (l *LostEvidence) IsExplainedByFault() bool { return l.explained }
+
 // LostEvidenceFor returns the failed requests that leave claim unknown, or nil if there are none.
 func (st *Status) LostEvidenceFor(claim Claim) (list []LostEvidence) {
 	for _, lost := range st.LostEvidence {
@@ -65,7 +69,7 @@ func describeAll(lost []LostEvidence) string {
 		return lost[0].Describe()
 	case 2:
 		if len(lost[0].MissingNodes) > 0 && slices.Equal(lost[0].MissingNodes, lost[1].MissingNodes) {
-			return lost[0].Request + " and " + lost[1].Describe()
+			return lost[0].Describe() // the missing nodes are the common cause
 		}
 		return lost[0].Describe() + ", and " + lost[1].Describe()
 	default:
@@ -303,13 +307,16 @@ func (a *assessor) describeUnknownClaims() {
 		return
 	}
 	dataUnknown, toleranceUnknown := st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
+	hasCriticalNodes := len(st.CriticalNodes()) > 0 // the headline then says that a failure is not tolerated
 	switch {
-	case dataUnknown && toleranceUnknown:
-		st.addHeadline("Data safety is unknown, and fault tolerance is partly unknown: {}.",
-			message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
+	case dataUnknown && toleranceUnknown && !hasCriticalNodes:
+		st.addHeadline("Data safety and fault tolerance are unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
+	case toleranceUnknown && hasCriticalNodes:
+		st.addHeadline("Whether the cluster tolerates the loss of other nodes is unknown: {}.",
+			message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
 	case toleranceUnknown:
-		st.addHeadline("Fault tolerance is partly unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
+		st.addHeadline("Fault tolerance is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
 	}
 }

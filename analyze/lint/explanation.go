@@ -58,10 +58,13 @@ type Urgency struct {
 	Outage bool
 	// Priority orders problems of equal severity by the rule of their root cause, highest first.
 	// Rules about failed nodes set it, so that they precede rules about configuration, which have
-	// 0.
+	// 0. Advice that is never urgent has less.
 	Priority int
 	// InHeadline is true if the headline of the cluster's status already states what the rule
 	// finds. The verdict then does not repeat the finding, and the remediation plan of an unhealthy
 	// cluster replaces its steps in the default report.
 	InHeadline bool
+	// DataRisk is true if the rule's findings about a partition repeat what the headline says about
+	// the risk to its data. The verdict then omits them.
+	DataRisk bool
 }

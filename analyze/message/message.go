@@ -164,14 +164,24 @@ func (m Message) StartsWithNodes() bool { return strings.HasPrefix(string(m[0].t
 
 var placeholderPattern = text.LazyRegexp(`\{[A-Za-z |]*\}`)
 
-// String renders the message, with a space between its statements.
-func (m Message) String() string { return wording.Join(m, " ") }
+// String renders the message, with a space between its statements. Only the first mention of a node
+// includes its name.
+func (m Message) String() string {
+	sentences, mentioned := make([]string, len(m)), make(mentions)
+	for i, s := range m {
+		sentences[i] = s.render(mentioned)
+	}
+	return strings.Join(sentences, " ")
+}
 
-func (s statement) String() string {
+// mentions is the set of nodes whose names a message has already shown.
+type mentions map[cluster.NodeID]bool
+
+func (s statement) render(mentioned mentions) string {
 	values := s.Values
 	return placeholderPattern().ReplaceAllStringFunc(string(s.template), func(name string) (word string) {
 		if name != "{}" {
-			return s.args.expand(name)
+			return s.args.expand(name, mentioned)
 		}
 		word, values = values[0], values[1:]
 		return word
@@ -188,14 +198,14 @@ func (m *Message) UnmarshalText(rendered []byte) error {
 }
 
 // expand returns the text for a named placeholder. Template lists the placeholders.
-func (a *boundArgs) expand(placeholder string) string {
+func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 	switch placeholder {
 	case "{nodes}":
-		return wording.JoinAnd(a.nodeNames(a.Nodes))
+		return wording.JoinAnd(a.nodeNames(a.Nodes, mentioned))
 	case "{any}":
-		return wording.JoinOr(a.nodeNames(a.Nodes))
+		return wording.JoinOr(a.nodeNames(a.Nodes, mentioned))
 	case "{other nodes}":
-		return wording.JoinAnd(a.nodeNames(a.OtherNodes))
+		return wording.JoinAnd(a.nodeNames(a.OtherNodes, mentioned))
 	case "{link start}":
 		return a.OtherNodes[0].String()
 	case "{link end}":
@@ -203,7 +213,7 @@ func (a *boundArgs) expand(placeholder string) string {
 	case "{ids}":
 		return wording.Join(a.Nodes, ",")
 	case "{network partition}":
-		return a.describeNetworkPartition()
+		return a.describeNetworkPartition(mentioned)
 	case "{logs}":
 		return RangeArgs(" --log-id ", a.Logs)
 	case "{log args}":
@@ -232,9 +242,15 @@ func (a *boundArgs) expand(placeholder string) string {
 	return chooseForm(cmp.Or(len(a.Partitions), len(a.Nodes), a.Count), placeholder)
 }
 
-func (a *boundArgs) nodeNames(ids []cluster.NodeID) (names []string) {
+// nodeNames returns the display names of the nodes ids, and adds the nodes to mentioned. A node that
+// was mentioned before is shown by its id only.
+func (a *boundArgs) nodeNames(ids []cluster.NodeID, mentioned mentions) (names []string) {
 	for _, id := range ids {
-		names = append(names, cmp.Or(a.names[id], id.String()))
+		name := a.names[id]
+		if name == "" || mentioned[id] {
+			name = id.String()
+		}
+		names, mentioned[id] = append(names, name), true
 	}
 	return names
 }
@@ -259,14 +275,14 @@ var cachedDocuments = map[documents.Kind]struct{ name, table string }{
 }
 
 // describeNetworkPartition returns a sentence that names the components in Groups.
-func (a *boundArgs) describeNetworkPartition() string {
+func (a *boundArgs) describeNetworkPartition(mentioned mentions) string {
 	if len(a.Groups) == 2 {
-		return "A network partition separates " + wording.JoinAnd(a.nodeNames(a.Groups[1])) +
-			" from " + wording.JoinAnd(a.nodeNames(a.Groups[0])) + "."
+		return "A network partition separates " + wording.JoinAnd(a.nodeNames(a.Groups[1], mentioned)) +
+			" from " + wording.JoinAnd(a.nodeNames(a.Groups[0], mentioned)) + "."
 	}
 	var groups []string
 	for _, group := range a.Groups {
-		names := a.nodeNames(group)
+		names := a.nodeNames(group, mentioned)
 		if len(names) > maxGroupNames {
 			names = append(names[:maxGroupNames], "…")
 		}

@@ -136,6 +136,10 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 		if len(args.OtherNodes) > 0 {
 			a.do += recreateOthersInstruction
 		}
+	case MoveLogWrites:
+		if len(args.Logs) > 0 {
+			a.do = moveNamedLogsInstruction
+		}
 	case RedirectRequests:
 		if len(args.Nodes) == 0 {
 			a.do = noRedirectInstruction

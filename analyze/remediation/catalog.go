@@ -2,26 +2,29 @@ package remediation
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning   = "Never start a node with an empty data directory: its records would be lost."
-	onlyWithDataWarning = "Running this command without the old data in place loses records."
-	keepRunningWarning  = "Keep {nodes} running until the fault is fixed: stopping {it|one of them} could cause an outage."
-	keepDataDirsWarning = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning = "Restart each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed. " +
-		"A partition is unavailable while its only usable replica restarts."
-	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: it may hold the only copies of some records."
+	neverEmptyWarning     = "Never start a node with an empty data directory: its records would be lost."
+	onlyWithDataWarning   = "Running this command without the old data in place loses records."
+	keepRunningWarning    = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
+	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
+	gracefulStopWarning   = "Restart each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed."
+	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: some records may have only one copy left."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
 // Instructions that replace those in the catalog for some arguments. See action.instantiate.
 const (
-	brokenLinkInstruction = "Find out why the connection between {other nodes} fails. " +
+	repeatAfterRepairInstruction = "After the repair, repeat {}. Once it succeeds, take a new capture."
+	emptyDiskUnneededInstruction = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
+	brokenLinkInstruction        = "Find out why the connection between {other nodes} fails. " +
 		"Check for a broken network link and for a wrong advertised-address."
 	noRedirectInstruction = "Until connectivity is restored, expect requests through {link start} to hang " +
 		"for partitions led by {link end}, and vice versa."
 	startKnownReleaseInstruction = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
 	recreateOthersInstruction    = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
 	startInOrderInstruction      = "Start {nodes} first, then {other nodes}, with their existing data directories."
+	thirdMemberInstruction       = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
+	moveNamedLogsInstruction     = "Reconfigure {log names}, so that new records go only to the remaining log servers."
 )
 
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
@@ -40,9 +43,9 @@ const (
 	probeCommand                  = "restatectl --address {} status"
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	configureSnapshotsInstruction = "On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
-		"Then restart the nodes one at a time. After that, you can create snapshots and trim the logs."
-	trimInstruction          = "Create snapshots and trim the logs."
+	configureSnapshotsInstruction = "Configure a snapshot repository, so that the logs can be trimmed. " +
+		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
+	trimInstruction          = "Create snapshots and trim the logs, which drops the old log segments."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
 	startEmptyInstruction    = "Delete the data {directory|directories} of {nodes}, then start the {node|nodes}."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
@@ -61,10 +64,10 @@ var catalog = []action{
 	},
 	{
 		id: SaveCachedMetadata, phase: phasePreserve,
-		do:         "Save the cached {document} now. The only valid copy is in the memory of the running servers.",
+		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
 		command:    "restatectl sql --json 'SELECT * FROM {table}'",
 		outputFile: "{table}.json",
-		warning:    "Do not restart any server until the cached {document} is saved. If all servers restart, the valid copy is lost.",
+		warning:    "Do not restart any server before this is done: a restart discards its valid copy.",
 		risk:       RiskRestart,
 	},
 	{
@@ -182,8 +185,8 @@ var catalog = []action{
 	},
 	{
 		id: joinCluster, phase: phaseReachCluster,
-		do: "If the cluster is running elsewhere, " +
-			"list all of its metadata servers in the setting metadata-client.addresses of {}. Restart each server after the change.",
+		do: "If a cluster already exists, add the addresses of all its metadata servers to metadata-client.addresses on {}. " +
+			"Restart each server that you changed.",
 		warning: "An error message may suggest `restatectl provision`. Never run it for an existing cluster: " +
 			"it creates a new, empty cluster.",
 	},
@@ -197,8 +200,8 @@ var catalog = []action{
 	},
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
-		do: "Check whether {nodes} {is|are} running. Query {it|them} from the machine that took the capture, and from another node. " +
-			"If you get a response, the network is split: restore connectivity before you continue.",
+		do: "Check whether {nodes} {is|are} running: query {it|them} from your own machine and from another node. " +
+			"Any response means that the network is split. In that case, restore connectivity first.",
 		command: probeCommand,
 		warning: noRestartWarning,
 	},
@@ -241,10 +244,10 @@ var catalog = []action{
 	},
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
-		do: "If the server that now runs as {nodes} still has the data directory of {other nodes} in its base-dir, " +
-			"restore node-name = {} and restart the server.",
-		warning:      "Without that data directory, the server can run as neither node.",
-		verification: "`restatectl status` shows an UPTIME for the original node, and {nodes} as offline.",
+		do: "On {nodes}, look in base-dir for the data directory of {other nodes}. " +
+			"If it is there, set node-name = {} again and restart the server.",
+		warning:      "Skip this step if that data directory is missing: the server would then fail to start under either name.",
+		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
 		takesDown: restartsNodes,
 	},
@@ -390,7 +393,7 @@ var catalog = []action{
 	},
 	{
 		id: RestoreWritable, phase: phaseMitigate,
-		do:      "Make {nodes} writable again. Too few read-write log servers are running for a new log segment.",
+		do:      "Make {nodes} writable again: {it is|they are} read-only, and the logs have too few other log servers.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
 	},
 	{
@@ -417,7 +420,7 @@ var catalog = []action{
 	{
 		id: KillHungProcess, phase: phaseStartNodes,
 		do: "Check whether {any} is hung: query {it|them} from another node. " +
-			"If {it|a node} does not respond although its restate-server process is running, kill that process.",
+			"If a restate-server process is running but does not respond, kill it.",
 		command: probeCommand,
 	},
 	{
@@ -485,19 +488,19 @@ var catalog = []action{
 	},
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
-		do: "{other nodes} may be running, but waiting for a metadata server that is down. If you cannot start that server, " +
-			"list all metadata servers in metadata-client.addresses of {other nodes}, then restart {other nodes}.",
+		do: "If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}. " +
+			"A node cannot join the cluster while its only metadata address is down.",
 	},
 	{
 		id: VerifyNodesOnline, phase: phaseStartNodes,
-		do:      "Check that all nodes are online. If a node exited again, look for the cause in its server log.",
+		do:      "Check that all nodes are online. If a node exits after you start it, look for the cause in its server log.",
 		command: "restatectl status",
-		warning: "Do not stop {any} while another node is down.",
+		warning: "Do not stop {any} until all nodes are back online.",
 	},
 
 	{
 		id: PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
-		do:      "Back up the data on {nodes}, which may be the only copy of some records of {partition}.",
+		do:      "Back up the data on {nodes}. Some records of {partition} may exist nowhere else.",
 		warning: keepDataDirsWarning,
 	},
 	{
@@ -515,22 +518,19 @@ var catalog = []action{
 	},
 	{
 		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
-		do: "Set worker.snapshots.destination to a new, empty location on all workers, restart them one at a time, " +
-			"and create snapshots. The existing snapshots of {partition} contain changes that the restored logs do not have.",
-		command: "restatectl snapshots create",
-		warning: "Until then, do not add a worker or delete a partition store: " +
-			"a new replica would apply the restored log to a snapshot that does not match it.",
+		do: "Stop using the existing snapshots of {partition}: they contain changes that the restored logs lack. " +
+			"On all workers, set worker.snapshots.destination to a new, empty location. Restart the workers one at a time, then create snapshots.",
+		command:      "restatectl snapshots create",
+		warning:      "Do not add a worker or delete a partition store before this step is done: a new replica would start from the wrong snapshot.",
 		verification: verifySnapshotted,
 
 		takesDown: restartsAnyNode,
 	},
 	{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
-		do: "Create {a new snapshot|new snapshots} of {partition}. " +
-			"{Its log was|Their logs were} trimmed, and no usable snapshot is known to cover the trimmed records.",
-		command: "restatectl snapshots create{partition args}",
-		warning: "From this step on, do not stop the nodes that run {partition} until the {snapshot exists|snapshots exist}: " +
-			"those nodes have the only copies of the data.",
+		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
+		command:      "restatectl snapshots create{partition args}",
+		warning:      "Do not stop the nodes that run {partition} until this command succeeds: they have the only copies of the trimmed records.",
 		verification: verifySnapshotted,
 	},
 
@@ -567,14 +567,14 @@ var catalog = []action{
 	},
 	{
 		id: AddLogServerRole, phase: phaseRepairNodes,
-		do:           "Restart {nodes} with the log-server role. Logs still write to {this node|these nodes}.",
+		do:           "Add log-server to the roles of {nodes}, and restart the {node|nodes}.",
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
 		warnKeepRunning: true, takesDown: restartsNodes,
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Remove {nodes} from the metadata store. The node then rejoins automatically as a voting member.",
+		do:           "To restore its vote, remove {nodes} from the metadata store. The node then rejoins automatically.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member first: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
@@ -658,8 +658,8 @@ var catalog = []action{
 	},
 	{
 		id: DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
-		do: "Check that {nodes} can read the snapshot repository (worker.snapshots.destination), " +
-			"from which new replicas start. Look for the cause in the server log.",
+		do: "Search the server {log|logs} of {nodes} for the reason why the replicas are not ready. " +
+			"Check in particular that the {node|nodes} can read the snapshot repository (worker.snapshots.destination).",
 		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
 
 		warnKeepRunning: true,
@@ -730,8 +730,8 @@ var catalog = []action{
 		id: RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
-		warning: "Run this command only if more than half of the other metadata servers are listed as Member in `restatectl status`. " +
-			"Otherwise the metadata store permanently loses its quorum.",
+		warning: "First check that `restatectl status` lists more than half of the other metadata servers as Member. " +
+			"If it does not, this command permanently breaks the metadata quorum.",
 	},
 	{
 		id: DrainLogServer, phase: phaseDrain,
@@ -769,7 +769,7 @@ var catalog = []action{
 	{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
 		do: "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk. " +
-			"Without {this node|these nodes}, some log segments have no write quorum and cannot be trimmed.",
+			"The logs cannot be trimmed until {this node is|these nodes are} back.",
 		command: allowEmptyDiskCommand,
 		warning: keepLogServersWarning,
 	},
@@ -796,7 +796,7 @@ var catalog = []action{
 
 	{
 		id: MoveLogWrites, phase: phaseMoveWrites,
-		do:           "Reconfigure the logs, so that new records go to other nodes.",
+		do:           "Reconfigure the logs, so that new records go only to the remaining log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
@@ -840,8 +840,8 @@ var catalog = []action{
 	},
 	{
 		id: VerifyLogsTrimmed, phase: phaseTrim,
-		do: "Check that each log has only one segment left. If a log has several, send new invocations to its partition, " +
-			"then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.",
+		do: "Check that each log has only one segment left. If not, send a few invocations and trim again. " +
+			"This can take several rounds if Restate retains more than one snapshot.",
 		command: "restatectl logs describe{log args}",
 	},
 
@@ -904,7 +904,7 @@ var catalog = []action{
 	},
 	{
 		id: RepeatRequest, phase: phaseRecapture,
-		do:           "Repeat {}. Capture the cluster again once the request succeeds.",
+		do:           "Repeat {}. Once it succeeds, take a new capture.",
 		verification: "The command prints neither an error nor \"WARNING (partial results)\".",
 	},
 }

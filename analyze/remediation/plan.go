@@ -33,7 +33,7 @@ func Plan(status *health.Status) []Step {
 		return append(append(steps, planWithoutCluster(s, details)...), repeats...)
 	}
 	p := newPlanner(status)
-	if details.HealthyDataDirs {
+	if details.HealthyDataDirs && len(status.StoreDefects) == 0 {
 		all := p.nodesWhere(func(*sim.Node) bool { return true })
 		steps = append(steps, ActionSet{StartNodes: message.Nodes(all...), VerifyNodesOnline: {}}.Steps(s)...)
 	}
@@ -144,6 +144,7 @@ func (p *planner) plan() (steps []Step) {
 	)
 	simulator := newSimulator(p.status)
 	steps = simulator.annotate(simulator.postpone(buildSteps(p.snapshot, tasks, p.details.MustKeepRunning)))
+	p.rewordResumedSteps(steps)
 	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Unknown) > 0 && p.status.LostEvidence == nil {
 		return ActionSet{AwaitNewLeaders: {}}.Steps(p.snapshot) // a failover may be in progress
 	}

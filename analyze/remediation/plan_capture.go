@@ -2,7 +2,6 @@ package remediation
 
 import (
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -71,23 +70,26 @@ func planFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) (s
 // cause.
 const maxRepeatSteps = 3
 
-// RepeatSteps returns the steps that repeat failed requests. Requests that failed in the same way
-// get one step, because they share their cause.
+// RepeatSteps returns the steps that repeat failed requests. Requests that failed in the same way,
+// or because of a known fault of the cluster, get one step, because they share their cause.
 func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Step) {
 	for i, request := range lost {
 		if len(steps) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
-			return slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
+			return earlier.IsExplainedByFault() && request.IsExplainedByFault() || slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
 				(request.MissingNodes != nil || earlier.Error == request.Error)
 		}) {
 			continue
 		}
-		description := request.Request + ", which failed (" + strings.TrimSuffix(request.Error, ".") + ")"
+		description := request.Request + ", which failed"
 		if request.MissingNodes != nil {
 			description = request.Request + ", which returned no rows from " + wording.JoinAnd(request.MissingNodes)
-		} else if request.Error == "" {
-			description = request.Request + ", which failed"
 		}
 		step := ActionSet{RepeatRequest: {Text: description}}.Steps(s)[0]
+		if request.IsExplainedByFault() {
+			step.Do = message.New(repeatAfterRepairInstruction, description)
+		} else if request.MissingNodes == nil && request.Error != "" {
+			step.Do = step.Do.Append(message.New(`Its output began: "{}"`, request.Error))
+		}
 		step.Command = message.Verbatim(request.Command)
 		steps = append(steps, step)
 	}

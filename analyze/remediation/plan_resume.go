@@ -43,6 +43,22 @@ func (p *planner) resumeProcedures() []task {
 	return slices.Concat(tasks, p.restoreThirdMetadataMember(), p.widenNodesets())
 }
 
+// rewordResumedSteps adapts the steps that continue a procedure whose earlier steps are done, and
+// therefore not in the plan.
+func (p *planner) rewordResumedSteps(steps []Step) {
+	isPlanned := func(id ActionID) bool {
+		return slices.ContainsFunc(steps, func(step Step) bool { return step.Action == id })
+	}
+	for i := range steps {
+		switch step := &steps[i]; {
+		case step.Action == allowEmptyDiskAfterTrim && !isPlanned(RepeatTrim) && p.status.IsDataIntact():
+			step.Do, step.Warning, step.Risk = step.Args.Expand(emptyDiskUnneededInstruction, p.evidence.EffectiveNodes), nil, ""
+		case step.Action == JoinMetadataAfterTrim && !isPlanned(StartEmptyAfterTrim):
+			step.Do = step.Args.Expand(thirdMemberInstruction, p.evidence.EffectiveNodes)
+		}
+	}
+}
+
 // widenNodesets returns the task for logs that have no redundancy only because their open segment
 // was placed while a log server was away.
 func (p *planner) widenNodesets() []task {

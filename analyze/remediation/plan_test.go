@@ -126,7 +126,7 @@ func simulatePlan(t *testing.T, s *snapshots.Snapshot, assumedDown ...cluster.No
 			}
 		}
 		if _, needed, found := strings.Cut(step.Warning.String(), "Do not stop "); found &&
-			strings.Contains(needed, "while another node is down") {
+			strings.Contains(needed, "until all nodes are back online") {
 			for _, id := range responsiveNodes(s, diagnosis) {
 				if !slices.Contains(parseNodeIDs(t, needed), id) &&
 					remediation.Diagnose(s, append(slices.Clone(assumedDown), id)...).Service == health.Outage {

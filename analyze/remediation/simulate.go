@@ -290,7 +290,10 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 	if len(m.status.StoreDefects) > 0 && !downtime.Permanent {
 		return message.New("Do not restart any node until the metadata store is repaired.")
 	}
-	if len(e.NodeStates) == 1 && m.status.Service != health.Outage {
+	if len(e.NodeStates) == 1 {
+		if m.status.Service == health.Outage {
+			return nil // nothing is left to become unavailable
+		}
 		return message.New("The cluster is unavailable while its only node is down.")
 	}
 	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {

@@ -556,8 +556,8 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 // Trimming requires snapshots, which require a repository. The setup step appears only if a node
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
-	const step = "# On all nodes, set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX. " +
-		"Then restart the nodes one at a time. After that, you can create snapshots and trim the logs."
+	const step = "# Configure a snapshot repository, so that the logs can be trimmed. " +
+		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)
 	}

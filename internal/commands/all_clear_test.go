@@ -92,7 +92,7 @@ var allClearChecks = []allClearCheck{
 	{
 		command: "check lost-evidence/1-status-timed-out.tar.gz",
 		exit:    []int{0}, never: []string{allClearPattern},
-		says: []string{"(?i)fault tolerance is partly unknown: `restatectl status` failed", `Run: restatectl status`,
+		says: []string{"(?i)(fault tolerance|loss of other nodes) is unknown: `restatectl status` failed", `Run: restatectl status`,
 			`no answer within 10 seconds`},
 	},
 	{

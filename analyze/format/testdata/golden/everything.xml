@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated: their copies on N4 are missing. Create snapshots and trim the logs. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated: their copies on N4 are missing. Create snapshots and trim the logs, which drops the old log segments. Warning: Do not remove another log server until the logs are trimmed: some records may have only one copy left. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -101,17 +101,17 @@ error: N4 was removed too early: 6 log segments still need it
   expected   no references to a node when it is removed
   related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
   why        The node's copies are lost, so the affected records have fewer copies than configured.
-  fix        Create snapshots and trim the logs.
-  fix        Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records.
+  fix        Create snapshots and trim the logs, which drops the old log segments.
+  fix        Warning: Do not remove another log server until the logs are trimmed: some records may have only one copy left.
   fix        Run: restatectl snapshots create 0-3 --trim-log
   fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
   fix        If restatectl reports that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.
   fix        Trim a second time. After a restart, the first trim often reports success but has no effect.
   fix        Run: restatectl snapshots create 0-3 --trim-log
-  fix        Check that each log has only one segment left. If a log has several, send new invocations to its partition, then repeat the trim command. Restate trims a log only up to its oldest retained snapshot.
+  fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
   fix        Run: restatectl logs describe 0-3
 
-effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed (3 similar findings: logs 0-2)
+effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed (4 segments in all, of logs 0-2)
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>
@@ -125,7 +125,7 @@ effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was re
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Reconfigure the logs, so that new records go to other nodes. Warning: Do not remove another log server until the logs are trimmed: it may hold the only copies of some records. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
+      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Reconfigure log 0, so that new records go only to the remaining log servers. Warning: Do not remove another log server until the logs are trimmed: some records may have only one copy left. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>
