@@ -74,15 +74,15 @@ func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) [
 // forecastFailures simulates the failure of each responsive node, of each pair of them, and of each
 // zone and region. A pair is listed only if it causes an outage that neither node causes alone.
 func forecastFailures(s *snapshots.Snapshot, status *remediation.Diagnosis, responsive NodeList) (list []Forecast) {
-	simulate := func(domain string, nodes NodeList) *remediation.Diagnosis {
-		after := remediation.DiagnoseEvidence(status.Evidence(), nodes...)
+	simulate := func(domain string, nodes NodeList) *health.Status {
+		after := status.Reassess(nodes...)
 		list = append(list, Forecast{domain, nodes, health.Impact{
 			Metadata:   after.Metadata.State == health.Unavailable && status.Metadata.State != health.Unavailable,
-			Partitions: subtract(unavailablePartitions(after), unavailablePartitions(status)),
+			Partitions: subtract(unavailablePartitions(after), unavailablePartitions(&status.Status)),
 		}, max(len(after.Partitions.Unknown)-len(status.Partitions.Unknown), 0)})
 		return after
 	}
-	afterSingleFailure := make([]*remediation.Diagnosis, len(responsive))
+	afterSingleFailure := make([]*health.Status, len(responsive))
 	for i, id := range responsive {
 		afterSingleFailure[i] = simulate("", NodeList{id})
 	}
@@ -133,7 +133,7 @@ func forecastRestarts(s *snapshots.Snapshot, status *remediation.Diagnosis) (lis
 
 // unavailablePartitions returns the partitions that are down. Without a partition table, it returns
 // the ids of the unwritable logs instead.
-func unavailablePartitions(status *remediation.Diagnosis) (list []cluster.PartitionID) {
+func unavailablePartitions(status *health.Status) (list []cluster.PartitionID) {
 	if status.Partitions.Total > 0 {
 		return slices.Clone(status.Partitions.Unavailable)
 	}

@@ -7,6 +7,8 @@ import "strings"
 type Answer struct {
 	// jsonValues are written by the JSON format, one document for each value.
 	jsonValues []any
+	// completeJSON computes the parts of jsonValues that no other format shows. It may be nil.
+	completeJSON func()
 	// buildPage adds the content for the human-readable formats to an empty page.
 	buildPage func(*page)
 	// skipComment is set if the answer does not merit a pull request comment. The Markdown format

@@ -40,6 +40,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if err != nil {
 			return err
 		}
+		a.FillSteps()
 		return format.EncodeJSON(w, a)
 	}},
 	{"replication", "replication.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {

@@ -15,6 +15,9 @@ var jsonFormat = Format{
 	escapesItself:   true,
 	makePrinter:     newJSONPrinter,
 	WriteAnswer: func(w io.Writer, _ Options, a Answer) (err error) {
+		if a.completeJSON != nil {
+			a.completeJSON()
+		}
 		for _, value := range a.jsonValues {
 			err = errors.Join(err, EncodeJSON(w, value))
 		}

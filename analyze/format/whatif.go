@@ -110,7 +110,7 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 
 // Survey formats which node, zone and region failures a cluster survives.
 func Survey(v *whatif.FailureSurvey) Answer {
-	return newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
+	answer := newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
 		p.addInventory(v.ClusterName, &v.Inventory)
 		p.addBlankLine()
 		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
@@ -148,6 +148,10 @@ func Survey(v *whatif.FailureSurvey) Answer {
 		default:
 			p.addLine("Losing up to ", wording.Count(v.MaxSetSizeTried, "node"), " causes no outage.").IsHeadline = true
 		}
+		if v.Incomplete && v.MaxSetSizeTried > 0 {
+			p.addLine("The survey is incomplete: the cluster is too large to simulate all failures of more than ",
+				wording.Count(v.MaxSetSizeTried, "node"), ". Select nodes with --without.")
+		}
 		addTable(p, []string{"FAILURE", "CLUSTER", "METADATA", "LOGS-NOT-WRITABLE", "PARTITIONS-UNAVAILABLE"}, shown,
 			func(loss *whatif.FailureCase) []string {
 				name, c := cmp.Or(loss.Domain, wording.Join(loss.Nodes, "+")), loss.Status
@@ -158,6 +162,8 @@ func Survey(v *whatif.FailureSurvey) Answer {
 			}, showAllHint)
 		p.addGaps(v.Gaps)
 	})
+	answer.completeJSON = v.FillSteps
+	return answer
 }
 
 // Replication formats whether the cluster's nodes can satisfy a replication property.

@@ -24,6 +24,30 @@ func Assess(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Status {
 
 // AssessEvidence is like Assess, but reuses the evidence that was already derived from a capture.
 func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
+	return newCaptureFacts(e).assess(assumedDown)
+}
+
+// Reassess returns the status of the same capture with the nodes assumedDown treated as failed,
+// instead of those that st assumes. The result equals that of AssessEvidence, which is slower. st
+// must not have been decoded from a report.
+func (st *Status) Reassess(assumedDown ...cluster.NodeID) *Status {
+	return st.facts.assess(assumedDown)
+}
+
+// captureFacts are the inputs of an assessment that do not depend on assumed failures.
+type captureFacts struct {
+	evidence     *sim.Evidence
+	storeDefects []snapshots.StoreDefect
+	// failedRequests include those that failed without reporting an error.
+	failedRequests []snapshots.FailedRequest
+}
+
+func newCaptureFacts(e *sim.Evidence) *captureFacts {
+	return &captureFacts{e, e.Snapshot.StoreDefects(), slices.Concat(e.Snapshot.Manifest.FailedRequests(), silentFailures(e))}
+}
+
+func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
+	e := facts.evidence
 	st := &Status{
 		Service:          ServiceUnknown,
 		Data:             DataUnknown,
@@ -34,8 +58,9 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
-		StoreDefects:     e.Snapshot.StoreDefects(),
+		StoreDefects:     facts.storeDefects,
 		evidence:         e,
+		facts:            facts,
 	}
 	_, listed := e.EffectiveNodes.UnreadableIDs()
 	switch {
@@ -79,13 +104,14 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	if e.HasLivenessData {
 		st.Basis = Observed
 	}
-	st.details.Failure = e.Sweep().Without(assumedDown...)
-	st.details.Scenarios = st.details.Failure.Scenarios()
+	failure := e.Sweep().Without(assumedDown...)
+	st.details.Scenarios, st.details.AssumedDown = failure.Scenarios(), assumedDown
 	a := &assessor{
 		snapshot:     e.Snapshot,
 		evidence:     e,
 		status:       st,
 		assumedDown:  assumedDown,
+		failure:      failure,
 		unresponsive: make(nodeSet),
 	}
 	for i := range e.NodeStates {

@@ -24,6 +24,8 @@ type assessor struct {
 	status   *Status
 	// assumedDown are the nodes that the caller assumed to have failed.
 	assumedDown []cluster.NodeID
+	// failure is the cluster without assumedDown.
+	failure *sim.Failure
 	// unresponsive is Status.Unresponsive as a set.
 	unresponsive       nodeSet
 	hasAssumedFailures bool // the caller assumed a running node to be down
@@ -102,10 +104,6 @@ func (a *assessor) singleBrokenLink() (ends []cluster.NodeID) {
 	return ends
 }
 
-// maxSimulationWork limits the work spent on simulating one more node failure, as measured by
-// sim.Failure.Work. Real clusters need about ten units per partition.
-const maxSimulationWork = 1 << 20
-
 // assessAvailability determines the state of the metadata store and of each log and partition, and
 // finds the critical nodes.
 func (a *assessor) assessAvailability() {
@@ -120,7 +118,7 @@ func (a *assessor) assessAvailability() {
 	if a.status.details.Scenarios.HasNetworkPartition() {
 		sharedDependencies = append(sharedDependencies, a.upNodes(anyNode)...)
 	}
-	shared := a.status.details.Failure.GroupNodes(sharedDependencies)
+	shared := a.failure.GroupNodes(sharedDependencies)
 	writers := a.upNodes((*snapshots.Node).IsNodesetCandidate)
 	nodeset := func(id cluster.LogID) []cluster.NodeID {
 		if placement := a.evidence.TailSegment(id).Placement; placement != nil {
@@ -159,6 +157,7 @@ func (a *assessor) assessAvailability() {
 		}
 		a.status.Partitions.add(partition.ID, state)
 	}
+	a.status.RedundancyIncomplete = a.failure.IsExhausted()
 }
 
 // stateByAvailability maps the result of an availability query to a State.
@@ -168,11 +167,11 @@ var stateByAvailability = [...]State{sim.No: Unavailable, sim.Unknown: Unknown, 
 // in shared and own, and records the critical ones as affecting partition. If unknownIsCritical is
 // set, a failure with an unknown outcome counts as critical.
 func (a *assessor) assessRedundancy(
-	part sim.Part, partition cluster.PartitionID, unknownIsCritical bool, shared sim.NodeGroups, own ...[]cluster.NodeID,
+	part sim.Part, partition cluster.PartitionID, unknownIsCritical bool, shared *sim.NodeGroups, own ...[]cluster.NodeID,
 ) State {
-	prediction := a.status.details.Failure.Predict(part)
+	prediction := a.failure.Predict(part)
 	state := stateByAvailability[prediction.Unanimous]
-	if state != Available || !a.maySimulate() {
+	if state != Available {
 		return state
 	}
 	record := func(id cluster.NodeID, after sim.Availability) {
@@ -187,7 +186,9 @@ func (a *assessor) assessRedundancy(
 	}
 	for _, ids := range own {
 		for _, id := range ids {
-			if a.status.IsUp(id) && a.maySimulate() {
+			if a.failure.IsExhausted() {
+				return state
+			} else if !shared.Contains(id) && a.status.IsUp(id) {
 				record(id, prediction.AfterLosing(id))
 			}
 		}
@@ -195,19 +196,16 @@ func (a *assessor) assessRedundancy(
 	return state
 }
 
-// maySimulate reports whether another node failure may be simulated within maxSimulationWork.
-func (a *assessor) maySimulate() bool {
-	return a.status.details.Failure.Work() <= maxSimulationWork
-}
-
 // recordCritical marks a node as critical and returns its Impact for the caller to fill in.
 // available is the availability after the node's failure, over all scenarios.
 func (a *assessor) recordCritical(id cluster.NodeID, available sim.Tristate) *Impact {
-	if a.status.impacts[id] == nil {
-		a.status.impacts[id] = new(Impact)
+	impact := a.status.impacts[id]
+	if impact == nil {
+		impact = new(Impact)
+		a.status.impacts[id] = impact
 	}
-	a.status.impacts[id].certain = a.status.impacts[id].certain || available == sim.No
-	return a.status.impacts[id]
+	impact.certain = impact.certain || available == sim.No
+	return impact
 }
 
 // assessMetadataStore sets Status.Metadata. It returns the members that the quorum depends on,
@@ -227,7 +225,7 @@ func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
 	case hasQuorum == sim.No:
 		store.State = Unavailable
 	case members > 0 && (alive <= store.Quorum || a.status.details.Scenarios.HasNetworkPartition()):
-		prediction := a.status.details.Failure.Predict(sim.MetadataPart())
+		prediction := a.failure.Predict(sim.MetadataPart())
 		for _, member := range a.upNodes((*snapshots.Node).IsMetadataMember) {
 			if after := prediction.AfterLosing(member); after.Worst != sim.Yes {
 				store.State, sharedDependencies = NoRedundancy, append(sharedDependencies, member)

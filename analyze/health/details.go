@@ -31,8 +31,8 @@ type Details struct {
 	// Scenarios are the states of nodes and links that fit the evidence, with the failures that
 	// the caller assumed.
 	Scenarios sim.Scenarios
-	// Failure has the same scenarios, and predicts the effect of further node failures.
-	Failure *sim.Failure
+	// AssumedDown are the nodes that the caller assumed to have failed, in the caller's order.
+	AssumedDown []cluster.NodeID
 	// Components are the nodes that are up, grouped by network connectivity, the largest first.
 	Components [][]cluster.NodeID
 	// BrokenLink holds the two nodes that cannot connect to each other, if that link is the only
@@ -113,9 +113,10 @@ func (st *Status) NodesWithFault(fault Fault) (nodes []cluster.NodeID) {
 // UnreachablePeers returns the nodes in the same component as id to which its direct link is
 // broken, in either direction. It returns nil if the node is not up.
 func (st *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
+	peers := st.evidence.UnreachablePeers(id)
 	for _, component := range st.details.Components {
-		if slices.Contains(component, id) {
-			return filter(st.evidence.UnreachablePeers(id), func(other cluster.NodeID) bool { return slices.Contains(component, other) })
+		if len(peers) > 0 && slices.Contains(component, id) {
+			return filter(peers, func(other cluster.NodeID) bool { return slices.Contains(component, other) })
 		}
 	}
 	return nil

@@ -154,6 +154,9 @@ func (a *assessor) describeRedundancy() {
 	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && a.status.IsCritical(ingress[0]) {
 		a.status.addNodesHeadline(ingress, "Only {nodes} accepts ingress requests.")
 	}
+	if a.status.RedundancyIncomplete {
+		a.status.addHeadline("The cluster is too large to simulate the failure of every node.", message.Args{})
+	}
 	switch {
 	case len(critical) == 0:
 		a.describeFaultTolerance()
@@ -181,7 +184,7 @@ func (a *assessor) describeRedundancy() {
 func (a *assessor) describeFaultTolerance() {
 	switch {
 	case a.status.Data == AtRisk || a.status.Data == Lost || len(a.status.StoreDefects) > 0 ||
-		a.status.LacksEvidence(ClaimFaultTolerant) ||
+		a.status.LacksEvidence(ClaimFaultTolerant) || a.status.RedundancyIncomplete ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return
 	case a.hasUnknownPlacement, a.status.Basis == Observed && (a.snapshot.Live == nil || len(a.snapshot.Live.Processors) == 0):

@@ -15,7 +15,8 @@ import (
 type LostEvidence struct {
 	// Request names the request, such as "`restatectl status`" or "the query of loglet_workers".
 	Request string `json:"request"`
-	// Error is the beginning of the error output. It is empty if rows are missing without a warning.
+	// Error is the beginning of the error output. It is empty if rows are missing without a
+	// warning.
 	Error string `json:"error"`
 	// MissingNodes are the running nodes whose rows the result lacks. It is empty if the whole
 	// request failed.
@@ -101,10 +102,9 @@ func (st *Status) findLostEvidence() (list []LostEvidence) {
 	if e.Snapshot.NoResponseReason() != "" {
 		return nil // the headline names the one cause of all failed requests
 	}
-	failures := slices.Concat(e.Snapshot.Manifest.FailedRequests(), silentFailures(e))
 	for _, requirement := range Requirements {
 		for _, kind := range requirement.Sources {
-			failed := st.firstLoss(failures, kind, requirement)
+			failed := st.firstLoss(st.facts.failedRequests, kind, requirement)
 			if failed == nil {
 				continue
 			}

@@ -45,6 +45,9 @@ type Status struct {
 	// PartitionsUnobserved is true if nodes responded, but none reported the state of its partition
 	// processors. The states in Partitions are then inferred from the metadata alone.
 	PartitionsUnobserved bool `json:"partitions_unobserved,omitempty"`
+	// RedundancyIncomplete is true if the cluster is too large to simulate every further node
+	// failure. Logs and partitions may then lack redundancy although they are not listed as such.
+	RedundancyIncomplete bool `json:"redundancy_incomplete,omitempty"`
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
 	// their logs were trimmed and no snapshot is known to cover the trimmed records.
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
@@ -59,6 +62,7 @@ type Status struct {
 	LostEvidence []LostEvidence `json:"lost_evidence,omitempty"`
 
 	evidence           *sim.Evidence
+	facts              *captureFacts
 	details            Details
 	toleratesFailure   bool            // see ToleratesNodeFailure
 	untrimmable        []cluster.LogID // see UntrimmableLogs

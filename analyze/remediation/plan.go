@@ -26,7 +26,8 @@ func Plan(status *health.Status) []Step {
 	s, details := status.Evidence().Snapshot, status.Details()
 	steps = append(steps, StoreRepairSteps(s, status.StoreDefects...)...)
 	var repeats []Step
-	if !status.HasStoreDefect(snapshots.StoreLostEncoding) { // that defect explains the failed requests
+	// that defect explains the failed requests
+	if !status.HasStoreDefect(snapshots.StoreLostEncoding) {
 		repeats = RepeatSteps(s, status.LostEvidence)
 	}
 	if !details.Assessed {

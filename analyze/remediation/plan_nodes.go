@@ -259,29 +259,25 @@ func recreateArgs(candidates []cluster.NodeID) message.Args {
 	return message.Args{Nodes: candidates[:1], OtherNodes: candidates[1:]}
 }
 
-// maxFailuresSimulated bounds the product of nodes and partitions for which nodesToKeepRunning
-// simulates every further failure.
-const maxFailuresSimulated = 4096
-
 // nodesToKeepRunning returns the nodes whose failure would or might cause an outage. The critical
 // nodes of the status are not enough while others are down: they omit the log servers that only the
 // next segment needs, and the nodes of a log or partition whose state is unknown.
+//
+// If the cluster is too large to simulate every failure, the result is all nodes that are up.
 func (p *planner) nodesToKeepRunning() []cluster.NodeID {
-	e := p.status.Evidence()
-	if len(e.NodeStates)*len(e.EffectivePartitions) > maxFailuresSimulated {
-		return p.status.CriticalNodes()
-	}
-	nodes := p.status.CriticalNodes()
-	others := p.details.Failure.GroupNodes(p.nodesWhere(func(n *sim.Node) bool {
-		return p.status.IsUp(n.ID) && !p.status.IsCritical(n.ID)
-	}))
-	for _, partition := range e.EffectivePartitions {
-		prediction := p.details.Failure.Predict(sim.PartitionWithLogPart(partition.ID))
+	nodes, up := p.status.CriticalNodes(), p.nodesWhere(func(n *sim.Node) bool { return p.status.IsUp(n.ID) })
+	failure := p.evidence.Sweep().Without(p.details.AssumedDown...)
+	others := failure.GroupNodes(filter(up, func(id cluster.NodeID) bool { return !p.status.IsCritical(id) }))
+	for _, partition := range p.evidence.EffectivePartitions {
+		prediction := failure.Predict(sim.PartitionWithLogPart(partition.ID))
 		for id, after := range prediction.HarmfulLosses(others) {
 			if after.Unanimous == sim.No {
 				nodes = append(nodes, id)
 			}
 		}
+	}
+	if p.status.RedundancyIncomplete || failure.IsExhausted() {
+		return up
 	}
 	return sortedUnique(nodes)
 }

@@ -129,8 +129,12 @@ func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) (lost lo
 	meanwhile := without(id)
 	afterMove := m.availabilityAfterMove(state, meanwhile, id)
 	isLost := func(query scenarioQuery, moved bool) bool {
-		before, after := state.scenarios.Unanimous(query), meanwhile.Unanimous(query)
-		if moved && after != sim.Yes {
+		after := meanwhile.Unanimous(query)
+		if after == sim.Yes {
+			return false
+		}
+		before := state.scenarios.Unanimous(query)
+		if moved {
 			after = max(after, afterMove(query))
 		}
 		lost.shortfall += int(sim.Yes - after)

@@ -129,6 +129,7 @@ type Evidence struct {
 	metadataMembers      []cluster.NodeID // voters of the metadata store
 	release              cluster.Release
 	logs                 cluster.IDMap[cluster.LogID, *logState]
+	logCount             int                    // the number of entries in logs
 	sequencerInBackoff   map[cluster.LogID]bool // logs whose sequencer waits to retry an append
 	partitionStates      cluster.IDMap[cluster.PartitionID, *PartitionState]
 	// partitionOfBareLog infers the state of a log's partition on demand, because few of them are
@@ -139,7 +140,11 @@ type Evidence struct {
 	quorums            map[*snapshots.Placement]*nodesetQuorum
 	selector           *nodesetSelector // nil unless new segments are known to be replicated
 	roster             *roster
-	sweep              *Sweep // cached result of Sweep
+
+	// The cached results of the methods of the same names.
+	sweep            *Sweep
+	connectedGroups  [][]cluster.NodeID
+	unreachablePeers map[cluster.NodeID][]cluster.NodeID
 }
 
 // A Node is an entry of the nodes configuration together with its inferred runtime state.

@@ -17,8 +17,16 @@ func (e *Evidence) isLinkBroken(i, j int, includeUnknown bool) bool {
 }
 
 // ConnectedGroups returns the running nodes, grouped by the network partitions between them,
-// largest group first. Without a network partition there is one group.
-func (e *Evidence) ConnectedGroups() (groups [][]cluster.NodeID) {
+// largest group first. Without a network partition there is one group. Callers must not modify
+// the result.
+func (e *Evidence) ConnectedGroups() [][]cluster.NodeID {
+	if e.connectedGroups == nil {
+		e.connectedGroups = e.findConnectedGroups()
+	}
+	return e.connectedGroups
+}
+
+func (e *Evidence) findConnectedGroups() (groups [][]cluster.NodeID) {
 	runs := make([]bool, len(e.links))
 	for i := range runs {
 		runs[i] = e.NodeStates[i].Running == Yes
@@ -66,23 +74,29 @@ func (e *Evidence) isUnreachedByPeer(i int) bool {
 
 // UnreachablePeers returns the running nodes that have a broken link to or from the running node
 // id. Peers with more broken links than id are omitted, because the fault is attributed to them.
-func (e *Evidence) UnreachablePeers(id cluster.NodeID) (peers []cluster.NodeID) {
-	count := func(i int) (peers int) {
+// Callers must not modify the result.
+func (e *Evidence) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
+	if e.unreachablePeers == nil {
+		e.unreachablePeers = e.findUnreachablePeers()
+	}
+	return e.unreachablePeers[id]
+}
+
+func (e *Evidence) findUnreachablePeers() map[cluster.NodeID][]cluster.NodeID {
+	brokenLinks := make([]int, len(e.links)) // by node index
+	for i := range e.links {
 		for j := range e.links {
 			if e.isLinkBroken(i, j, e.aliveByGossipOnly[i]) {
-				peers++
+				brokenLinks[i]++
 			}
 		}
-		return peers
 	}
-	i := e.nodeIndex(id)
-	if i < 0 || i >= len(e.links) {
-		return nil
-	}
-	own := count(i)
-	for j := range e.links {
-		if e.isLinkBroken(i, j, false) && own >= count(j) {
-			peers = append(peers, e.NodeStates[j].ID)
+	peers := make(map[cluster.NodeID][]cluster.NodeID)
+	for i := range e.links {
+		for j := range e.links {
+			if id := e.NodeStates[i].ID; e.isLinkBroken(i, j, false) && brokenLinks[i] >= brokenLinks[j] {
+				peers[id] = append(peers[id], e.NodeStates[j].ID)
+			}
 		}
 	}
 	return peers

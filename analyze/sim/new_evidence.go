@@ -17,7 +17,7 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence { return inferEvidence(s, infe
 func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 	effective := s.EffectiveMetadata()
 	e := &Evidence{
-		Snapshot: s, EffectiveNodes: effective.Nodes, release: s.Release(),
+		Snapshot: s, EffectiveNodes: effective.Nodes, release: s.Release(), logCount: effective.Logs.Len(),
 		quorums: make(map[*snapshots.Placement]*nodesetQuorum), reportedProcessors: make(map[cluster.NodeID]bool),
 		uncertainLinks: make(map[[2]int]linkDoubt), sequencerInBackoff: make(map[cluster.LogID]bool),
 	}

@@ -15,7 +15,7 @@ import (
 func randomLogCluster(t *testing.T, random *rand.Rand) *Evidence {
 	c := testcluster.Cluster{
 		Seed: random.Uint64(), Nodes: 3 + random.IntN(7), RemovedNodes: random.IntN(2), AbsentNodes: random.IntN(2),
-		Zones: random.IntN(5), NodesetSize: 2 + random.IntN(5), Logs: 8, Segments: 1, SealedEvery: 8,
+		Zones: random.IntN(5), NodesetSize: 2 + random.IntN(5), Logs: 10, Segments: 1, SealedEvery: 8,
 	}
 	s, err := load.Read("random", fstest.MapFS{"nodes.json": {Data: c.NodesConfig()}, "logs.json": {Data: c.LogsConfig()}},
 		"nodes.json", "logs.json")

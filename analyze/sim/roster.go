@@ -64,6 +64,7 @@ func (e *Evidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) (poo
 // with indexes into Evidence.NodeStates.
 func (pool candidatePool) sample(replication cluster.Replication, usable func(int) bool) (members []cluster.Member) {
 	enough := int(max(replication.Node, replication.Zone, replication.Region))
+	members = make([]cluster.Member, 0, min(enough*len(pool), 16))
 	for _, candidates := range pool {
 		for i, taken := 0, 0; i < len(candidates) && taken < enough; i++ {
 			if usable(candidates[i].index) {

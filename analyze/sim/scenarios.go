@@ -166,7 +166,8 @@ func (s *Scenario) HasIngress() Tristate {
 func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 	log := s.evidence.logState(id)
 	// Counting spare log servers decides most logs, but makes no decisions that could be traced.
-	if s.decisions == nil && s.toleratedFailures(log) >= 0 {
+	// It first has to index all nodes, which pays only if there are more logs than nodes.
+	if s.decisions == nil && s.evidence.logCount > len(s.running) && s.toleratedFailures(log) >= 0 {
 		return Yes
 	}
 	return s.bestComponentResult(func(c *component) Tristate { return s.logWritableIn(c, log) })

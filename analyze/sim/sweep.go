@@ -20,6 +20,7 @@ const (
 	logPart
 	partitionPart
 	partitionWithLogPart
+	partKinds // the number of kinds
 )
 
 // MetadataPart returns the Part for the metadata store, which is available if it has a quorum.
@@ -82,17 +83,14 @@ func (ss Scenarios) availability(part Part) Availability {
 type Sweep struct {
 	base     Scenarios
 	evidence *Evidence
-	classOf  []int                     // see classifyNodes
-	named    map[Part][]cluster.NodeID // cached results of nodesNamedBy
-	outcomes map[outcomeKey]*outcome
+	classOf  []int // see classifyNodes
+	caches   [partKinds]cluster.IDMap[uint32, *partCache]
+	outcomes int // the number of outcomes in all caches
 }
 
 // NewSweep returns a sweep in which nodes fail on top of the scenarios ss.
 func (ss Scenarios) NewSweep() *Sweep {
-	return &Sweep{
-		base: ss, evidence: ss[0].evidence, classOf: ss.classifyNodes(),
-		named: make(map[Part][]cluster.NodeID), outcomes: make(map[outcomeKey]*outcome),
-	}
+	return &Sweep{base: ss, evidence: ss[0].evidence, classOf: ss.classifyNodes()}
 }
 
 // Sweep returns the sweep over e.Scenarios(), which all analyses of e share.
@@ -103,14 +101,21 @@ func (e *Evidence) Sweep() *Sweep {
 	return e.sweep
 }
 
-// nodesNamedBy is a cached Evidence.nodesNamedBy.
-func (w *Sweep) nodesNamedBy(part Part) []cluster.NodeID {
-	named, known := w.named[part]
-	if !known {
-		named = w.evidence.nodesNamedBy(part)
-		w.named[part] = named
+// A partCache holds what a sweep has computed for one part.
+type partCache struct {
+	named    []cluster.NodeID // see Evidence.nodesNamedBy
+	outcomes map[outcomeKey]*outcome
+	// latest is the outcome that was requested last, or nil. The next request is usually the same.
+	latest *outcome
+}
+
+func (w *Sweep) cacheOf(part Part) *partCache {
+	cache := w.caches[part.kind].Get(part.id)
+	if cache == nil {
+		cache = &partCache{named: w.evidence.nodesNamedBy(part), outcomes: make(map[outcomeKey]*outcome)}
+		w.caches[part.kind].Set(part.id, cache)
 	}
-	return named
+	return cache
 }
 
 // A nodeKey identifies one node, or any node of a class that a part does not name. Nodes have
@@ -135,14 +140,12 @@ const (
 )
 
 // An outcomeKey identifies the sets of failures that have the same effect on a part.
-type outcomeKey struct {
-	part   Part
-	count  int32
-	failed [maxSharedFailures]nodeKey // the first count are used, in ascending order
-}
+// It holds the keys of the failed nodes in ascending order, followed by zeros.
+type outcomeKey [maxSharedFailures]nodeKey
 
 // An outcome is the availability of a part after some nodes have failed.
 type outcome struct {
+	key          outcomeKey
 	availability Availability
 	// further holds the results for one more failure, as far as they have been requested.
 	further []furtherFailure
@@ -159,7 +162,7 @@ type Failure struct {
 	failed    []cluster.NodeID
 	scenarios Scenarios                    // cached result of Scenarios
 	further   map[cluster.NodeID]Scenarios // cached results of scenariosWithout
-	work      int                          // see Work
+	work      int                          // see maxFailureWork
 }
 
 // Without returns the cluster in which the given nodes have failed. Duplicate ids count once.
@@ -186,9 +189,14 @@ func (f *Failure) scenariosWithout(id cluster.NodeID) Scenarios {
 	return f.further[id]
 }
 
-// Work measures the effort spent on further failures so far: 1 for each result, and the number of
-// nodes for each failure that had to be simulated.
-func (f *Failure) Work() int { return f.work }
+// maxFailureWork limits the work spent on further failures, which is measured as 1 for each result
+// and the number of nodes for each failure that has to be simulated. Real clusters need about ten
+// units per partition.
+const maxFailureWork = 1 << 20
+
+// IsExhausted reports whether the further failures of f have reached their limit of work. Callers
+// should then request no more of them, and must report that their search is incomplete.
+func (f *Failure) IsExhausted() bool { return f.work > maxFailureWork }
 
 // A Prediction is the availability of one part after a Failure. It can also predict the effect of
 // one more node failure.
@@ -202,34 +210,36 @@ type Prediction struct {
 
 // Predict returns the availability of part after the failure.
 func (f *Failure) Predict(part Part) Prediction {
-	key, isShared := f.outcomeKey(part)
-	found := f.sweep.outcomes[key]
-	if found == nil {
-		found = &outcome{availability: f.Scenarios().availability(part)}
-		if isShared && len(f.sweep.outcomes) < maxOutcomes {
-			f.sweep.outcomes[key] = found
-		}
-	}
+	found := f.outcomeFor(part)
 	return Prediction{found.availability, f, part, found}
 }
 
-// outcomeKey returns the key of the failure's effect on part. If that outcome is not to be shared,
-// it returns false, and a key under which nothing is stored.
-func (f *Failure) outcomeKey(part Part) (key outcomeKey, isShared bool) {
+// outcomeFor returns the outcome for part, which it shares with equivalent failures if it can.
+func (f *Failure) outcomeFor(part Part) *outcome {
 	if len(f.failed) == 0 || len(f.failed) > maxSharedFailures {
-		return key, false
+		return &outcome{availability: f.Scenarios().availability(part)}
 	}
-	named := f.sweep.nodesNamedBy(part)
+	w, cache := f.sweep, f.sweep.cacheOf(part)
+	var key outcomeKey
 	for i, id := range f.failed {
-		if containsNode(named, id) {
-			key.failed[i] = f.sweep.keyOfNode(id)
+		if containsNode(cache.named, id) {
+			key[i] = w.keyOfNode(id)
 		} else {
-			key.failed[i] = f.sweep.keyOfClass(id)
+			key[i] = w.keyOfClass(id)
 		}
 	}
-	slices.Sort(key.failed[:len(f.failed)])
-	key.part, key.count = part, int32(len(f.failed))
-	return key, true
+	slices.Sort(key[:len(f.failed)])
+	if cache.latest == nil || cache.latest.key != key {
+		cache.latest = cache.outcomes[key]
+	}
+	if cache.latest == nil {
+		cache.latest = &outcome{key: key, availability: f.Scenarios().availability(part)}
+		if w.outcomes < maxOutcomes {
+			cache.outcomes[key] = cache.latest
+			w.outcomes++
+		}
+	}
+	return cache.latest
 }
 
 // containsNode reports whether ids, which must be in ascending order, contains id.
@@ -260,22 +270,23 @@ func (p *Prediction) afterLosing(id cluster.NodeID, key nodeKey) Availability {
 // NodeGroups is a set of nodes, grouped by class so that Prediction.HarmfulLosses need not try each
 // of them. The zero value is the empty set.
 type NodeGroups struct {
-	all     []cluster.NodeID // in ascending order
-	byClass [][]cluster.NodeID
+	included cluster.IDMap[cluster.NodeID, bool]
+	byClass  [][]cluster.NodeID
 }
+
+// Contains reports whether node id is in the set.
+func (g *NodeGroups) Contains(id cluster.NodeID) bool { return g.included.Get(id) }
 
 // GroupNodes returns the set of the given nodes, without those that have failed or are not
 // registered.
-func (f *Failure) GroupNodes(ids []cluster.NodeID) (groups NodeGroups) {
-	w := f.sweep
-	groups.all = slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool {
-		return containsNode(f.failed, id) || w.evidence.nodeIndex(id) < 0
-	})
-	slices.Sort(groups.all)
-	groups.all = slices.Compact(groups.all)
-	groupByClass := make(map[int]int)
-	for _, id := range groups.all {
-		class := w.classOf[w.evidence.nodeIndex(id)]
+func (f *Failure) GroupNodes(ids []cluster.NodeID) *NodeGroups {
+	groups, groupByClass := new(NodeGroups), make(map[nodeKey]int)
+	for _, id := range ids {
+		class := f.sweep.keyOfClass(id)
+		if class == 0 || groups.Contains(id) || containsNode(f.failed, id) {
+			continue
+		}
+		groups.included.Set(id, true)
 		if i, known := groupByClass[class]; known {
 			groups.byClass[i] = append(groups.byClass[i], id)
 		} else {
@@ -286,15 +297,18 @@ func (f *Failure) GroupNodes(ids []cluster.NodeID) (groups NodeGroups) {
 }
 
 // HarmfulLosses yields each of nodes after whose loss the part is not available in every scenario,
-// with the result of AfterLosing. The order is unspecified.
-func (p *Prediction) HarmfulLosses(nodes NodeGroups) iter.Seq2[cluster.NodeID, Availability] {
+// with the result of AfterLosing. The order is unspecified. The sequence ends early if the failure
+// becomes exhausted.
+func (p *Prediction) HarmfulLosses(nodes *NodeGroups) iter.Seq2[cluster.NodeID, Availability] {
 	return func(yield func(cluster.NodeID, Availability) bool) {
-		if len(nodes.all) == 0 {
+		if len(nodes.byClass) == 0 {
 			return
 		}
-		named := p.failure.sweep.nodesNamedBy(p.part)
+		named := p.failure.sweep.cacheOf(p.part).named
 		for _, id := range named {
-			if !containsNode(nodes.all, id) {
+			if p.failure.IsExhausted() {
+				return
+			} else if !nodes.Contains(id) {
 				continue
 			}
 			if after := p.AfterLosing(id); after.Worst != Yes && !yield(id, after) {
@@ -303,7 +317,9 @@ func (p *Prediction) HarmfulLosses(nodes NodeGroups) iter.Seq2[cluster.NodeID, A
 		}
 		for _, group := range nodes.byClass {
 			for _, id := range group {
-				if containsNode(named, id) {
+				if p.failure.IsExhausted() {
+					return
+				} else if containsNode(named, id) {
 					continue
 				}
 				after := p.afterLosing(id, p.failure.sweep.keyOfClass(id))

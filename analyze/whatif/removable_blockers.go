@@ -99,7 +99,7 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 		if r.status.Service == health.Outage {
 			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+r.status.Headline.String())
 		} else if r.canSimulate {
-			without := remediation.DiagnoseEvidence(r.status.Evidence(), node.ID)
+			without := r.status.Reassess(node.ID)
 			b.addIf(without.Service == health.Outage, BlockedByOutage,
 				"removing the node would cause an outage: "+without.Headline.String())
 		}

@@ -55,6 +55,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		survey.FillSteps()
 		if !equalAsJSON(t, survey.Before, now) {
 			t.Errorf("the survey starts from %+v, want %+v", survey.Before, now)
 		}
@@ -117,7 +118,7 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 		return slices.ContainsFunc(undecided, func(u analyze.UndecidedPart) bool { return u.Part == part })
 	}
 	survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil)
-	if err != nil || survey.MaxSetSizeTried == 3 {
+	if err != nil || survey.MaxSetSizeTried == 3 || !survey.Incomplete {
 		t.Errorf("survey: %v, sets of %d tried", err, survey.MaxSetSizeTried)
 	}
 	removable, err := whatif.NewRemovalReport("", s, nil)

@@ -149,6 +149,9 @@ type FailureSurvey struct {
 	// MaxSetSizeTried is the largest size for which all sets of nodes were tried: 3, or less in
 	// small and in very large clusters.
 	MaxSetSizeTried int `json:"max_set_size_tried"`
+	// Incomplete is true if the cluster is too large to try all sets of three nodes, or all zones
+	// and regions.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Bootstraps has the same meaning as WhatIf.Bootstraps.
 	Bootstraps []health.Bootstrap `json:"bootstraps"`
 	Gaps       []analyze.Gap      `json:"gaps"`
@@ -157,13 +160,14 @@ type FailureSurvey struct {
 // A FailureCase is the simulated status of a cluster after some of its live nodes fail.
 type FailureCase struct {
 	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
-	Domain string                 `json:"domain,omitempty"`
-	Nodes  []cluster.NodeID       `json:"nodes"`
+	Domain string           `json:"domain,omitempty"`
+	Nodes  []cluster.NodeID `json:"nodes"`
+	// Status has no steps until FailureSurvey.FillSteps is called.
 	Status *remediation.Diagnosis `json:"health"`
 }
 
 // surveyWorkBudget limits the number of simulated failures multiplied by the size of the cluster.
-// It corresponds to about two seconds.
+// It corresponds to a few seconds if no two nodes are interchangeable.
 const surveyWorkBudget = 1_500_000
 
 // NewFailureSurvey simulates node, zone and region failures on top of the failure of the selected
@@ -198,7 +202,7 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 	budget := surveyWorkBudget / work
 	var fatal []analyze.NodeList
 	try := func(domain string, nodes analyze.NodeList) {
-		after := remediation.DiagnoseEvidence(v.Before.Evidence(), slices.Concat(v.AssumedDown, nodes)...)
+		after := &remediation.Diagnosis{Status: *v.Before.Reassess(slices.Concat(v.AssumedDown, nodes)...), Steps: []remediation.Step{}}
 		v.Failures = append(v.Failures, FailureCase{Domain: domain, Nodes: nodes, Status: after})
 		if after.Service == health.Outage && domain == "" {
 			fatal = append(fatal, nodes)
@@ -206,10 +210,11 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 	}
 	for sets := 1; v.MaxSetSizeTried < min(maxFailureSetSize, len(living)); v.MaxSetSizeTried++ {
 		sets = sets * (len(living) - v.MaxSetSizeTried) / (v.MaxSetSizeTried + 1)
-		budget -= sets
-		if budget < 0 {
+		if sets > budget {
+			v.Incomplete = true
 			break
 		}
+		budget -= sets
 		for set := range subsets(living, v.MaxSetSizeTried+1) {
 			if !slices.ContainsFunc(fatal, func(smaller analyze.NodeList) bool { return isSuperset(set, smaller) }) {
 				try("", set)
@@ -217,12 +222,20 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 		}
 	}
 	for domain, nodes := range living.Domains(s.Nodes) {
-		budget--
-		if budget >= 0 {
-			try(domain, nodes)
+		if budget--; budget < 0 {
+			v.Incomplete = true
+			break
 		}
+		try(domain, nodes)
 	}
 	return v, nil
+}
+
+// FillSteps plans the remediation of each case in v.Failures. Only the JSON report has these steps.
+func (v *FailureSurvey) FillSteps() {
+	for _, failure := range v.Failures {
+		failure.Status.Steps = remediation.Plan(&failure.Status.Status)
+	}
 }
 
 func isSuperset(set, smaller analyze.NodeList) bool {

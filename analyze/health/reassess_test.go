@@ -1,0 +1,86 @@
+package health_test
+
+import (
+	"encoding/json"
+	"io/fs"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+func readGenerated(t *testing.T, files fs.FS) *snapshots.Snapshot {
+	t.Helper()
+	s, err := load.Read("generated", files, listFiles(files.(fstest.MapFS))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// Reassess shares results between the sets of failures. An assessment with its own evidence cannot.
+func TestReassess_AgreesWithFreshAssessment(t *testing.T) {
+	for _, c := range []testcluster.RunningCluster{
+		{Nodes: 10, Partitions: 4, BrokenLinks: 1},
+		{Nodes: 12, Partitions: 7, BrokenLinks: 2, Zones: 3, MixedRoles: true},
+	} {
+		s := readGenerated(t, c.FS())
+		captured := health.Assess(s)
+		for first := range cluster.NodeID(c.Nodes) {
+			for second := range first + 1 {
+				down := slices.Compact([]cluster.NodeID{first + 1, second + 1})
+				got, want := captured.Reassess(down...), health.Assess(s, down...)
+				gotJSON, _ := json.Marshal(got)
+				wantJSON, _ := json.Marshal(want)
+				if string(gotJSON) != string(wantJSON) {
+					t.Fatalf("%+v without %v:\n got %s\nwant %s", c, down, gotJSON, wantJSON)
+				}
+				for id := range cluster.NodeID(c.Nodes) {
+					if got, want := got.ImpactOfLosing(id+1), want.ImpactOfLosing(id+1); !reflect.DeepEqual(got, want) {
+						t.Fatalf("%+v without %v: losing %v has the impact %+v, want %+v", c, down, id+1, got, want)
+					}
+				}
+			}
+		}
+	}
+}
+
+// With a network partition, any node may be the only path between two others.
+func TestAssess_CriticalNodesAgreeWithExhaustiveSearch(t *testing.T) {
+	st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: 9, Partitions: 9, BrokenLinks: 1}.FS()))
+	scenarios := st.Details().Scenarios
+	if !scenarios.HasNetworkPartition() || len(st.CriticalNodes()) == 0 {
+		t.Fatal("the cluster has no network partition, or no critical node:", st.Headline)
+	}
+	for id := cluster.NodeID(1); id <= 9; id++ {
+		var want []cluster.PartitionID
+		for _, p := range st.Evidence().EffectivePartitions {
+			works := func(s *sim.Scenario) sim.Tristate { return min(s.LogWritable(p.Log), s.PartitionAvailable(p.ID)) }
+			if st.IsUp(id) && scenarios.Unanimous(works) == sim.Yes && scenarios.Without(id).Worst(works) != sim.Yes {
+				want = append(want, p.ID)
+			}
+		}
+		if got := st.ImpactOfLosing(id).Partitions; !slices.Equal(got, want) {
+			t.Errorf("losing %v affects the partitions %v, want %v", id, got, want)
+		}
+	}
+}
+
+func TestAssess_StatesThatTheSearchWasBounded(t *testing.T) {
+	for _, nodes := range []int{30, 3000} {
+		st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: nodes, Partitions: 400}.FS()))
+		bounded := nodes > 30
+		if st.RedundancyIncomplete != bounded || st.ToleratesNodeFailure() == bounded ||
+			strings.Contains(st.Headline.String(), "too large") != bounded {
+			t.Errorf("%d nodes: incomplete: %t; %s", nodes, st.RedundancyIncomplete, st.Headline)
+		}
+	}
+}
