@@ -18,9 +18,12 @@ import (
 // absentNodeClusters are clusters whose nodesets reference three nodes that are absent from the
 // nodes configuration. Unlike scattered faults, these affect a large share of all segments.
 var absentNodeClusters = []testcluster.Cluster{
-	{Nodes: 21, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 4, Logs: 1024, Segments: 10}, // 3 MB
-	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 4, Logs: 8192, Segments: 10}, // 27 MB
-	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 2, Logs: 65535, Segments: 2}, // 47 MB
+	// 3 MB
+	{Nodes: 21, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 4, Logs: 1024, Segments: 10},
+	// 27 MB
+	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 4, Logs: 8192, Segments: 10},
+	// 47 MB
+	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 2, Logs: 65535, Segments: 2},
 }
 
 // writeMetadata writes the nodes configuration and the log metadata of c into a temporary
