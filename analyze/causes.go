@@ -2,7 +2,6 @@ package analyze
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"restate-lint/analyze/lint"
@@ -109,6 +108,7 @@ func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []
 	case link == lint.SameCluster:
 		return []any{lint.SameCluster}
 	case link == lint.SamePosition:
+		f.Complete()
 		for _, related := range slices.Concat(f.Related, []lint.Related{{Pos: f.Pos}}) {
 			keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
 		}
@@ -117,7 +117,9 @@ func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []
 	case link == lint.SameAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
 		return []any{s.Nodes.Get(*subject.Node).Address}
 	case link == lint.SameNode && subject.Segment != nil:
-		for _, id := range segmentNodeset(s.Logs.Get(*log), *subject.Segment) {
+		nodeset := segmentNodeset(s.Logs.Get(*log), *subject.Segment)
+		keys = make([]any, 0, len(nodeset))
+		for _, id := range nodeset {
 			keys = append(keys, id)
 		}
 	case link == lint.SameDocument && subject.Document != "":
@@ -240,35 +242,32 @@ func (p *Problem) Findings() []*lint.Finding { return slices.Concat(p.Causes, p.
 // descending severity and rule priority. A finding whose causes are all suppressed becomes a root
 // cause itself.
 func (r *Result) Problems() (problems []*Problem) {
-	effects := make(effectIndex)
-	for i := range r.Findings {
-		for _, cause := range r.Findings[i].CausedBy {
-			effects[cause] = append(effects[cause], &r.Findings[i])
-		}
-	}
+	effects := newEffectIndex(r.Findings)
 	type group struct {
 		rule         string
 		isolatedNote bool   // a note without effects, which output may hide
 		settingFix   string // the key of the first step, for findings about settings
 	}
-	reportIndex := make(map[*lint.Finding]int)
-	unsuppressed, groups := slices.Collect(r.Unsuppressed), make(map[group][]*lint.Finding)
-	explained := effects.transitiveEffects(unsuppressed)
-	for i, f := range unsuppressed {
-		reportIndex[f] = i
-		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects[f.Fingerprint]) == 0}
+	unsuppressed := slices.AppendSeq(make([]*lint.Finding, 0, len(r.Findings)), r.Unsuppressed)
+	explained, groups := effects.explainedBy(unsuppressed), make(map[group][]*lint.Finding)
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		if explained[i] || f.Suppressed != nil {
+			continue
+		}
+		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.byCause[f.Fingerprint]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
 			key.settingFix = f.Steps[0].Do.Key()
 		}
-		if !explained[f] {
-			groups[key] = append(groups[key], f)
-		}
+		groups[key] = append(groups[key], f)
 	}
 	for _, causes := range groups {
-		explained := slices.SortedFunc(maps.Keys(effects.transitiveEffects(causes)), func(a, b *lint.Finding) int {
-			return reportIndex[a] - reportIndex[b]
-		})
-		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(explained, func(f *lint.Finding) bool { return f.Suppressed != nil })}
+		p := &Problem{Causes: causes}
+		for i, isEffect := range effects.explainedBy(causes) {
+			if isEffect && r.Findings[i].Suppressed == nil {
+				p.Effects = append(p.Effects, &r.Findings[i])
+			}
+		}
 		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
 			p.Outage = p.Outage || f.Severity == lint.Error && f.Urgency.Outage
@@ -283,17 +282,34 @@ func (r *Result) Problems() (problems []*Problem) {
 	return problems
 }
 
-// An effectIndex maps the fingerprint of a finding to the findings that it directly explains.
-type effectIndex map[string][]*lint.Finding
+// An effectIndex finds the effects of findings.
+type effectIndex struct {
+	findings []lint.Finding
+	// byCause maps a fingerprint to the indexes of the findings that it directly explains.
+	byCause map[string][]int
+}
 
-// transitiveEffects returns the set of findings that the given causes explain, directly or
+func newEffectIndex(findings []lint.Finding) effectIndex {
+	effects := effectIndex{findings, make(map[string][]int)}
+	for i := range findings {
+		for _, cause := range findings[i].CausedBy {
+			effects.byCause[cause] = append(effects.byCause[cause], i)
+		}
+	}
+	return effects
+}
+
+// explainedBy reports for each finding, by index, whether the given causes explain it, directly or
 // indirectly.
-func (effects effectIndex) transitiveEffects(causes []*lint.Finding) map[*lint.Finding]bool {
-	reached := make(map[*lint.Finding]bool)
-	for queue := slices.Clone(causes); len(queue) > 0; queue = queue[1:] {
-		for _, f := range effects[queue[0].Fingerprint] {
-			if !reached[f] {
-				reached[f], queue = true, append(queue, f)
+func (effects effectIndex) explainedBy(causes []*lint.Finding) []bool {
+	reached := make([]bool, len(effects.findings))
+	var pending []int
+	for _, cause := range causes {
+		for pending = append(pending, effects.byCause[cause.Fingerprint]...); len(pending) > 0; {
+			i := pending[len(pending)-1]
+			pending = pending[:len(pending)-1]
+			if !reached[i] {
+				reached[i], pending = true, append(pending, effects.byCause[effects.findings[i].Fingerprint]...)
 			}
 		}
 	}

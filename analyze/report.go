@@ -198,6 +198,7 @@ func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 func (r *Result) ResolvePositions() error {
 	var all []*text.Position
 	for i := range r.Findings {
+		r.Findings[i].Complete()
 		all = append(all, FindingPositions(&r.Findings[i])...)
 	}
 	_, err := ResolvePositions(all)

@@ -160,6 +160,7 @@ func (r *Result) UpdateVerdict() {
 // Otherwise it is the title of the first finding.
 func verdictTitle(findings []*lint.Finding) string {
 	first := findings[0]
+	first.Complete()
 	var partitions []cluster.PartitionID
 	for _, f := range findings {
 		if f.Subject.Partition != nil && f.PluralPhrase == first.PluralPhrase {

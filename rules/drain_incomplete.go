@@ -65,11 +65,11 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 				table.Replication)
 			actions = remediation.ActionSet{remediation.ReactivateWorker: message.Nodes(node.ID)}
 		}
-	} else if len(uses.Nodesets.Filter(noderefs.Open)) == 0 {
+	} else if uses.Nodesets.Count(noderefs.Open) == 0 {
 		f.Severity = lint.Note
 	}
 	// no log can leave the node
-	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); len(uses.Nodesets.Filter(noderefs.Open)) > 0 && len(servers) > 0 {
+	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 {
 		actions = remediation.ActionSet{remediation.RestoreWritable: message.Nodes(servers...)}
 	}
 	f.Steps = actions.Steps(pass.Snapshot)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
@@ -24,21 +25,26 @@ var _ = register(lint.Rule{
 			if unknown := placement.MemberCounts.Unknown; unknown == 0 || pass.SkipIfAtLimit(log, unknown) {
 				continue
 			}
-			members := pass.Snapshot.Nodes.Members(placement.Nodeset)
-			answering := len(filter(members, cluster.Member.CanRespond))
-			for _, member := range members {
-				if member.Class != cluster.Unknown {
-					continue
+			for _, member := range pass.Snapshot.Nodes.Members(placement.Nodeset) {
+				if member.Class == cluster.Unknown {
+					reportUnknownMember(pass, log, i, member.Node)
 				}
-				f := nodesetMemberFinding(pass, log, i, member)
-				f.Phrase = fmt.Sprintf("references %v, which is not in the nodes configuration", member.Node)
-				f.Observed = fmt.Sprintf("%d of %s can respond, replication %v", answering,
-					wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)
-				f.Expected = "a nodeset of registered nodes"
-				f.Why = "The unknown member never responds, so the segment tolerates one failure fewer."
-				f.Steps = append([]lint.Step{recaptureNodesStep}, replaceSegmentSteps(pass, log, i)...)
-				reportSegment(pass, log, i, f)
 			}
 		}
 	},
 })
+
+// reportUnknownMember reports a member of the nodeset of segment i that is not in the nodes
+// configuration.
+func reportUnknownMember(pass *lint.Pass, log *snapshots.Log, i int, id cluster.NodeID) {
+	reportMember(pass, log, i, id, func(f *lint.Finding) {
+		placement := log.Segments[i].Placement
+		responsive := filter(pass.Snapshot.Nodes.Members(placement.Nodeset), cluster.Member.CanRespond)
+		f.Phrase = fmt.Sprintf("references %v, which is not in the nodes configuration", id)
+		f.Observed = fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
+			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)
+		f.Expected = "a nodeset of registered nodes"
+		f.Why = "The unknown member never responds, so the segment tolerates one failure fewer."
+		f.Steps = append([]lint.Step{recaptureNodesStep}, replaceSegmentSteps(pass, log, i)...)
+	})
+}

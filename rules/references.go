@@ -26,10 +26,10 @@ func referencesTo(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 // formatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
 // object. The phrase begins with "at least" if the metadata is incomplete.
 func formatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) string {
-	count, noun := len(n.Nodesets.Filter(noderefs.Untrimmed)), "log segment"
+	count, noun := n.Nodesets.Count(noderefs.Untrimmed), "log segment"
 	if count == 0 {
 		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.PinnedLeaderOf), len(n.FrozenLeaderOf)),
-			len(n.SequencerOf.Filter(noderefs.Open)))
+			n.SequencerOf.Count(noderefs.Open))
 		noun = "partition"
 	}
 	actions := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun

@@ -27,7 +27,7 @@ var _ = register(lint.Rule{
 		index := referencesTo(pass, left)
 		for _, node := range left {
 			pass.RequireDocuments(documents.EpochMetadata)
-			if n := index.Lookup(node.ID); node.Removed && n.IsNeeded() || len(n.Nodesets.Filter(noderefs.Untrimmed)) > 0 {
+			if n := index.Lookup(node.ID); node.Removed && n.IsNeeded() || n.Nodesets.Count(noderefs.Untrimmed) > 0 {
 				pass.Report(removedTooEarlyFinding(pass, node, index))
 			}
 		}
@@ -57,7 +57,7 @@ func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		finding.Why = "Restate no longer reads the node's copies, so the affected records have fewer copies than configured."
 		finding.Pos = node.StorageStatePos
 	}
-	if len(n.Nodesets.Filter(noderefs.Untrimmed)) > 0 {
+	if n.Nodesets.Count(noderefs.Untrimmed) > 0 {
 		finding.Clause = absentMemberClause(pass, node.ID)
 	}
 	return finding

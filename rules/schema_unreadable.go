@@ -26,10 +26,10 @@ var _ = register(lint.Rule{
 		}
 		incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.CanReadSchema(node.Release) })
 		switch {
-		case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target.IsZero() || len(incompatible) > 0):
+		case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target().IsZero() || len(incompatible) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the schema registry", release)
 			f.Steps = manualRestart(nil, "Restart all nodes with Restate 1.8.1 or newer.")
-			if pass.Target.IsZero() && len(incompatible) < len(registeredNodes(pass)) {
+			if pass.Target().IsZero() && len(incompatible) < len(registeredNodes(pass)) {
 				f.Severity = lint.Warning
 				f.Steps = manualRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", wording.JoinAnd(incompatible))
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the schema registry",

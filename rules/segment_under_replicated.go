@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -16,6 +17,8 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Explains: []lint.Explanation{lint.Explain(lint.SameLog, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
+		nodes := pass.Snapshot.Nodes
+		intact := cluster.NewPool(nodes.Candidates(func(n *snapshots.Node) bool { return !nodes.Member(n.ID).IsLost() }))
 		for log, i := range replicatedSegments(pass) {
 			placement := log.Segments[i].Placement
 			if copies := placement.Replication.Copies(); !pass.Require(copies > 0, documents.BifrostConfig) ||
@@ -25,31 +28,33 @@ var _ = register(lint.Rule{
 			if placement.MemberCounts.Lost == 0 || pass.SkipIfAtLimit(log, 1) {
 				continue
 			}
-			members := pass.Snapshot.Nodes.Members(placement.Nodeset)
-			left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
-			missing := cluster.NewChecker(left, placement.Replication).Shortfalls()
-			if len(missing) == 0 {
-				continue
+			if intact.ToleratedFailures(placement.Nodeset, placement.Replication) < 0 {
+				reportUnderReplicated(pass, log, i)
 			}
-			have, want := formatShortfalls(missing)
-			f := lint.Finding{
-				Subject:  segmentSubject(log, i),
-				Phrase:   "is under-replicated",
-				Nodeset:  cluster.FormatMembers(members),
-				Observed: have + " with the segment's records",
-				Expected: "at least " + want,
-				Why: fmt.Sprintf("The segment needs replication %v. Losing another disk may destroy the last copy of a record.",
-					placement.Replication),
-				Pos:     log.ReplicationPos(i),
-				Related: relatedMembers(pass, members, cluster.Member.IsLost),
-				Steps:   replaceSegmentSteps(pass, log, i),
-			}
-			if len(left) == 0 {
-				f.Severity = lint.Error
-				f.Phrase = "has no usable copy left"
-				f.Why = "The segment's records are lost, unless its partition has already applied all of them."
-			}
-			reportSegment(pass, log, i, f)
 		}
 	},
 })
+
+// reportUnderReplicated reports segment i, whose intact members cannot satisfy its replication.
+func reportUnderReplicated(pass *lint.Pass, log *snapshots.Log, i int) {
+	placement := log.Segments[i].Placement
+	finding, allLost := lint.Finding{Subject: segmentSubject(log, i)}, placement.MemberCounts.Lost == placement.MemberCounts.Distinct
+	if allLost {
+		finding.Severity = lint.Error
+	}
+	reportSegment(pass, log, i, finding, func(f *lint.Finding) {
+		members := pass.Snapshot.Nodes.Members(placement.Nodeset)
+		left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
+		have, want := formatShortfalls(cluster.NewChecker(left, placement.Replication).Shortfalls())
+		f.Phrase = "is under-replicated"
+		f.Observed, f.Expected = have+" with the segment's records", "at least "+want
+		f.Why = fmt.Sprintf("The segment needs replication %v. Losing another disk may destroy the last copy of a record.",
+			placement.Replication)
+		f.Pos, f.Related = log.ReplicationPos(i), relatedMembers(pass, members, cluster.Member.IsLost)
+		f.Steps = replaceSegmentSteps(pass, log, i)
+		if allLost {
+			f.Phrase = "has no usable copy left"
+			f.Why = "The segment's records are lost, unless its partition has already applied all of them."
+		}
+	})
+}

@@ -21,6 +21,9 @@ func describeLogs(document []byte, general bool) string {
 	s, _ := readFiles(map[string]string{"bifrost_config.json": string(document)})
 	var b strings.Builder
 	fmt.Fprintln(&b, s.Gaps)
+	if s.Logs != nil {
+		fmt.Fprintln(&b, s.Logs.Document.CompactSize)
+	}
 	for log := range s.Logs.All() {
 		fmt.Fprintln(&b, "log", log.ID, log.offset, log.Defects, log.Seal)
 		for _, anomaly := range log.Anomalies {
@@ -122,5 +125,25 @@ func BenchmarkLongNodesets(b *testing.B) {
 	b.ReportMetric(float64(one)/float64(many), "x-short-ones")
 	if one > 5*many {
 		b.Errorf("one nodeset takes %v, and a thousand %v", one, many)
+	}
+}
+
+// The size that the scanner counts while it reads must equal that of a separate pass.
+func TestDocument_CompactSizeOmitsWhiteSpace(t *testing.T) {
+	files, err := filepath.Glob("testdata/captures/*/*/metadata/[bn]*_config.json")
+	if err != nil || len(files) == 0 {
+		t.Fatal("no captures", err)
+	}
+	for _, file := range files {
+		document, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, _ := readFiles(map[string]string{filepath.Base(file): string(document)})
+		for _, d := range s.Documents {
+			if want := CompactJSONSize(bytes.NewReader(document)); d.Complete && d.CompactSize != want {
+				t.Errorf("%s has the compact size %d, want %d", file, d.CompactSize, want)
+			}
+		}
 	}
 }

@@ -11,8 +11,9 @@ import (
 // without white space. Schema registries of about 1 MB had a ratio of 0.85 to 0.90 (Restate 1.7.12
 // and 1.8.1).
 //
-// The estimate reads the document again, unless its file shows that the size is below atLeast. The
-// result is then an upper bound.
+// The estimate includes what follows d up to the next document, because redaction pads a file to
+// its original size. It reads that part again, unless the file shows that the size is below
+// atLeast. The result is then an upper bound.
 func (s *Snapshot) StoredSize(d *documents.Document, atLeast int64) (size int64, exact bool) {
 	for _, store := range s.Stores {
 		for _, value := range store.Values {
@@ -29,9 +30,9 @@ func (s *Snapshot) StoredSize(d *documents.Document, atLeast int64) (size int64,
 	}
 	size = end - d.Offset
 	if size >= atLeast {
-		if content, err := d.Source.Open(d.Offset); err == nil {
-			defer content.Close()
-			size = CompactJSONSize(io.LimitReader(content, size))
+		if rest, err := d.Source.Open(d.Offset + d.Size); err == nil {
+			defer rest.Close()
+			size = d.CompactSize + CompactJSONSize(io.LimitReader(rest, size-d.Size))
 		}
 	}
 	return size * 7 / 8, false

@@ -35,6 +35,28 @@ func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Findi
 	}
 }
 
+// printableFindings returns the findings whose text, position or steps addProblems may print for
+// problems or for some of them. It only counts the others.
+func printableFindings(problems []*analyze.Problem) (printable []*lint.Finding) {
+	rows := 0 // the most nodesets that the page can list up to the current group
+	for _, problem := range problems {
+		for _, group := range append([][]*lint.Finding{problem.Causes}, groupByRule(problem.Effects)...) {
+			// A group skips the nodesets that are already listed, so it may need this many.
+			rows += maxNodesetsShown
+			subjects := make(map[string]bool)
+			for i := 0; i < len(group) && len(subjects) < rows; i++ {
+				if group[i].HasNodeset() {
+					subjects[group[i].Subject.DisplayName()] = true
+				}
+				if group[i].HasNodeset() || i < maxNodesetsShown {
+					printable = append(printable, group[i])
+				}
+			}
+		}
+	}
+	return printable
+}
+
 // addProblem adds a problem's title, rule, position, nodesets, effects and first remediation step.
 func (p *page) addProblem(problem *analyze.Problem) {
 	first := problem.Causes[0]
@@ -95,7 +117,7 @@ func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
 	for _, f := range findings {
 		name := f.Subject.DisplayName()
 		switch {
-		case f.Nodeset == "" || p.listedSegments[name] || seen[name]:
+		case !f.HasNodeset() || p.listedSegments[name] || seen[name]:
 		case len(shown) == maxNodesetsShown:
 			omitted = append(omitted, f)
 		default:

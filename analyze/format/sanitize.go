@@ -21,7 +21,6 @@ import (
 	"unicode/utf8"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -36,6 +35,9 @@ const maxTextBytes = 8 << 10
 // ("::name::" at the start of a line, "##[name]" anywhere) are disarmed by an escape. A string
 // longer than 8 KiB is truncated in the middle.
 func Sanitize(text string) string {
+	if len(text) <= maxTextBytes && isPlainASCII(text) {
+		return text
+	}
 	if len(text) > maxTextBytes {
 		text = text[:maxTextBytes/2] + "…" + text[len(text)-maxTextBytes/2:]
 	}
@@ -59,6 +61,17 @@ func Sanitize(text string) string {
 		}
 	}
 	return b.String()
+}
+
+// isPlainASCII reports whether text is printable ASCII without the "::" or "##" that a workflow
+// command needs. Almost all text is.
+func isPlainASCII(text string) bool {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || (c == ':' || c == '#') && i > 0 && text[i-1] == c {
+			return false
+		}
+	}
+	return true
 }
 
 // legacyCommandPrefix starts a GitHub workflow command anywhere in a line of the workflow's log.
@@ -122,7 +135,7 @@ func EncodeJSON(w io.Writer, value any) error {
 }
 
 // sanitizedCopy returns a deep copy of value with Sanitize applied to every string. Unexported
-// fields and maps are shared with value and are not sanitized.
+// fields and maps are shared with value and are not sanitized. Lists of ids are shared too.
 func sanitizedCopy[T any](value *T) *T {
 	result := *value
 	sanitizeValue(reflect.ValueOf(&result).Elem())
@@ -130,17 +143,11 @@ func sanitizedCopy[T any](value *T) *T {
 }
 
 func sanitizeValue(v reflect.Value) {
-	switch v.Type() {
-	// these types are never printed unescaped
-	case reflect.TypeFor[*text.Source](), reflect.TypeFor[*snapshots.Snapshot](), reflect.TypeFor[text.Untrusted]():
-		return
-	// contains no strings, and a large diff has a million of these slices
-	case reflect.TypeFor[[]cluster.NodeID]():
-		return
-	}
 	switch v.Kind() {
 	case reflect.String:
-		v.SetString(Sanitize(v.String()))
+		if v.Len() > 0 && v.Type() != reflect.TypeFor[text.Untrusted]() { // which escapes itself
+			v.SetString(Sanitize(v.String()))
+		}
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if field := v.Field(i); field.CanSet() {
@@ -148,20 +155,27 @@ func sanitizeValue(v reflect.Value) {
 			}
 		}
 	case reflect.Slice:
-		list := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
-		reflect.Copy(list, v)
-		for i := range list.Len() {
-			sanitizeValue(list.Index(i))
-		}
-		if !v.IsNil() {
+		if v.Len() > 0 && mayHavePrintedText(v.Type().Elem()) {
+			list := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
+			reflect.Copy(list, v)
+			for i := range list.Len() {
+				sanitizeValue(list.Index(i))
+			}
 			v.Set(list)
 		}
 	case reflect.Pointer:
-		if !v.IsNil() {
+		if !v.IsNil() && mayHavePrintedText(v.Type().Elem()) {
 			target := reflect.New(v.Type().Elem())
 			target.Elem().Set(v.Elem())
 			sanitizeValue(target.Elem())
 			v.Set(target)
 		}
 	}
+}
+
+// mayHavePrintedText returns false for ids, of which a report can have millions, and for the types
+// that are never printed unescaped.
+func mayHavePrintedText(t reflect.Type) bool {
+	isID := t.Kind() == reflect.Uint32 || t.Kind() == reflect.Uint64
+	return !isID && t != reflect.TypeFor[text.Source]() && t != reflect.TypeFor[snapshots.Snapshot]()
 }

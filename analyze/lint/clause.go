@@ -32,16 +32,26 @@ func MergeClauses(findings []*Finding) (sentences []string) {
 		}
 		return int64(*f.Subject.Node)
 	}
-	findings = slices.DeleteFunc(slices.Clone(findings), func(f *Finding) bool { return f.Clause.IsZero() })
-	slices.SortStableFunc(findings, func(a, b *Finding) int { return cmp.Compare(node(a), node(b)) })
+	type nodeClause struct {
+		Clause
+		node int64
+	}
+	var clauses []nodeClause
+	listed := make(map[nodeClause]bool) // thousands of findings share a few clauses
+	for _, f := range findings {
+		if clause := (nodeClause{f.Clause, node(f)}); !f.Clause.IsZero() && !listed[clause] {
+			listed[clause], clauses = true, append(clauses, clause)
+		}
+	}
+	slices.SortStableFunc(clauses, func(a, b nodeClause) int { return cmp.Compare(a.node, b.node) })
 	var leads []string
 	items, seen := make(map[string][]string), make(map[Clause]bool)
-	for _, f := range findings {
-		if items[f.Clause.Lead] == nil {
-			leads = append(leads, f.Clause.Lead)
+	for _, c := range clauses {
+		if items[c.Lead] == nil {
+			leads = append(leads, c.Lead)
 		}
-		if !seen[f.Clause] {
-			seen[f.Clause], items[f.Clause.Lead] = true, append(items[f.Clause.Lead], f.Clause.Item)
+		if !seen[c.Clause] {
+			seen[c.Clause], items[c.Lead] = true, append(items[c.Lead], c.Item)
 		}
 	}
 	for _, lead := range leads {

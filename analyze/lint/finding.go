@@ -61,18 +61,37 @@ type Finding struct {
 	Steps []Step `json:"steps"`
 	// Suppressed is nil unless the finding is suppressed.
 	Suppressed *Suppression `json:"suppressed,omitempty"`
+
+	// describe and pass are set while a finding from Pass.ReportNodeset is incomplete.
+	describe func(*Finding)
+	pass     *Pass
 }
+
+// Complete fills in the text, the positions and the steps of a finding that a brief check left
+// incomplete. It does nothing for any other finding. See Pass.ReportNodeset.
+func (f *Finding) Complete() {
+	if f.describe == nil {
+		return
+	}
+	describe, pass := f.describe, f.pass
+	f.describe, f.pass = nil, nil
+	describe(f)
+	pass.finish(f)
+}
+
+// HasNodeset reports whether the finding has a Nodeset, or will have one when it is complete.
+func (f *Finding) HasNodeset() bool { return f.Nodeset != "" || f.describe != nil }
 
 // FullMessage joins the title, the nodeset, the observed value and the explanation into one
 // paragraph.
 func (f *Finding) FullMessage() string {
-	text := f.Title
+	parts := append(make([]string, 0, 7), f.Title)
 	for _, part := range []struct{ before, text string }{{"; nodeset ", f.Nodeset}, {"; ", f.Observed}, {"; ", f.Why}} {
 		if part.text != "" {
-			text += part.before + part.text
+			parts = append(parts, part.before, part.text)
 		}
 	}
-	return text
+	return strings.Join(parts, "")
 }
 
 // A Step is one remediation step for the operator.
@@ -123,7 +142,7 @@ type Subject struct {
 func (s *Subject) DisplayName() string {
 	switch {
 	case s.Segment != nil && s.Log != nil:
-		return fmt.Sprintf("log %d, segment %d", *s.Log, *s.Segment)
+		return "log " + strconv.FormatUint(uint64(*s.Log), 10) + ", segment " + strconv.FormatUint(uint64(*s.Segment), 10)
 	case s.Log != nil:
 		return fmt.Sprint("log ", *s.Log)
 	case s.Partition != nil:
@@ -141,7 +160,9 @@ type Entity struct{ Kind, Name string }
 
 // Path returns the entities of the subject from the outermost to the innermost. It is empty for the
 // cluster as a whole.
-func (s Subject) Path() (path []Entity) {
+func (s Subject) Path() []Entity { return s.appendPath(nil) }
+
+func (s *Subject) appendPath(path []Entity) []Entity {
 	add := func(kind, name string) {
 		if name != "" {
 			path = append(path, Entity{kind, name})
@@ -168,9 +189,9 @@ func (s Subject) Path() (path []Entity) {
 // Key returns the path as text, such as "log/0/segment/0/node/N4", or "cluster" for an empty path.
 // Fingerprints are built from it, so they do not depend on positions in files.
 func (s Subject) Key() string {
-	var words []string
-	for _, entity := range s.Path() {
-		words = append(words, entity.Kind+"/"+entity.Name)
+	words := make([]string, 0, 8)
+	for _, entity := range s.appendPath(make([]Entity, 0, 4)) {
+		words = append(words, entity.Kind, entity.Name)
 	}
 	return cmp.Or(strings.Join(words, "/"), "cluster")
 }

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync"
 
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
@@ -164,12 +165,11 @@ type Pass struct {
 	// Health is the assessed status of the cluster. Rules query it instead of computing quorums
 	// themselves.
 	Health *remediation.Diagnosis
-	// Target is the Restate release of a planned upgrade. If it is zero, rules check against the
-	// running release.
-	Target cluster.Release
 
 	rule        *Rule
-	options     map[string]int64
+	request     Request
+	usedTarget  bool
+	mismatch    func() *snapshots.Contradiction // caches Snapshot.ClusterMismatch
 	maxFindings int
 	// Findings holds the reported findings in order, including those reported before a panic.
 	Findings []Finding
@@ -184,13 +184,20 @@ type Pass struct {
 	ReportedPositions map[text.Position]bool // lets a rule report each setting's position only once
 }
 
+// A Request holds the parameters of a Pass. The zero value selects the defaults.
+type Request struct {
+	// Target is the Restate release of a planned upgrade, or zero.
+	Target cluster.Release
+	// Options holds the configured values of the rule's options, by name.
+	Options map[string]int64
+	// Brief leaves the findings from Pass.ReportNodeset incomplete.
+	Brief bool
+}
+
 // Check runs the rule on a capture and returns the finished pass. status is the capture's assessed
-// health, target the release of a planned upgrade or zero, and options the configured option
-// values. If the rule panics, the pass records the panic and keeps the earlier findings.
-func (r *Rule) Check(
-	snapshot *snapshots.Snapshot, status *remediation.Diagnosis, target cluster.Release, options map[string]int64,
-) (pass *Pass) {
-	pass = &Pass{Snapshot: snapshot, Health: status, Target: target, rule: r, options: options}
+// health. If the rule panics, the pass records the panic and keeps the earlier findings.
+func (r *Rule) Check(snapshot *snapshots.Snapshot, status *remediation.Diagnosis, request Request) (pass *Pass) {
+	pass = &Pass{Snapshot: snapshot, Health: status, rule: r, request: request, mismatch: sync.OnceValue(snapshot.ClusterMismatch)}
 	pass.findingsPerLog, pass.ReportedPositions = make(map[cluster.LogID]int), make(map[text.Position]bool)
 	pass.maxFindings = min(2*MaxFindingsPerLog+int(snapshot.Size/CaptureBytesPerFinding), MaxFindingsPerRule)
 	defer func() {
@@ -206,34 +213,87 @@ func (r *Rule) Check(
 	return pass
 }
 
+// Target returns the Restate release of a planned upgrade. If it is zero, rules check against the
+// running release.
+func (p *Pass) Target() cluster.Release {
+	p.usedTarget = true
+	return p.request.Target
+}
+
+// DependsOnTarget reports whether the rule has called Target. If it has not, its findings are the
+// same for every target.
+func (p *Pass) DependsOnTarget() bool { return p.usedTarget }
+
 // Report adds a finding. Only the first MaxFindingsPerLog findings of each log and at most
 // MaxFindingsPerRule in total are kept, and the rest are counted, so rules should report segments
 // in chain order. Steps with a Downtime are simulated, and warn of what they make unavailable.
 func (p *Pass) Report(finding Finding) {
-	if finding.Title == "" {
-		finding.Title = wording.Capitalize(finding.Subject.DisplayName()) + " " + finding.Phrase
+	if p.admit(&finding) {
+		p.finish(&finding)
+		p.add(&finding)
 	}
-	log := finding.Subject.Log
+}
+
+// ReportNodeset is like Report for a finding about a nodeset. There can be thousands of these, of
+// which the default report prints a few, so a brief check calls describe only for those.
+//
+// finding must have its Subject, and any Severity, Clause, PluralPhrase and SortKey. describe fills
+// in Nodeset and the other fields. It may run after the rule has returned.
+func (p *Pass) ReportNodeset(finding Finding, describe func(*Finding)) {
+	if !p.request.Brief {
+		described := finding // a copy, so that only this branch allocates
+		describe(&described)
+		p.Report(described)
+	} else if p.admit(&finding) {
+		finding.describe, finding.pass = describe, p
+		p.add(&finding)
+	}
+}
+
+// admit reports whether the finding f is within the limits, and counts it as kept or dropped.
+func (p *Pass) admit(f *Finding) bool {
+	log := f.Subject.Log
 	if len(p.Findings) == p.maxFindings || log != nil && p.findingsPerLog[*log] == MaxFindingsPerLog {
 		p.Dropped++
-		return
+		return false
 	}
 	if log != nil {
 		p.findingsPerLog[*log]++
 	}
-	finding.Related = finding.Related[:min(len(finding.Related), maxRelated)]
-	// a copy: rules share steps between findings and captures
-	finding.Steps = p.Health.Simulate(finding.Steps)
-	for i := range finding.Steps {
-		finding.Steps[i].Command = finding.Steps[i].Command.SparingInputs(p.Snapshot)
+	return true
+}
+
+func (p *Pass) add(f *Finding) {
+	if len(p.Findings) == 2*MaxFindingsPerLog { // findings are large, and many more are likely
+		p.Findings = slices.Grow(p.Findings, p.maxFindings-len(p.Findings))
 	}
-	p.Findings = append(p.Findings, finding)
+	p.Findings = append(p.Findings, *f)
+}
+
+// finish derives the title and the message of the finding f, and simulates its steps.
+func (p *Pass) finish(f *Finding) {
+	if f.Title == "" {
+		f.Title = wording.Capitalize(f.Subject.DisplayName()) + " " + f.Phrase
+	}
+	f.Message = f.FullMessage()
+	f.Related = append([]Related{}, f.Related[:min(len(f.Related), maxRelated)]...)
+	// a copy: rules share steps between findings and captures
+	f.Steps = p.Health.Simulate(f.Steps)
+	for i := range f.Steps {
+		f.Steps[i].Command = f.Steps[i].Command.SparingInputs(p.Snapshot)
+	}
+	if p.mismatch() != nil { // a command could change the wrong one of two clusters
+		f.Steps = slices.DeleteFunc(f.Steps, func(step Step) bool { return step.Action != remediation.CaptureSeparately })
+	}
+	if f.Steps == nil {
+		f.Steps = []Step{}
+	}
 }
 
 // SkipIfAtLimit reports whether further findings about the log would be dropped. If so, it adds
 // count to Dropped, so that the rule can skip building those findings.
 func (p *Pass) SkipIfAtLimit(log *snapshots.Log, count int) bool {
-	if p.findingsPerLog[log.ID] < MaxFindingsPerLog && len(p.Findings) < p.maxFindings {
+	if len(p.Findings) < p.maxFindings && p.findingsPerLog[log.ID] < MaxFindingsPerLog {
 		return false
 	}
 	p.Dropped += count
@@ -293,7 +353,7 @@ func (p *Pass) IsComplete(kind documents.Kind) bool {
 // Option returns the configured value of the named option, or its default. It panics if the option
 // is neither configured nor declared by the rule.
 func (p *Pass) Option(name string) int64 {
-	if value, ok := p.options[name]; ok {
+	if value, ok := p.request.Options[name]; ok {
 		return value
 	}
 	return p.rule.Option(name).Default

@@ -27,6 +27,8 @@ type Index struct {
 
 	want  func(cluster.NodeID) bool
 	nodes map[cluster.NodeID]*NodeRefs
+	// unwanted is the latest placement without a wanted member. Consecutive segments often share it.
+	unwanted *snapshots.Placement
 }
 
 // A NodeRefs holds the references to one node.
@@ -47,11 +49,11 @@ type NodeRefs struct {
 
 // ForNodes returns the references in s to the given nodes.
 func ForNodes(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
-	nodes = slices.Sorted(slices.Values(nodes))
-	return Find(s, func(id cluster.NodeID) bool {
-		_, found := slices.BinarySearch(nodes, id)
-		return found
-	})
+	var wanted cluster.IDMap[cluster.NodeID, bool]
+	for _, id := range nodes {
+		wanted.Set(id, true)
+	}
+	return Find(s, wanted.Get)
 }
 
 // Find returns the references in s to the nodes for which want returns true, including nodes that
@@ -85,7 +87,7 @@ func (index *Index) Lookup(id cluster.NodeID) *NodeRefs {
 // IsNeeded reports whether the cluster depends on the node. Membership in a trimmed segment and
 // being the sequencer of a sealed segment do not count.
 func (n *NodeRefs) IsNeeded() bool {
-	return len(n.Nodesets.Filter(Untrimmed))+len(n.SequencerOf.Filter(Open))+len(n.CurrentReplicaOf)+
+	return n.Nodesets.Count(Untrimmed)+n.SequencerOf.Count(Open)+len(n.CurrentReplicaOf)+
 		len(n.NextReplicaOf)+len(n.PinnedLeaderOf)+len(n.FrozenLeaderOf) > 0
 }
 
@@ -121,10 +123,13 @@ func (index *Index) addLog(log *snapshots.Log, trimmed snapshots.TrimPoint) {
 func (index *Index) addSegment(ref Segment) {
 	segment := ref.Metadata()
 	index.HasNonstandardLogletID = index.HasNonstandardLogletID || segment.Loglet != ref.ID()
-	for k, id := range segment.Placement.Nodeset {
-		if index.want(id) {
-			n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberPos(ref.ChainIndex, k) })
-			n.Nodesets = appendOnce(n.Nodesets, ref)
+	if segment.Placement != index.unwanted {
+		index.unwanted = segment.Placement
+		for k, id := range segment.Placement.Nodeset {
+			if index.want(id) {
+				n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberPos(ref.ChainIndex, k) })
+				n.Nodesets, index.unwanted = appendOnce(n.Nodesets, ref), nil
+			}
 		}
 	}
 	if id := segment.Sequencer.ID; index.want(id) {

@@ -58,12 +58,23 @@ type Segments []Segment
 
 // Filter returns the segments that are in one of the given states.
 func (list Segments) Filter(states SegmentState) (filtered Segments) {
+	filtered = slices.Grow(filtered, list.Count(states))
 	for _, s := range list {
 		if s.State&states != 0 {
 			filtered = append(filtered, s)
 		}
 	}
 	return filtered
+}
+
+// Count returns the number of segments that are in one of the given states.
+func (list Segments) Count(states SegmentState) (count int) {
+	for _, s := range list {
+		if s.State&states != 0 {
+			count++
+		}
+	}
+	return count
 }
 
 // IDs returns the loglet ids of the segments.

@@ -21,8 +21,10 @@ var actionByExitReason = map[serverlog.Reason]ActionID{
 
 // remediesExit reports whether an action is the remedy for a logged fatal error.
 func remediesExit(id ActionID) bool {
-	return id == fixLoggedError || slices.Contains(slices.Collect(maps.Values(actionByExitReason)), id)
+	return id == fixLoggedError || slices.Contains(exitActions, id)
 }
+
+var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
 // exitErrorTasks returns the tasks for those of the nodes whose server logs end with a fatal error,
 // and the other nodes. The nodes must be down or crash-looping.

@@ -33,8 +33,10 @@ var actionByFault = map[health.Fault]ActionID{
 
 // repairsFault reports whether an action is the remedy for a fault of an impaired node.
 func repairsFault(id ActionID) bool {
-	return slices.Contains(slices.Collect(maps.Values(actionByFault)), id)
+	return slices.Contains(faultActions, id)
 }
+
+var faultActions = slices.Collect(maps.Values(actionByFault))
 
 // faultTask returns the task that repairs a fault of the given nodes. A network partition is always
 // repaired as a whole.

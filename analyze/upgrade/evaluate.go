@@ -30,6 +30,7 @@ var ErrUnknownRelease = errors.New("the capture does not show which release the 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
 	*snapshots.Snapshot
+	checker  *analyze.Checker
 	status   *remediation.Diagnosis
 	request  Request
 	report   *Report
@@ -52,8 +53,8 @@ type evaluator struct {
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
 // the request is neither an upgrade nor a rollback of this cluster.
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
-	request.rules = checks
-	e := &evaluator{Snapshot: s, status: remediation.Diagnose(s), missingVqueues: nodesMissingVqueuesSetting(s),
+	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings, Brief: true})
+	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
 		request: request, nodes: registeredNodes(s), features: featureUsages(s), report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
@@ -67,7 +68,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 	if err := e.validateRequest(); err != nil {
 		return nil, err
 	}
-	e.report.checked = analyze.Check(s, checks, analyze.Options{Settings: request.Settings})
+	e.report.checked = checker.Check(cluster.Release{})
 	report, other := e.report, *e.report
 	e.evaluate()
 	// mixed minor releases: also evaluate the opposite direction
@@ -300,7 +301,7 @@ func isStuckReplica(f *lint.Finding) bool {
 // checkRules runs the lint rules for the target release. Errors and stuck replicas become blockers.
 // Warnings are reported only if the target release introduces or aggravates them.
 func (e *evaluator) checkRules(target cluster.Release) {
-	atTarget := analyze.Check(e.Snapshot, e.request.rules, analyze.Options{Settings: e.request.Settings, Target: compat.JudgedAs(target)})
+	atTarget := e.checker.Check(compat.JudgedAs(target))
 	before := make(map[string]lint.Severity)
 	for _, p := range e.report.checked.Problems() {
 		for _, f := range p.Effects {
@@ -310,6 +311,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 	}
 	for _, p := range atTarget.Problems() {
 		f := p.Causes[0]
+		f.Complete()
 		stopsReplica := slices.ContainsFunc(slices.Concat(p.Causes, p.Effects), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
 		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, Steps: f.Steps}

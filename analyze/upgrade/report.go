@@ -39,7 +39,6 @@ type Request struct {
 	UsedFeatures []string
 	// RequireComplete makes the verdict unknown if anything could not be checked.
 	RequireComplete bool
-	rules           []*lint.Rule
 	// Settings are the options of rules, keyed by rule id. Severity overrides and suppressions
 	// cannot remove a blocker.
 	Settings map[string]lint.Settings

@@ -80,14 +80,26 @@ func NewChecker(members []Member, replication Replication) *Checker {
 
 // Distinct returns the first occurrence of each node in members, because Restate treats a nodeset
 // as a set.
-func Distinct(members []Member) []Member {
-	seen := make(map[NodeID]bool, len(members))
-	kept := make([]Member, 0, len(members))
+func Distinct(members []Member) []Member { return RemoveDuplicates(slices.Clone(members)) }
+
+// RemoveDuplicates is like Distinct, but modifies members instead of copying it.
+func RemoveDuplicates(members []Member) []Member {
+	const maxSearched = 32 // up to this many members, searching is faster than a map
+	var seen map[NodeID]bool
+	if len(members) > maxSearched {
+		seen = make(map[NodeID]bool, len(members))
+	}
+	kept, ids := members[:0], make([]NodeID, 0, maxSearched)
 	for _, member := range members {
-		if !seen[member.Node] {
+		switch {
+		case seen[member.Node] || slices.Contains(ids, member.Node):
+			continue
+		case seen != nil:
 			seen[member.Node] = true
-			kept = append(kept, member)
+		default:
+			ids = append(ids, member.Node)
 		}
+		kept = append(kept, member)
 	}
 	return kept
 }

@@ -30,6 +30,9 @@ type Document struct {
 	// Complete is false if part of the document could not be read. An entry that it lacks may then
 	// exist nevertheless.
 	Complete bool
+	// Size is the length of the document in bytes, and CompactSize the same without white space.
+	// Both are 0 unless the document is a JSON object that was read to its end.
+	Size, CompactSize int64
 }
 
 // Key returns the metadata key of the document, such as "nodes_config" or "pp_epoch_3".

@@ -45,10 +45,13 @@ func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList 
 		Lists:    make(map[string][]text.Value), ListComplete: make(map[string]bool), SeenFields: make(map[string]bool),
 	}
 	d.Fields = text.NewObject(source, d.Offset, "", "document", &d.Anomalies)
+	start := scanner.CompactOffset()
 	d.ReadErr = d.ReadObject(scanner, d.Fields, d.SeenFields, readList)
 	if d.ReadErr != nil {
 		d.AddGap(d.ReadErr.Error())
+		return
 	}
+	d.Size, d.CompactSize = scanner.Offset()-d.Offset, scanner.CompactOffset()-start
 }
 
 // ReadList reads the next array into Lists[name], element by element. label is the noun for an

@@ -50,6 +50,7 @@ type Scanner struct {
 	base   int64  // source offset of buf[0]
 	err    error  // sticky read error, or io.EOF
 	ownBuf []byte // reusable buffer for sources that are not in memory
+	spaces int64  // see CompactOffset
 }
 
 // Reset makes the scanner read from r, counting offsets from 0. It may be called on the zero
@@ -67,6 +68,10 @@ func (s *Scanner) Reset(r io.Reader) {
 
 // Offset returns the source offset of the next unread byte.
 func (s *Scanner) Offset() int64 { return s.base + int64(s.pos) }
+
+// CompactOffset is like Offset, but does not count the white space between the JSON tokens that
+// were consumed. Only the difference between two results is meaningful.
+func (s *Scanner) CompactOffset() int64 { return s.Offset() - s.spaces }
 
 // Err returns the error that stopped reading, or nil if there was none or it was io.EOF.
 func (s *Scanner) Err() error {
@@ -123,6 +128,9 @@ func (s *Scanner) Lookahead(n int) []byte {
 // just returned.
 func (s *Scanner) Advance(n int) { s.pos += n }
 
+// AdvanceJSON is like Advance for n bytes of JSON, of which spaces are white space between tokens.
+func (s *Scanner) AdvanceJSON(n, spaces int) { s.pos, s.spaces = s.pos+n, s.spaces+int64(spaces) }
+
 // ReadLine consumes and returns the next line, including its line ending. The result is valid until
 // the next read. Of a line longer than MaxValueSize, only the start is returned.
 func (s *Scanner) ReadLine() []byte {
@@ -154,11 +162,13 @@ func (s *Scanner) unexpectedEndError() error {
 // the source.
 func (s *Scanner) Peek() (c byte, ok bool) {
 	for {
-		for ; s.pos < s.end; s.pos++ {
-			if c := s.buf[s.pos]; c != ' ' && c != '\n' && c != '\t' && c != '\r' {
+		for i, c := range s.buf[s.pos:s.end] {
+			if c != ' ' && c != '\n' && c != '\t' && c != '\r' {
+				s.AdvanceJSON(i, i)
 				return c, true
 			}
 		}
+		s.AdvanceJSON(s.end-s.pos, s.end-s.pos)
 		if _, more := s.fill(); !more {
 			return 0, false
 		}
@@ -317,6 +327,9 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 		case classSeparator:
 			if depth == 0 {
 				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("found %q, expected a value", c)}
+			}
+			if c <= ' ' {
+				s.spaces++
 			}
 			i++
 			continue

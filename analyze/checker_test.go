@@ -1,0 +1,30 @@
+package analyze_test
+
+import (
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
+	independentRuns := 0
+	checker := analyze.NewChecker(snapshots.NewReader("empty").Snapshot(), []*lint.Rule{
+		{ID: "dependent", Severity: lint.Note, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: pass.Target().String()}) }},
+		{ID: "independent", Severity: lint.Note, Run: func(pass *lint.Pass) {
+			independentRuns++
+			pass.Report(lint.Finding{Title: "always"})
+		}},
+	}, analyze.Options{})
+	for _, target := range []cluster.Release{{}, {Major: 1, Minor: 7}, {Major: 1, Minor: 8}} {
+		findings := checker.Check(target).Findings
+		if len(findings) != 2 || findings[0].Title != target.String() || findings[1].Title != "always" {
+			t.Errorf("the findings for %v are %+v", target, findings)
+		}
+	}
+	if independentRuns != 1 {
+		t.Errorf("the independent rule ran %d times", independentRuns)
+	}
+}
