@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -26,7 +27,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for _, path := range paths {
+	for _, path := range exhaustive.Sample(paths, 8) {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
 			status := remediation.Diagnose(s)

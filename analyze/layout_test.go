@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -62,30 +63,43 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 	}
 }
 
-// Eight times as many partitions must take about 8 times as long, not 64 times. Very large clusters
-// get no forecasts.
-func TestFillLayout_ScalesLinearly(t *testing.T) {
-	took := func(c testcluster.Cluster, want bool) time.Duration {
-		s, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		result := analyze.Check(s, nil, analyze.Options{})
-		start := time.Now()
-		if result.FillLayout(); len(result.Layout.Failures) > 0 != want || len(result.Layout.Partitions) != c.Logs {
-			t.Errorf("%d nodes and %d partitions: %d forecasts", c.Nodes, c.Logs, len(result.Layout.Failures))
-		}
-		return time.Since(start)
+// timeLayout returns how long FillLayout takes for the cluster c, and the number of forecasts.
+func timeLayout(t testing.TB, c testcluster.Cluster) (took time.Duration, forecasts int) {
+	t.Helper()
+	s, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
+	if err != nil {
+		t.Fatal(err)
 	}
-	few, many := testcluster.Cluster{Nodes: 9, Logs: 64}, testcluster.Cluster{Nodes: 9, Logs: 512}
-	least, most := took(few, true), took(many, true)
-	for range 5 { // retry, because other load on the machine can only increase the time
-		if most >= 32*least {
-			most = min(most, took(many, true))
+	result := analyze.Check(s, nil, analyze.Options{})
+	start := time.Now()
+	if result.FillLayout(); len(result.Layout.Partitions) != c.Logs {
+		t.Errorf("the layout has %d of %d partitions", len(result.Layout.Partitions), c.Logs)
+	}
+	return time.Since(start), len(result.Layout.Failures)
+}
+
+func TestFillLayout_OmitsForecastsForVeryLargeClusters(t *testing.T) {
+	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 9, Logs: 64}); forecasts == 0 {
+		t.Error("a small cluster has no forecasts")
+	}
+	exhaustive.Only(t, "needs a huge input")
+	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 30, NodesetSize: 30, Segments: 1, Logs: 4000}); forecasts > 0 {
+		t.Errorf("a very large cluster has %d forecasts", forecasts)
+	}
+}
+
+// BenchmarkLayoutGrowth fails if eight times as many partitions take more than 32 times as long.
+func BenchmarkLayoutGrowth(b *testing.B) {
+	few, many := time.Hour, time.Hour
+	for b.Loop() {
+		for range 3 {
+			small, _ := timeLayout(b, testcluster.Cluster{Nodes: 9, Logs: 64})
+			large, _ := timeLayout(b, testcluster.Cluster{Nodes: 9, Logs: 512})
+			few, many = min(few, small), min(many, large)
 		}
 	}
-	if most >= 32*least {
-		t.Errorf("%d partitions take %v, and %d %v", few.Logs, least, many.Logs, most)
+	b.ReportMetric(float64(many)/float64(few), "x-an-eighth")
+	if many > 32*few {
+		b.Errorf("64 partitions take %v, and 512 take %v", few, many)
 	}
-	took(testcluster.Cluster{Nodes: 30, NodesetSize: 30, Segments: 1, Logs: 4000}, false)
 }

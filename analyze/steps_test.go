@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -18,18 +19,13 @@ import (
 
 // realCapturePaths returns the txtar archives of real clusters: all of them, or every fourth under
 // -short.
-func realCapturePaths(t *testing.T) (paths []string) {
+func realCapturePaths(t *testing.T) []string {
 	t.Helper()
 	all, err := filepath.Glob("health/testdata/*/*.txtar")
 	if err != nil || len(all) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for i, path := range all {
-		if !testing.Short() || i%4 == 0 {
-			paths = append(paths, path)
-		}
-	}
-	return paths
+	return exhaustive.Sample(all, 4)
 }
 
 // whatIf returns the prediction of whatif for the failure of the given nodes.

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -62,7 +63,7 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 // partitions.
 func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
-	for _, n := range []uint64{1, 2, 3, 7, 24, 100, 1000, 4097, 65536} {
+	for _, n := range []uint64{1, 2, 3, 7, 24, 100, 1000, exhaustive.Choose[uint64](4097, 65536)} {
 		var entries []string
 		boundary := func(i uint64) uint64 { // ceil(i * 2^64 / n), or 0 for 2^64
 			if i == n {

@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -373,7 +374,7 @@ func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
 		func(text string) string { return text[len(text)/2:] },
 	}
 	next := 0
-	for _, c := range loadCases(t) {
+	for _, c := range exhaustive.Sample(loadCases(t), 6) {
 		t.Run(c.rule+"/"+c.name, func(t *testing.T) {
 			for _, name := range fileNames(c.files) {
 				if len(c.files[name].Data) > 1<<20 {

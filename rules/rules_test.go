@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -415,7 +416,7 @@ func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
 		}
 	}
 	next := 0 // rotate the corruptions over the cases
-	for _, c := range loadCases(t) {
+	for _, c := range exhaustive.Sample(loadCases(t), 6) {
 		for _, name := range fileNames(c.files) {
 			if !containsDocument(t, name, c.files[name], documents.BifrostConfig) {
 				continue

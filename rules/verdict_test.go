@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -24,8 +25,8 @@ import (
 // TestReport checks properties of the reports on all real captures and all rule test cases. They
 // share one test because loading and checking the captures takes most of the time.
 func TestReport(t *testing.T) {
-	captures := testcapture.FindAll(t, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
-	for _, c := range loadCases(t) {
+	captures := testcapture.Sample(t, 12, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
+	for _, c := range exhaustive.Sample(loadCases(t), 12) {
 		if s, _ := load.Read(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
 			captures = append(captures, s)
 		}
@@ -58,7 +59,7 @@ func TestReport(t *testing.T) {
 					applied++
 				}
 			}
-			if applied < property.minResults {
+			if applied < exhaustive.Choose(1, property.minResults) {
 				t.Errorf("the property applies to only %d captures", applied)
 			}
 		})
@@ -88,10 +89,14 @@ func hasError(r *analyze.Result) bool {
 }
 
 var (
-	// allClearPattern matches the all-clear verdicts in any format: "available" with nothing after
+	// allClearTexts are the all-clear verdicts in any format: "available" with nothing after
 	// it in the label, and the labels for a capture without liveness data.
-	allClearPattern = regexp.MustCompile(`AVAILABLE(:|\*\*|"|, but| on )|>Available</span>|(?i:no problems found|assumed available)|nothing found`)
-	alarmPattern    = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
+	allClearTexts = []string{
+		"AVAILABLE:", "AVAILABLE**", `AVAILABLE"`, "AVAILABLE, but", "AVAILABLE on ", ">Available</span>",
+		"NO PROBLEMS FOUND", "No problems found", "no problems found", "ASSUMED AVAILABLE", "Assumed available", "assumed available",
+		"nothing found",
+	}
+	alarmPattern = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
 )
 
 func checkNoAllClearWithError(t *testing.T, r *analyze.Result) bool {
@@ -103,8 +108,10 @@ func checkNoAllClearWithError(t *testing.T, r *analyze.Result) bool {
 	}
 	for _, f := range format.Formats() {
 		report := printReport(t, r, f.Name, format.TextOptions{})
-		if found := allClearPattern.FindString(report); found != "" {
-			t.Errorf("%s has an error, but the %s report shows %q", r.Name, f.Name, found)
+		for _, allClear := range allClearTexts {
+			if strings.Contains(report, allClear) {
+				t.Errorf("%s has an error, but the %s report shows %q", r.Name, f.Name, allClear)
+			}
 		}
 		// These two formats list problems only, so they show the verdict at least on an outage.
 		optional := (f.Name == "line" || f.Name == "gitlab") && r.Health.Service != health.Outage

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/text"
 )
 
@@ -85,7 +86,7 @@ func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 		} {
 			compare(bytes.ReplaceAll(document, []byte(change[0]), []byte(change[1])), file+": "+change[1])
 		}
-		for range 60 {
+		for range exhaustive.Choose(6, 60) {
 			at, with := bytes.Index(document, []byte(`"chain"`)), `0123456789"\,:[]{} eN-.`[random.IntN(23)]
 			at += random.IntN(len(document) - at)
 			damaged := bytes.Clone(document)

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -74,10 +75,7 @@ func (truth *groundTruth) destroyCopy(random *rand.Rand) string {
 }
 
 func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T) {
-	seeds := 400
-	if testing.Short() {
-		seeds = 150
-	}
+	seeds := exhaustive.Choose(150, 400)
 	bySeverity := []health.Data{health.Safe, health.DataUnknown, health.AtRisk, health.Lost}
 	seen := make(map[durability.Verdict]int)
 	for seed := range uint64(seeds) {

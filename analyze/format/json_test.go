@@ -16,6 +16,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -108,7 +109,7 @@ func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, capture := range found {
+	for _, capture := range exhaustive.Sample(found, 4) {
 		t.Run(capture.Name, func(t *testing.T) {
 			s, err := capture.Read()
 			if err != nil {

@@ -20,6 +20,7 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -189,7 +190,7 @@ func TestAnswer_HostileTextAddsNoMarkup(t *testing.T) {
 	for _, q := range answerCases() {
 		overwriteStrings(reflect.ValueOf(q.value), "word")
 		want := markupStructure(t, renderInAllFormats(t, q.answer()))
-		for _, hostile := range hostileTexts {
+		for _, hostile := range exhaustive.Sample(hostileTexts, 6) {
 			if strings.Trim(hostile, " ") == "" || len(hostile) > 1000 {
 				continue // blank text is omitted from the output, and long text makes the test slow
 			}
@@ -208,6 +209,7 @@ func TestAnswer_HostileTextAddsNoMarkup(t *testing.T) {
 
 // GitHub limits a comment to 65,536 characters.
 func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	var fleet []*analyze.Result
 	for i := range 150 {
 		r := smallResult(t)

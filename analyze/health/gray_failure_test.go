@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -25,7 +26,7 @@ import (
 func TestAssess_MatchesMeasuredGrayFailures(t *testing.T) {
 	for _, folder := range []string{"gray", "network"} {
 		for i, s := range loadSamples(t, folder) {
-			for _, offset := range []int{0, 1 + i%2} {
+			for _, offset := range exhaustive.Choose([]int{0}, []int{0, 1 + i%2}) {
 				t.Run(fmt.Sprintf("%s/%d", s.name, offset), func(t *testing.T) { renumberedSample(t, s.path, offset).checkFacts(t) })
 			}
 		}

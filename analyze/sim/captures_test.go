@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -29,17 +30,14 @@ func readCapture(t *testing.T, name string) *snapshots.Snapshot {
 }
 
 // forEachCapture calls check with the evidence of every capture that has a nodes configuration, or
-// of every fourth one in short mode.
+// of a sample of them.
 func forEachCapture(t *testing.T, check func(name string, e *Evidence)) {
 	t.Helper()
 	paths, err := filepath.Glob(captureDir + "*/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for i, path := range paths {
-		if testing.Short() && i%4 != 0 {
-			continue
-		}
+	for _, path := range exhaustive.Sample(paths, 4) {
 		name := strings.TrimSuffix(strings.TrimPrefix(filepath.ToSlash(path), captureDir), ".txtar")
 		if e := NewEvidence(readCapture(t, name)); len(e.NodeStates) > 0 {
 			check(name, e)

@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/serverlog"
@@ -85,6 +86,7 @@ var timestampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\dT[0-9:.]+Z`)
 
 // Operators truncate each log at some line, or all logs at the same time.
 func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
+	exhaustive.LimitChecks(t, 5)
 	forEachIncident(t, func(t *testing.T, incident string) {
 		truth, files := readGroundTruth(t, incident), testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz")
 		var lines [][]string

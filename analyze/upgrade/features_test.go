@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverconfig"
@@ -78,10 +79,7 @@ func changeLastProcessor(change func(*snapshots.ProcessorStatus)) func(*snapshot
 func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 	paths, _ := filepath.Glob("../health/testdata/captures/*.txtar")
 	changed := make(map[string]int) // by adder
-	for i, path := range paths {
-		if testing.Short() && i%4 != 0 {
-			continue
-		}
+	for _, path := range exhaustive.Sample(paths, 8) {
 		files := capturedFiles(t, strings.TrimSuffix(filepath.Base(path), ".txtar"))
 		files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
 		for place, add := range unknownNameAdders {

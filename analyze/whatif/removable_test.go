@@ -20,6 +20,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -436,6 +437,7 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 // A node is critical for writes after a removal exactly if no nodeset can be selected without both
 // nodes.
 func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
+	exhaustive.LimitChecks(t, 20)
 	warned, spared := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
@@ -675,6 +677,7 @@ func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
 // A report on all nodes lists only a few loglets for each blocker, and skips the simulation in very
 // large clusters.
 func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	answer, err := whatif.NewRemovalReport("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -16,9 +17,7 @@ import (
 // The scripts in testdata/script run the tests of a user's module, which imports this module
 // through a replace directive, and compare their outcome with that of the command line.
 func TestRun_FromSeparateModule(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles a test binary")
-	}
+	exhaustive.Only(t, "compiles another module")
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/load"
 )
 
@@ -113,7 +114,7 @@ func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, found := range captures {
+	for i, found := range exhaustive.Sample(captures, 4) {
 		capture := found.Path
 		code, want, wantStderr := runCLI(t, nil, "check", capture, "--format", "json")
 		// the archives are outside any git repository

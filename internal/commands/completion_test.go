@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // completionsFor requests completion candidates as the bash script does. The last word is the one
@@ -125,6 +126,7 @@ func walkCommands(commands []*cli.Command, path []string, do func([]string, *cli
 // The completion scripts are run in bash and, if installed, in fish. Every installed shell checks
 // the syntax of its script.
 func TestCompletion_WorksInShells(t *testing.T) {
+	exhaustive.Only(t, "starts a shell many times")
 	bash, err := exec.LookPath("bash")
 	if err != nil {
 		t.Log("no bash on this machine: its script cannot be run here")

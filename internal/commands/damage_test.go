@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/load"
 )
 
@@ -43,7 +44,7 @@ func failingCaptures(t *testing.T) (dirs []string) {
 		}
 		all = append(all, files)
 	}
-	for _, files := range all {
+	for _, files := range exhaustive.Sample(all, 12) {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, files); err != nil {
 			t.Fatal(err)
@@ -118,7 +119,7 @@ func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if tried < 100 {
+	if tried < exhaustive.Choose(5, 100) {
 		t.Errorf("only %d documents were tried", tried)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // elapsedTimePattern matches the run time at the end of a text report.
@@ -92,7 +93,7 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 				t.Fatalf("nothing to compare: %s", want)
 			}
 			random := rand.New(rand.NewPCG(1, 2))
-			for i := range 6 {
+			for i := range exhaustive.Choose(1, 6) {
 				directory := directories[i%len(directories)]
 				t.Chdir(directory)
 				defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1 + i%3))
@@ -130,7 +131,7 @@ func TestRender_MatchesCheckOutput(t *testing.T) {
 			t.Fatalf("%q exits with %d: %s", arguments, code, problems.String())
 		}
 	}
-	for _, chosen := range [][]string{nil, {"--fail-on", "note", "--show", "warning", "--all"}} {
+	for _, chosen := range exhaustive.Sample([][]string{nil, {"--fail-on", "note", "--show", "warning", "--all"}}, 2) {
 		checked, rendered := t.TempDir(), t.TempDir()
 		saved := filepath.Join(checked, "json")
 		check := append([]string{"check", filepath.Join(captures, "..."), "nowhere", "--root", captures}, chosen...)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 )
 
 const (
@@ -43,6 +44,7 @@ exec "$@"`
 
 // Every help text must have examples, and they must work when run in order.
 func TestHelp_ExamplesWork(t *testing.T) {
+	exhaustive.Only(t, "starts a shell many times")
 	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("the examples need bash")
 	}

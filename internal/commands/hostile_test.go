@@ -12,6 +12,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"restate-lint/internal/testing/exhaustive"
+
 	"github.com/urfave/cli/v2"
 )
 
@@ -113,7 +115,7 @@ func runBuffered(arguments []string) (code int, out, errOut string) {
 
 // Every command must escape hostile text from a capture.
 func TestRun_EscapesHostileCaptureText(t *testing.T) {
-	for _, text := range hostileTexts {
+	for _, text := range exhaustive.Sample(hostileTexts, 8) {
 		dir := writeHostileCapture(t, text)
 		to := t.TempDir()
 		for _, command := range [][]string{
@@ -160,7 +162,7 @@ func TestRun_EscapesHostileArguments(t *testing.T) {
 		assertSafeOutput(t, arguments, out)
 		assertSafeOutput(t, arguments, stderr)
 	}
-	for _, text := range hostileTexts {
+	for _, text := range exhaustive.Sample(hostileTexts, 8) {
 		try(text)
 		try("--" + text)
 		walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, func(path []string, command *cli.Command) {

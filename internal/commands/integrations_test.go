@@ -16,6 +16,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // readStrictYAML decodes a YAML file, named relative to the repository root. Unknown and duplicate
@@ -309,6 +310,7 @@ func TestRelease_ProvidesArchivesThatActionDownloads(t *testing.T) {
 // The example workflow's steps run as on GitHub: the action builds and runs the program, prints
 // annotations, and writes a job summary if there are findings.
 func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
+	exhaustive.Only(t, "starts a shell many times")
 	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("the action is written for bash")
 	}

@@ -20,6 +20,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -34,10 +35,7 @@ func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 	if err != nil || len(paths) < 150 {
 		t.Fatalf("found %d captures: %v", len(paths), err)
 	}
-	for i, file := range paths {
-		if testing.Short() && i%8 != 0 {
-			continue
-		}
+	for _, file := range exhaustive.Sample(paths, 12) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
 			capture := readRecordedCapture(t, file)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // A codeBlock is a fenced code block in a README.
@@ -119,6 +120,7 @@ func TestReadme_SessionsMatchOutput(t *testing.T) {
 // The shell commands in the READMEs must work with a fake restatectl and a kubectl that runs its
 // command locally.
 func TestReadme_ShellCommandsWork(t *testing.T) {
+	exhaustive.Only(t, "starts a shell many times")
 	if _, err := exec.LookPath("sh"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("there is no shell")
 	}

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // pathologicalCaptures returns captures that compress well and once caused minutes of run time,
@@ -48,6 +50,7 @@ func pathologicalCaptures() map[string]map[string]string {
 // Allocations and output size must stay bounded, and the exit code of check must be the same in
 // every format.
 func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	if testing.Short() {
 		t.Skip("the race detector takes memory of its own")
 	}

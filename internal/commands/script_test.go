@@ -6,15 +6,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	_ "github.com/sebdah/goldie/v2"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // runAsProgramEnv is the environment variable that makes the test binary act as restate-lint, so
@@ -27,6 +30,34 @@ func init() {
 			Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv,
 		}))
 	}
+}
+
+// needsProcessPattern matches the scripts that give the program a standard input, or that use shell
+// completion, for which urfave/cli reads os.Args.
+var needsProcessPattern = regexp.MustCompile(`(?m)^stdin |completion`)
+
+// runAsProcess runs the program as a subprocess of a script, and returns its exit code.
+func runAsProcess(ts *testscript.TestScript, program string, arguments []string) int {
+	err := ts.Exec(program, arguments...)
+	if failed := (*exec.ExitError)(nil); errors.As(err, &failed) {
+		return failed.ExitCode()
+	}
+	ts.Check(err)
+	return 0
+}
+
+// workingDirMutex serializes runInProcess, because scripts run in parallel.
+var workingDirMutex sync.Mutex
+
+// runInProcess is like runAsProcess with an empty standard input, and saves the cost of starting a
+// process.
+func runInProcess(ts *testscript.TestScript, arguments []string) int {
+	workingDirMutex.Lock()
+	defer workingDirMutex.Unlock()
+	ts.Check(os.Chdir(ts.MkAbs(".")))
+	return commands.Run(arguments, commands.Environment{
+		Stdin: strings.NewReader(""), Stdout: ts.Stdout(), Stderr: ts.Stderr(), Getenv: ts.Getenv,
+	})
 }
 
 // TestScripts runs the testscript files in testdata/script, with these additional commands:
@@ -52,13 +83,21 @@ func TestScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	scripts := filepath.Join(repository, "internal/commands/testdata/script")
+	// runInProcess changes the working directory. t.Chdir would forbid the parallel scripts.
+	t.Cleanup(func() {
+		if err := os.Chdir(filepath.Join(repository, "internal/commands")); err != nil {
+			t.Fatal(err)
+		}
+	})
 	run := func(ts *testscript.TestScript, want int, arguments []string) {
-		err := ts.Exec(program, arguments...)
-		code := 0
-		if failed := (*exec.ExitError)(nil); errors.As(err, &failed) {
-			code = failed.ExitCode()
-		} else if err != nil {
-			ts.Fatalf("%v", err)
+		script, err := os.ReadFile(filepath.Join(scripts, ts.Name()+".txtar"))
+		ts.Check(err)
+		var code int
+		if exhaustive.Enabled() || needsProcessPattern.Match(script) {
+			code = runAsProcess(ts, program, arguments)
+		} else {
+			code = runInProcess(ts, arguments)
 		}
 		if code != want {
 			ts.Fatalf("exit code %d, want %d", code, want)
@@ -66,7 +105,7 @@ func TestScripts(t *testing.T) {
 	}
 	update := flag.Lookup("update")
 	testscript.Run(t, testscript.Params{
-		Dir:                "testdata/script",
+		Dir:                scripts,
 		RequireUniqueNames: true,
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
 		Setup: func(e *testscript.Env) error {

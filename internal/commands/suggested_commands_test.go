@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/internal/testing/exhaustive"
+
 	"golang.org/x/tools/txtar"
 )
 
@@ -47,9 +49,7 @@ type shellSandbox struct {
 
 func newShellSandbox(t *testing.T) *shellSandbox {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("it starts the program hundreds of times")
-	}
+	exhaustive.Only(t, "starts a shell hundreds of times")
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no shell")
@@ -180,6 +180,7 @@ func suggestedCommands(t *testing.T, report string) (found []string) {
 }
 
 func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
+	exhaustive.Only(t, "starts a shell many times")
 	w := newShellSandbox(t)
 	w.writeFile(filepath.Join(w.dir, "-bucket", "7", "latest.json"), "{}")
 	w.writeFile(filepath.Join(w.dir, "-log"), "it started")
@@ -317,7 +318,7 @@ func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 		change  = regexp.MustCompile(`metadata-server (remove|add)-node (N[\dN,]+)`)
 	)
 	asked := 0
-	for _, sample := range samples {
+	for _, sample := range exhaustive.Sample(samples, 10) {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
 			t.Fatal(err)
@@ -378,7 +379,7 @@ func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 			}
 		}
 	}
-	if asked < 100 {
+	if asked < exhaustive.Choose(10, 100) {
 		t.Errorf("only %d nodes were removed", asked)
 	}
 }
@@ -392,6 +393,9 @@ func TestCheck_StepsQuoteSettingValuesVerbatim(t *testing.T) {
 	name, value := regexp.MustCompile(`(")n(\d")`), regexp.MustCompile(`(?:node|cluster)-name = \\"(.*?)\\"`)
 	captures := t.TempDir()
 	for _, sample := range samples {
+		if !exhaustive.Enabled() && !strings.Contains(sample, "renamed") {
+			continue // only these are known to have such a step
+		}
 		text, err := os.ReadFile(sample)
 		if err != nil {
 			t.Fatal(err)

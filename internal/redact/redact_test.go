@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/redact"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -43,7 +44,7 @@ func concatFiles(c *redact.Capture) string {
 // Cluster and service names do not survive redaction. New itself verifies that the report is
 // unchanged.
 func TestNew_RemovesClusterAndServiceNames(t *testing.T) {
-	for _, capture := range realCaptures(t) {
+	for _, capture := range exhaustive.Sample(realCaptures(t), 4) {
 		t.Run(capture.Name, func(t *testing.T) {
 			redacted, err := redact.New(capture, "test")
 			if err != nil {
@@ -68,6 +69,7 @@ func TestNew_RemovesClusterAndServiceNames(t *testing.T) {
 
 // A random marker that is injected into any quoted string never appears in the redacted capture.
 func TestNew_RemovesInjectedMarkers(t *testing.T) {
+	exhaustive.LimitChecks(t, 10)
 	inString := regexp.MustCompile(`"[^"\\]*"`)
 	all := realCaptures(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -105,7 +107,7 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 // A minimized capture still produces the finding, is small enough to paste into a message, and is a
 // valid rule test case. It has no string that the redacted capture lacks.
 func TestMinimize_PreservesFinding(t *testing.T) {
-	for _, capture := range realCaptures(t) {
+	for _, capture := range exhaustive.Sample(realCaptures(t), 6) {
 		t.Run(capture.Name, func(t *testing.T) {
 			redacted, err := redact.New(capture, "test")
 			if err != nil {
@@ -210,6 +212,7 @@ func TestNew_AcceptsLogsOfFailingServers(t *testing.T) {
 }
 
 func TestNew_PreservesSizeOfLargeDocument(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	large := strings.Replace(oneNodeConfig, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
 	redacted := redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content
 	want := snapshots.CompactJSONSize(strings.NewReader(large))

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/exhaustive"
+
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -44,7 +46,7 @@ func checkPrefixes(t *testing.T, tree *FS, description string) (complete int) {
 func TestFS_ReadsPrefixOfTruncatedArchive(t *testing.T) {
 	for name, packed := range archivesInAllFormats(t, smallFiles) {
 		before := 0
-		for end := range len(packed) {
+		for end := 0; end < len(packed); end += exhaustive.Choose(7, 1) {
 			tree := newTestFS(map[string][]byte{"x": packed[:end]})
 			whole := checkPrefixes(t, tree, fmt.Sprintf("%s cut at %d", name, end))
 			// a zip is read through its central directory, which truncation removes
@@ -92,7 +94,7 @@ func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
 func TestFS_ReportsFlippedBits(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 7))
 	for name, packed := range archivesInAllFormats(t, smallFiles) {
-		for i := range packed {
+		for i := 0; i < len(packed); i += exhaustive.Choose(7, 1) {
 			damaged := bytes.Clone(packed)
 			damaged[i] ^= 1 << random.IntN(8)
 			tree := newTestFS(map[string][]byte{"x": damaged})
@@ -120,6 +122,7 @@ func setLimits(t *testing.T, size, ratio, members int64) {
 }
 
 func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	const sizeLimit = 1 << 20
 	zeros := compressibleText(300) + strings.Repeat("\x00", 16<<20)
 	setLimits(t, sizeLimit, 50, 1000)
@@ -301,6 +304,7 @@ func FuzzFS(f *testing.F) {
 // must be readable. An input that needs far more memory than its size justifies is reported as a
 // problem.
 func TestFS_ReadsHighlyCompressedData(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	database := compressibleText(4000) + strings.Repeat("\x00", 16<<20)
 	type options = []zstd.EOption
 	for name, test := range map[string]struct {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots"
 )
@@ -298,9 +299,11 @@ func FuzzFind(f *testing.F) {
 	for _, text := range hostileArchives(f) {
 		f.Add(text)
 	}
-	f.Add(makeZipOfBombs(f))
-	for _, window := range []int{17, 23, 27} {
-		f.Add([]byte(makeZstdBomb('{', window)))
+	if exhaustive.Enabled() {
+		f.Add(makeZipOfBombs(f))
+		for _, window := range []int{17, 23, 27} {
+			f.Add([]byte(makeZstdBomb('{', window)))
+		}
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if len(text) > 1<<20 {

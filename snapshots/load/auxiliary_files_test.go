@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -75,6 +76,7 @@ func TestRead_DetectsServerConfigByContent(t *testing.T) {
 // A TOML file that would make the decoder slow or recurse deeply is not accepted as a server
 // configuration.
 func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	const config = "node-name = \"n1\"\n"
 	many := func(n int, format string) string {
 		var text strings.Builder

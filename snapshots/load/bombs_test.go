@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // makeZstdBomb returns a 20 KB Zstandard file that expands to 128 MiB of one repeated byte: a frame
@@ -37,6 +39,7 @@ func makeZipOfBombs(t testing.TB) []byte {
 // Nested compressed files are charged to the budget of the outermost archive, however large the
 // intermediate layer is.
 func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	if testing.Short() {
 		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}
@@ -52,6 +55,7 @@ func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
 // Each file in a directory has a budget of its own. Together they may allocate 8 KiB per input
 // byte.
 func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	if testing.Short() {
 		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"restate-lint/internal/testing/exhaustive"
 )
 
 const (
@@ -235,9 +237,7 @@ func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 
 // Find handles a tree of 400 captures. The test logs the time that it takes.
 func TestFind_HundredsOfCaptures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 1,200 files")
-	}
+	exhaustive.Only(t, "needs a huge input")
 	files := make(map[string]string)
 	for i := range 400 {
 		files[fmt.Sprintf("%02d/%04d/metadata/nodes_config.json", i%50, i)] = smallNodes

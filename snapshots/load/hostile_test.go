@@ -19,6 +19,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
@@ -77,7 +78,7 @@ func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
 			t.Fatal(name, err)
 		}
 		logs, ends := dumpLogs(t, whole), logEndOffsets(document)
-		for end := 0; end < len(bytes.TrimSpace(document)); end += 1 + end%3 {
+		for end := 0; end < len(bytes.TrimSpace(document)); end += exhaustive.Choose(37, 1) + end%3 {
 			s, _ := readFileMap(map[string]string{name: string(document[:end])})
 			if len(sourceGaps(s)) == 0 {
 				t.Fatalf("%s cut at %d: no gap names it: %v", name, end, s.Gaps)
@@ -99,7 +100,7 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 	document := capturedDocuments(t, name)[damageTargetCapture]
 	whole, _ := readFileMap(map[string]string{name: string(document)})
 	logs, ends := dumpLogs(t, whole), logEndOffsets(document)
-	for i := bytes.Index(document, []byte(`"logs"`)) + 8; i < len(document); i += 1 + random.IntN(3) {
+	for i := bytes.Index(document, []byte(`"logs"`)) + 8; i < len(document); i += 1 + random.IntN(exhaustive.Choose(80, 3)) {
 		damaged := bytes.Clone(document)
 		damaged[i] ^= 1 << random.IntN(8)
 		s, _ := readFileMap(map[string]string{name: string(damaged)})
@@ -115,7 +116,7 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 	}
 	for _, name := range []string{"nodes_config.json", "partition_table.json", "pp_epoch_0.json", "schema_registry.json"} {
 		document := capturedDocuments(t, name)[damageTargetCapture]
-		for i := range document {
+		for i := 0; i < len(document); i += exhaustive.Choose(37, 1) {
 			damaged := bytes.Clone(document)
 			damaged[i] ^= 1 << random.IntN(8)
 			_, _ = readFileMap(map[string]string{name: string(damaged)}) // must not panic
@@ -125,7 +126,7 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 
 // Excessive nesting is rejected anywhere in a document, and the data before it is kept.
 func TestRead_RejectsDeepNesting(t *testing.T) {
-	const depth = 200_000
+	depth := exhaustive.Choose(12_000, 200_000)
 	quoted := strings.NewReplacer(`"`, `\"`)
 	places := map[string]string{
 		"the document":         `%s`,
@@ -232,6 +233,7 @@ func (f *repeatingFile) Sys() any                   { return nil }
 
 // Reading terminates with bounded allocations, whatever the size and content of the file.
 func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	defer func(bound int) { text.MaxValueSize = bound }(text.MaxValueSize)
 	text.MaxValueSize = 4 << 20
 	const segment = `[1,{"index":0,"kind":"replicated","params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}],`

@@ -217,34 +217,40 @@ func TestRead_FindsDuplicateKeysInLargeObjects(t *testing.T) {
 	}
 }
 
-// Each partition has its own epoch document. Eight times as many partitions must take about eight
-// times as long, not 64 times.
-func TestRead_ScalesLinearlyWithPartitions(t *testing.T) {
-	const maxPartitions = 16_384
-	took := func(partitions int) time.Duration {
-		c := testcluster.Cluster{Logs: partitions}
-		table := string(c.PartitionTable())
-		var epochs bytes.Buffer
-		for id := range c.Logs {
-			epochs.Write(c.Epoch(id))
-		}
-		start := time.Now()
-		s, err := readFileMap(map[string]string{"p": table, "e": epochs.String()})
-		if err != nil || len(s.Epochs) != c.Logs || !s.IsFullyCaptured(documents.EpochMetadata) || len(s.Duplicates) > 0 {
-			t.Errorf("%d epochs, %v", len(s.Epochs), err)
-		}
-		s, err = readFileMap(map[string]string{"p": table, "e": string(c.Epoch(7))})
-		if err != nil || len(s.Gaps) != 4 || s.IsFullyCaptured(documents.EpochMetadata) {
-			t.Errorf("%d gaps, %v", len(s.Gaps), err)
-		}
-		return time.Since(start)
+// readEpochs reads a partition table with an epoch document for each partition, and then with one
+// for a single partition. It returns how long that takes.
+func readEpochs(t testing.TB, partitions int) time.Duration {
+	t.Helper()
+	c := testcluster.Cluster{Logs: partitions}
+	table := string(c.PartitionTable())
+	var epochs bytes.Buffer
+	for id := range c.Logs {
+		epochs.Write(c.Epoch(id))
 	}
-	few, many := took(maxPartitions/8), took(maxPartitions)
-	for range 5 { // retry, because other load on the machine can only increase the time
-		if many < 32*few {
-			return
-		}
-		many = min(many, took(maxPartitions))
+	start := time.Now()
+	s, err := readFileMap(map[string]string{"p": table, "e": epochs.String()})
+	if err != nil || len(s.Epochs) != c.Logs || !s.IsFullyCaptured(documents.EpochMetadata) || len(s.Duplicates) > 0 {
+		t.Errorf("%d epochs, %v", len(s.Epochs), err)
 	}
-	t.Errorf("%d partitions take %v, and %d %v", maxPartitions/8, few, maxPartitions, many)
+	s, err = readFileMap(map[string]string{"p": table, "e": string(c.Epoch(7))})
+	if err != nil || len(s.Gaps) != 4 || s.IsFullyCaptured(documents.EpochMetadata) {
+		t.Errorf("%d gaps, %v", len(s.Gaps), err)
+	}
+	return time.Since(start)
+}
+
+func TestRead_SummarizesMissingEpochsOfManyPartitions(t *testing.T) { readEpochs(t, 512) }
+
+// BenchmarkEpochGrowth fails if eight times as many partitions take more than 32 times as long.
+func BenchmarkEpochGrowth(b *testing.B) {
+	few, many := time.Hour, time.Hour
+	for b.Loop() {
+		for range 3 {
+			few, many = min(few, readEpochs(b, 2048)), min(many, readEpochs(b, 16_384))
+		}
+	}
+	b.ReportMetric(float64(many)/float64(few), "x-an-eighth")
+	if many > 32*few {
+		b.Errorf("2,048 partitions take %v, and 16,384 take %v", few, many)
+	}
 }

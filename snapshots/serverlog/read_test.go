@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/text"
 )
@@ -307,6 +308,7 @@ func FuzzRead(f *testing.F) {
 
 // The message limit applies to all files together, and the newest messages are kept.
 func TestDropOldMessages_BoundsTotal(t *testing.T) {
+	exhaustive.Only(t, "needs a huge input")
 	var logs []*Log
 	for file := range 50 {
 		log := &Log{Messages: []Message{{Kind: JoinedCluster, Time: Time(file + 1)}}}

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"testing/fstest"
+
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // naiveLine is the reference implementation of Source.Lines for a single offset.
@@ -53,7 +55,7 @@ func checkLines(t *testing.T, text []byte, offsets []int64) {
 // Source.Lines must agree with naiveLine on random texts.
 func TestSourceLines_MatchesNaiveImplementation(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 5))
-	for range 300 {
+	for range exhaustive.Choose(20, 300) {
 		text := make([]byte, random.IntN(200_000))
 		for i := range text {
 			text[i] = "abc\n\r"[random.IntN(5)]

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"pgregory.net/rapid"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/stores"
 )
 
@@ -131,7 +132,7 @@ func TestReadRangeResponse_AcceptsReformattedJSON(t *testing.T) {
 // etcdctl appends a hash to a snapshot, so every flipped bit and every truncation must be reported.
 func TestReadDatabase_ReportsCorruptSnapshots(t *testing.T) {
 	database := loadFixture(t, "snapshot.db.gz")
-	for i := 0; i < len(database); i += 1 + len(database)/6000 {
+	for i := 0; i < len(database); i += 1 + len(database)/exhaustive.Choose(200, 6000) {
 		damaged := bytes.Clone(database)
 		damaged[i] ^= 1 << (i % 8)
 		if s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged))); err == nil && len(s.Problems) == 0 {

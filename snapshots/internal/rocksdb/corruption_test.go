@@ -19,6 +19,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/stores"
 )
@@ -127,7 +128,7 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 	if len(allWrites) != 13 || ends[len(ends)-1] != len(log) {
 		t.Fatalf("%d records, ending at %v", len(allWrites), ends)
 	}
-	for cut := range log {
+	for cut := 0; cut < len(log); cut += exhaustive.Choose(17, 1) {
 		db, err := Open(withFile(fstest.MapFS{}, name, log[:cut]), "db")
 		if err != nil {
 			t.Fatal(err)
@@ -194,7 +195,7 @@ func TestDB_DetectsBitFlips(t *testing.T) {
 		}
 		for _, name := range names {
 			content := files["db/"+name].Data
-			for i := 0; i < len(content); i += 7 { // testing every byte passes too, but is slow
+			for i := 0; i < len(content); i += exhaustive.Choose(151, 7) { // testing every byte passes too, but is slow
 				flipped := bytes.Clone(content)
 				flipped[i] ^= 1 << (i % 8)
 				got, problems := dumpDB(t, withFile(files, name, flipped))

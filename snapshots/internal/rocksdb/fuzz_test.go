@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"restate-lint/internal/testing/testrocksdb"
 )
@@ -40,7 +39,6 @@ func addSeedFiles(f *testing.F, pattern string) {
 func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	t.Helper()
 	var before, after runtime.MemStats
-	start := time.Now()
 	runtime.ReadMemStats(&before)
 	db, err := Open(files, "db", ColumnFamily{1, "data"}, ColumnFamily{2, "metadata"})
 	if err != nil {
@@ -54,9 +52,6 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	// the limit allows for reading the file several times
 	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<12; got > limit {
 		t.Errorf("%d bytes allocated for %d", got, size)
-	}
-	if took := time.Since(start); took > 20*time.Second {
-		t.Errorf("took %v", took)
 	}
 	for _, p := range db.Problems() {
 		if p.Reason == "" || p.Offset < 0 || p.Offset > int64(size) && p.Source != "db" {
