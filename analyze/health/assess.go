@@ -40,10 +40,19 @@ type captureFacts struct {
 	storeDefects []snapshots.StoreDefect
 	// failedRequests include those that failed without reporting an error.
 	failedRequests []snapshots.FailedRequest
+	// sealedLogs need a new segment for their next write, and the sequencers of backoffLogs are
+	// waiting to retry one. Both are in ascending order.
+	sealedLogs, backoffLogs []cluster.LogID
 }
 
 func newCaptureFacts(e *sim.Evidence) *captureFacts {
-	return &captureFacts{e, e.Snapshot.StoreDefects(), slices.Concat(e.Snapshot.Manifest.FailedRequests(), silentFailures(e))}
+	return &captureFacts{
+		evidence:       e,
+		storeDefects:   e.Snapshot.StoreDefects(),
+		failedRequests: slices.Concat(e.Snapshot.Manifest.FailedRequests(), silentFailures(e)),
+		sealedLogs:     logsWhere(e.Snapshot, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
+		backoffLogs:    logsWhere(e.Snapshot, e.IsSequencerInBackoff),
+	}
 }
 
 func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {

@@ -54,8 +54,8 @@ func (a *assessor) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID)
 }
 
 // logsWhere returns the logs of the effective metadata for which match is true, in ascending order.
-func (a *assessor) logsWhere(match func(cluster.LogID) bool) (ids []cluster.LogID) {
-	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+func logsWhere(s *snapshots.Snapshot, match func(cluster.LogID) bool) (ids []cluster.LogID) {
+	for log := range s.EffectiveMetadata().Logs.All() {
 		if match(log.ID) {
 			ids = append(ids, log.ID)
 		}
@@ -181,8 +181,8 @@ func (a *assessor) assessRedundancy(
 			impact.Partitions = append(impact.Partitions, partition)
 		}
 	}
-	for id, after := range prediction.HarmfulLosses(shared) {
-		record(id, after)
+	for _, loss := range prediction.HarmfulLosses(shared) {
+		record(loss.Node, loss.Availability)
 	}
 	for _, ids := range own {
 		for _, id := range ids {
@@ -245,11 +245,6 @@ func (a *assessor) isOutageOneSided() bool {
 	return anyMayRun && !a.status.HasOutageIn(a.status.details.Scenarios) && a.status.HasOutageIn(a.status.details.Scenarios[:1])
 }
 
-// sealedLogs returns the logs whose next write has to open a new segment, in ascending order.
-func (a *assessor) sealedLogs() []cluster.LogID {
-	return a.logsWhere(func(id cluster.LogID) bool { return a.evidence.TailSegment(id).Kind == snapshots.SealMarker })
-}
-
 // unlocatedLogServers returns the read-write log servers that lack the location which the default
 // log replication requires. One of them is enough to prevent new segments.
 func (a *assessor) unlocatedLogServers() []cluster.NodeID {
@@ -287,7 +282,7 @@ func (a *assessor) overallService() Service {
 		return ServiceUnknown
 	case st.hasLostStoreContents():
 		return Degraded
-	case len(a.sealedLogs()) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
+	case len(a.status.facts.sealedLogs) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return Degraded
 	case st.PartitionsUnobserved:
@@ -312,12 +307,12 @@ func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []clust
 	}
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
-		if state := a.status.Partitions.State(partition.ID); state != NoRedundancy && state != Unavailable ||
-			a.evidence.TrimPoint(partition.Log) == 0 {
+		overdue := a.evidence.PartitionState(partition.ID).OverdueReplicas
+		if len(overdue) == 0 || a.evidence.TrimPoint(partition.Log) == 0 {
 			continue
 		}
-		late := slices.DeleteFunc(slices.Clone(a.evidence.PartitionState(partition.ID).OverdueReplicas), a.isDownOrImpaired)
-		if len(late) > 0 {
+		late := slices.DeleteFunc(slices.Clone(overdue), a.isDownOrImpaired)
+		if state := a.status.Partitions.State(partition.ID); len(late) > 0 && (state == NoRedundancy || state == Unavailable) {
 			nodes, partitions = append(nodes, late...), append(partitions, partition.ID)
 		}
 	}
@@ -480,9 +475,10 @@ func (a *assessor) needsRestart(id cluster.NodeID) bool {
 // backoffLogs returns the logs whose sequencers are waiting to retry a write. It returns nil if the
 // basis is SingleObserver.
 func (a *assessor) backoffLogs() []cluster.LogID {
-	return a.logsWhere(func(id cluster.LogID) bool {
-		return a.evidence.IsSequencerInBackoff(id) && a.status.Basis != SingleObserver
-	})
+	if a.status.Basis == SingleObserver {
+		return nil
+	}
+	return a.status.facts.backoffLogs
 }
 
 // isolatedSequencers returns the nodes whose sequencers are backing off although all their log

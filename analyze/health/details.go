@@ -177,7 +177,7 @@ func (a *assessor) recordDetails() {
 	d.IsolatedSequencers = a.isolatedSequencers()
 	d.UnreadyNodes, _ = a.unreadyReplicas()
 	d.BackoffLogs = a.backoffLogs()
-	d.SealedLogs = a.sealedLogs()
+	d.SealedLogs = a.status.facts.sealedLogs
 	d.DisabledSchedulers = a.disabledSchedulers()
 	d.UnreadableDocuments = a.unreadableDocuments()
 	d.ExternalStore = a.externalStoreName()

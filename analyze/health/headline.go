@@ -306,8 +306,8 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 			message.Nodes(a.unlocatedLogServers()...)
 	case a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		template = "There are too few log servers for the log replication. Logs can become unwritable at any time."
-	case len(a.sealedLogs()) > 0:
-		return "{} {is|are} sealed, and {needs|need} a new segment for the next write.", logArgs(a.sealedLogs())
+	case len(a.status.facts.sealedLogs) > 0:
+		return "{} {is|are} sealed, and {needs|need} a new segment for the next write.", logArgs(a.status.facts.sealedLogs)
 	case a.hasOnlyDataDirs():
 		a.status.Topic = TopicDataDirs
 		template = "The capture contains only data directories."

@@ -213,7 +213,7 @@ func (a *assessor) withdrawUnsupportedStates() {
 		case lost.kind == documents.LiveConfig:
 			showsLog, showsPartition = always, never
 		}
-		st.Logs.withdraw(a.logsWhere(func(id cluster.LogID) bool { return !showsLog(e.PartitionOfLog(id)) }))
+		st.Logs.withdraw(logsWhere(a.snapshot, func(id cluster.LogID) bool { return !showsLog(e.PartitionOfLog(id)) }))
 		var partitions []cluster.PartitionID
 		for _, partition := range e.EffectivePartitions {
 			if !showsPartition(partition.ID) {
@@ -307,7 +307,8 @@ func (a *assessor) describeUnknownClaims() {
 		return
 	}
 	dataUnknown, toleranceUnknown := st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
-	hasCriticalNodes := len(st.CriticalNodes()) > 0 // the headline then says that a failure is not tolerated
+	// the headline then says that a failure is not tolerated
+	hasCriticalNodes := len(st.CriticalNodes()) > 0
 	switch {
 	case dataUnknown && toleranceUnknown && !hasCriticalNodes:
 		st.addHeadline("Data safety and fault tolerance are unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})

@@ -272,9 +272,9 @@ func (p *planner) nodesToKeepRunning() []cluster.NodeID {
 	others := failure.GroupNodes(filter(up, func(id cluster.NodeID) bool { return !p.status.IsCritical(id) }))
 	for _, partition := range p.evidence.EffectivePartitions {
 		prediction := failure.Predict(sim.PartitionWithLogPart(partition.ID))
-		for id, after := range prediction.HarmfulLosses(others) {
-			if after.Unanimous == sim.No {
-				nodes = append(nodes, id)
+		for _, loss := range prediction.HarmfulLosses(others) {
+			if loss.Unanimous == sim.No {
+				nodes = append(nodes, loss.Node)
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"iter"
 	"slices"
 
 	"restate-lint/snapshots/cluster"
@@ -81,11 +80,12 @@ func (ss Scenarios) availability(part Part) Availability {
 //
 // The results equal those of [Scenarios.Without]. A Sweep is not safe for concurrent use.
 type Sweep struct {
-	base     Scenarios
-	evidence *Evidence
-	classOf  []int // see classifyNodes
-	caches   [partKinds]cluster.IDMap[uint32, *partCache]
-	outcomes int // the number of outcomes in all caches
+	base        Scenarios
+	evidence    *Evidence
+	classOf     []int // see classifyNodes
+	caches      [partKinds]cluster.IDMap[uint32, *partCache]
+	outcomes    int        // the number of outcomes in all caches
+	latestScope *nodeScope // of the latest call of GroupNodes, or nil
 }
 
 // NewSweep returns a sweep in which nodes fail on top of the scenarios ss.
@@ -149,6 +149,8 @@ type outcome struct {
 	availability Availability
 	// further holds the results for one more failure, as far as they have been requested.
 	further []furtherFailure
+	// harmlessIn is a scope in which HarmfulLosses has found nothing, or nil.
+	harmlessIn *nodeScope
 }
 
 type furtherFailure struct {
@@ -268,11 +270,16 @@ func (p *Prediction) afterLosing(id cluster.NodeID, key nodeKey) Availability {
 }
 
 // NodeGroups is a set of nodes, grouped by class so that Prediction.HarmfulLosses need not try each
-// of them. The zero value is the empty set.
+// of them.
 type NodeGroups struct {
 	included cluster.IDMap[cluster.NodeID, bool]
 	byClass  [][]cluster.NodeID
+	scope    *nodeScope
 }
+
+// A nodeScope lists the nodes of a NodeGroups together with the failed ones, in ascending order.
+// Failures that have the same outcome and the same scope have equivalent nodes left to lose.
+type nodeScope []cluster.NodeID
 
 // Contains reports whether node id is in the set.
 func (g *NodeGroups) Contains(id cluster.NodeID) bool { return g.included.Get(id) }
@@ -293,43 +300,55 @@ func (f *Failure) GroupNodes(ids []cluster.NodeID) *NodeGroups {
 			groupByClass[class], groups.byClass = len(groups.byClass), append(groups.byClass, []cluster.NodeID{id})
 		}
 	}
+	scope := nodeScope(slices.Concat(ids, f.failed))
+	slices.Sort(scope)
+	if w := f.sweep; w.latestScope == nil || !slices.Equal(*w.latestScope, scope) {
+		w.latestScope = &scope
+	}
+	groups.scope = f.sweep.latestScope
 	return groups
 }
 
-// HarmfulLosses yields each of nodes after whose loss the part is not available in every scenario,
-// with the result of AfterLosing. The order is unspecified. The sequence ends early if the failure
-// becomes exhausted.
-func (p *Prediction) HarmfulLosses(nodes *NodeGroups) iter.Seq2[cluster.NodeID, Availability] {
-	return func(yield func(cluster.NodeID, Availability) bool) {
-		if len(nodes.byClass) == 0 {
-			return
+// A Loss is the effect of one more node failure on a part.
+type Loss struct {
+	Node cluster.NodeID
+	Availability
+}
+
+// HarmfulLosses returns those of nodes after whose loss the part is not available in every
+// scenario, with the results of AfterLosing, in no particular order. The list is incomplete if the
+// failure is exhausted afterwards.
+func (p *Prediction) HarmfulLosses(nodes *NodeGroups) (losses []Loss) {
+	if len(nodes.byClass) == 0 || p.failure.IsExhausted() || p.outcome.harmlessIn == nodes.scope {
+		return nil
+	}
+	f := p.failure
+	named := f.sweep.cacheOf(p.part).named
+	// try records the loss of a node if it is harmful, and reports whether it is.
+	try := func(id cluster.NodeID, key nodeKey) bool {
+		if f.IsExhausted() {
+			return false
 		}
-		named := p.failure.sweep.cacheOf(p.part).named
-		for _, id := range named {
-			if p.failure.IsExhausted() {
-				return
-			} else if !nodes.Contains(id) {
-				continue
-			}
-			if after := p.AfterLosing(id); after.Worst != Yes && !yield(id, after) {
-				return
-			}
+		after := p.afterLosing(id, key)
+		if after.Worst != Yes {
+			losses = append(losses, Loss{id, after})
 		}
-		for _, group := range nodes.byClass {
-			for _, id := range group {
-				if p.failure.IsExhausted() {
-					return
-				} else if containsNode(named, id) {
-					continue
-				}
-				after := p.afterLosing(id, p.failure.sweep.keyOfClass(id))
-				if after.Worst == Yes {
-					break // the rest of the class is harmless too
-				}
-				if !yield(id, after) {
-					return
-				}
+		return after.Worst != Yes
+	}
+	for _, id := range named {
+		if nodes.Contains(id) {
+			try(id, f.sweep.keyOfNode(id))
+		}
+	}
+	for _, group := range nodes.byClass {
+		for _, id := range group {
+			if !containsNode(named, id) && !try(id, f.sweep.keyOfClass(id)) {
+				break // the rest of the class is harmless too
 			}
 		}
 	}
+	if losses == nil && !f.IsExhausted() {
+		p.outcome.harmlessIn = nodes.scope
+	}
+	return losses
 }

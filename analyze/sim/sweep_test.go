@@ -28,10 +28,11 @@ func exhaustiveAvailability(ss Scenarios, part Part) Availability {
 }
 
 // compareWithExhaustiveSearch checks all predictions of sweep for one set of failed nodes, and
-// returns the number of further failures that are harmful.
-func compareWithExhaustiveSearch(t *testing.T, seed uint64, sweep *Sweep, failed []cluster.NodeID) (harmful int) {
+// returns the number of further failures among candidates that are harmful.
+func compareWithExhaustiveSearch(t *testing.T, seed uint64, sweep *Sweep, failed, candidates []cluster.NodeID) (harmful int) {
 	t.Helper()
 	failure, scenarios := sweep.Without(failed...), sweep.base.Without(failed...)
+	groups := failure.GroupNodes(candidates)
 	further := make(map[cluster.NodeID]Scenarios)
 	for _, id := range nodeIDs(sweep.evidence) {
 		if !slices.Contains(failed, id) {
@@ -49,11 +50,15 @@ func compareWithExhaustiveSearch(t *testing.T, seed uint64, sweep *Sweep, failed
 			if got := prediction.AfterLosing(id); got != want {
 				t.Fatalf("seed %d, %v without %v and then %v: got %v, want %v", seed, part, failed, id, got, want)
 			}
-			if want.Worst != Yes {
+			if want.Worst != Yes && slices.Contains(candidates, id) {
 				wantHarmful[id] = want
 			}
 		}
-		if got := maps.Collect(prediction.HarmfulLosses(failure.GroupNodes(nodeIDs(sweep.evidence)))); !maps.Equal(got, wantHarmful) {
+		got := make(map[cluster.NodeID]Availability)
+		for _, loss := range prediction.HarmfulLosses(groups) {
+			got[loss.Node] = loss.Availability
+		}
+		if !maps.Equal(got, wantHarmful) {
 			t.Fatalf("seed %d, %v without %v: the harmful losses are %v, want %v", seed, part, failed, got, wantHarmful)
 		}
 		if prediction.Worst == Yes {
@@ -73,7 +78,11 @@ func TestSweep_AgreesWithExhaustiveSearch(t *testing.T) {
 		}
 		for _, set := range failureSets(e) {
 			if len(set) <= 1 || len(set) == 2 && random.IntN(2) == 0 || random.IntN(100) == 0 {
-				harmful += compareWithExhaustiveSearch(t, seed, sweep, set)
+				candidates := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return slices.Contains(set, id) })
+				if random.IntN(4) == 0 {
+					candidates = candidates[:random.IntN(len(candidates)+1)]
+				}
+				harmful += compareWithExhaustiveSearch(t, seed, sweep, set, candidates)
 			}
 		}
 		classes, nodes = classes+len(slices.Compact(slices.Sorted(slices.Values(sweep.classOf)))), nodes+len(ids)
