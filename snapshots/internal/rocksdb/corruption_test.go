@@ -508,3 +508,14 @@ func TestDecompressRecord_HighCompressionRatio(t *testing.T) {
 		}
 	}
 }
+
+func TestOpen_WithoutCurrentUsesHighestManifestNumber(t *testing.T) {
+	_, problems := dumpDB(t, fstest.MapFS{
+		"db/CURRENT":          {Data: []byte("MANIFEST-000007\n")},
+		"db/MANIFEST-999999":  {},
+		"db/MANIFEST-1000000": {},
+	})
+	if got := fmt.Sprint(problems); !strings.Contains(got, "MANIFEST-1000000 is used") {
+		t.Errorf("got the problems %s", got)
+	}
+}

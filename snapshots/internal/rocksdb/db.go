@@ -88,7 +88,10 @@ func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) 
 		switch {
 		case !IsDBFileName(entry.Name()):
 		case isManifestName(entry.Name()):
-			newest = entry.Name()
+			// numbers are padded to six digits, so a longer name has a higher number
+			if len(entry.Name()) >= len(newest) {
+				newest = entry.Name()
+			}
 		case extension == "log":
 			db.walNumbers = append(db.walNumbers, n)
 		case extension == "sst":
