@@ -130,6 +130,7 @@ var eventTemplates = map[serverlog.Kind]eventTemplate{
 	serverlog.PeerClockAhead:      {"clock-skew", "", "had a clock ahead of its peers", ""},
 	serverlog.PeerDiskReplaced:    {"disk-lost", "", "restarted with an empty disk", ""},
 	serverlog.LogStoreDisabled:    {"writes-rejected", "", "rejects writes until it is restarted", ""},
+	serverlog.SchedulerDisabled:   {"scheduler-disabled", "", "runs no invocations: worker.disable-scheduler is set", ""},
 	serverlog.MemoryOvercommitted: {"memory-overcommitted", "", "may use more memory than it has", ""},
 	serverlog.FatalError:          {kindStartFailed, "", "exited at startup", "exited at every startup"},
 	serverlog.ServiceUnreachable:  {kindServiceDown, "", "was unreachable", ""},

@@ -76,6 +76,10 @@ func (b *builder) analyzePartition(id uint32) Partition {
 			}
 		}
 		add(Interval{From: known, To: l.To}, false) // empty if the leadership is certain
+		if b.hasDisabledScheduler(l) {
+			until := min(known, l.end()) % endOfTime // 0 if the outage is ongoing
+			add(Interval{From: l.From, To: until, Explanation: l.displayName + " leads it with worker.disable-scheduler"}, true)
+		}
 		for _, s := range b.leaderlessIntervals(l, messages) {
 			add(s, !(s.To == l.To && next.indirect) &&
 				(next.directlyFollows(l) ||
@@ -97,6 +101,13 @@ func (b *builder) analyzePartition(id uint32) Partition {
 	p.Outages = slices.DeleteFunc(mergeOverlapping(p.Outages), func(s Interval) bool { return s.length() < minOutage })
 	p.Unknown = mergeOverlapping(p.Unknown)
 	return p
+}
+
+// hasDisabledScheduler reports whether the leader logged a disabled scheduler when it took over.
+// The partition then runs no invocations until the leadership ends.
+func (b *builder) hasDisabledScheduler(l leadership) bool {
+	logged := startingBetween(b.byKind[serverlog.SchedulerDisabled], l.From-timeTolerance, l.From+timeTolerance)
+	return l.ID != 0 && slices.ContainsFunc(logged, func(m message) bool { return m.Process.Node.ID == l.ID })
 }
 
 // leaderCertainUntil returns the time up to which the node of l is known to have led, or endOfTime

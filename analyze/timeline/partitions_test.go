@@ -81,3 +81,17 @@ func TestNew_OutageWhenOnlyServerStops(t *testing.T) {
 		t.Error(got.Headline)
 	}
 }
+
+func TestNew_DisabledSchedulerIsAnOutageUntilTheNextLeader(t *testing.T) {
+	disabled := "10.1 WARN restate_worker::partition::leadership: The VQueue scheduler is disabled on this partition processor. " +
+		"Unsetting worker.disable-scheduler and re-acquiring leadership is required to enable it."
+	for want, last := range map[timeline.Time]string{
+		0:                     "90 INFO restate_worker: Rebalancing the memory budget",
+		80 * serverlog.Second: "90 INFO restate_worker::partition::leadership: Processor became leader of epoch e3 partition_id=0",
+	} {
+		got := timeline.New(readLog(t, becameLeaderLine, disabled, last)).Partitions[0].Outages
+		if len(got) != 1 || max(got[0].To-got[0].From, 0) != want || !strings.Contains(got[0].Explanation, "disable-scheduler") {
+			t.Errorf("want an outage of length %d, got %+v", want, got)
+		}
+	}
+}

@@ -70,6 +70,7 @@ const (
 	NoSpareLogServer      // log ID has no spare log server
 
 	LogStoreDisabled    // the writer's log server rejects writes until it is restarted
+	SchedulerDisabled   // the writer leads a partition with worker.disable-scheduler
 	ServiceUnreachable  // the service at the address Subject did not respond to an invocation
 	MemoryOvercommitted // at startup: the writer is configured to use more memory than it has
 	Panicked            // a task of the writer panicked; kept only as the cause of the next failure
@@ -150,6 +151,9 @@ var messagePatterns = map[string]messagePattern{
 	"The number of writeable log-servers is too small": {kind: NoSpareLogServer},
 	"Writes to log-server have been disabled":          {kind: LogStoreDisabled}, // 1.8
 	"Log-store is in failsafe mode":                    {kind: LogStoreDisabled}, // up to 1.7.12
+
+	// taken from the binary of 1.8.1, not from a log
+	"The VQueue scheduler is disabled": {kind: SchedulerDisabled},
 
 	"A panic occurred":           {kind: Panicked},
 	"Invocation error, retrying": {kind: ServiceUnreachable, requiredText: "error when calling"},
