@@ -1,0 +1,92 @@
+package commands_test
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/tidwall/gjson"
+)
+
+// forwardedRestatectl is a shell script that imitates restatectl behind a forwarded port: only
+// http://forwarded:5122/ responds, and it reaches the metadata store only with --single-address. It
+// serves the capture in the directory $CAPTURE. From its second read on, bifrost_config has the
+// version 999.
+const forwardedRestatectl = `#!/bin/sh
+if [ "$1" = --connect-timeout ]; then shift 4; fi
+single=''
+if [ "$1" = --single-address ]; then
+	RESTATECTL_ADDRESS=$2 single=yes
+	shift 2
+fi
+if [ "$1" = --version ]; then echo 'restatectl 1.8.1'; exit; fi
+if [ "$RESTATECTL_ADDRESS" != http://forwarded:5122/ ] || { [ "$1" != sql ] && [ -z "$single" ]; }; then
+	echo 'Error: transport error: dns error' >&2
+	exit 1
+fi
+case "$*" in
+*"SELECT plain_node_id, address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://restate-0.internal:5122/"}]' ;;
+"metadata get --key bifrost_config")
+	if mkdir first-read 2>/dev/null; then cat "$CAPTURE/metadata/$4.json"; else printf '{\n  "version": 999,\n  "logs": []\n}\n'; fi ;;
+"metadata get --key "*) cat "$CAPTURE/metadata/$4.json" 2>/dev/null || { echo "Error: key $4 does not exist" >&2; exit 1; } ;;
+*) echo '[]' ;;
+esac`
+
+// captureThroughForwardedPort runs the capture script against forwardedRestatectl, which serves the
+// capture in the directory original. It returns the directory of the new capture.
+func captureThroughForwardedPort(t *testing.T, original string) string {
+	t.Helper()
+	shell, err := exec.LookPath("sh")
+	if err != nil {
+		t.Skip("no shell is installed")
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(forwardedRestatectl), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, script, _ := runCLI(t, nil, "capture", "--address", "http://forwarded:5122/")
+	command := exec.Command(shell, "-s")
+	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
+	command.Dir, command.Stdin = dir, strings.NewReader(script)
+	archive, err := command.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	unpack := exec.Command("tar", "-xf", "-", "-C", dir)
+	unpack.Stdin = bytes.NewReader(archive)
+	if output, err := unpack.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
+	return filepath.Join(dir, "capture")
+}
+
+func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
+	original, err := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	if err != nil {
+		t.Fatal(err)
+	}
+	capture := captureThroughForwardedPort(t, original)
+	t.Run("falls back to --single-address", func(t *testing.T) {
+		for _, name := range []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "pp_epoch_0.json"} {
+			want, _ := os.ReadFile(filepath.Join(original, "metadata", name))
+			if got, err := os.ReadFile(filepath.Join(capture, "metadata", name)); err != nil || !bytes.Equal(got, want) {
+				t.Errorf("%s was captured as %.80q: %v", name, got, err)
+			}
+		}
+	})
+	t.Run("reads the versions again", func(t *testing.T) {
+		manifest, err := os.ReadFile(filepath.Join(capture, "capture.json"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		final := gjson.GetBytes(manifest, "final_versions")
+		nodes, _ := os.ReadFile(filepath.Join(original, "metadata", "nodes_config.json"))
+		if version := gjson.GetBytes(nodes, "version").Int(); final.Get("bifrost_config").Int() != 999 ||
+			version == 0 || final.Get("nodes_config").Int() != version {
+			t.Errorf("the final versions are %s, want bifrost_config 999 and nodes_config %d", final, version)
+		}
+	})
+}
