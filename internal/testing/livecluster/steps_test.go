@@ -55,6 +55,10 @@ func (op *operator) follow(steps []remediation.Step) {
 		if strings.Contains(command, "--trim-log") {
 			op.trim = command
 		}
+		if step.Action == remediation.AbandonSnapshots { // its command needs the new destination
+			op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
+			op.restartAllGracefully(op.repository)
+		}
 		began := time.Now()
 		op.Eventually("do this: "+step.Do.String(), func() error {
 			output, err := op.runCommand(step)
@@ -130,6 +134,9 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 		}
 	case remediation.ConfigureSnapshots, remediation.ConfigureSnapshotsBeforeDrain:
 		op.restartAll(op.repository)
+	case remediation.ShareSnapshotRepository:
+		op.restartAllGracefully(op.repository)
+	case remediation.PreservePartitionStores: // no test deletes a partition store afterwards
 	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		for i, n := range op.nodes {
@@ -173,6 +180,21 @@ func (op *operator) startIfDown(nodes ...int) {
 	for _, id := range nodes {
 		if !op.hasProcess(id) && !op.lost[id] {
 			op.Restart(id)
+		}
+	}
+}
+
+// restartAllGracefully gives all nodes the settings, and restarts the running ones one at a time,
+// so that they flush their partition stores. Unlike restartAll it does not wait for a healthy
+// cluster, because a replica may be unable to start until a later step has created snapshots.
+func (op *operator) restartAllGracefully(settings string) {
+	for i, n := range op.nodes {
+		n.settings = settings
+		op.configure(i + 1)
+		if op.hasProcess(i + 1) {
+			op.Stop(i + 1)
+			op.Restart(i + 1)
+			op.Eventually("see it back", func() error { return op.expect("restatectl status", op.showsNoneOffline) })
 		}
 	}
 }
@@ -237,7 +259,7 @@ func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
 	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder:
 		holds = op.showsNoneOffline
 	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination, remediation.RestartNodes,
-		remediation.KillInvocation, remediation.ConnectLogServers:
+		remediation.KillInvocation, remediation.ConnectLogServers, remediation.RecallDrainedWorker:
 		holds = showsAllLeaders
 	case remediation.RejoinMetadataStore:
 		holds = showsNode(nodes[0], `:.* Member `)
