@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
@@ -227,19 +228,20 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 	r.Partitions, r.trims = nil, make(map[ActionKind][]logTrim)
 	for _, p := range partitions {
 		log, latest := s.Logs.Get(p.Log), s.Repository.Get(p.ID)
-		recoverable := logs.replay(p, log)
+		replay := logs.Replay(p.Log, log, p.State.AppliedLSN)
+		recoverable := newRecoverablePartition(p, replay)
 		r.adoptPartitionMetadata(p.State)
 		if latest != nil && p.State.AppliedLSN < latest.MinAppliedLSN {
 			snapshotState, err := readLatestSnapshot(s, fsys, latest)
 			if err == nil {
 				r.adoptPartitionMetadata(snapshotState)
 			}
-			if recoverable.Truncated || recoverable.RecoveredLSN < latest.MinAppliedLSN {
+			if replay.IsImprovedBySnapshot(p.State.AppliedLSN, latest.MinAppliedLSN) {
 				if err != nil {
 					return nil, err
 				}
 				p.State = snapshotState
-				recoverable = logs.replay(p, log)
+				recoverable = newRecoverablePartition(p, logs.Replay(p.Log, log, p.State.AppliedLSN))
 				if recoverable.RecoveredLSN == snapshotState.AppliedLSN {
 					recoverable.SnapshotTime = &latest.CreatedAt
 				}
@@ -253,7 +255,7 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 		}):
 			missing = append(missing, newMessage("Copy latest.json of partition {}: Restate needs this file to find the partition's "+
 				"snapshots. If the file is also lost, remove the partition's snapshots from the copy.", p.ID))
-		case recoverable.IsEmpty() && logs.wasTrimmed(log) && !pathExists(fsys, snapshotRepositoryDir, fmt.Sprint(p.ID)):
+		case recoverable.IsEmpty() && logs.IsTrimmed(log) && !pathExists(fsys, snapshotRepositoryDir, fmt.Sprint(p.ID)):
 			missing = append(missing, newMessage("Copy the snapshots of partition {} into {}/{}: its log was trimmed, so snapshots must "+
 				"have existed. If they are also lost, create that directory and leave it empty.", p.ID, snapshotRepositoryDir, p.ID))
 		}
@@ -284,7 +286,7 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 // Such a worker would wait forever for a lost record, and loads a snapshot only if the log is
 // trimmed. If the starting state is in a partition store, only the workers with that store start
 // the partition, and they create the snapshot first.
-func (r *Plan) planCatchUp(p *seed.Partition, latest *repository.LatestSnapshot, logs *survivingLogs) {
+func (r *Plan) planCatchUp(p *seed.Partition, latest *repository.LatestSnapshot, logs *durability.LogCopies) {
 	var snapshotLSN cluster.LSN
 	if latest != nil {
 		snapshotLSN = latest.MinAppliedLSN
@@ -300,7 +302,7 @@ func (r *Plan) planCatchUp(p *seed.Partition, latest *repository.LatestSnapshot,
 	if len(p.ReplaySegments) == 0 {
 		return
 	}
-	oldest := p.ReplaySegments[0].BaseLSN + cluster.LSN(logs.trimPoints[p.ReplaySegments[0].Loglet])
+	oldest := logs.OldestLSN(&p.ReplaySegments[0])
 	wouldStall := func(c *DataDir) bool {
 		startLSN := snapshotLSN
 		// only a missing store is bootstrapped from the snapshot, not an empty one (Restate 1.8.1)

@@ -4,8 +4,8 @@
 //
 // NewPlan works in phases. It classifies the supplied data directories (datadirs.go), decides
 // whether a recovery is needed (triage.go), computes how much of each partition survives
-// (partitions.go, records.go), lists the operator's steps (steps.go), and generates the metadata
-// and scripts that they use (files.go).
+// (partitions.go and records.go, which ask package durability), lists the operator's steps
+// (steps.go), and generates the metadata and scripts that they use (files.go).
 package recovery
 
 import (
