@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -34,11 +35,7 @@ var _ = register(lint.Rule{
 					Expected:     "a log for every partition",
 					Why:          "All requests to the partition hang.",
 					Pos:          partition.Pos,
-					Steps: []lint.Step{{Command: metadataGetCommand(documents.BifrostConfig)},
-						{Do: message.New("Stop the workers before they write to an empty log. " +
-							"Then ask Restate's developers to help repair the metadata."),
-							Warning: message.New("No partition is available while the workers are stopped. " +
-								"If they are metadata servers, the metadata store stops too.")}},
+					Steps:        []lint.Step{{Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkersStep(pass)},
 				})
 			}
 		}
@@ -58,6 +55,20 @@ var _ = register(lint.Rule{
 		reportOrphanedLogs(pass)
 	},
 })
+
+// stopWorkersStep returns the step that keeps the workers from creating a missing log anew.
+func stopWorkersStep(pass *lint.Pass) lint.Step {
+	workers := pass.Health.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
+	step := lint.Step{
+		Do:       message.New("Stop the workers before they write to an empty log. Then ask Restate's developers to help repair the metadata."),
+		Downtime: remediation.Downtime{Nodes: nodeIDs(workers), Permanent: true, Together: true},
+	}
+	if !pass.Health.Details().Assessed || len(workers) == 0 { // nothing can be simulated
+		step.Warning = message.New("No partition is available while the workers are stopped. " +
+			"If they are metadata servers, the metadata store stops too.")
+	}
+	return step
+}
 
 // noProcessorStarted reports whether the workers have partition processors, and all of them are
 // still starting.

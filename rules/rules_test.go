@@ -251,14 +251,14 @@ func TestRules_Cases(t *testing.T) {
 	}
 }
 
-var restartInstruction = regexp.MustCompile(`(^|\. )Restart |(,|and|[Tt]hen) restart `)
+var restartInstruction = regexp.MustCompile(`(^|\. )(Restart|Stop) |(,|and|[Tt]hen) (restart|stop) `)
 
-// checkRestartsDeclared fails the test if a rule's own step has the operator restart a node without
-// declaring a Downtime, so that the step is not simulated.
+// checkRestartsDeclared fails the test if a rule's own step has the operator stop or restart a
+// node without declaring a Downtime, so that the step is not simulated.
 func checkRestartsDeclared(t *testing.T, f lint.Finding) {
 	t.Helper()
 	for _, step := range f.Steps {
-		if step.Action == "" && step.Downtime.IsZero() && restartInstruction.MatchString(step.Do.String()) {
+		if step.Action == "" && step.Downtime.IsZero() && !step.Downtime.Together && restartInstruction.MatchString(step.Do.String()) {
 			t.Errorf("the step %q declares no downtime", step.Do)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Downtime describes the nodes that a step takes down, one at a time. The zero value is for a
-// step that leaves all nodes running.
+// A Downtime describes the nodes that a step takes down. The zero value is for a step that
+// leaves all nodes running.
 type Downtime struct {
 	// Nodes are the nodes that the step stops or restarts. It is ignored if AnyNode is set.
 	Nodes []cluster.NodeID
@@ -18,6 +18,8 @@ type Downtime struct {
 	AnyNode bool
 	// Permanent is true if the nodes are not started again.
 	Permanent bool
+	// Together is true if all of Nodes are stopped and stay down, instead of one at a time.
+	Together bool
 }
 
 // Restart returns the Downtime of restarting the given nodes, or any node if none is given.
@@ -115,19 +117,26 @@ func (m *simulator) isRunning(state *clusterState, id cluster.NodeID) bool {
 
 // lossWithout returns what becomes unavailable in state while a node is down. Without a partition
 // table, the partitions are those of the logs.
-func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) (lost loss) {
+func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) loss {
 	if cached, known := state.losses[id]; known {
 		return cached
 	}
 	if !m.spendWork() {
 		return loss{uncertain: true}
 	}
-	e, without := m.status.Evidence(), state.scenarios.Without
+	without := state.scenarios.Without
 	if slices.Contains(state.leftMetadata, id) {
 		without = state.scenarios.AfterRemoval
 	}
 	meanwhile := without(id)
-	afterMove := m.availabilityAfterMove(state, meanwhile, id)
+	state.losses[id] = m.lossIn(state, meanwhile, m.availabilityAfterMove(state, meanwhile, id))
+	return state.losses[id]
+}
+
+// lossIn returns what is available in state and not in meanwhile. afterMove evaluates the logs that
+// got a new segment: see availabilityAfterMove.
+func (m *simulator) lossIn(state *clusterState, meanwhile sim.Scenarios, afterMove func(scenarioQuery) sim.Tristate) (lost loss) {
+	e := m.status.Evidence()
 	isLost := func(query scenarioQuery, moved bool) bool {
 		after := meanwhile.Unanimous(query)
 		if after == sim.Yes {
@@ -157,7 +166,6 @@ func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) (lost lo
 			lost.partitions = append(lost.partitions, e.PartitionOfLog(log))
 		}
 	}
-	state.losses[id] = lost
 	return lost
 }
 
@@ -300,6 +308,9 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 		}
 		return message.New("The cluster is unavailable while its only node is down.")
 	}
+	if downtime.Together {
+		return m.describeJointLoss(state, nodes)
+	}
 	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {
 		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
 	} else if others := m.repairableNodes(state, downtime); len(others) > 0 &&
@@ -307,6 +318,33 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 		warning = message.Nodes(others...).Expand("First get {nodes} healthy again.", e.EffectiveNodes)
 	}
 	return warning.Append(m.describeLosses(state, nodes, downtime.Permanent))
+}
+
+// describeJointLoss returns a sentence about what becomes unavailable while all of nodes are down,
+// or nil if nothing does.
+func (m *simulator) describeJointLoss(state *clusterState, nodes []cluster.NodeID) message.Message {
+	lost := loss{uncertain: true}
+	if m.spendWork() {
+		lost = m.lossIn(state, state.scenarios.Without(nodes...), func(scenarioQuery) sim.Tristate { return sim.No })
+	}
+	effect := message.Template("part of the cluster may be unavailable")
+	if lost.isCertain() {
+		effect = lost.effect("{partition} {is|are} unavailable", "the metadata store has no quorum")
+	} else if !lost.uncertain {
+		return nil
+	}
+	return message.Partitions(lost.partitions...).Expand("While they are stopped, "+effect+".", nil)
+}
+
+// effect returns the clauses that apply to a certain loss, joined by "and".
+func (l loss) effect(partitionsLost, quorumLost message.Template) message.Template {
+	switch {
+	case !l.quorum:
+		return partitionsLost
+	case len(l.partitions) == 0:
+		return quorumLost
+	}
+	return partitionsLost + " and " + quorumLost
 }
 
 // withRepaired returns the progress once the given nodes are repaired too.
@@ -374,12 +412,7 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 		groups, partitionsLost, quorumLost = []group{union}, "some of {partition} are unavailable", "the metadata store may have no quorum"
 	}
 	for _, g := range groups {
-		effect := partitionsLost + " and " + quorumLost
-		if !g.quorum {
-			effect = partitionsLost
-		} else if len(g.partitions) == 0 {
-			effect = quorumLost
-		}
+		effect := g.effect(partitionsLost, quorumLost)
 		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.partitions}.Expand(when+effect+".", names))
 	}
 	if len(doubtful) > 0 {
