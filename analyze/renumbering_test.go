@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -109,7 +110,8 @@ func usesOrderAsAge(r *analyze.Result) bool {
 
 // Reversing the order of the node ids changes nothing but the ids, so no tie is broken by them.
 func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
-	for _, path := range realCapturePaths(t) {
+	operations := testcapture.ExtractAsTxtar(t, "../internal/commands/testdata/operations/captures.tar.zst")
+	for _, path := range append(realCapturePaths(t), exhaustive.Sample(operations, 8)...) {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)

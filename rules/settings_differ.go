@@ -103,7 +103,9 @@ func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
 }
 
 // clusterWideSettings must be equal on all nodes, as must the experimental settings.
-var clusterWideSettings = []string{"cluster-name", "metadata-client.path", "metadata-client.type", "networking.message-size-limit"}
+var clusterWideSettings = []string{
+	"cluster-name", "metadata-client.path", "metadata-client.type", "networking.message-size-limit", snapshots.SettingSnapshotEndpoint,
+}
 
 const autoProvisionSetting = "auto-provision"
 

@@ -42,6 +42,9 @@ type FailedRequest struct {
 	Reason FailureReason
 	// ErrorText is the beginning of the error output.
 	ErrorText string
+	// OutputLost is set if the request reported no error, but its output is missing from the input
+	// or damaged.
+	OutputLost bool
 }
 
 // LacksRowsOf reports whether the result lacks the rows of node id, which is true of every node if
@@ -51,19 +54,28 @@ func (r *FailedRequest) LacksRowsOf(id cluster.NodeID) bool {
 	return missing || len(r.MissingNodes) == 0
 }
 
-// FailedRequests returns the failed requests, in the order of the manifest. The caller must not
-// modify the result. The receiver may be nil.
-func (m *Manifest) FailedRequests() []FailedRequest {
-	if m == nil {
-		return nil
-	}
-	return m.failedRequests
+// FailedRequests returns the requests that the manifest records as failed, in its order, followed
+// by those whose output is missing or damaged. The caller must not modify the result.
+func (s *Snapshot) FailedRequests() []FailedRequest { return s.failedRequests }
+
+// LacksRows reports whether a query of table is among the FailedRequests, and lacks the rows of
+// node id.
+func (s *Snapshot) LacksRows(table documents.Kind, id cluster.NodeID) bool {
+	return s.lostRows[lostRows{table, 0}] || s.lostRows[lostRows{table, id}]
 }
 
-// LacksRows reports whether a query of table failed, or returned a result without the rows of node
-// id. The receiver may be nil.
-func (m *Manifest) LacksRows(table documents.Kind, id cluster.NodeID) bool {
-	return m != nil && (m.lostRows[lostRows{table, 0}] || m.lostRows[lostRows{table, id}])
+// addFailedRequest adds failed to the FailedRequests.
+func (s *Snapshot) addFailedRequest(failed FailedRequest) {
+	s.failedRequests = append(s.failedRequests, failed)
+	if s.lostRows == nil {
+		s.lostRows = make(map[lostRows]bool)
+	}
+	if len(failed.MissingNodes) == 0 {
+		s.lostRows[lostRows{failed.Kind, 0}] = true
+	}
+	for _, id := range failed.MissingNodes {
+		s.lostRows[lostRows{failed.Kind, id}] = true
+	}
 }
 
 // lostRows identifies the rows of one node in a table, or those of all nodes if node is 0.
@@ -75,15 +87,15 @@ type lostRows struct {
 // WasRequested reports whether the capture asked for the document or table of the given kind,
 // successfully or not.
 func (s *Snapshot) WasRequested(kind documents.Kind) bool {
-	return s.Document(kind) != nil || s.Manifest != nil &&
+	return s.Document(kind) != nil || slices.Contains(s.emptyTables, kind) || s.Manifest != nil &&
 		slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return r.Kind == kind })
 }
 
-// HasQueryResult reports whether the manifest records a successful query of table, and the input
-// contains its undamaged result, which may have no rows.
+// HasQueryResult reports whether the input contains an undamaged result of a query of table, which
+// may have no rows.
 func (s *Snapshot) HasQueryResult(table documents.Kind) bool {
 	d := s.Document(table)
-	return s.Manifest.successfulRequest(string(table)) != nil && (d != nil && d.Complete || slices.Contains(s.emptyTables, table))
+	return d != nil && d.Complete || slices.Contains(s.emptyTables, table)
 }
 
 // emptyResultSize is the largest size in bytes of a file that is recognized as an empty result.
@@ -104,7 +116,7 @@ func (s *Snapshot) recordEmptyTable(f *inputFile) {
 const unknownColumnError = "No field named"
 
 // recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
-// if it failed or its result is partial.
+// if it failed or its result is partial, and to the answered requests if it had output.
 func (m *Manifest) recordFailure(request Request, entry gjson.Result) {
 	command, problem := entry.Get("command").String(), entry.Get("error").String()
 	failed := FailedRequest{}
@@ -132,6 +144,12 @@ func (m *Manifest) recordFailure(request Request, entry gjson.Result) {
 		failed.Kind = documents.SnapshotRepository
 	}
 	m.addFailure(failed, request, problem)
+	if strings.HasPrefix(command, "aws s3 ls ") {
+		failed.Kind = documents.SnapshotRepository
+	}
+	if failed.Kind != "" && !request.Failed && !entry.Get("empty").Bool() && len(m.answered) < text.MaxElements {
+		m.answered = append(m.answered, failed)
+	}
 }
 
 // addFailure completes failed from the outcome of request and its error output problem, and adds it
@@ -157,15 +175,6 @@ func (m *Manifest) addFailure(failed FailedRequest, request Request, problem str
 	}
 	failed.ErrorText = request.ErrorText
 	m.failedRequests = append(m.failedRequests, failed)
-	if m.lostRows == nil {
-		m.lostRows = make(map[lostRows]bool)
-	}
-	if len(failed.MissingNodes) == 0 {
-		m.lostRows[lostRows{failed.Kind, 0}] = true
-	}
-	for _, id := range failed.MissingNodes {
-		m.lostRows[lostRows{failed.Kind, id}] = true
-	}
 }
 
 // dropTransientFailures removes the observations that a node is offline which rest on a single

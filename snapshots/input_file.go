@@ -125,7 +125,7 @@ func textFileKind(name string) documents.Kind {
 	switch {
 	case dir == "snapshots" && path.Ext(base) == ".txt":
 		return documents.SnapshotRepository
-	case dir == "restatectl" && (base == "status.txt" || base == "metadata-servers.txt"):
+	case dir == "restatectl" && (base == statusFile || base == metadataServersFile):
 		return kindStatus
 	case dir == "config" && path.Ext(base) == ".toml":
 		return documents.ServerConfigs

@@ -121,6 +121,9 @@ func (l *LiveState) addProcessor(c *rowCells) bool {
 		IdleDuration:    l.recordReport(reported, c.time("last_record_applied_at")),
 		RuleBookVersion: text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
 		SchemaVersion:   text.Uint[cluster.Version](c.Cell("applied_schema_version")),
+
+		ReportsFeatures:        c.hasColumn("enabled_features"),
+		ReportsStorageFeatures: c.hasColumn("enabled_storage_features") || c.hasColumn("storage_version"),
 	})
 	return true
 }

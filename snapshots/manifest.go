@@ -46,7 +46,8 @@ type Manifest struct {
 	// restatectl could connect to no advertised address, so no request reached the metadata store
 	storeNotReached bool
 	failedRequests  []FailedRequest
-	lostRows        map[lostRows]bool
+	// answered identifies the requests that succeeded and had output. See findLostOutputs.
+	answered []FailedRequest
 }
 
 // A Request is the outcome of asking restatectl for one document or table.

@@ -93,7 +93,9 @@ type Snapshot struct {
 	release       cluster.Release
 	hasDump       bool // a status dump was read
 
-	emptyTables []documents.Kind // tables whose file has no rows
+	emptyTables    []documents.Kind // tables whose file has no rows
+	failedRequests []FailedRequest
+	lostRows       map[lostRows]bool // see LacksRows
 }
 
 // A DuplicateDocument is a pair of documents with the same key, of which only Kept is used.
@@ -148,6 +150,7 @@ func (s *Snapshot) finalize() {
 		s.Repository.Finalize(s.ClusterName())
 	}
 	s.pruneGaps()
+	s.collectFailedRequests()
 	if s.HasOnlySettings() || s.NoResponseReason() != "" {
 		return
 	}

@@ -247,9 +247,9 @@ func (s *Snapshot) versionLeads() (leads []versionLead) {
 	return s.appendAbsentEpoch(leads)
 }
 
-// appendAbsentEpoch appends a lead if the store lacks the epoch metadata of a partition that has had
-// a leader. Of several such partitions it selects the one that has been idle longest, which is the
-// best evidence against a first election during the capture.
+// appendAbsentEpoch appends a lead if the store lacks the epoch metadata of a partition that has
+// had a leader. Of several such partitions it selects the one that has been idle longest, which is
+// the best evidence against a first election during the capture.
 func (s *Snapshot) appendAbsentEpoch(leads []versionLead) []versionLead {
 	absent := make(map[string]bool)
 	for _, gap := range s.Gaps {

@@ -27,8 +27,9 @@ type groundTruth struct {
 
 	hasRepository      bool
 	repositoryCaptured bool
-	snapshot           int // LSN of the newest snapshot, or 0
-	archived           int // LSN that the leader reports as archived, or 0
+	endpoints          map[int]string // worker.snapshots.aws-endpoint-url, by node
+	snapshot           int            // LSN of the newest snapshot, or 0
+	archived           int            // LSN that the leader reports as archived, or 0
 }
 
 // A segment has the LSNs from base to end-1. The last segment of a groundTruth is open.
@@ -54,7 +55,7 @@ func (truth *groundTruth) isInLog(lsn int) bool {
 	})
 }
 
-// oracle is the oracle. It looks up every record, and reports whether a new replica could be built
+// oracle looks up every record, and reports whether a new replica could be built
 // and whether a record exists nowhere.
 func (truth *groundTruth) oracle() (rebuildable, lost bool) {
 	rebuildable = true
@@ -185,6 +186,9 @@ func (truth *groundTruth) settingRows() (rows []any) {
 	for node := 1; node <= truth.nodes; node++ {
 		rows = append(rows, row(node, object{"key": snapshots.SettingSnapshotDestination, "value": destination}),
 			row(node, object{"key": snapshots.SettingSnapshotsRetained, "value": "1"}))
+		if endpoint := truth.endpoints[node]; endpoint != "" {
+			rows = append(rows, row(node, object{"key": snapshots.SettingSnapshotEndpoint, "value": endpoint}))
+		}
 		if truth.mode != "" {
 			rows = append(rows, row(node, object{"key": snapshots.SettingDurabilityMode, "value": truth.mode}))
 		}

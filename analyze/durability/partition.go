@@ -31,7 +31,8 @@ type Partition struct {
 	AheadOfLog []cluster.NodeID
 	// TrimmedByDesign is true if the mode is ReplicaSetOnly, the trimmed records are the only gap,
 	// and no present or pending replica lacks them on disk. The partition then survives crashes
-	// without a snapshot, but a new replica still needs one.
+	// without a snapshot, but a new replica still needs one. A defective snapshot is never by
+	// design, because the operator relies on a backup that does not exist.
 	TrimmedByDesign bool
 
 	model      *Model
@@ -96,7 +97,8 @@ func (m *Model) newPartition(
 		}
 	}
 	p.lastLocalLSN = lastLocalLSN(log, trimPoint)
-	p.TrimmedByDesign = m.Mode == ReplicaSetOnly && p.Trimmed != nil && p.Missing == nil && p.allReplicasFlushed(trimPoint)
+	p.TrimmedByDesign = m.Mode == ReplicaSetOnly && p.Trimmed != nil && p.Missing == nil && p.allReplicasFlushed(trimPoint) &&
+		!p.hasDefectiveSnapshot()
 	return p
 }
 

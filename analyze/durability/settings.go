@@ -32,6 +32,10 @@ var modes = []Mode{ReplicaSetOnly, SnapshotOnly, Balanced, SnapshotAndReplicaSet
 // Destinations summarizes worker.snapshots.destination over the workers that reported it.
 type Destinations int8
 
+// AreShared reports whether the workers have one snapshot repository, or are assumed to because
+// their settings were not captured.
+func (d Destinations) AreShared() bool { return d == UnknownDestinations || d == SharedDestination }
+
 // The values of Destinations.
 const (
 	// UnknownDestinations means that no worker reported its settings.
@@ -43,6 +47,9 @@ const (
 	// DifferentDestinations means that a snapshot serves only some workers. Some of the workers may
 	// have no destination.
 	DifferentDestinations
+	// DifferentEndpoints means that the workers have the same S3 URL, but reach it through
+	// different endpoints. These may or may not lead to the same object store.
+	DifferentEndpoints
 )
 
 // readSettings sets the fields of the model that describe the workers and their settings.
@@ -60,7 +67,7 @@ func (m *Model) readSettings() {
 	m.destinationOf, m.activeDestinations = make(map[cluster.NodeID]string), make(map[string]bool)
 	distinct := make(map[string]bool)
 	for _, setting := range m.workerSettings(snapshots.SettingSnapshotDestination) {
-		destination := normalizeDestination(setting)
+		destination := normalizeURL(setting)
 		m.destinationOf[setting.Node], distinct[destination] = destination, true
 		if !m.draining[setting.Node] {
 			m.activeDestinations[destination] = true
@@ -71,9 +78,26 @@ func (m *Model) readSettings() {
 		m.Destinations = DifferentDestinations
 	case distinct[""]:
 		m.Destinations = NoDestination
+	case len(distinct) == 1 && m.haveDifferentEndpoints():
+		m.Destinations = DifferentEndpoints
 	case len(distinct) == 1:
 		m.Destinations = SharedDestination
 	}
+}
+
+// haveDifferentEndpoints reports whether the workers with an S3 destination differ in its endpoint.
+// The table config omits an unset endpoint, which stands for AWS.
+func (m *Model) haveDifferentEndpoints() bool {
+	endpointOf, distinct := make(map[cluster.NodeID]string), make(map[string]bool)
+	for _, setting := range m.workerSettings(snapshots.SettingSnapshotEndpoint) {
+		endpointOf[setting.Node] = strings.ToLower(normalizeURL(setting))
+	}
+	for node, destination := range m.destinationOf {
+		if strings.HasPrefix(strings.ToLower(destination), "s3:") {
+			distinct[endpointOf[node]] = true
+		}
+	}
+	return len(distinct) > 1
 }
 
 // workerSettings returns the values of a setting on the workers, or on all nodes if the capture
@@ -85,9 +109,9 @@ func (m *Model) workerSettings(key string) []*snapshots.Setting {
 	})
 }
 
-// normalizeDestination returns a key that is equal for equal snapshot destinations, or "" if the
-// setting is unset.
-func normalizeDestination(setting *snapshots.Setting) string {
+// normalizeURL returns a key that is equal for settings with equal URLs, or "" if the setting is
+// unset.
+func normalizeURL(setting *snapshots.Setting) string {
 	if setting.IsDisabled() {
 		return ""
 	}

@@ -52,6 +52,11 @@ func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Answer {
 	switch p.model.Destinations {
 	case NoDestination:
 		return No
+	case DifferentEndpoints:
+		if slices.ContainsFunc(p.processors, p.isStuckStarting) {
+			return No // the replica would have started from a snapshot that it can read
+		}
+		return min(p.snapshotCovers(lsn), Unknown)
 	case DifferentDestinations:
 		served := 0
 		for destination := range p.destinationsWithSnapshot(lsn) {
@@ -68,6 +73,18 @@ func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Answer {
 		}
 	}
 	return p.snapshotCovers(lsn)
+}
+
+// isStuckStarting reports whether a replica is still starting although it has had enough time.
+func (p *Partition) isStuckStarting(replica snapshots.ProcessorStatus) bool {
+	return replica.ReplayStatus == cluster.ReplayStarting && replica.BrokenReason == "" && !p.opening[replica.Node.ID]
+}
+
+// hasDefectiveSnapshot reports whether the captured repository shows that the newest snapshot is
+// missing, damaged or from another cluster.
+func (p *Partition) hasDefectiveSnapshot() bool {
+	latest := p.model.capture.Repository.Get(p.ID)
+	return latest != nil && p.model.capture.SnapshotDefect(latest) != ""
 }
 
 // snapshotCoversFor reports whether one worker can read a usable snapshot that includes lsn.
@@ -100,7 +117,7 @@ func (p *Partition) anySnapshotMayCover(lsn cluster.LSN) bool {
 	switch p.model.Destinations {
 	case NoDestination:
 		return p.SnapshotLSN >= lsn
-	case DifferentDestinations:
+	case DifferentDestinations, DifferentEndpoints:
 		return true
 	}
 	return p.SnapshotLSN >= lsn || p.snapshotCovers(lsn) != No

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/wording"
 )
 
@@ -69,7 +70,7 @@ func (p *page) addStatusRows(list []statusRow) {
 func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
 	partsOf := func(r health.UnknownReason) string {
 		return joinNonEmpty("; ", textIf(r.Metadata, "metadata"), textIf(len(r.Logs) > 0, wording.NounWithIDs("log", r.Logs)),
-			textIf(len(r.Partitions) > 0, wording.NounWithIDs("partition", r.Partitions)))
+			textIf(len(r.Partitions) > 0, wording.NounWithIDs("partition", r.Partitions)), textIf(r.Data, "data"))
 	}
 	if !p.ShowAll {
 		reasons = slices.CompactFunc(slices.Clone(reasons), func(a, b health.UnknownReason) bool { return partsOf(a) == partsOf(b) })
@@ -123,13 +124,15 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 		}
 		return statusRow{Name: "data", State: "unknown", Detail: detail}
 	}
-	disks := wording.Plural(len(c.Unresponsive), "disk of ", "disks of ") + wording.JoinAnd(c.Unresponsive) +
-		wording.Plural(len(c.Unresponsive), " is intact", " are intact")
-	return statusRow{
-		Name:   "data",
-		State:  "no loss detected",
-		Detail: textIf(len(c.Unresponsive) > 0, "provided the "+disks),
+	row := statusRow{Name: "data", State: "no loss detected"}
+	assumed := slices.DeleteFunc(slices.Clone(c.Unresponsive), func(id cluster.NodeID) bool { return slices.Contains(c.LostDisks, id) })
+	if n := len(assumed); n > 0 {
+		row.Detail = "provided the " + wording.Plural(n, "disk of ", "disks of ") + wording.JoinAnd(assumed) +
+			wording.Plural(n, " is intact", " are intact")
+	} else if len(c.LostDisks) > 0 {
+		row.Detail = "the logs no longer need the data of " + wording.JoinOr(c.LostDisks)
 	}
+	return row
 }
 
 func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {

@@ -35,44 +35,45 @@ func WhatIf(r *whatif.WhatIf) Answer {
 	})
 }
 
-// addRestartAdvice states whether the selected nodes can be restarted safely. Unless the metadata
-// store forbids it, it adds nothing if one of them is unhealthy, the cluster has an outage, or the
-// capture has no live state.
+// addRestartAdvice puts the decision into words. It adds nothing if the cluster already has an
+// outage, which the verdict states.
 func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 	nodes := wording.JoinAnd(r.AssumedDown)
-	if r.ForbidsRestart() {
-		p.addBlankLine()
-		p.addLine("Do not restart " + nodes + ": the metadata store cannot start a node.")
+	switch {
+	case r.Answer == whatif.Yes:
+		p.addRestartPermission(r)
+	case r.Obstacle == whatif.CurrentOutage:
+	case r.Obstacle == whatif.StoreDefect:
+		p.addParagraph("Do not restart " + nodes + ": the metadata store cannot start a node.")
+	case r.Answer == whatif.Unknown:
+		p.addParagraph("It is unknown whether " + nodes + " can be restarted safely.")
+	case len(r.Before.Steps) > 0:
+		p.addParagraph("Complete the steps above before you restart " + nodes + ".")
+	case r.Obstacle == whatif.PredictedOutage:
+		p.addParagraph("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage.")
+	default:
+		p.addParagraph("Do not restart " + nodes + textIf(r.Obstacle == whatif.DataAtRisk, " while data is at risk") + ".")
+	}
+}
+
+// addRestartPermission states that the selected nodes can be restarted, and under which conditions.
+// It adds nothing if one of them is unhealthy, or if the capture has no live state.
+func (p *page) addRestartPermission(r *whatif.WhatIf) {
+	isUnhealthy := func(id cluster.NodeID) bool { return r.Before.IsUnresponsive(id) || r.Before.IsImpaired(id) }
+	if slices.ContainsFunc(r.AssumedDown, isUnhealthy) || r.Before.Basis != health.Observed || whatif.HasUndecidedParts(r.After) {
 		return
 	}
-	isUnhealthy := func(node cluster.NodeID) bool {
-		return slices.Contains(r.Before.Unresponsive, node) ||
-			slices.ContainsFunc(r.Before.Impaired, func(weak health.Impairment) bool { return weak.Node == node })
-	}
-	if r.Answer == whatif.Unknown && !slices.ContainsFunc(r.AssumedDown, isUnhealthy) {
-		p.addBlankLine()
-		p.addLine("It is unknown whether " + nodes + " can be restarted safely.")
-		return
-	}
-	if slices.ContainsFunc(r.AssumedDown, isUnhealthy) || r.Before.Basis != health.Observed ||
-		r.Before.Service == health.Outage || whatif.HasUndecidedParts(r.After) {
-		return
-	}
+	nodes := wording.JoinAnd(r.AssumedDown)
 	p.addBlankLine()
 	switch {
-	case len(r.Before.Steps) > 0:
-		p.addLine("Complete the steps above before you restart " + nodes + ".")
-	case r.After.Service == health.Outage:
-		p.addLine("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage.")
-	case r.Answer == whatif.No:
-		p.addLine("Do not restart " + nodes + " while data is at risk.")
 	case len(r.PausedPartitions) > 0:
 		p.addLine("Restart " + nodes + " one at a time: " + wording.NounWithIDs("partition", r.PausedPartitions) +
 			wording.Plural(len(r.PausedPartitions), " has", " have") + " no other replicas and would be temporarily unavailable.")
 	case r.Before.IsStoreAccessUnverified():
 		p.addLine(nodes + " can be restarted if all other nodes can reach the metadata store. The capture does not show whether they can.")
 	default:
-		p.addLine(nodes + " can be restarted safely" + wording.Plural(len(r.AssumedDown), ".", " at the same time."))
+		p.addLine(nodes + " can be restarted safely" + textIf(len(r.AssumedDown) > 1, " at the same time") +
+			textIf(len(r.Before.Steps) > 0, ", even before the steps above are done") + ".")
 		if others := r.After.NonObservers(); others != nil {
 			p.addLine("This assumes that " + wording.JoinAnd(others) +
 				" can reach each other. Only admin nodes report which peers they can reach.")

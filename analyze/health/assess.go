@@ -49,7 +49,7 @@ func newCaptureFacts(e *sim.Evidence) *captureFacts {
 	return &captureFacts{
 		evidence:       e,
 		storeDefects:   e.Snapshot.StoreDefects(),
-		failedRequests: slices.Concat(e.Snapshot.Manifest.FailedRequests(), silentFailures(e)),
+		failedRequests: slices.Concat(e.Snapshot.FailedRequests(), silentFailures(e)),
 		sealedLogs:     logsWhere(e.Snapshot, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
 		backoffLogs:    logsWhere(e.Snapshot, e.IsSequencerInBackoff),
 	}
@@ -158,6 +158,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	a.writeHeadline()
 	if st.Service == ServiceAvailable && e.Snapshot.HasDamagedFiles() {
 		st.Service, st.Headline = ServiceUnknown, message.New("Part of the capture is unreadable. The rest shows no outage.")
+		st.toleratesFailure = false
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverlog"
 )
 
 // assessData determines Status.Data, the snapshot coverage and the lost copies of records. It uses
@@ -40,9 +41,24 @@ func (a *assessor) assessData() {
 			st.addPartitionData(partition)
 		}
 	}
+	corrupt := filter(st.Unresponsive, a.exitedWithCorruptFiles)
+	st.LostDisks = sortedUnique(append(filter(st.Unresponsive, a.evidence.Durability.IsMarkedLost), corrupt...))
+	if len(corrupt) > 0 {
+		st.worsenData(DataUnknown)
+	}
+	if st.Data == DataUnknown {
+		a.explainUnknownData(corrupt)
+	}
 	loss.Nodes = sortedIDs(lostNodes)
 	slices.Sort(loss.OpenLogs)
 	slices.Sort(st.untrimmable)
+}
+
+// exitedWithCorruptFiles reports whether a node is down, and its log ends with an error about
+// corrupt files.
+func (a *assessor) exitedWithCorruptFiles(id cluster.NodeID) bool {
+	exit := a.snapshot.ExitError(id)
+	return exit != nil && exit.Reason == serverlog.ReasonCorruptFiles && a.evidence.Node(id).Running != sim.Yes
 }
 
 // dataByVerdict maps the verdicts of package durability to the values of Status.Data.
@@ -71,6 +87,9 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 		st.SnapshotCoverage.Missing = append(st.SnapshotCoverage.Missing, p.ID)
 	default:
 		risk.Cause = ReplicaAheadOfLog
+	}
+	for _, inference := range p.Inferences() {
+		risk.Inferences = append(risk.Inferences, inference.Name)
 	}
 	st.DataRisks = append(st.DataRisks, risk)
 }

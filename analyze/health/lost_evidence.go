@@ -21,6 +21,8 @@ type LostEvidence struct {
 	// MissingNodes are the running nodes whose rows the result lacks. It is empty if the whole
 	// request failed.
 	MissingNodes []cluster.NodeID `json:"missing_nodes,omitempty"`
+	// OutputLost is true if the request reported no error, but its file is missing or damaged.
+	OutputLost bool `json:"output_lost,omitempty"`
 	// Command is the shell command that repeats the request.
 	Command string `json:"command"`
 	// Unknown are the claims that need the result, in the order of Claims.
@@ -35,6 +37,8 @@ type LostEvidence struct {
 func (l *LostEvidence) Describe() string {
 	if len(l.MissingNodes) > 0 {
 		return l.Request + " returned no rows from " + wording.JoinAnd(l.MissingNodes)
+	} else if l.OutputLost {
+		return l.Request + " has no readable output"
 	}
 	return l.Request + " failed"
 }
@@ -55,6 +59,13 @@ func (st *Status) LostEvidenceFor(claim Claim) (list []LostEvidence) {
 
 // LacksEvidence reports whether a failed request leaves claim unknown.
 func (st *Status) LacksEvidence(claim Claim) bool { return st.LostEvidenceFor(claim) != nil }
+
+// LacksRowsOf reports whether the lost evidence includes the rows of node id in table.
+func (st *Status) LacksRowsOf(table documents.Kind, id cluster.NodeID) bool {
+	return slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool {
+		return lost.kind == table && (len(lost.MissingNodes) == 0 || slices.Contains(lost.MissingNodes, id))
+	})
+}
 
 // DescribeLostEvidence returns a clause about the failed requests that leave claim unknown, such as
 // "`restatectl status` failed". It returns "" if there are none.
@@ -92,7 +103,7 @@ func (st *Status) IsInconclusive() bool {
 	}
 	s := st.evidence.Snapshot
 	return st.LacksEvidence(ClaimAvailable) || s.NoResponseReason() != "" ||
-		s.WasRequested(documents.LiveProcessors) && (st.Basis == Observed && s.Logs != nil || len(s.Manifest.FailedRequests()) > 0)
+		s.WasRequested(documents.LiveProcessors) && (st.Basis == Observed && s.Logs != nil || len(s.FailedRequests()) > 0)
 }
 
 // findLostEvidence returns the failed requests of the capture whose evidence some claim needs, in
@@ -144,7 +155,7 @@ func (st *Status) firstLoss(failures []snapshots.FailedRequest, kind documents.K
 // newLostEvidence describes a failed request. The command is built from constants and checked
 // values, because the commands in a manifest are untrusted.
 func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvidence {
-	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText}
+	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost}
 	for _, id := range failed.MissingNodes {
 		if node := e.Node(id); node != nil && node.Running == sim.Yes {
 			lost.MissingNodes = append(lost.MissingNodes, id)
@@ -237,7 +248,7 @@ func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster
 	// An unreliable connection is explanation enough for settings, but not for state that the same
 	// fault may have changed.
 	anyFailureExplains := table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
-		len(e.UnreachablePeers(e.Snapshot.Manifest.Node)) > 0
+		e.Snapshot.Manifest != nil && len(e.UnreachablePeers(e.Snapshot.Manifest.Node)) > 0
 	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
 		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0
 	})

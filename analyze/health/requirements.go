@@ -226,7 +226,7 @@ func isLeaderObserved(e *sim.Evidence, id cluster.PartitionID) bool {
 func isSporadic(e *sim.Evidence, failed *snapshots.FailedRequest) bool {
 	node := e.Node(failed.Through)
 	return node != nil && node.Running == sim.Yes && node.HasRole(cluster.RoleAdmin) &&
-		!slices.ContainsFunc(e.Snapshot.Manifest.FailedRequests(), func(other snapshots.FailedRequest) bool {
+		!slices.ContainsFunc(e.Snapshot.FailedRequests(), func(other snapshots.FailedRequest) bool {
 			return other.Through == failed.Through && other.Kind != failed.Kind && other.Kind != snapshots.StoreProbe &&
 				len(other.MissingNodes) == 0
 		})

@@ -8,21 +8,20 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// silentFailures returns the queries that the manifest records as successful, but whose results
-// lack rows that a running node must have. A table whose file is not in the input does not count,
-// because users may leave files out.
+// silentFailures returns the queries whose results lack rows that a running node must have,
+// although no warning says so. A capture without a manifest has no warnings at all.
 func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 	s := e.Snapshot
 	if !e.HasLivenessData || s.Live == nil {
 		return nil
 	}
 	add := func(table documents.Kind, isMissing func(*sim.Node) bool) {
-		if !s.HasQueryResult(table) {
+		if table.IsLive() && !s.HasQueryResult(table) {
 			return
 		}
 		failed := snapshots.FailedRequest{Kind: table}
 		for i := range e.NodeStates {
-			if n := &e.NodeStates[i]; isMissing(n) && !s.Manifest.LacksRows(table, n.ID) && shouldRespond(e, n) {
+			if n := &e.NodeStates[i]; isMissing(n) && !s.LacksRows(table, n.ID) && shouldRespond(e, n) {
 				failed.MissingNodes = append(failed.MissingNodes, n.ID)
 			}
 		}
@@ -46,10 +45,22 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 	// One log server may have no loglets, but some server stores what a leader has appended.
 	if len(s.Live.Loglets) == 0 && !startingUp && hasLeaderOnReplicatedLog(e) {
 		add(documents.LiveLoglets, reportsLoglets)
+	} else {
+		unreported := logServersWithoutRows(e)
+		add(documents.LiveLoglets, func(n *sim.Node) bool { return reportsLoglets(n) && unreported[n.ID] })
 	}
 
-	// Status.PartitionsUnobserved covers a result without any rows.
-	if len(s.Live.Processors) > 0 {
+	// Only `restatectl status` shows uptimes, and it lists every node.
+	hasUptime := func(n sim.Node) bool { return s.Observations.Uptime(n.ID) > 0 }
+	if slices.ContainsFunc(e.NodeStates, hasUptime) {
+		add(snapshots.StatusRequest, func(n *sim.Node) bool {
+			// the row of a node that did not respond has no uptime either
+			failed := slices.ContainsFunc(s.Observations.ForTarget(n.ID), func(o snapshots.Observation) bool { return !o.State.IsRunning() })
+			return !failed && !hasUptime(*n) && !s.Observations.ShowsMetadataRole(n.ID)
+		})
+	}
+
+	if len(s.Live.Processors) > 0 || !startingUp {
 		silent := nodesWithSilentReplicas(e)
 		add(documents.LiveProcessors, func(n *sim.Node) bool { return runsProcessors(n) && silent[n.ID] })
 	}
@@ -68,6 +79,21 @@ func hasLeaderOnReplicatedLog(e *sim.Evidence) bool {
 	return slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
 		return e.LeaderStatus(p.ID) != nil && e.TailSegment(p.Log).Kind == snapshots.Replicated
 	})
+}
+
+// logServersWithoutRows returns the log servers that reported no loglet at all, although they are
+// in the nodeset of an open segment that other members reported. A sequencer sends its records to
+// every member, and a server lists each loglet that it has used since its start.
+func logServersWithoutRows(e *sim.Evidence) nodeSet {
+	unreported := make(nodeSet)
+	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+		if tail := e.TailSegment(log.ID); tail.Placement != nil && len(e.Snapshot.Live.LogletWorkers(tail)) > 0 {
+			for _, id := range tail.Placement.Nodeset {
+				unreported[id] = !e.ReportedLoglets(id)
+			}
+		}
+	}
+	return unreported
 }
 
 // nodesWithSilentReplicas returns the nodes that are in the replica set of a partition and reported

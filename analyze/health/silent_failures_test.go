@@ -2,11 +2,16 @@ package health_test
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 
+	"golang.org/x/tools/txtar"
+
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testcapture"
 )
 
 // Each case removes rows from the capture of a healthy cluster, and adds no warning to the
@@ -24,6 +29,8 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 		{"all settings", "config", all, health.ClaimAvailable},
 		{"settings of one node", "config", ofN2, health.ClaimAvailable},
 		{"all loglets", "loglet_workers", all, health.ClaimDataSafe},
+		{"all processors", "partition_state", all, health.ClaimAvailable},
+		{"loglets of one node", "loglet_workers", ofN2, health.ClaimDataSafe},
 		{"followers", "partition_state", func(r row) bool { return r["effective_mode"] == "follower" }, health.ClaimRestartable},
 		{"processors of one node", "partition_state", ofN2, health.ClaimRestartable},
 	} {
@@ -44,5 +51,22 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 				t.Errorf("%s, lost %v: %s", st.Service, st.LostEvidence, st.Headline)
 			}
 		})
+	}
+}
+
+// N3 is on standby, which only its row in the output of `restatectl status` shows.
+func TestAssess_StatusWithoutARunningNodeIsLostEvidence(t *testing.T) {
+	archive, err := txtar.ParseFile("testdata/gray/standby-metadata-server.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, file := range archive.Files {
+		if strings.HasSuffix(file.Name, ".txt") {
+			archive.Files[i].Data = regexp.MustCompile(`(?m)^ *N3\b.*\n`).ReplaceAll(file.Data, nil)
+		}
+	}
+	st := health.Assess(testcapture.ReadArchive(t, "edited", archive))
+	if st.ToleratesNodeFailure() || !st.LacksEvidence(health.ClaimFaultTolerant) {
+		t.Errorf("lost %v: %s", st.LostEvidence, st.Headline)
 	}
 }

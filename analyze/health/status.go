@@ -53,7 +53,11 @@ type Status struct {
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
 	// DataRisks lists the partitions of which no correct new replica can be built.
 	DataRisks []DataRisk `json:"data_risks,omitempty"`
-	// UnknownReasons explain the Unknown states in Metadata, Logs and Partitions.
+	// LostDisks are the unresponsive nodes whose data is known to be lost or damaged. Data assumes
+	// that the disks of the other unresponsive nodes are intact.
+	LostDisks []cluster.NodeID `json:"lost_disks,omitempty"`
+	// UnknownReasons explain the Unknown states in Metadata, Logs and Partitions, and DataUnknown
+	// unless it is due to LostEvidence or to snapshots that were not captured.
 	UnknownReasons []UnknownReason `json:"unknown_reasons,omitempty"`
 	// StoreDefects are the reasons why the metadata store cannot start a node. While there is one,
 	// no node may be restarted.
@@ -102,6 +106,8 @@ type DataRisk struct {
 	Records *durability.Range `json:"records,omitempty"`
 	// KeepDisks are the nodes whose partition stores have, or may have, the only copies.
 	KeepDisks []cluster.NodeID `json:"keep_disks"`
+	// Inferences names the conclusions of package durability that apply to the partition.
+	Inferences []string `json:"inferences,omitempty"`
 }
 
 // A RiskCause is the reason for a DataRisk.

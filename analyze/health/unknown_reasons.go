@@ -22,10 +22,12 @@ type UnknownReason struct {
 	Metadata   bool                  `json:"metadata,omitempty"`
 	Logs       []cluster.LogID       `json:"logs,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+	// Data is true if the reason applies to the safety of the data instead.
+	Data bool `json:"data,omitempty"`
 }
 
-// ruleIsolatedReplica is the only reason for an unknown state that the assessment adds to those of
-// the simulation.
+// ruleIsolatedReplica is the only reason for an unknown availability that the assessment adds to
+// those of the simulation.
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
@@ -63,5 +65,34 @@ func (a *assessor) explainUnknownStates() {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})
 		}
 		record(reasons, func(r *UnknownReason) { r.Partitions = append(r.Partitions, id) })
+	}
+}
+
+// ruleCorruptFiles is the only reason for unknown data safety that the assessment adds to those of
+// package durability.
+var ruleCorruptFiles = &sim.Rule{
+	Name: "corrupt-files", MeasuredOn: []string{"1.8.1"},
+	Source: "A node with a damaged RocksDB database exited at every start, so its copies of records could not be read.",
+	Doubt:  "The data on {nodes} is damaged, and the capture does not show whether other nodes have all of it.",
+}
+
+// explainUnknownData adds the reasons why the safety of the data is unknown to
+// Status.UnknownReasons. corrupt are the nodes that exited because of corrupt files.
+func (a *assessor) explainUnknownData(corrupt []cluster.NodeID) {
+	add := func(name, doubt string, measuredOn []string, nodes []cluster.NodeID) {
+		st := a.status
+		if !slices.ContainsFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == name }) {
+			sentence := message.Nodes(nodes...).Expand(message.Template(doubt), a.evidence.EffectiveNodes)
+			st.UnknownReasons = append(st.UnknownReasons, UnknownReason{Rule: name, Reason: sentence, MeasuredOn: measuredOn, Data: true})
+		}
+	}
+	if len(corrupt) > 0 {
+		add(ruleCorruptFiles.Name, ruleCorruptFiles.Doubt, ruleCorruptFiles.MeasuredOn, corrupt)
+	}
+	possiblyEmptied := sortedIDs(a.evidence.Durability.LogStores.PossiblyEmptied)
+	for _, partition := range a.evidence.Durability.Partitions() {
+		for _, inference := range partition.Doubts() {
+			add(inference.Name, inference.Doubt, inference.MeasuredOn, possiblyEmptied)
+		}
 	}
 }

@@ -83,6 +83,8 @@ func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Ste
 		description := request.Request + ", which failed"
 		if request.MissingNodes != nil {
 			description = request.Request + ", which returned no rows from " + wording.JoinAnd(request.MissingNodes)
+		} else if request.OutputLost {
+			description = request.Request + ", whose output is missing or damaged"
 		}
 		step := ActionSet{RepeatRequest: {Text: description}}.Steps(s)[0]
 		if request.IsExplainedByFault() {

@@ -64,8 +64,7 @@ func protectDataTasks(e *sim.Evidence, ids []cluster.PartitionID) []task {
 		taskIfAny(AbandonSnapshots, message.Partitions(abandoned...)),
 		taskIfAny(CreateMissingSnapshots, message.Partitions(needSnapshot...)),
 	)
-	destinations := e.Durability.Destinations
-	if len(needSnapshot) > 0 && (destinations == durability.NoDestination || destinations == durability.DifferentDestinations) {
+	if len(needSnapshot) > 0 && !e.Durability.Destinations.AreShared() {
 		tasks = append(tasks, task{id: ShareSnapshotRepository})
 	}
 	return tasks

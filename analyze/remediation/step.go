@@ -1,6 +1,11 @@
 package remediation
 
-import "restate-lint/analyze/message"
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots/cluster"
+)
 
 // A Step is one instruction to the operator. Its parts are messages, which are rendered as text
 // only when they are printed.
@@ -34,6 +39,18 @@ const (
 	RiskCommand Risk = "command" // running the command at the wrong time loses data
 	RiskRestart Risk = "restart" // restarting running nodes loses data or availability
 )
+
+// ForbidsRestartOf reports whether the step is a catalog action whose warning forbids restarting
+// the running node id until the step is done.
+func (s Step) ForbidsRestartOf(id cluster.NodeID) bool {
+	switch s.Action {
+	case RestoreMetadataStore, RestoreNetwork:
+		return true
+	case ConnectMetadataStore, AwaitStartup:
+		return slices.Contains(s.Args.Nodes, id)
+	}
+	return s.Action != "" && s.Risk == RiskRestart
+}
 
 // Equal reports whether two steps have the same action, instruction, command and warning.
 func (s Step) Equal(other Step) bool {

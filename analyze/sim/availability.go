@@ -78,8 +78,9 @@ func (s *Scenario) canExtend(c *component, log *logState) Tristate {
 // staysWritable reports whether log, whose open segment has a write quorum in component c, is still
 // writable after Restate has replaced that segment, if it does.
 func (s *Scenario) staysWritable(c *component, log *logState, quorum *nodesetQuorum) Tristate {
+	reason := s.reasonForNewSegment(c, log, quorum)
 	switch {
-	case c.metadataQuorum == No || !s.opensSegment(c, log, quorum) || !s.canSealTail(c, log.tail()):
+	case c.metadataQuorum == No || reason == nil || !s.canSealTail(c, log.tail()):
 		return Yes
 	// without the default provider, assume that the nodeset is selected again
 	case c.canPlaceSegment == Unknown && !quorum.needsNewNodeset:
@@ -87,7 +88,7 @@ func (s *Scenario) staysWritable(c *component, log *logState, quorum *nodesetQuo
 	case c.metadataQuorum == Unknown:
 		return max(s.nextSegmentWritable(c, log), s.metadataQuorumOf(c))
 	}
-	return s.canExtend(c, log)
+	return s.decide(reason, s.canExtend(c, log))
 }
 
 // sequencerIndex returns the node index of the sequencer of tail, or -1 if the sequencer is outside
@@ -202,7 +203,7 @@ func (s *Scenario) replicaBecomesActive(c *component, state *PartitionState, rep
 	if replaced || slices.ContainsFunc(state.Replicas, mayStart) {
 		return Unknown
 	}
-	return No
+	return s.decide(ruleStuckReplicaStays, No)
 }
 
 // mayKeepLeader reports whether a new replica may never take over leadership, so that an unsealable
@@ -218,7 +219,7 @@ func (s *Scenario) mayKeepLeader(c *component, log *logState) bool {
 func (s *Scenario) logReadableIn(c *component, partition *snapshots.Partition, applied cluster.LSN) Tristate {
 	for _, placement := range sealedPlacementsAfter(s.evidence.logState(partition.Log), applied) {
 		if quorum := s.evidence.quorumOf(placement); quorum != nil && !s.hasFMajorityIn(c, -1, quorum) {
-			return No
+			return s.decide(ruleReplicaReadsSealedSegments, No)
 		}
 	}
 	return Yes

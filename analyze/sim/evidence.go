@@ -137,6 +137,7 @@ type Evidence struct {
 	partitionOfBareLog func(cluster.LogID) *PartitionState
 	// nodes that reported the status of their partition processors
 	reportedProcessors map[cluster.NodeID]bool
+	reportedLoglets    map[cluster.NodeID]bool // see ReportedLoglets
 	quorums            map[*snapshots.Placement]*nodesetQuorum
 	selector           *nodesetSelector // nil unless new segments are known to be replicated
 	roster             *roster

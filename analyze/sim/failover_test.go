@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -128,6 +129,40 @@ func TestQueryRules(t *testing.T) {
 			replaceTail(s, snapshots.Segment{Kind: snapshots.SealMarker})
 			s.Snapshot.Logs.DefaultProvider, s.selector = nil, nil
 			return nil
+		}},
+		{ruleLeaderOpensSegment, Yes, func(s subject) nodes { return nodes{s.state.Leader} }},
+		{ruleStorageStateOpensSegment, Yes, func(s subject) nodes {
+			s.quorumOf(s.log.tail().Placement).needsNewNodeset = true
+			return s.others[:1]
+		}},
+		{ruleNodesetIgnoresLiveness, No, func(s subject) nodes {
+			readOnly := *s.EffectiveNodes.Get(s.others[0])
+			readOnly.StorageState = cluster.StorageReadOnly
+			s.EffectiveNodes = s.EffectiveNodes.WithNodes(&readOnly)
+			s.selector = s.newNodesetSelector()
+			s.Node(readOnly.ID).Node = &readOnly
+			return nodes{s.state.Leader}
+		}},
+		{ruleStuckReplicaStays, No, func(s subject) nodes {
+			s.state.Replicas, s.state.StartingReplicas = nodes{s.state.Leader, s.others[0]}, s.others[:1]
+			s.state.OverdueReplicas, s.state.PlacementFrozen = s.others[:1], true
+			return nodes{s.state.Leader}
+		}},
+		{ruleReplicaReadsSealedSegments, No, func(s subject) nodes {
+			sealed, open := *s.log.tail(), *s.log.tail()
+			sealed.BaseLSN, open.BaseLSN = 1, 50
+			sealed.Placement = new(*open.Placement)
+			sealed.Placement.Nodeset, sealed.Placement.Replication = nodes{s.state.Leader}, cluster.Replication{Node: 1}
+			s.log.Log, s.state.Replicas = &snapshots.Log{Segments: []snapshots.Segment{sealed, open}}, nodes{s.state.Leader}
+			return nodes{s.state.Leader}
+		}},
+		{ruleReplicaNeedsRepository, No, func(s subject) nodes {
+			s.Durability.Partition(0).Trimmed = &durability.Gap{Range: durability.Range{First: 1, Last: 1}, Covered: durability.Yes}
+			s.Snapshot.Live.Settings = []snapshots.Setting{{Node: 1, Key: snapshots.SettingSnapshotIntervalRecords, Value: "10"}}
+			s.Snapshot.Observations, s.state.Replicas = nil, nodes{s.state.Leader}
+			// snapshots are overdue
+			s.LeaderStatus(0).ArchivedLSN, s.LeaderStatus(0).DurableLSN = 1, 1000
+			return nodes{s.state.Leader}
 		}},
 		{ruleLocalLoglet, Unknown, func(s subject) nodes { replaceTail(s, snapshots.Segment{Kind: snapshots.Local}); return s.others[:1] }},
 		{ruleNodesetNotCaptured, Unknown, func(s subject) nodes { replaceTail(s, snapshots.Segment{}); return nil }},

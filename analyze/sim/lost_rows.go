@@ -31,9 +31,17 @@ func (e *Evidence) MayHideCrashLoop() bool {
 		!highest.CrashLooping && e.Snapshot.Observations.Uptime(highest.ID) == 0
 }
 
-// hasLostRows reports whether node id is running, and the query of table failed to return its
-// rows. The absence of a row then proves nothing about the node.
-func (e *Evidence) hasLostRows(table documents.Kind, id cluster.NodeID) bool {
+// mayLackRows reports whether node id is running, and the query of table failed to return its rows,
+// or returned none of them without a warning. The absence of a row then proves nothing about the
+// node. table is LiveProcessors or LiveLoglets.
+func (e *Evidence) mayLackRows(table documents.Kind, id cluster.NodeID) bool {
+	reported := e.reportedProcessors
+	if table == documents.LiveLoglets {
+		reported = e.reportedLoglets
+	}
 	node := e.Node(id)
-	return node != nil && node.Running == Yes && e.Snapshot.Manifest.LacksRows(table, id)
+	return node != nil && node.Running == Yes && (e.Snapshot.LacksRows(table, id) || !reported[id])
 }
+
+// ReportedLoglets reports whether the table loglet_workers has any row of node id.
+func (e *Evidence) ReportedLoglets(id cluster.NodeID) bool { return e.reportedLoglets[id] }

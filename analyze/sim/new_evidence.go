@@ -20,6 +20,7 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 		Snapshot: s, EffectiveNodes: effective.Nodes, release: s.Release(), logCount: effective.Logs.Len(),
 		quorums: make(map[*snapshots.Placement]*nodesetQuorum), reportedProcessors: make(map[cluster.NodeID]bool),
 		uncertainLinks: make(map[[2]int]linkDoubt), sequencerInBackoff: make(map[cluster.LogID]bool),
+		reportedLoglets: make(map[cluster.NodeID]bool),
 	}
 	if e.EffectiveNodes == nil {
 		e.EffectiveNodes = new(snapshots.NodesConfiguration)
@@ -46,6 +47,9 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 	if s.Live != nil {
 		for i := range s.Live.Processors {
 			e.reportedProcessors[s.Live.Processors[i].Node.ID] = true
+		}
+		for i := range s.Live.Loglets {
+			e.reportedLoglets[s.Live.Loglets[i].Node.ID] = true
 		}
 	}
 	for log := range effective.Logs.All() {
@@ -85,7 +89,7 @@ func (e *Evidence) newLogState(log *snapshots.Log) *logState {
 // mayHoldUnreportedRecords reports whether a node is running but could not be queried. The
 // sequencer may still reach such a node, so it may hold records that the capture does not show.
 func (e *Evidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
-	if e.hasLostRows(documents.LiveLoglets, id) {
+	if e.mayLackRows(documents.LiveLoglets, id) {
 		return true
 	}
 	i := e.nodeIndex(id)

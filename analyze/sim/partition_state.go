@@ -99,7 +99,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 	electing := false
 	for i := range processors {
 		processor, node := &processors[i], processors[i].Node.ID
-		electing = electing || !p.LeadershipFrozen && processor.IdleDuration > 0 && processor.IdleDuration < leaderElectionTimeout
+		electing = electing || !p.LeadershipFrozen && e.mayBeElecting(processor)
 		if e.CannotCatchUp(processor) {
 			p.StartingReplicas, p.OverdueReplicas = append(p.StartingReplicas, node), append(p.OverdueReplicas, node)
 			continue
@@ -132,12 +132,20 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 			continue
 		}
 		allReplicasReported = false
-		p.CannotStart = p.CannotStart && !e.hasLostRows(documents.LiveProcessors, replica)
+		p.CannotStart = p.CannotStart && !e.mayLackRows(documents.LiveProcessors, replica)
 		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == snapshots.Alive {
 			p.AllReplicasQueried = false // the replica that did not report may be the leader
 		}
 	}
 	p.Stalled = p.Leader == NoNode && len(p.Replicas) > 0 && !p.CannotStart && !electing && allReplicasReported
+}
+
+// mayBeElecting reports whether a processor applied a record, or its node started, so recently that
+// an election may still be in progress.
+func (e *Evidence) mayBeElecting(p *snapshots.ProcessorStatus) bool {
+	isRecent := func(age time.Duration) bool { return age > 0 && age < leaderElectionTimeout }
+	node := e.Node(p.Node.ID)
+	return isRecent(p.IdleDuration) || node != nil && !node.CrashLooping && isRecent(e.Snapshot.Observations.Uptime(node.ID))
 }
 
 // IsReplicaStartOverdue reports whether the replica of partition id on node, which has no data yet,

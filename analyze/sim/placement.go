@@ -53,24 +53,54 @@ func (selector *nodesetSelector) selectBy(rank func(cluster.Member) int) []clust
 	return cluster.SelectNodeset(ranked, selector.replication, selector.targetSize).Nodeset()
 }
 
-// opensSegment reports whether Restate replaces the open segment of log in component c although
-// that segment has a write quorum. A new leader does so to become the sequencer. A leader also does
-// so once a member is no longer read-write, unless the new nodeset would be smaller (Restate 1.7,
-// may_improve_params). A captured cluster is judged by the segment that it has, so only a dead
-// sequencer counts there.
-func (s *Scenario) opensSegment(c *component, log *logState, quorum *nodesetQuorum) bool {
+// The rules by which Restate places new segments and starts new replicas.
+var (
+	ruleLeaderOpensSegment = &Rule{
+		Name: "leader-opens-segment", MeasuredOn: on1712And181,
+		Source: "A new leader sealed the log and opened a segment with itself as the sequencer, although the old one had a write quorum.",
+	}
+	ruleStorageStateOpensSegment = &Rule{
+		Name: "storage-state-opens-segment", MeasuredOn: on181,
+		Source: "Within 20 s of a change of storage state, logs got new nodesets without a failover. A death alone changed none.",
+	}
+	ruleNodesetIgnoresLiveness = &Rule{
+		Name: "nodeset-ignores-liveness", MeasuredOn: on1712And181,
+		Source: "With one of three log servers read-only and another dead, new segments were placed on the dead one.",
+	}
+	ruleReplicaNeedsRepository = &Rule{
+		Name: "replica-needs-repository", MeasuredOn: []string{"1.7.12"},
+		Source: "A replica without a store did not start while the snapshot repository was unreachable.",
+	}
+	ruleReplicaReadsSealedSegments = &Rule{
+		Name: "replica-reads-sealed-segments", MeasuredOn: on181,
+		Source: "In one of two trials, a new replica waited for records whose only copies were on dead log servers.",
+	}
+	ruleStuckReplicaStays = &Rule{
+		Name: "stuck-replica-stays", MeasuredOn: on181,
+		Source: "Replica sets are chosen among live, active workers, so a replica on a live node stayed although it never started.",
+	}
+)
+
+// reasonForNewSegment returns the rule by which Restate replaces the open segment of log in
+// component c although that segment has a write quorum, or nil if it does not. A new leader does so
+// to become the sequencer. A leader also does so once a member is no longer read-write, unless the
+// new nodeset would be smaller (Restate 1.7, may_improve_params). A captured cluster is assessed by
+// the segment that it has, so only a dead sequencer counts there.
+func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *nodesetQuorum) *Rule {
 	e, tail := s.evidence, log.tail()
 	isDown := func(id cluster.NodeID) bool { return e.nodeIndex(id) >= 0 && !c.contains(e.nodeIndex(id)) }
 	state := e.PartitionState(log.partitionID)
 	switch {
 	case isDown(tail.Sequencer.ID):
-		return true
+		return ruleLeaderOpensSegment
 	case s.unmodified:
-		return false
+		return nil
 	case isDown(state.Leader) && !slices.Contains(state.Replicas, tail.Sequencer.ID):
-		return true
+		return ruleLeaderOpensSegment
+	case quorum.needsNewNodeset && e.selector != nil && e.selector.size >= len(tail.Placement.Nodeset):
+		return ruleStorageStateOpensSegment
 	}
-	return quorum.needsNewNodeset && e.selector != nil && e.selector.size >= len(tail.Placement.Nodeset)
+	return nil
 }
 
 // maxRankedCandidates is the largest number of log servers among which a nodeset is predicted.
@@ -117,7 +147,7 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	// must not depend on which node becomes the sequencer.
 	switch sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID)); {
 	case !writable(sequencer, true):
-		return No
+		return s.decide(ruleNodesetIgnoresLiveness, No)
 	case writable(sequencer, false) && writable(NoNode, false):
 		return Yes
 	}

@@ -29,7 +29,7 @@ func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partitio
 	start := s.evidence.Durability.Partition(partition.ID).StartOn(node)
 	possible := tristateOfAnswer[start.Possible]
 	if start.NeedsSnapshot {
-		possible = min(possible, s.evidence.snapshotsReadable(partition.ID))
+		possible = min(possible, s.decide(ruleReplicaNeedsRepository, s.evidence.snapshotsReadable(partition.ID)))
 	}
 	return min(possible, s.logReadableIn(c, partition, start.ReplayAfter))
 }

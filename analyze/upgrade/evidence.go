@@ -1,8 +1,6 @@
 package upgrade
 
 import (
-	"encoding/json"
-	"io"
 	"maps"
 	"slices"
 
@@ -51,7 +49,7 @@ func (e *evaluator) checkEvidence() {
 	failed.merge(e.unreportedReplicas())
 	columns, _ := e.missingFeatureColumns()
 	failed.merge(columns)
-	if e.Document(documents.LiveConfig) != nil || e.hasEmptySettings() {
+	if e.Document(documents.LiveConfig) != nil || e.oldest.AtLeast(1, 7, 0) && e.HasQueryResult(documents.LiveConfig) {
 		if silent := nodesWithoutLiveSettings(e.Snapshot, func(n *snapshots.Node) bool {
 			return n.Release.AtLeast(1, 7, 0) && !e.status.IsUnresponsive(n.ID)
 		}); len(silent) > 0 {
@@ -62,15 +60,6 @@ func (e *evaluator) checkEvidence() {
 		id: "failed-evidence", steps: captureAgainSteps,
 		message: "A part of the capture failed or is damaged, so it may hide a blocker.",
 	})
-}
-
-// hasEmptySettings reports whether the table config was queried without an error, and returned no
-// rows. Such a result leaves neither a document nor a gap, only the request or the file.
-func (e *evaluator) hasEmptySettings() bool {
-	const file = "sql-config.json"
-	isInput := e.OutputFileName(file) != file
-	return e.oldest.AtLeast(1, 7, 0) && e.Document(documents.LiveConfig) == nil && (isInput || e.WasRequested(documents.LiveConfig)) &&
-		!slices.ContainsFunc(e.Gaps, func(gap documents.Gap) bool { return gap.Kind == documents.LiveConfig && gap.KeyNotFound })
 }
 
 // unreportedReplicas finds the replicas on responsive nodes that have no row in a captured table
@@ -128,9 +117,7 @@ func (e *evaluator) missingFeatureColumns() (failed detection, isUncaptured bool
 			continue
 		}
 		seen[p.Node.ID] = true
-		row := readRow(p.Pos())
-		hasFeatures := len(p.Features) > 0 || row["enabled_features"] != nil
-		hasStorage := len(p.StorageFeatures) > 0 || row["enabled_storage_features"] != nil || row["storage_version"] != nil
+		hasFeatures, hasStorage := p.ReportsFeatures, p.ReportsStorageFeatures
 		switch {
 		case hasFeatures && hasStorage:
 		case !hasFeatures && !hasStorage, !e.oldest.AtLeast(1, 7, 12):
@@ -142,21 +129,4 @@ func (e *evaluator) missingFeatureColumns() (failed detection, isUncaptured bool
 		}
 	}
 	return failed, isUncaptured
-}
-
-// maxRowBytes bounds the size of a row that readRow decodes.
-const maxRowBytes = 64 << 10
-
-// readRow returns the columns of the table row at the given position, or nil if it cannot be read.
-// A ProcessorStatus does not distinguish an absent column from an empty list.
-func readRow(at text.Position) (row map[string]any) {
-	r, err := at.Source.Open(at.Offset)
-	if err != nil {
-		return nil
-	}
-	defer r.Close()
-	if json.NewDecoder(io.LimitReader(r, maxRowBytes)).Decode(&row) != nil {
-		return nil
-	}
-	return row
 }

@@ -39,8 +39,8 @@ type RemovalReport struct {
 	Status *remediation.Diagnosis `json:"health"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
 	Nodes []NodeRemoval `json:"nodes"`
-	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two
-	// registered nodes were selected.
+	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two of
+	// them are registered or still referenced.
 	JointRemoval *JointRemoval `json:"joint_removal,omitempty"`
 	// Undecided lists the checks that lacked evidence. If there are any, no verdict is RemovalSafe.
 	Undecided []analyze.UndecidedPart `json:"undecided"`
@@ -94,7 +94,7 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 		references: noderefs.ForNodes(s, ids...),
 	}
 	r.scenarios = r.status.Evidence().Scenarios()
-	r.data = newPartitionData(r.status.Evidence())
+	r.data = newPartitionData(&r.status.Status)
 	r.recordMissingEvidence()
 	r.recordMissingDataEvidence(ids)
 	if all && len(ids) > maxSimulatedRemovals {
@@ -126,7 +126,7 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 		answer.Nodes = append(answer.Nodes, removal)
 	}
 	if !all {
-		answer.JointRemoval = r.evaluateJointRemoval(ids, answer.Nodes)
+		answer.JointRemoval = r.evaluateJointRemoval(answer.Nodes)
 	}
 	return answer, nil
 }

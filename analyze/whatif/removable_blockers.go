@@ -359,19 +359,30 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 	return a
 }
 
-// evaluateJointRemoval evaluates removing the registered nodes among ids together. removals are the
-// verdicts on the individual nodes. It returns nil if fewer than two are registered.
-func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList, removals []NodeRemoval) *JointRemoval {
-	leaving := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool {
-		return r.snapshot.Nodes.Class(id) != cluster.Registered
+// evaluateJointRemoval evaluates removing the nodes of removals together. That includes nodes which
+// are no longer registered, if the metadata still references them. It returns nil if fewer than two
+// nodes are left to remove.
+func (r *removalChecker) evaluateJointRemoval(removals []NodeRemoval) *JointRemoval {
+	removals = slices.DeleteFunc(slices.Clone(removals), func(n NodeRemoval) bool {
+		return n.Class == cluster.Undetermined || n.Class != cluster.Registered && !r.references.Lookup(n.Node).IsNeeded()
 	})
-	if len(leaving) < 2 {
+	if len(removals) < 2 {
 		return nil
 	}
-	b := r.capacityBlockers(leaving)
-	b.addIf(r.canSimulate && !r.keepsMetadataQuorum(leaving), BlockedByOutage, "without these nodes, the remaining metadata servers "+
-		"have no quorum")
+	var all, registered analyze.NodeList
+	for _, removal := range removals {
+		if all = append(all, removal.Node); removal.Class == cluster.Registered {
+			registered = append(registered, removal.Node)
+		}
+	}
+	var b blockerSummaries
+	if len(registered) > 1 { // otherwise the verdict on the one node has these blockers
+		b = r.capacityBlockers(registered)
+		b.addIf(r.canSimulate && !r.keepsMetadataQuorum(registered), BlockedByOutage,
+			"without these nodes, the remaining metadata servers have no quorum")
+	}
 	return &JointRemoval{
-		Nodes: leaving, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(leaving), Steps: r.jointSteps(leaving, removals, b),
+		Nodes: all, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(registered),
+		Steps: r.jointSteps(registered, removals, b),
 	}
 }

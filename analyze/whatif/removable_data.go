@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
@@ -26,7 +27,8 @@ type partitionData struct {
 	inactive map[cluster.PartitionID][]cluster.NodeID
 }
 
-func newPartitionData(e *sim.Evidence) partitionData {
+func newPartitionData(status *health.Status) partitionData {
+	e := status.Evidence()
 	canRebuild := func(want durability.Answer) []cluster.PartitionID {
 		return e.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.CanRebuild() == want })
 	}
@@ -40,8 +42,10 @@ func newPartitionData(e *sim.Evidence) partitionData {
 	}
 	for _, p := range e.Durability.Partitions() {
 		for _, id := range e.PartitionState(p.ID).Replicas {
-			// A dead replica is replaced anyway, and is no replacement itself.
-			if node := e.Node(id); node != nil && node.Running != sim.No && !p.IsActiveOn(id) {
+			// A dead replica is replaced anyway, and is no replacement itself. Lost rows leave the
+			// removal undecided, not blocked.
+			if node := e.Node(id); node != nil && node.Running != sim.No && !p.IsActiveOn(id) &&
+				!status.LacksRowsOf(documents.LiveProcessors, id) {
 				data.inactive[p.ID] = append(data.inactive[p.ID], id)
 			}
 		}

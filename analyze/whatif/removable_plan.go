@@ -12,22 +12,28 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// jointSteps returns one plan that removes all registered nodes among removals. joint are the
-// blockers that arise only because the nodes leave together.
+// jointSteps returns one plan that removes the nodes of removals, of which leaving are still
+// registered. joint are the blockers that arise only because the nodes leave together.
 //
 // The actions of all nodes are merged, so that every node is read-only before the logs are
 // reconfigured. Measured with Restate 1.8.1: when the steps for two nodes were done one node after
 // the other, the reconfiguration for the first placed a new segment on the second.
 func (r *removalChecker) jointSteps(leaving analyze.NodeList, removals []NodeRemoval, joint []Blocker) []remediation.Step {
-	removals = slices.DeleteFunc(slices.Clone(removals), func(n NodeRemoval) bool { return !leaving.Has(n.Node) })
 	isBlocked := len(joint) > 0 || slices.ContainsFunc(removals, func(n NodeRemoval) bool { return n.Verdict != RemovalSafe })
-	recheck := remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(leaving...)}
+	recheck := make(remediation.ActionSet)
+	for _, removal := range removals {
+		recheck.Merge(remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(removal.Node)})
+	}
 	if r.status.Service == health.Outage && isBlocked {
 		return slices.Concat(r.status.Steps, recheck.Steps(r.snapshot))
 	}
 	needs, blockers := make(remediation.ActionSet), slices.Clone(joint)
 	r.leavingMetadata = nil
 	for _, removal := range removals {
+		if !leaving.Has(removal.Node) {
+			needs.Merge(remediation.RemovalActions(r.status, r.references, r.references.Lookup(removal.Node), true))
+			continue
+		}
 		own := r.requiredActions(r.snapshot.Nodes.Get(removal.Node), r.references.Lookup(removal.Node), removal.Blockers)
 		if _, leaves := own[remediation.RemoveMetadataMember]; leaves {
 			r.leavingMetadata = append(r.leavingMetadata, removal.Node)

@@ -858,3 +858,34 @@ func TestRemoval_RejoinsStandbyMetadataServerFirst(t *testing.T) {
 		t.Errorf("the first step is %s", steps[0].Do)
 	}
 }
+
+// A nodeset references N4, which is not registered. The reconfiguration that repairs this must
+// wait until N3 is read-only, or it would place new segments on N3.
+func TestRemoval_JointPlanIncludesRemovedNodes(t *testing.T) {
+	m := &syntheticCluster{logReplication: "{node: 2}", partitionReplication: "{node: 2}"}
+	for _, id := range []uint32{1, 2, 3, 5} {
+		m.nodes = append(m.nodes, syntheticNode{
+			id: id, storage: "read-write", worker: "active", metadata: "member",
+			roles: []string{"worker", "log-server", "metadata-server", "admin"},
+		})
+	}
+	m.logs = [][]syntheticSegment{
+		{{cluster.Replication{Node: 2}, []uint32{1, 2, 3}}},
+		{{cluster.Replication{Node: 2}, []uint32{1, 2, 4}}},
+	}
+	m.replicas = [][]uint32{{1, 2}, {1, 2}}
+	answer, err := whatif.NewRemovalReport("", m.snapshot(t), []string{"N3", "N4"})
+	if err != nil || answer.JointRemoval == nil {
+		t.Fatalf("got %+v, %v", answer, err)
+	}
+	var got []string
+	for _, step := range answer.JointRemoval.Steps {
+		if step.Action == remediation.DrainLogServer || step.Action == remediation.MoveLogWrites ||
+			step.Action == remediation.RecheckRemovable {
+			got = append(got, fmt.Sprint(step.Args.Nodes, step.Args.Logs))
+		}
+	}
+	if want := []string{"[N3] []", "[] [0 1]", "[N3 N4] []"}; !slices.Equal(got, want) {
+		t.Errorf("the drain, the reconfiguration and the next check apply to %q, want %q", got, want)
+	}
+}

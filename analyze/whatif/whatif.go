@@ -29,9 +29,7 @@ type WhatIf struct {
 	After  *remediation.Diagnosis `json:"after"`
 	// Current is the verdict of check on the capture, for human-readable output.
 	Current analyze.Verdict `json:"-"`
-	// Answer is Yes if the cluster stays available without the selected nodes, its data is not at
-	// risk, and no finding forbids their restart.
-	Answer Answer `json:"answer"`
+	Decision
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
@@ -68,46 +66,9 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 	if len(down) > 0 {
 		w.Before.Steps = append(w.Before.Steps, restartPrerequisites(result.Findings, w)...)
 	}
-	w.Answer = Decide(&w.Before.Status, &w.After.Status)
-	if slices.ContainsFunc(result.Findings, func(f lint.Finding) bool { return forbidsRestart(&f, down) }) {
-		w.Answer = No
-	}
+	w.Decision = Decide(&w.Before.Status, &w.After.Status, w.isRestartForbidden(result.Findings))
 	return w, nil
 }
-
-// An Answer states whether the cluster can do without the selected nodes.
-type Answer string
-
-// The answers. Yes needs the evidence for health.ClaimRestartable, as far as the capture requested
-// it. No needs proof, and outranks Unknown.
-const (
-	Yes     Answer = "yes"
-	No      Answer = "no"
-	Unknown Answer = "unknown"
-)
-
-// Decide returns the answer that follows from the status of a cluster before and after nodes fail.
-// It does not consider findings that forbid a restart.
-func Decide(before, after *health.Status) Answer {
-	switch {
-	case before.Service == health.Outage || after.Service == health.Outage || after.Data == health.AtRisk || after.Data == health.Lost,
-		len(before.StoreDefects) > 0:
-		return No
-	case after.Service == health.ServiceUnknown || after.LacksEvidence(health.ClaimRestartable) ||
-		before.PartitionsUnobserved && before.IsInconclusive():
-		return Unknown
-	}
-	return Yes
-}
-
-// forbidsRestart reports whether the finding forbids the restart of one of nodes.
-func forbidsRestart(f *lint.Finding, nodes []cluster.NodeID) bool {
-	return f.RestartWarning() != nil && (f.Subject.Node == nil || slices.Contains(nodes, *f.Subject.Node))
-}
-
-// ForbidsRestart reports whether the selected nodes could not start again after they stop, because
-// the metadata store has a defect.
-func (w *WhatIf) ForbidsRestart() bool { return len(w.Before.StoreDefects) > 0 }
 
 // restartPrerequisites returns the steps of the findings that forbid restarting the selected nodes,
 // except those already in w.Before.Steps.

@@ -2,6 +2,7 @@ package whatif_test
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -9,8 +10,11 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/format"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
@@ -243,4 +247,33 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 			t.Errorf("%v of %v: got %+v, want writes %d, sealing %d", r, answer.Logs.ExampleNodeset, got, writes, seals)
 		}
 	})
+}
+
+// Steps for the captured cluster turn a yes into a no only if they forbid the restart.
+func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
+	operations := testcapture.Extract(t, "../../internal/commands/testdata/operations/captures.tar.zst")
+	drained := testcapture.FindAll(t, filepath.Join(operations, "new-name/3-old-node-drained"))[0]
+	read := func(name string) *snapshots.Snapshot {
+		return testcapture.ReadFile(t, "../health/testdata/"+name+".txtar")
+	}
+	for _, c := range []struct {
+		capture *snapshots.Snapshot
+		node    string
+		want    whatif.Decision
+		advice  string
+	}{
+		{drained, "N1", whatif.Decision{Answer: whatif.Yes}, "N1 can be restarted safely, even before the steps above are done."},
+		{read("network/renamed"), "N1", whatif.Decision{Answer: whatif.No, Obstacle: whatif.PredictedOutage}, "Complete the steps above"},
+		{read("network/two-against-three-three-copies"), "N1", whatif.Decision{Answer: whatif.No, Obstacle: whatif.RestartForbidden},
+			"Complete the steps above"},
+	} {
+		w, err := whatif.NewWhatIf("", c.capture, nil, []string{c.node})
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := format.TextOptions{}.Render(format.WhatIf(w))
+		if w.Decision != c.want || !strings.Contains(text, c.advice) {
+			t.Errorf("%s without %s: got %+v, want %+v and %q\n%s", c.capture.Name, c.node, w.Decision, c.want, c.advice, text)
+		}
+	}
 }

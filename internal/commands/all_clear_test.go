@@ -44,7 +44,7 @@ var allClearChecks = []allClearCheck{
 	{
 		command: "check cause-in-captured-log/damaged.tar.gz",
 		exit:    []int{0, 1}, says: []string{`1\. Keep a copy of the data directory of N2`, `"Corruption: Sst file size mismatch`},
-		never: []string{`Start N2`},
+		never: []string{`Start N2`, `no loss detected`},
 	},
 	// A node of a 1.6.2 cluster was started with 1.8.1, which refuses its data directory.
 	{

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -21,33 +22,69 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
 
-// For each real capture, this test fails one request at a time as the capture script records it, or
-// drops the rows of one node with the warning that Restate prints. Any answer may become unknown,
-// but none may turn into its opposite.
+// For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
+// answer may become unknown, but none may turn into its opposite.
 func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 	paths, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil || len(paths) < 150 {
 		t.Fatalf("found %d captures: %v", len(paths), err)
 	}
-	for _, file := range exhaustive.Sample(paths, 12) {
+	paths = append(paths, testcapture.ExtractAsTxtar(t, "testdata/operations/captures.tar.zst")...)
+	for i, file := range exhaustive.Sample(paths, 12) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
 			capture := readRecordedCapture(t, file)
-			s := capture.load(t)
-			whole := answersFor(s)
-			whole.exitCode = checkExitCode(s)
-			for name, damaged := range capture.withEachLoss(t, whole.status) {
-				for _, reversal := range whole.reversalsIn(damaged.load(t)) {
-					t.Errorf("%s: %s", name, reversal)
-				}
+			checkNoLossReverses(t, capture)
+			if i%3 == 0 {
+				capture.manifest = nil
+				checkNoLossReverses(t, capture)
 			}
 		})
+	}
+}
+
+func checkNoLossReverses(t *testing.T, capture recordedCapture) {
+	s := capture.load(t)
+	whole := answersFor(s)
+	whole.exitCode = checkExitCode(s)
+	for name, damaged := range capture.withEachLoss(t, whole.status) {
+		for _, reversal := range whole.reversalsIn(damaged.load(t)) {
+			t.Errorf("%s (manifest: %t): %s", name, capture.manifest != nil, reversal)
+		}
+	}
+}
+
+// A loss that no error records must withhold the all-clear just as a failed request does.
+func TestLostEvidence_WithoutAnError(t *testing.T) {
+	for _, hasManifest := range []bool{true, false} {
+		capture := readRecordedCapture(t, "../../analyze/health/testdata/network/cut-one-node-1-whole.txtar")
+		if !hasManifest {
+			capture.manifest = nil
+		}
+		whole := answersFor(capture.load(t))
+		if whole.restart[1] != whatif.Yes || !whole.status.ToleratesNodeFailure() {
+			t.Fatalf("the whole capture is not healthy: %s", whole.status.Headline)
+		}
+		for _, table := range nodeTables {
+			file := "restatectl/" + table
+			losses := map[string]recordedCapture{"lacks N2": capture.withoutRows(t, file, 2)}
+			for _, damage := range capture.possibleDamage() {
+				losses[damage] = capture.withDamagedFile(file, damage)
+			}
+			for name, damaged := range losses {
+				if got := answersFor(damaged.load(t)); got.restart[1] != whatif.Unknown || got.status.ToleratesNodeFailure() ||
+					len(got.status.LostEvidence) != 1 {
+					t.Errorf("%s %s (manifest: %t): restart %s, lost %v", table, name, hasManifest, got.restart[1], got.status.LostEvidence)
+				}
+			}
+		}
 	}
 }
 
@@ -126,7 +163,7 @@ func answersFor(s *snapshots.Snapshot) answers {
 		restart: make(map[cluster.NodeID]whatif.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
 	}
 	for _, node := range a.status.Evidence().NodeStates {
-		a.restart[node.ID] = whatif.Decide(a.status, health.AssessEvidence(a.status.Evidence(), node.ID))
+		a.restart[node.ID] = whatif.Decide(a.status, health.AssessEvidence(a.status.Evidence(), node.ID), false).Answer
 		if node.StorageState == cluster.StorageReadWrite || node.IsMetadataMember() {
 			continue // the metadata alone blocks the removal
 		}
@@ -177,7 +214,7 @@ func (whole answers) reversalsIn(damaged *snapshots.Snapshot) (reversals []strin
 // A recordedCapture holds the files of a capture, with its manifest in decoded form.
 type recordedCapture struct {
 	files    fstest.MapFS
-	manifest map[string]any
+	manifest map[string]any // nil for a capture without capture.json
 	requests []map[string]any
 }
 
@@ -228,14 +265,15 @@ func readRecordedCapture(t *testing.T, file string) recordedCapture {
 }
 
 func (c recordedCapture) load(t *testing.T) *snapshots.Snapshot {
-	manifest := maps.Clone(c.manifest)
-	delete(manifest, "asked")
-	head, _ := json.Marshal(manifest)
-	asked, _ := json.Marshal(c.requests)
 	files := maps.Clone(c.files)
-	// captured_at must come first, because it identifies a manifest
-	files["capture.json"] = &fstest.MapFile{Data: fmt.Appendf(nil, `{"captured_at":%q,"asked":%s,%s`,
-		manifest["captured_at"], asked, head[1:])}
+	if manifest := maps.Clone(c.manifest); manifest != nil {
+		delete(manifest, "asked")
+		head, _ := json.Marshal(manifest)
+		asked, _ := json.Marshal(c.requests)
+		// captured_at must come first, because it identifies a manifest
+		files["capture.json"] = &fstest.MapFile{Data: fmt.Appendf(nil, `{"captured_at":%q,"asked":%s,%s`,
+			manifest["captured_at"], asked, head[1:])}
+	}
 	s, err := load.Read("capture", fs.FS(files), slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
@@ -271,8 +309,52 @@ var (
 	nodeTables          = []string{"sql-partition_state.json", "sql-loglet_workers.json", "sql-config.json"}
 )
 
-// withEachLoss returns the copies of the capture that have lost one result, or one node's rows of a
-// result, by a description of the loss. status is that of the whole capture.
+// possibleDamage lists the arguments of withDamagedFile that leave a trace in the capture. Without
+// a manifest, an absent file is one that was never requested.
+func (c recordedCapture) possibleDamage() []string {
+	if c.manifest == nil {
+		return []string{"is empty", "is truncated"}
+	}
+	return []string{"is empty", "is truncated", "is absent"}
+}
+
+// withDamagedFile returns a copy of the capture in which file is empty, truncated or absent. The
+// manifest is unchanged.
+func (c recordedCapture) withDamagedFile(file, damage string) recordedCapture {
+	c.files = maps.Clone(c.files)
+	switch data := c.files[file].Data; damage {
+	case "is empty":
+		c.files[file] = &fstest.MapFile{}
+	case "is truncated":
+		c.files[file] = &fstest.MapFile{Data: bytes.TrimRight(data[:len(data)/2], "\n")}
+	default:
+		delete(c.files, file)
+	}
+	return c
+}
+
+// withoutRows returns a copy of the capture in which the table in file has no rows of node id. It
+// returns the zero value if the table has no such rows anyway.
+func (c recordedCapture) withoutRows(t *testing.T, file string, id cluster.NodeID) recordedCapture {
+	var rows []json.RawMessage
+	if err := json.Unmarshal(c.files[file].Data, &rows); err != nil {
+		t.Fatal(file, err)
+	}
+	rest := slices.DeleteFunc(slices.Clone(rows), func(row json.RawMessage) bool {
+		return strings.Contains(string(row), `"plain_node_id":"`+id.String()+`"`)
+	})
+	if len(rest) == len(rows) {
+		return recordedCapture{}
+	}
+	data, _ := json.Marshal(rest)
+	c.files = maps.Clone(c.files)
+	c.files[file] = &fstest.MapFile{Data: data}
+	return c
+}
+
+// withEachLoss returns the copies of the capture that have lost one piece of evidence, by a
+// description of the loss: a request failed, its file was damaged afterwards, or a table lacks the
+// rows of one node, with or without Restate's warning. status is that of the whole capture.
 func (c recordedCapture) withEachLoss(t *testing.T, status *health.Status) map[string]recordedCapture {
 	copies := make(map[string]recordedCapture)
 	for i, request := range c.requests {
@@ -284,32 +366,33 @@ func (c recordedCapture) withEachLoss(t *testing.T, status *health.Status) map[s
 		if request["through"] == nil || strings.Contains(command, "seen_by") {
 			file = c.outputOf(command)
 		}
-		if file == "" && !strings.HasPrefix(command, "restatectl ") {
+		if c.manifest != nil && (file != "" || strings.HasPrefix(command, "restatectl ")) {
+			name := strings.Replace(command, " --connect-timeout 1000 --request-timeout 3000", "", 1)
+			failed := c.withRequest(i, 124, "no answer within 10 seconds")
+			delete(failed.files, file)
+			copies[fmt.Sprintf("%.70s timed out", name)] = failed
+		}
+		if file == "" {
 			continue
 		}
-		name := strings.Replace(command, " --connect-timeout 1000 --request-timeout 3000", "", 1)
-		failed := c.withRequest(i, 124, "no answer within 10 seconds")
-		delete(failed.files, file)
-		copies[fmt.Sprintf("%.70s timed out", name)] = failed
+		// To save time, each file gets one kind of damage, which varies between captures.
+		damage := c.possibleDamage()[(i+len(c.files[file].Data))%len(c.possibleDamage())]
+		copies[file+" "+damage] = c.withDamagedFile(file, damage)
 		if !slices.Contains(nodeTables, path.Base(file)) {
 			continue
 		}
-		var rows []json.RawMessage
-		if err := json.Unmarshal(c.files[file].Data, &rows); err != nil {
-			t.Fatal(file, err)
-		}
 		for _, node := range status.Evidence().NodeStates {
-			rest := slices.DeleteFunc(slices.Clone(rows), func(row json.RawMessage) bool {
-				return strings.Contains(string(row), `"plain_node_id":"`+node.ID.String()+`"`)
-			})
-			if len(rest) == len(rows) {
+			partial := c.withoutRows(t, file, node.ID)
+			if partial.files == nil {
 				continue
 			}
-			data, _ := json.Marshal(rest)
+			name := fmt.Sprintf("%s lacks %v", path.Base(file), node.ID)
+			copies[name] = partial
 			for _, problem := range partialResultErrors {
-				partial := c.withRequest(i, 0, "WARNING (partial results): "+node.ID.String()+": "+problem)
-				partial.files[file] = &fstest.MapFile{Data: data}
-				copies[fmt.Sprintf("%s lacks %v (%.25s)", path.Base(file), node.ID, problem)] = partial
+				if c.manifest != nil {
+					warning := "WARNING (partial results): " + node.ID.String() + ": " + problem
+					copies[fmt.Sprintf("%s (%.25s)", name, problem)] = partial.withRequest(i, 0, warning)
+				}
 			}
 		}
 	}

@@ -1,0 +1,41 @@
+package health_test
+
+import (
+	"testing"
+	"time"
+
+	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/cluster"
+)
+
+// Partition 0 of a healthy cluster loses its leader. It is never reported as available, and its
+// state is unknown for as long as its replicas may still be starting.
+func TestAssess_PartitionWithoutActiveLeader(t *testing.T) {
+	for _, c := range []struct {
+		uptime time.Duration
+		status cluster.ReplayStatus
+		want   health.State
+	}{
+		{3 * time.Second, cluster.ReplayStarting, health.Unknown},
+		{3 * time.Second, cluster.ReplayCatchingUp, health.Unknown},
+		{3 * time.Second, cluster.ReplayActive, health.Unknown},
+		{time.Hour, cluster.ReplayStarting, health.Unavailable},
+		{time.Hour, cluster.ReplayActive, health.Unavailable},
+	} {
+		s := testcapture.ReadFile(t, "testdata/network/cut-one-node-1-whole.txtar")
+		for i := range s.Observations {
+			if s.Observations[i].Uptime > 0 {
+				s.Observations[i].Uptime = c.uptime
+			}
+		}
+		replicas := s.Live.ProcessorsOf(0)
+		for i := range replicas {
+			replicas[i].EffectiveMode, replicas[i].ReplayStatus, replicas[i].IdleDuration = cluster.Follower, c.status, 0
+		}
+		st := health.Assess(s)
+		if got := st.Partitions.State(0); got != c.want || st.Service == health.ServiceAvailable || st.Service == health.Degraded {
+			t.Errorf("%s after %v: the partition is %s, want %s: %s", c.status, c.uptime, got, c.want, st.Headline)
+		}
+	}
+}
