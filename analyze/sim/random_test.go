@@ -58,27 +58,38 @@ func (r randomCluster) forKind(seed uint64, kind int) randomCluster {
 	return r
 }
 
-// configure changes the nodes configuration and the default replication.
+// changeConfiguration changes at most one property of node.
+func (r randomCluster) changeConfiguration(node *snapshots.Node) {
+	switch r.IntN(8) {
+	case 0, 1, 2:
+		role := pick(r, cluster.RoleAdmin, cluster.RoleHTTPIngress, cluster.RoleWorker, cluster.RoleLogServer)
+		if roles := slices.Clone(node.Roles); node.HasRole(role) {
+			node.Roles = slices.DeleteFunc(roles, func(other cluster.Role) bool { return other == role })
+		} else {
+			node.Roles = append(roles, role)
+		}
+	case 3:
+		node.StorageState = pick(r, cluster.StorageReadOnly, cluster.StorageDisabled, cluster.StorageProvisioning)
+	case 4:
+		node.WorkerState = cluster.WorkerDraining
+	case 5:
+		node.MetadataServerState = cluster.MetadataStandby
+	}
+}
+
+// configure changes the nodes configuration and the default replication. The kinds differ little,
+// so that a trait which the classes overlook is often the only difference.
 func (r randomCluster) configure(s *snapshots.Snapshot) {
 	seed, zones := r.Uint64(), pick(r, 0, 0, 2, 3)
 	for i, kind := range r.kindOf {
-		node, r := s.Nodes.Get(cluster.NodeID(i+1)), r.forKind(seed, kind)
-		node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(cluster.Role) bool { return r.IntN(5) == 0 })
-		if r.IntN(5) == 0 {
-			node.StorageState = pick(r, cluster.StorageReadOnly, cluster.StorageDisabled, cluster.StorageProvisioning)
-		}
-		if r.IntN(5) == 0 {
-			node.WorkerState = cluster.WorkerDraining
-		}
-		if r.IntN(2) == 0 {
-			node.MetadataServerState = cluster.MetadataStandby
-		}
+		node := s.Nodes.Get(cluster.NodeID(i + 1))
+		r.forKind(seed, kind).changeConfiguration(node)
 		if zones > 0 {
-			node.Location = cluster.Location{Region: "region", Zone: []string{"a", "b", "c"}[i%zones]}
+			node.Location = cluster.Location{Region: "region", Zone: []string{"a", "b", "c"}[max(r.IntN(zones), r.IntN(zones))]}
 		}
 	}
 	for _, replication := range []*cluster.Replication{&s.Logs.DefaultProvider.Replication, &s.Partitions.Replication} {
-		*replication = cluster.Replication{Node: pick[uint8](r, 2, 2, 3, 4, 6), Zone: uint8(min(zones, pick(r, 0, 2)))}
+		*replication = cluster.Replication{Node: pick[uint8](r, 2, 2, 3, 4, 6, 7), Zone: uint8(min(zones, pick(r, 0, 2)))}
 	}
 }
 
@@ -86,8 +97,9 @@ func (r randomCluster) configure(s *snapshots.Snapshot) {
 func (r randomCluster) impairNodes(e *Evidence) {
 	seed := r.Uint64()
 	for i, kind := range r.kindOf {
-		if kind > 0 {
-			r.forKind(seed, kind).perturb(&e.NodeStates[i], 10)
+		if r := r.forKind(seed, kind); kind > 0 {
+			e.NodeStates[i].AcceptsRecords = e.NodeStates[i].AcceptsRecords && r.IntN(4) != 0
+			r.perturb(&e.NodeStates[i], 16)
 		}
 		e.hasDisabledScheduler = e.hasDisabledScheduler || e.NodeStates[i].SchedulerDisabled
 	}

@@ -114,7 +114,11 @@ func setNonZero(t *testing.T, v reflect.Value) {
 	}
 }
 
-func TestTraitsOf_CoversEveryFieldOfTheConfiguration(t *testing.T) {
+func TestTraitsOf_CoversEveryFieldOfANode(t *testing.T) {
+	plain := traitsOf(Node{Node: new(snapshots.Node)})
+	if traitsOf(Node{Node: new(snapshots.Node), Flaky: true}) == plain {
+		t.Error("nodes that differ in their inferred state count as interchangeable")
+	}
 	// No query reads these. Tombstones are not in Evidence.NodeStates.
 	identity := []string{"ID", "Removed", "Name", "Generation", "Address"}
 	for field := range reflect.TypeFor[snapshots.Node]().Fields() {
@@ -123,7 +127,7 @@ func TestTraitsOf_CoversEveryFieldOfTheConfiguration(t *testing.T) {
 		}
 		var entry snapshots.Node
 		setNonZero(t, reflect.ValueOf(&entry).Elem().FieldByIndex(field.Index))
-		if traitsOf(Node{Node: &entry}) == traitsOf(Node{Node: new(snapshots.Node)}) {
+		if traitsOf(Node{Node: &entry}) == plain {
 			t.Errorf("nodes that differ in %s count as interchangeable: add the field to nodeTraits", field.Name)
 		}
 	}
