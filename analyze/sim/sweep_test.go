@@ -74,7 +74,7 @@ func TestSweep_AgreesWithExhaustiveSearch(t *testing.T) {
 		e, random := randomEvidence(t, seed), rand.New(rand.NewPCG(seed, 1))
 		ids, sweep := nodeIDs(e), e.Sweep()
 		if seed%4 == 0 {
-			sweep = e.Scenarios().Without(ids[1]).AfterRepair(&Repair{Nodes: ids[:1]}).NewSweep()
+			sweep = e.Scenarios().Without(ids[1]).AfterRepair(&Repair{Nodes: ids[:1]}).newSweep()
 		}
 		for _, set := range failureSets(e) {
 			if len(set) <= 1 || len(set) == 2 && random.IntN(2) == 0 || random.IntN(100) == 0 {
