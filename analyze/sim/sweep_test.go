@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"flag"
 	"maps"
 	"math/rand/v2"
 	"reflect"
@@ -9,11 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
-
-var randomClusters = flag.Uint64("clusters", 25, "number of random clusters on which shortcuts are compared with the exhaustive search")
 
 func nodeIDs(e *Evidence) (ids []cluster.NodeID) {
 	for i := range e.NodeStates {
@@ -70,7 +68,7 @@ func compareWithExhaustiveSearch(t *testing.T, seed uint64, sweep *Sweep, failed
 
 func TestSweep_AgreesWithExhaustiveSearch(t *testing.T) {
 	harmful, classes, nodes := 0, 0, 0
-	for seed := range *randomClusters {
+	for seed := range exhaustive.Choose[uint64](12, 400) {
 		e, random := randomEvidence(t, seed), rand.New(rand.NewPCG(seed, 1))
 		ids, sweep := nodeIDs(e), e.Sweep()
 		if seed%4 == 0 {
