@@ -67,7 +67,8 @@ func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []lint.Finding) {
 		}
 		return causes
 	}
-	for _, explanation := range collectExplanations(rules) {
+	withFindings := slices.DeleteFunc(slices.Clone(rules), func(rule *lint.Rule) bool { return byRule[rule.ID] == nil })
+	for _, explanation := range collectExplanations(withFindings) {
 		causes, effects := findingsOf(explanation.causes), findingsOf(explanation.Effects)
 		if len(causes) == 0 || len(effects) == 0 {
 			continue
@@ -248,23 +249,31 @@ func (r *Result) Problems() (problems []*Problem) {
 		isolatedNote bool   // a note without effects, which output may hide
 		settingFix   string // the key of the first step, for findings about settings
 	}
-	unsuppressed := slices.AppendSeq(make([]*lint.Finding, 0, len(r.Findings)), r.Unsuppressed)
-	explained, groups := effects.explainedBy(unsuppressed), make(map[group][]*lint.Finding)
+	unsuppressed := make([]int32, 0, len(r.Findings))
 	for i := range r.Findings {
-		f := &r.Findings[i]
-		if explained[i] || f.Suppressed != nil {
+		if r.Findings[i].Suppressed == nil {
+			unsuppressed = append(unsuppressed, int32(i))
+		}
+	}
+	explained, groups := effects.explainedBy(unsuppressed), make(map[group][]int32)
+	for _, i := range unsuppressed {
+		if explained[i] {
 			continue
 		}
-		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.byCause[f.Fingerprint]) == 0}
+		f := &r.Findings[i]
+		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects[i]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
 			key.settingFix = f.Steps[0].Do.Key()
 		}
-		groups[key] = append(groups[key], f)
+		groups[key] = append(groups[key], i)
 	}
 	for _, causes := range groups {
-		p := &Problem{Causes: causes}
-		for i, isEffect := range effects.explainedBy(causes) {
-			if isEffect && r.Findings[i].Suppressed == nil {
+		p, isEffect := new(Problem), effects.explainedBy(causes)
+		for _, i := range causes {
+			p.Causes = append(p.Causes, &r.Findings[i])
+		}
+		for _, i := range unsuppressed {
+			if isEffect[i] {
 				p.Effects = append(p.Effects, &r.Findings[i])
 			}
 		}
@@ -282,35 +291,32 @@ func (r *Result) Problems() (problems []*Problem) {
 	return problems
 }
 
-// An effectIndex finds the effects of findings.
-type effectIndex struct {
-	findings []lint.Finding
-	// byCause maps a fingerprint to the indexes of the findings that it directly explains.
-	byCause map[string][]int
-}
+// An effectIndex lists for each finding the findings that it directly explains, all by index.
+type effectIndex [][]int32
 
 func newEffectIndex(findings []lint.Finding) effectIndex {
-	effects := effectIndex{findings, make(map[string][]int)}
+	byCause := make(map[string][]int32)
 	for i := range findings {
 		for _, cause := range findings[i].CausedBy {
-			effects.byCause[cause] = append(effects.byCause[cause], i)
+			byCause[cause] = append(byCause[cause], int32(i))
 		}
+	}
+	effects := make(effectIndex, len(findings))
+	for i := range findings {
+		effects[i] = byCause[findings[i].Fingerprint]
 	}
 	return effects
 }
 
-// explainedBy reports for each finding, by index, whether the given causes explain it, directly or
-// indirectly.
-func (effects effectIndex) explainedBy(causes []*lint.Finding) []bool {
-	reached := make([]bool, len(effects.findings))
-	var pending []int
-	for _, cause := range causes {
-		for pending = append(pending, effects.byCause[cause.Fingerprint]...); len(pending) > 0; {
-			i := pending[len(pending)-1]
-			pending = pending[:len(pending)-1]
-			if !reached[i] {
-				reached[i], pending = true, append(pending, effects.byCause[effects.findings[i].Fingerprint]...)
+// explainedBy reports for each finding whether the given causes explain it, directly or indirectly.
+func (effects effectIndex) explainedBy(causes []int32) []bool {
+	reached := make([]bool, len(effects))
+	for pending := slices.Clone(causes); len(pending) > 0; pending = pending[1:] {
+		for _, i := range effects[pending[0]] {
+			if !reached[i] && len(effects[i]) > 0 {
+				pending = append(pending, i)
 			}
+			reached[i] = true
 		}
 	}
 	return reached

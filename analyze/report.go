@@ -28,14 +28,10 @@ const SchemaVersion = 2
 
 // A Report holds the results of one run on any number of captures. Its JSON form is deterministic:
 // it contains neither absolute paths nor the time of the run.
-type Report = ReportOf[*Result]
-
-// A ReportOf is a report whose results have the type R. A run on a large fleet saves memory by
-// keeping the results in encoded form.
-type ReportOf[R any] struct {
-	SchemaVersion int  `json:"schema_version"`
-	Tool          Tool `json:"tool"`
-	Captures      []R  `json:"captures"`
+type Report struct {
+	SchemaVersion int       `json:"schema_version"`
+	Tool          Tool      `json:"tool"`
+	Captures      []*Result `json:"captures"`
 	// Failures lists the captures that could not be checked.
 	Failures []CaptureFailure `json:"failures,omitempty"`
 	// ConfigNotices lists warnings about restate-lint's configuration files.

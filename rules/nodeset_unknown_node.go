@@ -20,15 +20,14 @@ var _ = register(lint.Rule{
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
 	Run: func(pass *lint.Pass) {
+		isUnknown := func(m cluster.Member) bool { return m.Class == cluster.Unknown }
 		for log, i := range replicatedSegments(pass) {
 			placement := log.Segments[i].Placement
 			if unknown := placement.MemberCounts.Unknown; unknown == 0 || pass.SkipIfAtLimit(log, unknown) {
 				continue
 			}
-			for _, member := range pass.Snapshot.Nodes.Members(placement.Nodeset) {
-				if member.Class == cluster.Unknown {
-					reportUnknownMember(pass, log, i, member.Node)
-				}
+			for _, member := range pass.Snapshot.Nodes.MembersWhere(placement.Nodeset, isUnknown) {
+				reportUnknownMember(pass, log, i, member.Node)
 			}
 		}
 	},
@@ -39,7 +38,7 @@ var _ = register(lint.Rule{
 func reportUnknownMember(pass *lint.Pass, log *snapshots.Log, i int, id cluster.NodeID) {
 	reportMember(pass, log, i, id, func(f *lint.Finding) {
 		placement := log.Segments[i].Placement
-		responsive := filter(pass.Snapshot.Nodes.Members(placement.Nodeset), cluster.Member.CanRespond)
+		responsive := pass.Snapshot.Nodes.MembersWhere(placement.Nodeset, cluster.Member.CanRespond)
 		f.Phrase = fmt.Sprintf("references %v, which is not in the nodes configuration", id)
 		f.Observed = fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
 			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)

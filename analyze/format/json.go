@@ -1,8 +1,10 @@
 package format
 
 import (
-	"encoding/json"
+	"bufio"
+	"bytes"
 	"errors"
+	"fmt"
 	"io"
 
 	"restate-lint/analyze"
@@ -25,21 +27,37 @@ var jsonFormat = Format{
 	},
 }
 
-// newJSONPrinter returns a Printer that writes an analyze.Report. It encodes each result at once
-// and keeps only the bytes, so the snapshot can be freed.
+// newJSONPrinter returns a Printer that writes an analyze.Report. It encodes each result at once,
+// in its final indentation, and keeps only the bytes, so the snapshot can be freed.
 func newJSONPrinter(w io.Writer, options Options) (p Printer) {
-	report := analyze.ReportOf[json.RawMessage]{SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []json.RawMessage{}}
+	const listIndent, resultIndent = "  ", "    "
+	var results [][]byte
 	p.Result = func(r *analyze.Result) error {
-		text, err := MarshalJSON(r, "", "")
+		text, err := MarshalJSON(r, resultIndent, "  ")
 		if err == nil {
-			report.Captures = append(report.Captures, text)
+			results = append(results, text)
 		}
 		return err
 	}
 	p.End = func(total *Tally) error {
-		report.Failures, report.ConfigNotices = total.Failures, total.Remarks
-		report.Summary = total.Summary
-		return EncodeJSON(w, report)
+		frame, err := MarshalJSON(analyze.Report{
+			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []*analyze.Result{},
+			Failures: total.Failures, ConfigNotices: total.Remarks, Summary: total.Summary,
+		}, "", "  ")
+		if err != nil {
+			return err
+		}
+		// The results go into the empty list. No string can contain its key, because of the quotes.
+		const listStart = `"captures": [`
+		head, tail, _ := bytes.Cut(frame, []byte(listStart))
+		out := bufio.NewWriter(w) // keeps the first error for Flush
+		fmt.Fprintf(out, "%s%s", head, listStart)
+		for i, result := range results {
+			fmt.Fprint(out, textIf(i > 0, ","), "\n", resultIndent)
+			_, _ = out.Write(result)
+		}
+		fmt.Fprintf(out, "%s%s\n", textIf(len(results) > 0, "\n"+listIndent), tail)
+		return out.Flush()
 	}
 	return p
 }

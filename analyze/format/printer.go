@@ -2,6 +2,7 @@ package format
 
 import (
 	"io"
+	"reflect"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
@@ -39,7 +40,7 @@ type Format struct {
 	// abridges is set if the format prints only a few findings of each problem by default.
 	abridges bool
 	// escapesItself is set if the format receives captured strings unchanged and escapes them
-	// itself. Other formats receive sanitized copies.
+	// itself. Other formats receive sanitized results, which they must not modify.
 	escapesItself bool
 	makePrinter   func(w io.Writer, options Options) Printer
 	// WriteAnswer writes a to w. It is nil if the format supports only reports.
@@ -54,8 +55,13 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 	options.Tool = *sanitizedCopy(&options.Tool)
 	p := f.makePrinter(w, options)
 	return Printer{
-		Result: func(r *analyze.Result) error { return p.Result(sanitizedCopy(r)) },
-		End:    func(total *Tally) error { return p.End(sanitizedCopy(total)) },
+		Result: func(r *analyze.Result) error {
+			if !isSanitized(reflect.ValueOf(r)) { // rare, and a result can be large
+				r = sanitizedCopy(r)
+			}
+			return p.Result(r)
+		},
+		End: func(total *Tally) error { return p.End(sanitizedCopy(total)) },
 	}
 }
 

@@ -113,7 +113,7 @@ func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
 		p.listedSegments = make(map[string]bool)
 	}
 	var shown, omitted []*lint.Finding
-	seen, nameWidth, nodesetWidth := make(map[string]bool), 0, 0
+	seen, nameWidth, nodesetWidth := make(map[string]bool, len(findings)), 0, 0
 	for _, f := range findings {
 		name := f.Subject.DisplayName()
 		switch {

@@ -94,22 +94,26 @@ func isUnsafeRune(r rune) bool {
 // escapeJSON applies the protections of Sanitize to encoded JSON. It uses JSON escapes, so the
 // decoded values do not change.
 func escapeJSON(text []byte) []byte {
-	text = bytes.ReplaceAll(text, []byte(legacyCommandPrefix), []byte(`\u0023#[`))
-	escape := func(r rune) bool { return r != '\n' && isUnsafeRune(r) }
-	if !bytes.ContainsFunc(text, escape) {
-		return text
+	if bytes.Contains(text, []byte(legacyCommandPrefix)) {
+		text = bytes.ReplaceAll(text, []byte(legacyCommandPrefix), []byte(`\u0023#[`))
 	}
-	var b bytes.Buffer
-	for _, r := range string(text) {
-		if !escape(r) {
-			b.WriteRune(r)
+	var escaped []byte
+	copied := 0 // the length of the start of text that escaped stands for
+	for i, c := range text {
+		if ' ' <= c && c <= '~' || c == '\n' || !utf8.RuneStart(c) {
 			continue
 		}
-		for _, unit := range utf16.Encode([]rune{r}) {
-			fmt.Fprintf(&b, `\u%04x`, unit)
+		if r, size := utf8.DecodeRune(text[i:]); isUnsafeRune(r) {
+			escaped, copied = append(escaped, text[copied:i]...), i+size
+			for _, unit := range utf16.Encode([]rune{r}) {
+				escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+			}
 		}
 	}
-	return b.Bytes()
+	if escaped == nil {
+		return text
+	}
+	return append(escaped, text[copied:]...)
 }
 
 // MarshalJSON is like json.MarshalIndent, but escapes characters that are unsafe on a terminal and
@@ -118,9 +122,47 @@ func MarshalJSON(value any, prefix, indent string) ([]byte, error) {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
-	encoder.SetIndent(prefix, indent)
 	err := encoder.Encode(value)
-	return escapeJSON(bytes.TrimSuffix(b.Bytes(), []byte("\n"))), err
+	text := escapeJSON(bytes.TrimSuffix(b.Bytes(), []byte("\n")))
+	if prefix+indent == "" {
+		return text, err
+	}
+	return indentJSON(text, prefix, indent), err
+}
+
+// indentJSON is like json.Indent for valid JSON without white space. It is several times faster,
+// because it does not validate its input.
+func indentJSON(compact []byte, prefix, indent string) []byte {
+	out, lineStart := make([]byte, 0, 2*len(compact)), []byte("\n"+prefix)
+	for i := 0; i < len(compact); i++ {
+		switch c := compact[i]; c {
+		case '"':
+			start := i
+			for i++; compact[i] != '"'; i++ {
+				if compact[i] == '\\' {
+					i++
+				}
+			}
+			out = append(out, compact[start:i+1]...)
+		case '{', '[':
+			if next := compact[i+1]; next == '}' || next == ']' {
+				out, i = append(out, c, next), i+1
+			} else {
+				lineStart = append(lineStart, indent...)
+				out = append(append(out, c), lineStart...)
+			}
+		case '}', ']':
+			lineStart = lineStart[:len(lineStart)-len(indent)]
+			out = append(append(out, lineStart...), c)
+		case ',':
+			out = append(append(out, c), lineStart...)
+		case ':':
+			out = append(out, ": "...)
+		default:
+			out = append(out, c)
+		}
+	}
+	return out
 }
 
 // EncodeJSON writes value to w in the style of all JSON reports: escaped as by MarshalJSON,
@@ -140,6 +182,29 @@ func sanitizedCopy[T any](value *T) *T {
 	result := *value
 	sanitizeValue(reflect.ValueOf(&result).Elem())
 	return &result
+}
+
+// isSanitized reports whether sanitizeValue would leave v unchanged.
+func isSanitized(v reflect.Value) bool {
+	switch v.Kind() {
+	case reflect.String:
+		return Sanitize(v.String()) == v.String() || v.Type() == reflect.TypeFor[text.Untrusted]()
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if field := v.Field(i); field.CanSet() && !isSanitized(field) {
+				return false
+			}
+		}
+	case reflect.Slice:
+		for i := 0; i < v.Len() && mayHavePrintedText(v.Type().Elem()); i++ {
+			if !isSanitized(v.Index(i)) {
+				return false
+			}
+		}
+	case reflect.Pointer:
+		return v.IsNil() || !mayHavePrintedText(v.Type().Elem()) || isSanitized(v.Elem())
+	}
+	return true
 }
 
 func sanitizeValue(v reflect.Value) {

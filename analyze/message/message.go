@@ -224,8 +224,7 @@ func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 		return RangeArgs(" ", a.Partitions)
 	// never widen the range: other partitions may be frozen on purpose
 	case "{exact partition args}":
-		ranges := cluster.FormatRanges(a.Partitions)
-		return " " + strings.Join(ranges[:min(len(ranges), maxRanges)], " ")
+		return " " + strings.Join(cluster.FirstRanges(a.Partitions, maxRanges), " ")
 	case "{partition}":
 		return wording.NounWithIDs("partition", a.Partitions)
 	case "{Partition}":
@@ -304,7 +303,7 @@ const maxRanges = 24
 // for the prefix " ". If there are too many ranges, it returns a single range from the first id to
 // the last, so use it only for commands that are harmless for the ids in between.
 func RangeArgs[ID ~uint32](prefix string, ids []ID) string {
-	ranges := cluster.FormatRanges(ids)
+	ranges := cluster.FirstRanges(ids, maxRanges+1)
 	if len(ranges) > maxRanges {
 		ranges = []string{fmt.Sprintf("%d-%d", ids[0], ids[len(ids)-1])}
 	}

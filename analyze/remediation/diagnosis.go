@@ -26,7 +26,7 @@ type Diagnosis struct {
 	// Steps is the result of Plan for the status.
 	Steps []Step `json:"steps"`
 
-	simulator *simulator // created by the first call of Simulate
+	simulator *simulator // nil in a decoded diagnosis until Simulate is called
 }
 
 // Diagnose assesses a capture as health.Assess does, with the nodes assumedDown treated as failed,
@@ -38,8 +38,10 @@ func Diagnose(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Diagnosis {
 // DiagnoseEvidence is like Diagnose, but reuses the evidence that was already derived from a
 // capture.
 func DiagnoseEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Diagnosis {
-	status := health.AssessEvidence(e, assumedDown...)
-	return &Diagnosis{Status: *status, Steps: Plan(status)}
+	d := &Diagnosis{Status: *health.AssessEvidence(e, assumedDown...)}
+	d.simulator = newSimulator(&d.Status)
+	d.Steps = planWith(d.simulator)
+	return d
 }
 
 // StepsFor returns the steps that repair one impaired node of the diagnosed cluster.

@@ -18,8 +18,11 @@ import (
 //
 // The result is empty, never nil, if there is nothing to do or if status was decoded from a report.
 // Plan does not modify status.
-func Plan(status *health.Status) []Step {
-	steps := []Step{}
+func Plan(status *health.Status) []Step { return planWith(newSimulator(status)) }
+
+// planWith is Plan for the status of simulator, which keeps what it has simulated for later use.
+func planWith(simulator *simulator) []Step {
+	steps, status := []Step{}, simulator.status
 	if status.Evidence() == nil {
 		return steps
 	}
@@ -38,7 +41,7 @@ func Plan(status *health.Status) []Step {
 		all := p.nodesWhere(func(*sim.Node) bool { return true })
 		steps = append(steps, ActionSet{StartNodes: message.Nodes(all...), VerifyNodesOnline: {}}.Steps(s)...)
 	}
-	return append(append(steps, p.plan()...), repeats...)
+	return append(append(steps, p.plan(simulator)...), repeats...)
 }
 
 // A planner holds the inputs of Plan, and is not modified after newPlanner. Each of its methods
@@ -121,7 +124,7 @@ func (p *planner) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) 
 }
 
 // plan returns the steps for a cluster that could be assessed.
-func (p *planner) plan() (steps []Step) {
+func (p *planner) plan(simulator *simulator) (steps []Step) {
 	if p.status.SelfProvisioned() { // any other step would put the wrong cluster into service
 		probe := message.Args{Nodes: p.status.Unresponsive, Text: p.details.UnjoinedPeers[0]}
 		return ActionSet{probeOtherServers: probe, keepOneCluster: {}}.Steps(p.snapshot)
@@ -143,7 +146,6 @@ func (p *planner) plan() (steps []Step) {
 		p.checkPartitions(),
 		p.checkPossiblyWipedNodes(),
 	)
-	simulator := newSimulator(p.status)
 	steps = simulator.annotate(simulator.postpone(buildSteps(p.snapshot, tasks, p.details.MustKeepRunning)))
 	p.rewordResumedSteps(steps)
 	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Unknown) > 0 && p.status.LostEvidence == nil {

@@ -85,6 +85,9 @@ func (l loss) isCertain() bool { return l.quorum || len(l.partitions) > 0 }
 
 // stateAfter returns the state of the cluster once the steps have made the given progress.
 func (m *simulator) stateAfter(done progress) *clusterState {
+	if len(m.status.Unresponsive) == 0 { // where new segments go matters only while a node is down
+		done.drained, done.movedLogs = nil, nil
+	}
 	for _, state := range m.states {
 		if slices.Equal(state.repaired, done.repaired) && slices.Equal(state.leftMetadata, done.leftMetadata) &&
 			slices.Equal(state.drained, done.drained) && slices.Equal(state.movedLogs, done.movedLogs) {
@@ -92,7 +95,7 @@ func (m *simulator) stateAfter(done progress) *clusterState {
 		}
 	}
 	state := &clusterState{progress: done, scenarios: m.status.Details().Scenarios, losses: make(map[cluster.NodeID]loss)}
-	if m.spendWork() && len(done.repaired)+len(done.leftMetadata) > 0 {
+	if m.spendWork(m.status.Logs.Total) && len(done.repaired)+len(done.leftMetadata) > 0 {
 		state.scenarios = state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired})
 		if gone := filter(done.leftMetadata, func(id cluster.NodeID) bool { return !m.isRunning(state, id) }); len(gone) > 0 {
 			state.scenarios = state.scenarios.AfterRemoval(gone...)
@@ -104,10 +107,11 @@ func (m *simulator) stateAfter(done progress) *clusterState {
 	return state
 }
 
-// spendWork accounts for one simulation, and reports whether it is within maxSimulationWork.
-func (m *simulator) spendWork() bool {
+// spendWork accounts for one simulation of all partitions and of the given number of logs, and
+// reports whether it is within maxSimulationWork.
+func (m *simulator) spendWork(logs int) bool {
 	nodes := len(m.status.Evidence().NodeStates)
-	m.work = min(m.work+nodes*min(nodes, 256)+m.status.Logs.Total+m.status.Partitions.Total, maxSimulationWork+1)
+	m.work = min(m.work+nodes*min(nodes, 256)+logs+m.status.Partitions.Total, maxSimulationWork+1)
 	return m.work <= maxSimulationWork
 }
 
@@ -121,7 +125,7 @@ func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) loss {
 	if cached, known := state.losses[id]; known {
 		return cached
 	}
-	if !m.spendWork() {
+	if m.work > maxSimulationWork || !m.spendWork(len(m.logsToSimulate(state))) {
 		return loss{uncertain: true}
 	}
 	without := state.scenarios.Without
@@ -129,13 +133,15 @@ func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) loss {
 		without = state.scenarios.AfterRemoval
 	}
 	meanwhile := without(id)
-	state.losses[id] = m.lossIn(state, meanwhile, m.availabilityAfterMove(state, meanwhile, id))
+	state.losses[id] = m.lossIn(state, meanwhile, m.logsToSimulate(state), m.availabilityAfterMove(state, meanwhile, id))
 	return state.losses[id]
 }
 
-// lossIn returns what is available in state and not in meanwhile. afterMove evaluates the logs that
-// got a new segment: see availabilityAfterMove.
-func (m *simulator) lossIn(state *clusterState, meanwhile sim.Scenarios, afterMove func(scenarioQuery) sim.Tristate) (lost loss) {
+// lossIn returns what is available in state and not in meanwhile, among the partitions and the
+// given logs. afterMove evaluates the logs that got a new segment: see availabilityAfterMove.
+func (m *simulator) lossIn(
+	state *clusterState, meanwhile sim.Scenarios, logs []cluster.LogID, afterMove func(scenarioQuery) sim.Tristate,
+) (lost loss) {
 	e := m.status.Evidence()
 	isLost := func(query scenarioQuery, moved bool) bool {
 		after := meanwhile.Unanimous(query)
@@ -160,7 +166,7 @@ func (m *simulator) lossIn(state *clusterState, meanwhile sim.Scenarios, afterMo
 			lost.partitions = append(lost.partitions, partition)
 		}
 	}
-	for _, log := range m.logsToSimulate(state) {
+	for _, log := range logs {
 		_, moved := slices.BinarySearch(state.movedLogs, log)
 		if isLost(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }, moved) {
 			lost.partitions = append(lost.partitions, e.PartitionOfLog(log))
@@ -169,21 +175,30 @@ func (m *simulator) lossIn(state *clusterState, meanwhile sim.Scenarios, afterMo
 	return lost
 }
 
-// logsToSimulate returns the logs that stand for their partitions because there is no partition
-// table, except those that certainly stay writable in state while any one node is down.
+// logsToSimulate returns the logs of logsWithoutTable, except those that certainly stay writable in
+// state while any one node is down.
 func (m *simulator) logsToSimulate(state *clusterState) []cluster.LogID {
-	e := m.status.Evidence()
-	if e.EffectivePartitions != nil || state.fragileLogs != nil {
-		return state.fragileLogs
-	}
-	state.fragileLogs = []cluster.LogID{}
-	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
-		// stopping a node that left the metadata store also changes the size of the quorum
-		if len(state.leftMetadata) > 0 || !state.scenarios.LogSurvivesAnyFailure(log.ID) {
-			state.fragileLogs = append(state.fragileLogs, log.ID)
-		}
+	if state.fragileLogs == nil {
+		state.fragileLogs = m.logsWithoutTable(func(id cluster.LogID) bool {
+			// stopping a node that left the metadata store also changes the size of the quorum
+			return len(state.leftMetadata) > 0 || !state.scenarios.LogSurvivesAnyFailure(id)
+		})
 	}
 	return state.fragileLogs
+}
+
+// logsWithoutTable returns the logs that satisfy want, if logs stand for their partitions because
+// there is no partition table. Otherwise the result is empty. It is never nil.
+func (m *simulator) logsWithoutTable(want func(cluster.LogID) bool) []cluster.LogID {
+	logs := []cluster.LogID{}
+	if e := m.status.Evidence(); e.EffectivePartitions == nil {
+		for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+			if want(log.ID) {
+				logs = append(logs, log.ID)
+			}
+		}
+	}
+	return logs
 }
 
 type scenarioQuery = func(*sim.Scenario) sim.Tristate
@@ -324,8 +339,10 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 // or nil if nothing does.
 func (m *simulator) describeJointLoss(state *clusterState, nodes []cluster.NodeID) message.Message {
 	lost := loss{uncertain: true}
-	if m.spendWork() {
-		lost = m.lossIn(state, state.scenarios.Without(nodes...), func(scenarioQuery) sim.Tristate { return sim.No })
+	if m.spendWork(m.status.Logs.Total) {
+		// a log that survives any one failure may not survive several
+		logs := m.logsWithoutTable(func(cluster.LogID) bool { return true })
+		lost = m.lossIn(state, state.scenarios.Without(nodes...), logs, func(scenarioQuery) sim.Tristate { return sim.No })
 	}
 	effect := message.Template("part of the cluster may be unavailable")
 	if lost.isCertain() {

@@ -182,8 +182,13 @@ func parseDecimal(digits string, limit uint64) (value uint64, ok bool) {
 }
 
 // FormatRanges collapses sorted ids into ranges of consecutive values, such as "0-3" and "7".
-func FormatRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) (ranges []string) {
-	for start := 0; start < len(ids); {
+func FormatRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) []string {
+	return FirstRanges(ids, len(ids))
+}
+
+// FirstRanges is like FormatRanges, but returns at most limit ranges.
+func FirstRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID, limit int) (ranges []string) {
+	for start := 0; start < len(ids) && len(ranges) < limit; {
 		end := start + 1
 		for end < len(ids) && ids[end] <= ids[end-1]+1 {
 			end++

@@ -75,9 +75,9 @@ func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error 
 // not added to o.
 func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader) error {
 	return scanner.EachField(func(name string, offset int64) error {
-		pointer := o.Pointer() + "/" + text.EscapePointer(name)
+		pointer := func() string { return o.Pointer() + "/" + text.EscapePointer(name) }
 		if seen[name] {
-			o.AddAnomaly(text.Anomaly{Kind: text.DuplicateKey, Pos: d.Pos(offset, pointer), Value: strconv.Quote(name)})
+			o.AddAnomaly(text.Anomaly{Kind: text.DuplicateKey, Pos: d.Pos(offset, pointer()), Value: strconv.Quote(name)})
 			return scanner.Skip()
 		}
 		if len(seen) < 1000 {
@@ -88,7 +88,7 @@ func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map
 				return err
 			}
 		}
-		v, ok, err := d.ReadValue(scanner, pointer, name, text.Truncate(name, 80))
+		v, ok, err := d.ReadValue(scanner, pointer(), name, text.Truncate(name, 80))
 		if ok {
 			o.Set(name, v.Result)
 		}

@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"slices"
 	"strings"
 )
 
@@ -13,8 +12,24 @@ var secretWords = []string{"authorization", "password", "passwd", "pwd", "passph
 // a password or token.
 func IsSecretName(name string) bool {
 	name = strings.ToLower(name)
-	return slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(name, word) })
+	for i := range len(name) {
+		for _, word := range secretWordsByInitial[name[i]] {
+			if len(word) <= len(name)-i && word[1] == name[i+1] && strings.HasPrefix(name[i:], word) {
+				return true
+			}
+		}
+	}
+	return false
 }
+
+// secretWordsByInitial groups secretWords by their first letter, so that a name is scanned only
+// once. Every capture has hundreds of setting names.
+var secretWordsByInitial = func() (groups [256][]string) {
+	for _, word := range secretWords {
+		groups[word[0]] = append(groups[word[0]], word)
+	}
+	return groups
+}()
 
 // IsSecretParameter reports whether the name of a URL query parameter suggests that its value is a
 // secret.

@@ -21,7 +21,9 @@ var jsonListingPattern = text.LazyRegexp(`(?s)\A\s*(?:\[\s*)?\{.*?"(?:[Kk]ey|Pat
 // ReadJSONListing reads.
 func IsJSONListing(head []byte) bool {
 	head = limitHead(head)
-	return mayContainPaths(head) && jsonListingPattern().Match(head)
+	// Every JSON file is tested. Slashes are rare, so searching for them first is fast.
+	hasPath := bytes.Contains(head, []byte("/lsn_")) || bytes.Contains(head, []byte("/latest.json"))
+	return hasPath && jsonListingPattern().Match(head)
 }
 
 // ReadJSONListing adds the files in a listing to the repository. It reads the output of `mc ls -r

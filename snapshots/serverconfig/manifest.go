@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	manifestKeyPattern = text.LazyRegexp(`(?m)^["{ ]*(apiVersion|kind|services|volumes|networks|configs|image|replicaCount)"?:`)
+	manifestKeyPattern = text.LazyRegexp(`^(apiVersion|kind|services|volumes|networks|configs|image|replicaCount)"?:`)
 	documentSeparator  = []byte("\n---")
 	// emptyDocumentPattern matches a YAML document that has only comments and document markers.
 	emptyDocumentPattern = text.LazyRegexp(`\A(?:\s|---|\.\.\.|#[^\n]*(?:\n|\z))*\z`)
@@ -26,7 +26,7 @@ var ErrNotManifest = errors.New("no manifest")
 // values start, which may be none. It returns ErrNotManifest for other files, and another error for
 // an unrendered template and for YAML that is invalid or too large.
 func ParseManifest(source *text.Source, file []byte) (servers []*Server, err error) {
-	if len(file) > maxFileSize || !manifestKeyPattern().Match(file) {
+	if len(file) > maxFileSize || !hasManifestKey(file) {
 		return nil, ErrNotManifest
 	}
 	var objects []*yamlValue
@@ -63,6 +63,17 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 		servers = append(servers, w.buildServer(source))
 	}
 	return servers, nil
+}
+
+// hasManifestKey reports whether some line of file starts with a top-level key of a manifest. Every
+// JSON file that the user names is tested, so the pattern is tried only at the start of each line.
+func hasManifestKey(file []byte) bool {
+	for line := range bytes.Lines(file) {
+		if manifestKeyPattern().Match(bytes.TrimLeft(line, `"{ `)) {
+			return true
+		}
+	}
+	return false
 }
 
 // ManifestJSON converts each document of a YAML file to JSON, with every non-null scalar as a

@@ -96,7 +96,7 @@ const maxRanges = 12
 
 // IDRanges formats sorted ids as ranges: "0, 3-5, 8". It prints at most 12 ranges.
 func IDRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) string {
-	all := cluster.FormatRanges(ids)
+	all := cluster.FirstRanges(ids, maxRanges+1)
 	if len(all) > maxRanges {
 		all = append(all[:maxRanges], "…")
 	}

@@ -3,7 +3,9 @@
 package benchmarks
 
 import (
+	"bytes"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +13,7 @@ import (
 	"testing/fstest"
 
 	"github.com/tidwall/gjson"
+	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testcluster"
 )
@@ -46,6 +49,7 @@ func BenchmarkAbsentNodes(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", nodes, logs),
 				reference: command{node, "testdata/absent-nodes.js", nodes, logs},
+				maxTime:   0.7, maxMemory: 0.75,
 			}.run(b)
 		})
 	}
@@ -60,6 +64,7 @@ func BenchmarkUpgrade(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "upgrade", "--no-config", "--to", "1.8", nodes, logs),
 				reference: restateLint(b, "check", "--no-config", nodes, logs),
+				maxTime:   1.3, maxMemory: 1.3,
 			}.run(b)
 		})
 	}
@@ -74,6 +79,7 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate", nodes, logs),
+		maxTime:   4, maxMB: 130,
 	}.run(b)
 }
 
@@ -86,6 +92,88 @@ func BenchmarkTenTimesTheLogs(b *testing.B) {
 		return restateLint(b, "check", "--no-config", nodes, logs)
 	}
 	comparison{subject: check(20_000), reference: check(2_000), maxTime: 12, maxMemory: 10}.run(b)
+}
+
+// BenchmarkSegmentFastPath justifies the template that reads log segments beside the general JSON
+// reader. In the reference input, one more space in each segment keeps the template from matching.
+func BenchmarkSegmentFastPath(b *testing.B) {
+	nodes, logs := writeMetadata(b, absentNodeClusters[1])
+	spaced := writeCapture(b, withReplacement(b, os.DirFS(filepath.Dir(logs)), "bifrost_config.json", `"{\"loglet_id`, `"{ \"loglet_id`))
+	comparison{
+		subject:   restateLint(b, "check", "--no-config", nodes, logs),
+		reference: restateLint(b, "check", "--no-config", nodes, filepath.Join(spaced, "bifrost_config.json")),
+		maxTime:   0.5,
+	}.run(b)
+}
+
+// BenchmarkRowFastPath does the same for the fast path that reads the rows of SQL tables.
+func BenchmarkRowFastPath(b *testing.B) {
+	captures := realCaptures(b)
+	comparison{
+		subject:   restateLint(b, "check", "--no-config", writeFleet(b, captures)),
+		reference: restateLint(b, "check", "--no-config", writeFleet(b, withReplacement(b, captures, "sql-*.json", `,{"`, `,{ "`))),
+		maxTime:   1,
+	}.run(b)
+}
+
+// BenchmarkRealCaptures compares the check of 300 captures with that of the baseline.
+func BenchmarkRealCaptures(b *testing.B) {
+	reference := baseline(b, "check", "--no-config")
+	fleet := writeFleet(b, realCaptures(b))
+	comparison{subject: restateLint(b, "check", "--no-config", fleet), reference: append(reference, fleet), maxTime: 1.1}.run(b)
+}
+
+// realCaptures returns two complete captures of real clusters, each in its own directory.
+func realCaptures(b *testing.B) fs.FS {
+	b.Helper()
+	archive, err := txtar.ParseFile("../../commands/testdata/captures.txtar")
+	if err != nil {
+		b.Fatal(err)
+	}
+	captures, err := txtar.FS(archive)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return captures
+}
+
+// writeFleet writes 150 copies of each directory of captures into a temporary directory, and
+// returns the argument that selects all of them.
+func writeFleet(b *testing.B, captures fs.FS) string {
+	b.Helper()
+	dir, source := b.TempDir(), writeCapture(b, captures)
+	entries, _ := os.ReadDir(source) // just written
+	for _, entry := range entries {
+		for i := range 150 {
+			if err := os.CopyFS(filepath.Join(dir, fmt.Sprint(entry.Name(), i)), os.DirFS(filepath.Join(source, entry.Name()))); err != nil {
+				b.Fatal(err)
+			}
+		}
+	}
+	return dir + "/..."
+}
+
+// withReplacement returns a copy of files in which from is replaced by to, in the files whose base
+// names match pattern.
+func withReplacement(b *testing.B, files fs.FS, pattern, from, to string) fs.FS {
+	b.Helper()
+	copied, replaced := fstest.MapFS{}, 0
+	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(files, name)
+		if matches, _ := filepath.Match(pattern, entry.Name()); matches {
+			replaced += bytes.Count(content, []byte(from))
+			content = bytes.ReplaceAll(content, []byte(from), []byte(to))
+		}
+		copied[name] = &fstest.MapFile{Data: content}
+		return err
+	})
+	if err != nil || replaced == 0 {
+		b.Fatalf("replaced %s %d times: %v", from, replaced, err)
+	}
+	return copied
 }
 
 // validateJSON reads each file and validates it with gjson.
