@@ -28,8 +28,8 @@ func (s *Snapshot) collectFailedRequests() {
 	}
 }
 
-// findDamagedOutputs adds a failed request for each table, status output and liveness probe whose
-// file is empty, truncated or otherwise unreadable. It needs no manifest.
+// findDamagedOutputs adds a failed request for each file of a live capture that is empty, truncated
+// or otherwise unreadable. It needs no manifest.
 func (s *Snapshot) findDamagedOutputs() {
 	seen := make(map[string]bool)
 	for _, gap := range s.Gaps {
@@ -40,7 +40,11 @@ func (s *Snapshot) findDamagedOutputs() {
 		if request.Kind == "" && gap.Kind.IsLive() {
 			request.Kind = gap.Kind
 		}
-		if name := request.fileName(); name != "" && !seen[name] {
+		// Without live state, the gap alone describes a damaged export.
+		if gap.Kind.IsStored() && documents.KindOf(gap.Key) == gap.Kind && s.Live != nil {
+			request = FailedRequest{Kind: gap.Kind, Key: gap.Key}
+		}
+		if name := cmp.Or(request.Key, request.fileName()); name != "" && !seen[name] {
 			seen[name], request.OutputLost = true, true
 			s.addFailedRequest(request)
 		}

@@ -146,6 +146,9 @@ func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 		slices.ContainsFunc(p.processors, func(replica snapshots.ProcessorStatus) bool { return p.mayHaveCreatedSnapshot(&replica, lsn) }) {
 		return false
 	}
+	if p.hasUnreportedReplica() {
+		return false
+	}
 	if len(p.model.Workers) == 1 && p.model.capture.EffectiveMetadata().Nodes.MaxID() == 1 {
 		return true // the cluster never had another node
 	}
@@ -158,6 +161,16 @@ func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 		}
 	}
 	return false // the segment that contained lsn has left the chain
+}
+
+// hasUnreportedReplica reports whether a live member of the replica set has no row. It may know of
+// a snapshot.
+func (p *Partition) hasUnreportedReplica() bool {
+	epoch := p.model.capture.Epoch(p.ID)
+	return epoch != nil && epoch.Current != nil && slices.ContainsFunc(epoch.Current.ReplicaSet, func(id cluster.NodeID) bool {
+		node := p.model.capture.Live.Node(id)
+		return node != nil && node.State == snapshots.Alive && p.processorOn(id) == nil
+	})
 }
 
 // mayHaveCreatedSnapshot reports whether a replica may have created or imported a snapshot that

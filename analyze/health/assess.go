@@ -148,7 +148,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		}
 	}
 	a.assessData()
-	if st.Data == Safe && st.LacksEvidence(ClaimDataSafe) {
+	if st.Data == Safe && (st.LacksEvidence(ClaimDataSafe) || st.PartitionsUnobserved && a.hasUnobservedSnapshots()) {
 		st.Data = DataUnknown
 	}
 	a.withdrawUnprovenOutage()

@@ -54,6 +54,12 @@ func (a *assessor) assessData() {
 	slices.Sort(st.untrimmable)
 }
 
+// hasUnobservedSnapshots reports whether the cluster may have snapshots, and the query that shows
+// them returned no rows. A snapshot that is ahead of its log would then go unnoticed.
+func (a *assessor) hasUnobservedSnapshots() bool {
+	return a.snapshot.HasQueryResult(documents.LiveProcessors) && a.evidence.Durability.Destinations != durability.NoDestination
+}
+
 // exitedWithCorruptFiles reports whether a node is down, and its log ends with an error about
 // corrupt files.
 func (a *assessor) exitedWithCorruptFiles(id cluster.NodeID) bool {

@@ -167,6 +167,16 @@ var Requirements = []Requirement{
 		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return st.evidence.MayHideCrashLoop() },
 	},
 	{
+		Evidence: "for how long a replica has been starting", NeededBy: predictions,
+		Sources: []documents.Kind{snapshots.StatusRequest},
+		isLost: func(st *Status, _ *snapshots.FailedRequest) bool {
+			s := st.evidence.Snapshot
+			return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p snapshots.ProcessorStatus) bool {
+				return sim.IsReplicaWaiting(&p) && s.Observations.Uptime(p.Node.ID) == 0
+			})
+		},
+	},
+	{
 		Evidence: "which peers each admin node reaches", NeededBy: predictions,
 		Sources: []documents.Kind{snapshots.LinkProbe, snapshots.LivenessProbe},
 		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {

@@ -21,7 +21,7 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 		}
 		failed := snapshots.FailedRequest{Kind: table}
 		for i := range e.NodeStates {
-			if n := &e.NodeStates[i]; isMissing(n) && !s.LacksRows(table, n.ID) && shouldRespond(e, n) {
+			if n := &e.NodeStates[i]; isMissing(n) && !s.LacksRows(table, n.ID) && shouldRespond(e, n, table) {
 				failed.MissingNodes = append(failed.MissingNodes, n.ID)
 			}
 		}
@@ -68,11 +68,14 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 }
 
 // shouldRespond reports whether n is running, and no observed fault explains why a query would lack
-// its rows.
-func shouldRespond(e *sim.Evidence, n *sim.Node) bool {
+// its rows of table. A failed connection does not explain missing loglets if a manifest would have
+// recorded its warning.
+func shouldRespond(e *sim.Evidence, n *sim.Node, table documents.Kind) bool {
+	wouldWarn := table == documents.LiveLoglets && e.Snapshot.Manifest != nil && len(e.Snapshot.Manifest.Requests) > 0
+	connects := n.FailureReason == "" && len(e.UnreachablePeers(n.ID)) == 0
 	row := e.Snapshot.Live.Node(n.ID)
-	return n.Running == sim.Yes && !n.Starting && !n.CrashLooping && !n.ClockSkewed && n.FailureReason == "" &&
-		(row == nil || row.State == snapshots.Alive) && len(e.UnreachablePeers(n.ID)) == 0
+	return n.Running == sim.Yes && !n.Starting && !n.CrashLooping && !n.ClockSkewed &&
+		(row == nil || row.State == snapshots.Alive) && (connects || wouldWarn)
 }
 
 func hasLeaderOnReplicatedLog(e *sim.Evidence) bool {

@@ -106,7 +106,9 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 		r.addDataBlockers(&b, node)
 		b.addIf(node.StorageState == cluster.StorageReadWrite, BlockedByStorageState,
 			"the storage state is read-write, so the node is still selected for new segments")
-		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState == cluster.WorkerActive && !r.status.IsUnresponsive(node.ID),
+		// lost evidence might have shown that an impaired node is down
+		mayBeDown := r.status.IsUnresponsive(node.ID) || r.status.IsImpaired(node.ID) && r.status.LacksEvidence(health.ClaimRemovable)
+		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState == cluster.WorkerActive && !mayBeDown,
 			BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
 		b.addIf(isMetadataServer(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
 	}
