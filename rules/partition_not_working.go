@@ -12,6 +12,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{
@@ -37,13 +38,14 @@ var _ = register(lint.Rule{
 			if len(processors) > 0 {
 				f.Pos = processors[0].Pos()
 			}
-			if leader, waiting := pass.Snapshot.Live.StalledLeader(partition.ID,
-				pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)); leader != nil {
-				f.Phrase, f.PluralPhrase = "has a stalled leader", "have stalled leaders"
-				f.Observed = fmt.Sprintf("applied up to LSN %d of %d", leader.LastAppliedLSN, leader.LastAppliedLSN+waiting)
-				f.Why = fmt.Sprintf("%v is the leader, but has not applied %d pending records.", leader.Node.ID, waiting)
+			sampled := pass.Health.Evidence().LeaderProgress(partition)
+			leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
+			if leader != nil && sampled.Trend == snapshots.NotCompared {
+				explainStall(pass, leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
 				f.Pos = leader.Pos()
-				f.Steps = stalledPartitionSteps(pass, leader.Node.ID)
+			} else if sampled.Trend == snapshots.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
+				explainStall(pass, sampled.Leader, sampled.Applied, sampled.Backlog, &f)
+				f.Pos = sampled.Pos()
 			} else if isPartitionDown(pass, partition.ID) {
 				explainUnavailable(pass, partition, processors, &f)
 				addLogEvidence(pass, &f, 0, &partition.ID)
@@ -58,6 +60,15 @@ var _ = register(lint.Rule{
 		}
 	},
 })
+
+// explainStall fills in f for a leader that has applied its log up to the LSN applied, and not the
+// backlog records after it.
+func explainStall(pass *lint.Pass, leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.Finding) {
+	f.Phrase, f.PluralPhrase = "has a stalled leader", "have stalled leaders"
+	f.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
+	f.Why = fmt.Sprintf("%v is the leader, but has not applied %s.", leader, wording.Count(int(backlog), "pending record"))
+	f.Steps = stalledPartitionSteps(pass, leader)
+}
 
 // isAheadOfLog reports whether the partition processor has applied records that its log does not
 // contain.

@@ -28,9 +28,6 @@ type dumpReader struct {
 	sampled *resultReader // holds each table from the first sample that contains it
 }
 
-// maxSamples limits how many samples of a dump are parsed. restatectl takes five.
-const maxSamples = 16
-
 // nextIsDump reports whether the scanner's next JSON object is a status dump. The fields of a dump
 // may come in any order.
 func nextIsDump(scanner *text.Scanner) bool {
@@ -186,28 +183,23 @@ func (d *dumpReader) addWarnings(v gjson.Result, at int64) {
 // readSample reads the n-th sample of fast-changing state: the cluster state, loglet tails and
 // applied LSNs.
 func (d *dumpReader) readSample(n int) error {
-	if n >= maxSamples {
+	progress := d.tables.live.progress.sample(0, uint64(n))
+	if progress == nil {
 		return d.scanner.Skip()
 	}
 	sample := &resultReader{scanner: d.scanner, source: d.source, live: newLiveState()}
 	err := d.readFields(map[string]func() error{
 		"captured_at": d.valueHandler(func(v gjson.Result, _ int64) {
-			if at, err := time.Parse(time.RFC3339, v.Str); err == nil && d.manifest.CapturedAt.IsZero() {
-				d.manifest.CapturedAt = at
+			progress.time, _ = time.Parse(time.RFC3339, v.Str) // zero if invalid
+			if d.manifest.CapturedAt.IsZero() {
+				d.manifest.CapturedAt = progress.time
 			}
 		}),
 		"cluster_state": d.valueHandler(func(v gjson.Result, at int64) { sample.addClusterState(decodeBase64(v), at) }),
 		"tables":        func() error { return d.readTables(sample) },
 		"warnings":      d.valueHandler(d.addWarnings),
 	})
-	progress := progressSample{tails: make(map[cluster.LogletID]LogletOffset), applied: make(map[replicaKey]cluster.LSN)}
-	for _, worker := range sample.live.Loglets {
-		progress.tails[worker.Loglet] = max(progress.tails[worker.Loglet], worker.GlobalTail)
-	}
-	for _, p := range sample.live.Processors {
-		progress.applied[replicaKey{p.Partition, p.Node.ID}] = p.LastAppliedLSN
-	}
-	d.tables.live.samples = append(d.tables.live.samples, progress)
+	progress.addTables(sample.live)
 	d.sampled.addMissingTables(sample)
 	return err
 }

@@ -128,6 +128,8 @@ func (m *Manifest) recordFailure(request Request, entry gjson.Result) {
 			failed.Kind = LivenessProbe
 		}
 		failed.Through, _ = cluster.ParseNodeID(probe[1])
+	case sampleQueryPattern().MatchString(command):
+		failed.Kind, failed.Through = documents.ProgressSample, through
 	case key != nil && through != 0:
 		failed.Kind, failed.Through = StoreProbe, through
 	case key != nil:

@@ -137,7 +137,7 @@ func textFileKind(name string) documents.Kind {
 // file name (sql-TABLE.json), or "" for any other name.
 func TableForFile(name string) documents.Kind {
 	for i := range tableSpecs {
-		if table, _ := tableSpecs[i].kind.Table(); path.Base(name) == "sql-"+table+".json" {
+		if table, ok := tableSpecs[i].kind.Table(); ok && path.Base(name) == "sql-"+table+".json" {
 			return tableSpecs[i].kind
 		}
 	}

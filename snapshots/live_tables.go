@@ -30,6 +30,8 @@ type tableSpec struct {
 }
 
 var tableSpecs = []tableSpec{
+	{kind: documents.ProgressSample, anyOf: []string{sampledByColumn}, add: (*LiveState).addSampleRow},
+	{kind: documents.IngressReads, anyOf: []string{ingressReadColumn}, add: (*LiveState).addIngressRead},
 	{
 		kind:    documents.LiveNodes,
 		allOf:   []string{"plain_node_id"},
@@ -181,7 +183,7 @@ func (l *LiveState) addSetting(c *rowCells) bool {
 
 // rowCount returns the number of rows stored so far, for comparison with maxRows.
 func (l *LiveState) rowCount() int {
-	return len(l.Nodes) + len(l.observations) + len(l.Processors) + len(l.Loglets) + l.otherRowCount
+	return len(l.Nodes) + len(l.observations) + len(l.Processors) + len(l.Loglets) + l.otherRowCount + l.progress.rowCount
 }
 
 // recordVersion records the version of a metadata document that a row reports, if it is the highest

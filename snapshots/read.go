@@ -52,6 +52,7 @@ func (r *Reader) reset(name string) {
 // Snapshot sorts and cross-references everything that was read, and returns the result. Call it
 // once, after the last read.
 func (r *Reader) Snapshot() *Snapshot {
+	r.snapshot.Progress = r.live.progress.finalize()
 	r.snapshot.finalize()
 	r.snapshot.Logs.countMembers(r.snapshot.Nodes)
 	return r.snapshot
@@ -302,7 +303,9 @@ func (r *Reader) addIfDocument(f *inputFile, d *pendingDocument) bool {
 // addResults adds the query results that were read from f, and their gaps, to the snapshot.
 func (r *Reader) addResults(f *inputFile, results *resultReader) {
 	for _, res := range results.results {
-		r.snapshot.Live = results.live
+		if res.Kind.IsLive() {
+			r.snapshot.Live = results.live
+		}
 		f.documentCount++
 		r.snapshot.Documents = append(r.snapshot.Documents, res.Document)
 		res.Source.HasSecrets = res.Source.HasSecrets || res.Kind == documents.LiveConfig

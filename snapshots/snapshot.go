@@ -68,6 +68,8 @@ type Snapshot struct {
 	Repository *repository.Repository
 	// Live holds the results of `restatectl sql` queries, or is nil if none was captured.
 	Live *LiveState
+	// Progress holds the progress samples and the ingress reads, or is nil if there are none.
+	Progress *Progress
 	// Observations combines the liveness observations from all files of the capture.
 	Observations Observations
 	// Manifest records how the capture was taken, or is nil if the capture has no manifest.

@@ -47,13 +47,14 @@ func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
 }
 
 // addVerdict adds the verdict. The status rows follow if the cluster is unhealthy, and the capture
-// shows more about its logs or partitions than the verdict does.
+// shows more about its logs or partitions than the verdict does. With ShowAll they also follow for
+// a healthy cluster, if they can tell observed states from inferred ones.
 func (p *page) addVerdict(r *analyze.Result) {
 	p.addLine(styledVerdict(r.Verdict))
 	c := r.Health
 	informative := c.Basis != health.MetadataOnly || c.Service == health.Degraded || c.Service == health.Outage ||
 		c.Topic == health.TopicDataDirs || c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
-	if statusRank(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 && informative {
+	if (statusRank(c) > 0 || p.ShowAll && c.Observed != nil) && c.Logs.Total+c.Partitions.Total != 0 && informative {
 		p.addStatusRows(currentStatusRows(c))
 		p.addUnknownReasons(c.UnknownReasons)
 	}
@@ -97,7 +98,33 @@ func currentStatusRows(c *remediation.Diagnosis) []statusRow {
 			facts[i].Detail = "not observed"
 		}
 	}
+	if seen := c.Observed; seen != nil {
+		metadata := "observed"
+		if !seen.Metadata {
+			metadata = textIf(c.Metadata.State != health.Unknown, "inferred")
+		}
+		for i, basis := range []string{
+			metadata,
+			describeBasis("log", &c.Logs, seen.Logs), describeBasis("partition", &c.Partitions, seen.Partitions),
+		} {
+			facts[i].Detail = joinNonEmpty("; ", facts[i].Detail, basis)
+		}
+	}
 	return append(facts, dataSafetyRow(c))
+}
+
+// describeBasis returns whether the known states in g were observed or inferred, or "" if no state
+// is known. noun is "log" or "partition", and observed lists the ids with an observed state.
+func describeBasis[ID ~uint32](noun string, g *health.Group[ID], observed []ID) string {
+	switch known := g.Total - len(g.Unknown); {
+	case known == 0:
+		return ""
+	case len(observed) == 0:
+		return "inferred"
+	case len(observed) == known:
+		return "observed"
+	}
+	return "observed for " + wording.NounWithIDs(noun, observed) + ", otherwise inferred"
 }
 
 // availabilityRows returns the status rows for the metadata store, logs and partitions in c. Logs

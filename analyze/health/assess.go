@@ -140,7 +140,10 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	a.assessAvailability()
 	a.explainUnknownStates()
 	st.PartitionsUnobserved = e.HasLivenessData && st.Partitions.Total > 0 &&
-		(e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
+		(e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0) &&
+		slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
+			return !e.RespondedToRead(p.ID) && e.ObservedAvailability(p.ID) == sim.Unknown
+		})
 	if living := a.upNodes(anyNode); !a.hasAssumedFailures && len(living) > 0 && a.isOutageOneSided() {
 		st.Basis, st.Observer = SingleObserver, living[0]
 		if e.Snapshot.Manifest != nil && a.status.IsUp(e.Snapshot.Manifest.Node) {
@@ -153,6 +156,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	}
 	a.withdrawUnprovenOutage()
 	a.withdrawUnsupportedStates()
+	a.recordObservations()
 	st.Service = a.overallService()
 	a.recordDetails()
 	a.writeHeadline()

@@ -150,7 +150,8 @@ func (a *assessor) assessAvailability() {
 		}
 		state := a.assessRedundancy(sim.PartitionPart(partition.ID), partition.ID, unknownIsCritical && partitionState.ReplicasKnown,
 			shared, nodeset(partition.Log), partitionState.Replicas, []cluster.NodeID{partitionState.Leader}, sources)
-		if state != Unavailable && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
+		isInferred := a.hasAssumedFailures || a.evidence.ObservedAvailability(partition.ID) == sim.Unknown
+		if state != Unavailable && isInferred && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
 			return slices.Contains(isolated, id)
 		}) {
 			state = Unknown // that replica may become leader at any time, and cannot write
@@ -280,7 +281,7 @@ func (a *assessor) overallService() Service {
 		return ServiceUnknown
 	case a.mayLackServices():
 		return ServiceUnknown
-	case st.hasLostStoreContents():
+	case st.hasLostStoreContents() || len(st.HangingIngresses()) > 0:
 		return Degraded
 	case len(a.status.facts.sealedLogs) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):

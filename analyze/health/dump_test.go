@@ -66,7 +66,9 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, want := marshalJSON(t, remediation.Diagnose(loadAsDump(t, testdump.Dump{}, capture))), marshalJSON(t, remediation.Diagnose(same)); got != want {
+			dumped := remediation.Diagnose(loadAsDump(t, testdump.Dump{Simultaneous: true}, capture))
+			dumped.Observed = nil // only the dump has samples
+			if got, want := marshalJSON(t, dumped), marshalJSON(t, remediation.Diagnose(same)); got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
 		})
@@ -81,10 +83,11 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 		dump    testdump.Dump
 		stopped []cluster.PartitionID
 	}{
-		"nothing happens": {testdump.Dump{}, nil},
-		"busy":            {testdump.Dump{RecordsWritten: 5_000, RecordsApplied: 5_000}, nil},
-		"far behind":      {testdump.Dump{RecordsWritten: 500_000, RecordsApplied: 1}, nil},
-		"stopped":         {testdump.Dump{RecordsWritten: 1}, all},
+		"nothing happens":    {testdump.Dump{AppliedBefore: 1_000}, nil},
+		"a few records wait": {testdump.Dump{}, all},
+		"busy":               {testdump.Dump{RecordsWritten: 5_000, RecordsApplied: 5_000}, nil},
+		"far behind":         {testdump.Dump{RecordsWritten: 500_000, RecordsApplied: 1}, nil},
+		"stopped":            {testdump.Dump{RecordsWritten: 1}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c := remediation.Diagnose(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Unavailable, test.stopped) {

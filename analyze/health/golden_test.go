@@ -26,6 +26,7 @@ func TestDiagnosis_Golden(t *testing.T) {
 		"gray":     {"testdata/gray/*.txtar"},
 		"trials":   {"testdata/trials/*.txtar"},
 		"network":  {"testdata/network/*.txtar"},
+		"progress": {"testdata/progress/*.txtar"},
 	} {
 		var text strings.Builder
 		written, fullText := make(map[string][]renderedDiagnosis), make(map[string]string)

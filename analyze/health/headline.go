@@ -42,6 +42,7 @@ func (a *assessor) writeHeadline() {
 		a.status.addHeadline("Some replicas on {nodes} are not ready ({partition}).", message.Args{Nodes: nodes, Partitions: partitions})
 	}
 	a.describeImpairedNodes()
+	a.describeHangingIngresses()
 	a.status.addNodesHeadline(a.startingNodes(), "{nodes} {is|are} still starting.")
 	a.status.addNodesHeadline(slices.DeleteFunc(sortedUnique(a.snapshot.Observations.MetadataMembers()), func(id cluster.NodeID) bool {
 		return a.evidence.EffectiveNodes.Class(id) != cluster.Removed
@@ -185,6 +186,7 @@ func (a *assessor) describeFaultTolerance() {
 	switch {
 	case a.status.Data == AtRisk || a.status.Data == Lost || len(a.status.StoreDefects) > 0 ||
 		a.status.LacksEvidence(ClaimFaultTolerant) || a.status.RedundancyIncomplete ||
+		len(a.status.HangingIngresses()) > 0 ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return
 	case a.hasUnknownPlacement, a.status.Basis == Observed && (a.snapshot.Live == nil || len(a.snapshot.Live.Processors) == 0):

@@ -173,6 +173,8 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 		lost.Request, lost.Command = "the query of "+table, "restatectl sql 'SELECT * FROM "+table+"'"
 	case failed.Kind.IsStored():
 		lost.Request, lost.Command = "the request for "+failed.Key, "restatectl metadata get --key "+failed.Key
+	case failed.Kind == documents.ProgressSample:
+		lost.Request, lost.Command = "a progress sample", "restatectl sql 'SELECT * FROM partition_state'"
 	case failed.Kind == snapshots.StatusRequest:
 		lost.Request, lost.Command = "`restatectl status`", "restatectl status"
 	case failed.Kind == snapshots.MetadataServersRequest:
@@ -221,6 +223,10 @@ func (a *assessor) withdrawUnsupportedStates() {
 			}
 		case lost.kind == documents.LiveProcessors:
 			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return isLeaderObserved(e, id) }
+		case a.lacksOnlyOwnRows(&lost):
+			showsLog, showsPartition = always, func(id cluster.PartitionID) bool {
+				return lost.kind == documents.ProgressSample && e.HasRecentProgress(id) || a.isLedByOthers(id, lost.MissingNodes)
+			}
 		case lost.kind == documents.LiveConfig:
 			showsLog, showsPartition = always, never
 		}
@@ -239,15 +245,19 @@ func (a *assessor) withdrawUnsupportedStates() {
 // the link to their node is broken, or the nodes consider each other dead because of clock skew.
 // Such a result is an observation, from which the scenarios derive the availability.
 func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster.NodeID) bool {
+	hasProgress := e.Snapshot.Progress != nil
 	if len(missing) == 0 {
-		return false
+		// Only admin nodes serve SQL. Without one, the ingress reads take the place of these
+		// tables.
+		return hasProgress && (table == documents.LiveLoglets || table == documents.LiveConfig) &&
+			!slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool { return n.Running == sim.Yes && n.HasRole(cluster.RoleAdmin) })
 	}
 	if slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool { return n.ClockSkewed }) {
 		return true
 	}
 	// An unreliable connection is explanation enough for settings, but not for state that the same
-	// fault may have changed.
-	anyFailureExplains := table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
+	// fault may have changed, unless the capture observed that state in another way.
+	anyFailureExplains := hasProgress || table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
 		e.Snapshot.Manifest != nil && len(e.UnreachablePeers(e.Snapshot.Manifest.Node)) > 0
 	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
 		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0
@@ -271,11 +281,15 @@ func (a *assessor) scenariosOfProof() (scenarios sim.Scenarios, inDoubt bool) {
 // might have shown to be available.
 func (a *assessor) withdrawUnprovenOutage() {
 	st := a.status
+	a.withdrawRefutedLeaderLoss()
 	scenarios, inDoubt := a.scenariosOfProof()
 	if !inDoubt {
 		return
 	}
 	logs, partitions := st.StoppedIn(scenarios)
+	partitions = sortedUnique(append(partitions, filter(st.Partitions.Unavailable, func(id cluster.PartitionID) bool {
+		return a.evidence.ObservedAvailability(id) == sim.No
+	})...))
 	st.Logs.keepUnavailable(logs)
 	st.Partitions.keepUnavailable(partitions)
 	if st.Metadata.State == Unavailable && scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&

@@ -132,6 +132,17 @@ var Requirements = []Requirement{
 		},
 	},
 	{
+		Evidence: "that no leader is stalled", NeededBy: allButData, mayRefuteOutage: true,
+		Sources: []documents.Kind{documents.ProgressSample},
+		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+			e := st.evidence
+			return lacksRows(e, failed, func(*sim.Node) bool { return true }) && !hasIntactSamples(e) &&
+				slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
+					return e.ObservedAvailability(p.ID) == sim.Unknown
+				})
+		},
+	},
+	{
 		Evidence: "the records and the trim points on every log server", NeededBy: allButAvailability,
 		Sources: []documents.Kind{documents.LiveLoglets},
 		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
@@ -225,10 +236,10 @@ func reportsLoglets(n *sim.Node) bool { return n.HasRole(cluster.RoleLogServer) 
 // Restate 1.7 introduced. A node whose release is unknown may have them.
 func hasNodeTables(n *sim.Node) bool { return n.Release.IsZero() || n.Release.AtLeast(1, 7, 0) }
 
-// isLeaderObserved reports whether the partition's leader reported its status, or a replica shows
-// that the leader makes progress.
+// isLeaderObserved reports whether the partition's leader reported its status or responded to a
+// read, or a replica shows that the leader makes progress.
 func isLeaderObserved(e *sim.Evidence, id cluster.PartitionID) bool {
-	return e.LeaderStatus(id) != nil || e.HasRecentProgress(id)
+	return e.LeaderStatus(id) != nil || e.HasRecentProgress(id) || e.RespondedToRead(id)
 }
 
 // isSporadic reports whether failed is the only probe that the node did not answer. A node that

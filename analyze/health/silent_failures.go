@@ -64,6 +64,12 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 		silent := nodesWithSilentReplicas(e)
 		add(documents.LiveProcessors, func(n *sim.Node) bool { return runsProcessors(n) && silent[n.ID] })
 	}
+
+	// A leader that reported its status is in the progress samples too.
+	if s.Manifest.RequestedSamples() && len(s.Progress.CompleteObservers(len(s.Live.Loglets) > 0)) == 0 &&
+		slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool { return e.LeaderStatus(p.ID) != nil }) {
+		failures = append(failures, snapshots.FailedRequest{Kind: documents.ProgressSample})
+	}
 	return failures
 }
 

@@ -43,11 +43,17 @@ type Status struct {
 	Logs       Group[cluster.LogID]       `json:"logs"`
 	Partitions Group[cluster.PartitionID] `json:"partitions"`
 	// PartitionsUnobserved is true if nodes responded, but none reported the state of its partition
-	// processors. The states in Partitions are then inferred from the metadata alone.
+	// processors, and the ingress reads do not cover all partitions. The states in Partitions are
+	// then inferred from the metadata alone.
 	PartitionsUnobserved bool `json:"partitions_unobserved,omitempty"`
 	// RedundancyIncomplete is true if the cluster is too large to simulate every further node
 	// failure. Logs and partitions may then lack redundancy although they are not listed as such.
 	RedundancyIncomplete bool `json:"redundancy_incomplete,omitempty"`
+	// Observed separates the observed states from the inferred ones. It is nil if the capture has
+	// neither progress samples nor ingress reads, or if the caller assumed failures.
+	Observed *ObservedStates `json:"observed,omitempty"`
+	// Ingresses are the results of the reads through each ingress, in ascending order of nodes.
+	Ingresses []Ingress `json:"ingresses,omitempty"`
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
 	// their logs were trimmed and no snapshot is known to cover the trimmed records.
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`

@@ -131,6 +131,14 @@ const (
 	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
 	// ends of the link, and Args.Nodes are the unaffected nodes with an ingress, if any.
 	RedirectRequests ActionID = "redirect-requests"
+	// UseWorkingIngresses routes client requests to Args.Nodes, whose ingress reads succeeded, and
+	// away from Args.OtherNodes, whose reads timed out.
+	UseWorkingIngresses ActionID = "use-working-ingresses"
+	// expectTimeouts replaces UseWorkingIngresses if no ingress is known to reach all leaders.
+	expectTimeouts ActionID = "expect-timeouts"
+	// ConnectIngresses repairs the links from Args.Nodes, whose ingress reads timed out, to the
+	// partition leaders.
+	ConnectIngresses ActionID = "connect-ingresses"
 	// RestoreWritable applies to the read-only log servers Args.Nodes, without which no new log
 	// segment can be written.
 	RestoreWritable ActionID = "restore-writable"

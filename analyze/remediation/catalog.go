@@ -369,6 +369,12 @@ var catalog = []action{
 		warnKeepRunning: true,
 	},
 	{
+		id: ConnectIngresses, phase: phaseFixReachability,
+		do: "Find out why {nodes} cannot reach every partition leader. Check for a broken network link and for an overloaded machine.",
+
+		warnKeepRunning: true,
+	},
+	{
 		id: captureOnNode, phase: phaseFixReachability,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
 			"only the connection from the machine that took this capture is broken.",
@@ -390,6 +396,16 @@ var catalog = []action{
 		id: RedirectRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"Requests through {link start} hang for partitions led by {link end}, and vice versa.",
+	},
+	{
+		id: UseWorkingIngresses, phase: phaseMitigate,
+		do: "Until connectivity is restored, send client requests only to {nodes}. " +
+			"Test requests through {other nodes} timed out for some partitions.",
+	},
+	{
+		id: expectTimeouts, phase: phaseMitigate,
+		do: "Until connectivity is restored, let clients retry through another node. " +
+			"Test requests through {nodes} timed out for some partitions.",
 	},
 	{
 		id: RestoreWritable, phase: phaseMitigate,

@@ -133,6 +133,7 @@ func (p *planner) plan(simulator *simulator) (steps []Step) {
 		taskIfAny(CollectDataDirs, message.Nodes(p.details.MissingDataDirs...)),
 		p.resumeWork(),
 		p.repairImpairedNodes(),
+		p.checkIngressLinks(),
 		p.redirectRequests(),
 		p.restoreMetadataStore(),
 		p.handleUnstartableNodes(),

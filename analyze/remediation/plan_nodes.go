@@ -104,7 +104,11 @@ func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) 
 
 // redirectRequests returns the tasks that keep client requests away from broken links. Restate
 // sends a request directly to the leader of its partition, never through a third node.
+// The ingress reads of the capture decide where there are any, and otherwise the broken links do.
 func (p *planner) redirectRequests() (tasks []task) {
+	if p.status.Observed != nil && len(p.snapshot.Progress.Reads()) > 0 {
+		return p.redirectByReads()
+	}
 	ingresses := p.nodesWhere(func(n *sim.Node) bool {
 		return p.status.IsUp(n.ID) && n.HasRole(cluster.RoleHTTPIngress) && !p.status.IsImpaired(n.ID)
 	})
@@ -133,6 +137,42 @@ func (p *planner) redirectRequests() (tasks []task) {
 	})
 	args := message.Args{Nodes: unaffected, OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
 	return append(tasks, task{RedirectRequests, args})
+}
+
+// redirectByReads returns the task that keeps client requests away from the ingresses whose reads
+// timed out. A read that succeeded is no recommendation if the node may have an outdated leader, or
+// loses packets, and neither is the lack of a read.
+func (p *planner) redirectByReads() []task {
+	hanging := p.status.HangingIngresses()
+	isSuspect := func(id cluster.NodeID) bool {
+		return p.evidence.IsInMinority(id) || p.evidence.Node(id).Flaky || !p.status.IsUp(id)
+	}
+	var working []cluster.NodeID
+	for _, ingress := range p.status.Ingresses {
+		if len(ingress.TimedOut) == 0 && !isSuspect(ingress.Node) {
+			working = append(working, ingress.Node)
+		}
+	}
+	switch {
+	case len(hanging) > 0 && len(working) > 0:
+		return []task{{UseWorkingIngresses, message.Args{Nodes: working, OtherNodes: hanging}}}
+	case len(hanging) > 0:
+		return []task{{expectTimeouts, message.Nodes(hanging...)}}
+	case len(working) == 0:
+		return nil
+	}
+	return taskIfAny(StopRequests, message.Nodes(p.nodesWhere(func(n *sim.Node) bool {
+		return p.status.IsUp(n.ID) && p.evidence.IsInMinority(n.ID) && n.HasRole(cluster.RoleHTTPIngress)
+	})...))
+}
+
+// checkIngressLinks returns the task for ingresses whose reads timed out although no node has a
+// known fault. Only admin nodes report broken links, so the reads are the only sign of the others.
+func (p *planner) checkIngressLinks() []task {
+	if len(p.status.Impaired)+len(p.status.Unresponsive) > 0 {
+		return nil
+	}
+	return taskIfAny(ConnectIngresses, message.Nodes(p.status.HangingIngresses()...))
 }
 
 // handleUnstartableNodes returns the tasks for missing nodes that cannot simply be started: those

@@ -145,7 +145,7 @@ func (p *planner) restoreLeaders(stopped []cluster.PartitionID) []task {
 		switch state := p.evidence.PartitionState(id); {
 		case p.status.IsBlockedByFreeze(id):
 			frozen = append(frozen, id)
-		case !state.Stalled, state.Leader != sim.NoNode && !p.status.IsUp(state.Leader):
+		case !state.Stalled && p.evidence.ObservedAvailability(id) != sim.No, state.Leader != sim.NoNode && !p.status.IsUp(state.Leader):
 		case state.Leader != sim.NoNode:
 			stalledNodes = append(stalledNodes, state.Leader)
 		default:

@@ -54,8 +54,9 @@
 //
 // # Assumptions
 //
-//   - Observation outranks inference: a partition that reported progress is available, and a
-//     metadata store that responded has a quorum.
+//   - Observation outranks inference. A partition whose leader applied records between two samples
+//     is available. One whose leader left a stored record unapplied, or whose reads timed out
+//     through most ingresses, is unavailable. A metadata store that responded has a quorum.
 //   - A result that holds in both extreme scenarios holds in all scenarios between them. A test
 //     checks this for the captures of real clusters, but it is not proven.
 //   - Flakiness and clock skew affect all links of a node alike. A sequencer with only some working
@@ -135,6 +136,7 @@ type Evidence struct {
 	// partitionOfBareLog infers the state of a log's partition on demand, because few of them are
 	// needed without a partition table. It is nil if there is a partition table.
 	partitionOfBareLog func(cluster.LogID) *PartitionState
+	inMinority         map[cluster.NodeID]bool // see IsInMinority
 	// nodes that reported the status of their partition processors
 	reportedProcessors map[cluster.NodeID]bool
 	reportedLoglets    map[cluster.NodeID]bool // see ReportedLoglets
@@ -322,6 +324,8 @@ type PartitionState struct {
 	// OverdueReplicas are the starting replicas that should have finished starting by now.
 	OverdueReplicas []cluster.NodeID
 
+	observed        verdict          // see Evidence.ObservedAvailability
+	leaderResponded bool             // see Evidence.RespondedToRead
 	reportingNodes  []cluster.NodeID // nodes that reported a processor status for the partition
 	recentlyApplied bool             // a replica applied a record within recentApplyWindow
 	// dualLeaders is true if two nodes claim leadership and one considers the other dead, so that

@@ -19,6 +19,7 @@ var inferences = []inference{
 	{ruleUnresponsiveNode, (*Evidence).inferRunningNodes},
 	{ruleLossyNode, (*Evidence).markLossyNodes},
 	{ruleUnobservedLink, (*Evidence).inferUnobservedLinks},
+	{ruleIngressLink, (*Evidence).inferLinksFromReads},
 	{ruleSharedGossip, (*Evidence).propagateGossip},
 	{ruleClockSkew, (*Evidence).detectClockSkew},
 	{ruleIsolatedView, (*Evidence).discountIsolatedViews},
@@ -64,6 +65,10 @@ var (
 	ruleUnobservedLink = &Rule{
 		Name: "unobserved-link", MeasuredOn: on181,
 		Source: "A query that a node sends to all peers names each peer that it cannot reach, so the other links work.",
+	}
+	ruleIngressLink = &Rule{
+		Name: "ingress-link", MeasuredOn: []string{"1.6.2", "1.8.1"},
+		Source: "An ingress sends each read directly to the leader. Behind a broken link, only the reads of that leader timed out.",
 	}
 	ruleSharedGossip = &Rule{
 		Name: "shared-gossip", MeasuredOn: on181,

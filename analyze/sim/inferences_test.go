@@ -77,6 +77,7 @@ func TestInferences(t *testing.T) {
 		{ruleLossyNode, readCapture(t, "network/large-packets-lost"), "N1 Flaky"},
 		{ruleUnobservedLink, readCapture(t, "network/two-just-started"), "N1>N2 connects=yes"},
 		{ruleUnobservedLink, readCapture(t, "network/one-link-of-three-cut"), "N3>N1 connects=yes"},
+		{ruleIngressLink, readCapture(t, "progress/broken-link-1.6.2"), "N3>N2 connects=no"},
 		{ruleSharedGossip, readCapture(t, "network/cut-with-one-witness"), "N2>N3 connects=no"},
 		{ruleClockSkew, readCapture(t, "network/clock-5s-behind"), "N1>N3 connects=yes"},
 		{ruleClockSkew, readCapture(t, "network/clock-40s-ahead"), "N3 ClockSkewed"},

@@ -58,7 +58,7 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 	clientFailed := signals.clientConnectFailed && !(unreached && signals.responded)
 	unknownPeerFailed := signals.unreachableFromUnknownPeer && !unreached
 	storageLost := node.StorageState == cluster.StorageDataLoss || node.StorageState == cluster.StorageGone
-	dead := signals.reportedDown || storageLost
+	dead := signals.reportedDown || storageLost || clientFailed && e.isMissedByEveryProbe(node.ID)
 	live := e.Snapshot.Live.Node(node.ID)
 	if e.HasLivenessData && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
 		// gossip may still arrive from a node that accepts no connections
@@ -85,7 +85,8 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 
 // markLossyNodes marks as flaky the running nodes to which the most peers' connections closed
 // before the response. Measured with Restate 1.8.1: this is the only symptom of a node whose
-// network drops large packets, and such a node adds no redundancy.
+// network drops large packets, and such a node adds no redundancy. If one observer lost
+// its connections to several peers, that observer is flaky instead.
 func (e *Evidence) markLossyNodes() {
 	signals, maxDropped := e.observed.nodes, 1
 	for i := range e.NodeStates {
@@ -93,10 +94,36 @@ func (e *Evidence) markLossyNodes() {
 			maxDropped = max(maxDropped, len(signals[i].droppedConnectionsFrom))
 		}
 	}
+	source := e.commonSourceOfDrops()
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		node.Flaky = node.Flaky || node.Running == Yes && !node.recentlyStarted && len(signals[i].droppedConnectionsFrom) == maxDropped
+		lossy := i == source || source < 0 && len(signals[i].droppedConnectionsFrom) == maxDropped
+		node.Flaky = node.Flaky || node.Running == Yes && !node.recentlyStarted && lossy
 	}
+}
+
+// commonSourceOfDrops returns the index of the node whose connections to several peers closed, if
+// no connection between two other nodes did. Otherwise it returns -1. Blaming that node clears its
+// peers, so it also returns -1 if no samples or reads would reveal a fault of those peers.
+func (e *Evidence) commonSourceOfDrops() int {
+	if e.Snapshot.Progress == nil {
+		return -1
+	}
+	opened, involved, total := make([]int, len(e.NodeStates)), make([]int, len(e.NodeStates)), 0
+	for target, signals := range e.observed.nodes {
+		for _, source := range signals.droppedConnectionsFrom {
+			opened[source]++
+			involved[source]++
+			involved[target]++
+			total++
+		}
+	}
+	for i := range opened {
+		if opened[i] > 1 && involved[i] == total {
+			return i
+		}
+	}
+	return -1
 }
 
 // inferUnobservedLinks fills in the links for which the capture has no current, direct observation.

@@ -5,10 +5,10 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// HasRecentProgress reports whether a replica of the partition applied a record just before the
-// capture, which shows that the partition had a leader and a writable log.
+// HasRecentProgress reports whether a replica of the partition applied a record just before or
+// during the capture, which shows that the partition had a leader and a writable log.
 func (e *Evidence) HasRecentProgress(id cluster.PartitionID) bool {
-	return e.PartitionState(id).recentlyApplied
+	return e.PartitionState(id).recentlyApplied || e.ObservedAvailability(id) == Yes
 }
 
 // MayHideCrashLoop reports whether a running node has restarted so much more often than its peers

@@ -68,6 +68,7 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 		log.partitionID = partition.ID
 		e.partitionStates.Set(partition.ID, e.newPartitionState(partition.ID, log))
 	}
+	e.applyProgress()
 	return e
 }
 

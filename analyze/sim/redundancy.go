@@ -30,7 +30,7 @@ type logRedundancy struct {
 func (s *Scenario) toleratedFailures(log *logState) int {
 	tail := log.tail()
 	if s.reachable != nil || tail.Kind != snapshots.Replicated || !hasKnownQuorums(tail.Placement) ||
-		len(log.sealedOn) > 0 || s.evidence.sequencerInBackoff[log.ID] {
+		len(log.sealedOn) > 0 || s.evidence.sequencerInBackoff[log.ID] || s.evidence.doubtAboutLog(log) != nil {
 		return -1
 	}
 	c := &s.components[0] // the only one, because all links work

@@ -104,6 +104,11 @@ func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T)
 // failures cleared that the repair resolves.
 func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *Repair) *PartitionState {
 	state := *s.evidence.PartitionState(partition.ID)
+	// any of these repairs may remove the cause of what was observed
+	if repair.MetadataQuorum || len(repair.Nodes) > 0 || slices.Contains(repair.Logs, partition.Log) ||
+		slices.Contains(repair.Unfrozen, partition.ID) {
+		state.observed = verdict{}
+	}
 	// the failure was reported from the other side of a network partition
 	if s.PartitionAvailable(partition.ID) != No {
 		state.Stalled, state.CannotStart = false, false

@@ -170,7 +170,14 @@ func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 	if s.decisions == nil && s.evidence.logCount > len(s.running) && s.toleratedFailures(log) >= 0 {
 		return Yes
 	}
-	return s.bestComponentResult(func(c *component) Tristate { return s.logWritableIn(c, log) })
+	if s.unmodified && s.evidence.ObservedAvailability(log.partitionID) == Yes {
+		return s.decide(ruleLeaderAdvances, Yes)
+	}
+	inferred := s.bestComponentResult(func(c *component) Tristate { return s.logWritableIn(c, log) })
+	if doubt := s.evidence.doubtAboutLog(log); doubt != nil {
+		return min(inferred, s.decide(doubt, Unknown))
+	}
+	return inferred
 }
 
 // PartitionAvailable reports whether the partition serves requests in some component. It returns
@@ -180,12 +187,17 @@ func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
 	if partition == nil {
 		return s.decide(rulePartitionNotCaptured, Unknown)
 	}
+	return s.overrideByObservation(partition)
+}
+
+// inferAvailability is PartitionAvailable without the progress samples and the ingress reads.
+func (s *Scenario) inferAvailability(partition *snapshots.Partition) Tristate {
 	return s.bestComponentResult(func(c *component) Tristate {
 		found := s.partitionAvailableIn(c, partition)
 		if !s.unmodified && s.reachable != nil && !s.isPlacementIndependent(c, partition, found) {
 			found = s.decide(ruleLeaderPlacement, Unknown)
 		}
-		return min(found, s.runsInvocationsIn(c, id))
+		return min(found, s.runsInvocationsIn(c, partition.ID))
 	})
 }
 

@@ -3,6 +3,8 @@ package commands
 import (
 	"cmp"
 	_ "embed"
+	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -27,9 +29,25 @@ var captureFileFlags = []struct{ name, usage string }{
 	{"server-log", "include the last 2 MB of the server log `FILE`"},
 }
 
+// defaultIngressPort is the port on which Restate's ingress listens unless it is configured.
+const defaultIngressPort = 8080
+
+// parsePort parses a TCP port other than 0.
+func parsePort(word string) (uint16, error) {
+	port, err := strconv.ParseUint(word, 10, 16)
+	if err != nil || port == 0 {
+		return 0, fmt.Errorf("%q is not a port from 1 to 65535", word)
+	}
+	return uint16(port), nil
+}
+
 func captureCommand() commandSpec {
+	port := uint16(defaultIngressPort)
 	flags := []cli.Flag{
 		newListFlag("address", "query the nodes at `URL,...` (default: RESTATECTL_ADDRESS, or http://localhost:5122/)"),
+		parsedFlag("ingress-port", "send reads to `PORT` where the script cannot learn the port of an ingress (default: 8080)",
+			&port, parsePort),
+		boolFlag("no-ingress-reads", "send no reads through the ingresses"),
 	}
 	for _, files := range captureFileFlags {
 		flags = append(flags, &cli.StringSliceFlag{Name: files.name, Usage: files.usage})
@@ -44,6 +62,8 @@ func captureCommand() commandSpec {
 		// a single pass, so a flag value is never mistaken for a placeholder
 		c.print(strings.NewReplacer(
 			"address=''\n", "address="+wording.ShellQuote(format.Sanitize(strings.Join(c.StringSlice("address"), ",")))+"\n",
+			"ingress_reads=true\n", fmt.Sprintf("ingress_reads=%t\n", !c.Bool("no-ingress-reads")),
+			"ingress_port=8080\n", fmt.Sprintf("ingress_port=%d\n", port),
 			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",
 			"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
 		).Replace(captureScript))

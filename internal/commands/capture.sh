@@ -1,6 +1,6 @@
 #!/bin/sh
 # Captures the state of a Restate cluster for restate-lint. Review this script before you run it. It
-# requires only restatectl:
+# requires only restatectl, and uses curl if it is installed:
 #
 #     sh capture.sh > capture.tar
 #     kubectl exec -i POD -- sh < capture.sh > capture.tar
@@ -11,6 +11,11 @@
 # The nodes to query, such as http://10.0.0.1:5122/,http://10.0.0.2:5122/. If empty, restatectl uses
 # RESTATECTL_ADDRESS or http://localhost:5122/. One running node is enough.
 address=''
+
+# Whether to send a read for each partition through each ingress, and the port of an ingress whose
+# settings cannot be queried or name no port.
+ingress_reads=true
+ingress_port=8080
 
 # Local files to include. The flags of `restate-lint capture` generate these lines:
 #     server_config /etc/restate/restate.toml    a server configuration, without secrets and comments
@@ -47,6 +52,25 @@ capture() {
 		record restatectl/nodes.txt sh -c 'restatectl "$@" nodes list --extra | grep .' - $short_timeouts
 	fi
 
+	# Two samples, at least 3 seconds apart, show which partitions apply records and which are stalled.
+	choose_observers
+	if [ -s "$work/observers" ]; then { record_sample 1 && sleep 3; } & fi
+	record_state
+	if $ingress_reads && command -v curl >/dev/null; then record_ingress_reads; fi
+	wait
+	record_sample 2 &
+
+	# Read the versions again. The documents may have changed while the tables were queried, but a
+	# store that is still behind the nodes now was restored from a backup or replaced.
+	for key in nodes_config bifrost_config partition_table schema_registry; do
+		record_final_version "$key" &
+	done
+	wait
+	files
+}
+
+# record_state fetches the SQL tables, the status and the documents of the metadata store.
+record_state() (
 	# The SQL tables are available even if the metadata store is down.
 	for name in partitions partition_state partition_replica_set logs loglet_workers; do
 		record_table "$name" &
@@ -66,15 +90,7 @@ capture() {
 	record_metadata nodes_config &
 	record_table nodes
 	wait
-
-	# Read the versions again. The documents may have changed while the tables were queried, but a
-	# store that is still behind the nodes now was restored from a backup or replaced.
-	for key in nodes_config bifrost_config partition_table schema_registry; do
-		record_final_version "$key" &
-	done
-	wait
-	files
-}
+)
 
 # find_nodes ADDRESS,... selects the first node that responds, and writes the ids and addresses of
 # all nodes that it knows to $work/nodes.
@@ -98,10 +114,10 @@ query_all_nodes() (
 	while read -r via_node address; do
 		RESTATECTL_ADDRESS=$address
 		record "restatectl/seen-by-$via_node.json" restatectl $short_timeouts sql --json "SELECT '$via_node' AS seen_by, plain_node_id, gen_node_id, state FROM nodes" &
-		record "witness-$via_node" restatectl $short_timeouts sql --json "SELECT '$via_node' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'" &
+		record "observer-$via_node" restatectl $short_timeouts sql --json "SELECT '$via_node' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'" &
 		{
 			unset RESTATECTL_ADDRESS # conflicts with --single-address
-			record "witness-$via_node-store" restatectl $short_timeouts $single_address_flag "$address" metadata get --key nodes_config && echo "$address" >>"$work/stores"
+			record "observer-$via_node-store" restatectl $short_timeouts $single_address_flag "$address" metadata get --key nodes_config && echo "$address" >>"$work/stores"
 		} &
 		queried=$((queried + 1))
 		if [ $((queried % 16)) = 0 ]; then wait; fi
@@ -116,31 +132,34 @@ has_undetected_failure() {
 	[ -s "$work/refused" ] && grep -qs -f "$work/refused" "$work"/capture/restatectl/seen-by-*.json
 }
 
-# choose_node selects the node that considers the most peers alive for the remaining queries, and
-# the first node that reached the metadata store for metadata requests.
+# choose_node selects the node for the remaining queries: of those that consider the most peers
+# alive, the one that reaches the most. Metadata requests go to the first node that reached the store.
 choose_node() {
-	max_alive=0
+	max_alive=0 min_missed=0
 	case $RESTATECTL_ADDRESS in
 	unix:*) echo "$RESTATECTL_ADDRESS" >>"$work/stores" ;;
 	esac
-	if [ ! -s "$work/nodes" ] && record witness-store restatectl $short_timeouts metadata get --key nodes_config; then
+	if [ ! -s "$work/nodes" ] && record observer-store restatectl $short_timeouts metadata get --key nodes_config; then
 		echo "$RESTATECTL_ADDRESS" >"$work/stores"
 		single_address_flag=--address
 	fi
 	while read -r id address; do
 		alive=$(cat "$work/capture/restatectl/seen-by-$id.json" 2>/dev/null | tr '{' '\n' | grep -c '"alive"')
-		if [ "$alive" -gt "$max_alive" ]; then max_alive=$alive node=$id RESTATECTL_ADDRESS=$address; fi
+		missed=$(grep "'$id' AS reached_by" "$work/requests" | tr ' ' '\n' | grep -c '^N[0-9]*:$')
+		if [ "$alive" -gt "$max_alive" ] || { [ "$alive" = "$max_alive" ] && [ "$missed" -lt "$min_missed" ]; }; then
+			max_alive=$alive min_missed=$missed node=$id RESTATECTL_ADDRESS=$address
+		fi
 	done <"$work/nodes"
 	# Behind a forwarded port no advertised address is reachable, so read through the given address.
 	if [ -s "$work/nodes" ] && [ "$max_alive" = 0 ] && [ ! -s "$work/stores" ]; then
 		(
 			forwarded=$RESTATECTL_ADDRESS
 			unset RESTATECTL_ADDRESS
-			record witness-store restatectl $short_timeouts $single_address_flag "$forwarded" metadata get --key nodes_config && echo "$forwarded" >"$work/stores"
+			record observer-store restatectl $short_timeouts $single_address_flag "$forwarded" metadata get --key nodes_config && echo "$forwarded" >"$work/stores"
 		)
 	fi
 	store=$(head -n 1 "$work/stores" 2>/dev/null) timeout_seconds=30
-	rm -f "$work"/capture/witness-* # only their manifest entries are needed
+	rm -f "$work"/capture/observer-* # only their manifest entries are needed
 }
 
 # record FILE COMMAND... saves the output of COMMAND as FILE in the capture, and adds its start
@@ -194,6 +213,140 @@ record_epochs() {
 }
 
 record_table() { record "restatectl/sql-$1.json" restatectl sql --json "SELECT * FROM $1"; }
+
+# choose_observers writes the addresses and ids of the nodes that take the progress samples to
+# $work/observers: the chosen node alone if it reaches all its peers, and otherwise up to 3 nodes.
+choose_observers() {
+	if [ -z "$node" ]; then # the id is unknown behind a forwarded port or a Unix socket
+		if [ -s "$work/nodes" ]; then echo "$RESTATECTL_ADDRESS"; fi
+		return
+	fi
+	echo "$RESTATECTL_ADDRESS $node"
+	if grep -q "'$node' AS reached_by.*\"error\"" "$work/requests"; then
+		while read -r id address; do
+			if [ "$id" != "$node" ] && [ -s "$work/capture/restatectl/seen-by-$id.json" ]; then echo "$address $id"; fi
+		done <"$work/nodes" | head -n 2
+	fi
+} >"$work/observers"
+
+# record_sample 1|2 asks each observer for the applied LSN of every leader. The first sample also has
+# the last record that any log server has stored for each loglet.
+record_sample() (
+	timeout_seconds=10
+	while read -r RESTATECTL_ADDRESS via_node; do
+		name=restatectl/sample-$1${via_node:+-by-$via_node} select="SELECT '$via_node' AS sampled_by, $1 AS sample, now() AS sampled_at"
+		record "$name-leaders.json" restatectl sql --json "$select, partition_id, gen_node_id, leader_epoch, applied_log_lsn, updated_at
+			FROM partition_state WHERE lower(effective_mode) = 'leader'" &
+		if [ "$1" = 1 ]; then
+			record "$name-tails.json" restatectl sql --json "$select, log_id, loglet_id, max(local_tail) AS local_tail
+				FROM loglet_workers GROUP BY log_id, loglet_id" &
+		fi
+	done <"$work/observers"
+	wait
+)
+
+# record_ingress_reads asks each ingress, for each partition, for the output of an invocation that
+# does not exist. The partition's leader responds without writing anything. At most four reads are
+# in flight, and no leader is asked after 20 seconds.
+record_ingress_reads() (
+	mkdir "$work/leaders" "$work/unreachable"
+	list_partitions 2>/dev/null | group_invocation_ids
+	list_ingresses 2>/dev/null | while read -r id url; do
+		for leader in "$work"/leaders/*; do
+			if [ -f "$leader" ]; then echo "$id $url ${leader##*/}"; fi
+		done
+	done >"$work/routes"
+	deadline=$(($(date +%s) + 20))
+	for lane in 0 1 2 3; do
+		awk "NR % 4 == $lane" "$work/routes" | while read -r id url leader && [ "$(date +%s)" -le "$deadline" ]; do
+			read_through "$id" "$url" "$work/leaders/$leader"
+		done >"$work/reads-$lane" &
+	done
+	wait
+	if [ -s "$work/routes" ]; then
+		mkdir -p "$work/capture/restatectl"
+		sort "$work"/reads-* | sed '1s/^/[/; $!s/$/,/; $s/$/]/' >"$work/capture/restatectl/ingress-reads.json"
+	fi
+)
+
+# list_partitions prints "range PARTITION FIRST-KEY LAST-KEY" and "leader PARTITION NAME" from the
+# captured tables and documents. A later line overrides an earlier one. A leader that did not report
+# its partition gets a name of its own, so that a timeout there does not skip its other partitions.
+list_partitions() (
+	cd "$work/capture" || exit
+	n='\([0-9]\{1,20\}\)'
+	tr '{' '\n' <restatectl/sql-partitions.json | sed -n "h; s/^\"partition_id\":$n,\"start_key\":$n,\"end_key\":$n,.*/range \1 \2 \3/p
+		g; s/^\"partition_id\":$n,.*\"leader_plain_node_id\":\"N$n\".*/leader \1 N\2-unconfirmed/p"
+	echo
+	tr -d ' \n' <metadata/partition_table.json | tr '[' '\n' | sed -n "s/^$n,{.*\"end\":$n,\"start\":$n}.*/range \1 \3 \2/p"
+	echo
+	cat metadata/pp_epoch_* | tr -d ' \n' | tr '{' '\n' | sed -n "s/^\"node_id\":\[$n,[0-9]*\],\"partition_id\":$n}.*/leader \2 N\1-unconfirmed/p"
+	echo
+	tr '{' '\n' <restatectl/sql-partition_state.json |
+		sed -n "s/^\"partition_id\":$n,\"plain_node_id\":\"N$n\".*\"effective_mode\":\"[Ll]eader\".*/leader \1 N\2/p"
+)
+
+# group_invocation_ids turns the output of list_partitions into one file for each leader, with the
+# lines "PARTITION INVOCATION-ID". An id begins with a partition key: its eight bytes in reverse
+# order, in base 62. awk cannot hold 64 bits, so the lower four bytes of the key are zero.
+group_invocation_ids() (
+	cd "$work/leaders" || exit
+	awk '$1 == "leader" { leader[$2] = $3 }
+		$1 == "range" && $4 - $3 >= 2 ^ 34 { middle[$2] = int(($3 + $4) / 2 ^ 33) }
+		END {
+			digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+			for (partition = 0; partition < 65536; partition++) if (partition in middle) {
+				key = middle[partition]; swapped = 0; id = ""
+				for (i = 0; i < 4; i++) { swapped = swapped * 256 + key % 256; key = int(key / 256) }
+				for (i = 0; i < 11; i++) { id = substr(digits, swapped % 62 + 1, 1) id; swapped = int(swapped / 62) }
+				file = partition in leader ? leader[partition] : "unknown"
+				print partition, "inv_1" id "0000000000RestateLint0" >file
+			}
+		}'
+)
+
+# list_ingresses prints the id of each node with the URL of its ingress. It omits nodes with the same
+# URL, because a response could not be attributed to one of them.
+list_ingresses() {
+	if [ -s "$work/nodes" ]; then
+		cat "$work/nodes"
+	else # no admin node responds
+		tr -d ' \n' <"$work/capture/metadata/nodes_config.json" | tr '{' '\n' |
+			sed -n 's/^"address":"\(https\{0,1\}:[]A-Za-z0-9.:/_%[-]*\)".*"current_generation":\[\([0-9]\{1,9\}\),.*/N\2 \1/p' | sort | head -n 100
+	fi | while read -r id address; do
+		# bind-address sorts before bind-port, and overrides it
+		port=$(tr '{' '\n' <"$work/capture/restatectl/sql-config.json" | grep "^\"plain_node_id\":\"$id\".*\"key\":\"ingress[.]bind-[ap]" |
+			sort | sed -n 's/.*[:"]\([0-9]\{1,5\}\)"}.*/\1/p' | head -n 1)
+		host=$(printf '%s\n' "$address" | sed 's|^[a-z]*:/*||; s|/.*||; s|:[0-9]*$||')
+		echo "$id http://$host:${port:-$ingress_port}"
+	done | awk '{ line[NR] = $0; url[NR] = $2; uses[$2]++ } END { for (i = 1; i <= NR; i++) if (uses[url[i]] == 1) print line[i] }'
+}
+
+# read_through NODE URL FILE reads the invocations in FILE, one after the other, through the ingress
+# of NODE, and prints a JSON row for each. It skips the rest after a read without a response. Each
+# ingress starts at a different line, so that no partition is skipped by all of them.
+read_through() (
+	awk -v turn="${1#N}" '{ line[NR] = $0 } END { for (i = 0; i < NR; i++) print line[(i + turn) % NR + 1] }' "$3" >"$work/asked-$lane"
+	if [ ! -e "$work/unreachable/$1" ]; then
+		sed "s|.* \(.*\)|url = $2/restate/invocation/\1/output|" "$work/asked-$lane" |
+			curl -q --config - --silent --globoff --noproxy '*' --fail-early --connect-timeout 1 --max-time 2 \
+				--write-out '\nread-result %{http_code} %{size_request} %{time_total}\n' 2>/dev/null
+	fi | awk -v node="$1" -v asked="$work/asked-$lane" -v marker="$work/unreachable/$1" '
+		function report(result,    line) {
+			if ((getline line <asked) <= 0) return 0
+			printf "{\"plain_node_id\":\"%s\",\"partition_id\":%d,\"ingress_read\":\"%s\"}\n", node, line + 0, result
+			return 1
+		}
+		/invocation not found/ { from_leader = 1 } # other ports and paths return 404 too
+		$1 == "read-result" {
+			result = $2 == 404 && from_leader ? "responded" : $3 == 0 ? "not-connected" : $2 == 0 && $4 >= 1.9 ? "timed-out" : "failed"
+			report(result); from_leader = 0
+		}
+		END {
+			if (result == "not-connected") printf "" >marker
+			while (report(result == "" || result == "not-connected" ? "not-connected" : "skipped"));
+		}'
+)
 
 # set_safe_path PATH sets safe_path to a form of PATH that no command can mistake for an option.
 set_safe_path() {

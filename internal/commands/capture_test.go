@@ -35,6 +35,7 @@ END
 *"'N2' AS seen_by"*) echo '[{"seen_by":"N2","plain_node_id":"N1","state":"alive"},{"seen_by":"N2","plain_node_id":"N2","state":"alive"}]' ;;
 "metadata get --key "* | "metadata get -k "*) cat "$CAPTURE/metadata/$4.json" 2>/dev/null || { echo "Error: key $4 does not exist" >&2; exit 1; } ;;
 *" AS value FROM config") printf %s "$3" >settings.sql; echo '[]' ;;
+*" AS sampled_by, "*) echo '[]' ;;
 "sql --json SELECT * FROM "*) cat "$CAPTURE/restatectl/sql-${3##* }.json" ;;
 status) echo "three \"nodes\" with a \\ and an $(printf '\033')[1mescape" >&2; exit 3 ;;
 --version) echo 'restatectl 1.8.1' ;;
@@ -116,6 +117,9 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(tools, "aws"), []byte(fakeAWS), 0o700); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(filepath.Join(tools, "sleep"), []byte("#!/bin/sh\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
 	snapshot := filepath.Join(tools, "bucket", "7", "lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL")
 	if err := os.MkdirAll(snapshot, 0o700); err != nil {
 		t.Fatal(err)
@@ -140,7 +144,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	}
 	_, script, _ := runCLI(t, nil, "capture", "--address", "http://dead:5122/,http://alive:5122/", "--server-config",
 		"restate.toml", "--server-log", "it's nowhere",
-		"--server-config", "key.pem", "--snapshots", "s3://bucket/c", "--snapshots", "bucket")
+		"--server-config", "key.pem", "--snapshots", "s3://bucket/c", "--snapshots", "bucket", "--no-ingress-reads")
 	shells := 0
 	for _, shell := range []string{"dash", "bash", "busybox"} {
 		if _, err := exec.LookPath(shell); err != nil {
@@ -192,6 +196,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 				`, "nodes_config": `,
 				`"schema_registry": null}`,
 				`"exit": 1, "error": "invalid TOML"}`,
+				`SELECT 'N2' AS sampled_by, 2 AS sample, `,
 				`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
 				`http://alone:5122/ metadata get --key nodes_config", "at": `,
 				`"exit": 3, "error": "three \"nodes\" with a \\ and an [1mescape"}`,
@@ -329,11 +334,11 @@ case "$RESTATECTL_ADDRESS $*" in
 http://n2/*) echo 'tcp connect error Connection refused (os error 111)' >&2 && exit 1 ;;
 esac`
 	_, script, _ := runCLI(t, nil, "capture")
-	for state, waits := range map[string]bool{"alive": true, "dead": false} {
+	for state, waits := range map[string]int{"alive": 1, "dead": 0} {
 		dir := t.TempDir()
 		for name, text := range map[string]string{
 			"restatectl": survivor,
-			"sleep":      "#!/bin/sh\necho dead >state && : >waited",
+			"sleep":      "#!/bin/sh\necho dead >state && echo >>waited",
 			"state":      state,
 		} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
@@ -347,8 +352,9 @@ esac`
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := os.Stat(filepath.Join(dir, "waited")); (err == nil) != waits {
-			t.Errorf("N2 is considered %s, and the script waited: %v", state, err == nil)
+		// the script always pauses between its two progress samples
+		if pauses, _ := os.ReadFile(filepath.Join(dir, "waited")); len(pauses) != waits+1 {
+			t.Errorf("N2 is considered %s, and the script paused %d times", state, len(pauses))
 		}
 		if !bytes.Contains(archive, []byte(`"N2","state":"dead"`)) || bytes.Count(archive, []byte("'N1' AS seen_by")) != 1 {
 			t.Errorf("N2 was considered %s, and the capture contains more than the last responses", state)

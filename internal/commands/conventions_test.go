@@ -23,6 +23,7 @@ var flagValues = map[string]string{
 	"dir": "DIR", "pending": "DIR", "only": "all|new|gone", "key": "KEY,...", "allow-new-errors": "", "prune": "",
 	"keep": "KIND,...", "names": "FILE", "finding": "FINDING",
 	"address": "URL,...", "server-config": "FILE", "data-dir": "DIR", "snapshots": "LOCATION", "server-log": "FILE",
+	"ingress-port": "PORT", "no-ingress-reads": "",
 }
 
 // shortFlags lists the only flags that have a one-letter form.

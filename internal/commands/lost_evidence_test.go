@@ -221,6 +221,9 @@ type recordedCapture struct {
 // commandsByFile maps the files of a capture to the commands that produce them. In a command, $1 is
 // the part of the file name in parentheses.
 var commandsByFile = map[*regexp.Regexp]string{
+	regexp.MustCompile(`^restatectl/sample-(\d)-by-(N\d+)-leaders\.json$`): "sql --json SELECT '$2' AS sampled_by, $1 AS sample, now() AS sampled_at, partition_id,",
+	regexp.MustCompile(`^restatectl/sample-(\d)-by-(N\d+)-tails\.json$`):   "sql --json SELECT '$2' AS sampled_by, $1 AS sample, now() AS sampled_at, log_id,",
+
 	regexp.MustCompile(`^metadata/(\w+)\.json$`):             "metadata get --key $1",
 	regexp.MustCompile(`^restatectl/sql-(\w+)\.json$`):       "sql --json SELECT * FROM $1",
 	regexp.MustCompile(`^restatectl/seen-by-(N\d+)\.json$`):  "sql --json SELECT '$1' AS seen_by,",
@@ -363,7 +366,7 @@ func (c recordedCapture) withEachLoss(t *testing.T, status *health.Status) map[s
 			continue
 		}
 		file := ""
-		if request["through"] == nil || strings.Contains(command, "seen_by") {
+		if request["through"] == nil || strings.Contains(command, "seen_by") || strings.Contains(command, "sampled_by") {
 			file = c.outputOf(command)
 		}
 		if c.manifest != nil && (file != "" || strings.HasPrefix(command, "restatectl ")) {

@@ -57,6 +57,16 @@ const (
 	LiveConfig Kind = "sql/config"
 )
 
+// The kinds of the observations that `restate-lint capture` makes of the partitions at work. Their
+// rows look like query results, but mirror no table. Both are optional.
+const (
+	// ProgressSample holds the applied LSNs of the leaders, or the tails of the loglets, at one
+	// time.
+	ProgressSample Kind = "progress_sample"
+	// IngressReads holds the results of reading from each partition through each ingress.
+	IngressReads Kind = "ingress_reads"
+)
+
 // LivePrefix is the prefix that distinguishes the kinds of query results from metadata keys.
 const LivePrefix = "sql/"
 

@@ -20,6 +20,12 @@ type Dump struct {
 	// RecordsWritten is the number of records appended to each log between two samples, and
 	// RecordsApplied the number that each replica applies.
 	RecordsWritten, RecordsApplied uint64
+	// AppliedBefore is the number of records that each replica applies before the first sample. The
+	// tables of a capture are not simultaneous, so its replicas may seem to be behind their logs.
+	AppliedBefore uint64
+	// Simultaneous gives all samples the same time, so that they show no trend. Otherwise they are
+	// one second apart.
+	Simultaneous bool
 }
 
 type object = map[string]any
@@ -74,8 +80,12 @@ func (d Dump) FromCapture(capture fs.FS) []byte {
 			}
 			workers = append(workers, row)
 		}
+		at := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
+		if !d.Simultaneous {
+			at = at.Add(time.Duration(i) * time.Second)
+		}
 		samples = append(samples, object{
-			"captured_at": time.Date(2026, 12, 1, 3, 0, int(i), 0, time.UTC), "cluster_state": d.encodeClusterState(i, nodes, processors),
+			"captured_at": at, "cluster_state": d.encodeClusterState(i, nodes, processors),
 			"tables": object{"loglet_workers": object{"Ok": workers}, "bifrost_read_streams": object{"Ok": []object{}}}, "warnings": []string{},
 		})
 	}
@@ -103,7 +113,7 @@ func (d Dump) encodeClusterState(sample uint64, nodes, processors []gjson.Result
 				if strings.EqualFold(p.Get("effective_mode").Str, "leader") {
 					mode = 1
 				}
-				applied := protoField(1, p.Get("applied_log_lsn").Uint()+sample*d.RecordsApplied)
+				applied := protoField(1, p.Get("applied_log_lsn").Uint()+d.AppliedBefore+sample*d.RecordsApplied)
 				alive = append(alive, protoField(3,
 					concatFields(protoField(1, p.Get("partition_id").Uint()),
 						protoField(2, concatFields(protoField(3, mode), protoField(6, applied), protoField(9, 2))))))

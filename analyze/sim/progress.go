@@ -1,0 +1,313 @@
+package sim
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// The rules by which the progress samples and the ingress reads of a capture override the model.
+var (
+	ruleLeaderAdvances = &Rule{
+		Name: "leader-advances", MeasuredOn: on1712And181,
+		Source: "A leader whose applied LSN grows appends records, reads them back and applies them.",
+	}
+	ruleLeaderStalls = &Rule{
+		Name: "leader-stalls", MeasuredOn: on1712And181,
+		Source: "A record that was stored before the first sample and is not applied in the second blocks all later records.",
+		Doubt:  "A leader does not apply the records of its log, and the capture does not show whether the log is the cause.",
+	}
+	ruleReadsTimeOut = &Rule{
+		Name: "reads-time-out", MeasuredOn: on1712And181,
+		Source: "A read takes the route of a real request. In 54 of 54 cases, a write failed through an ingress whose read had timed out.",
+		Doubt:  "No read of the partition got a response, but most ingresses could not be asked.",
+	}
+	ruleSequencerUnreached = &Rule{
+		Name: "sequencer-unreached", MeasuredOn: on181,
+		Source: "Leaders on a node that lost large packets responded to reads, and could not append.",
+		Doubt:  "No observer reaches the sequencer of the log, so the capture does not show whether the log accepts records.",
+	}
+	ruleStallMayEnd = &Rule{
+		Name: "stall-may-end", MayImprove: true,
+		Source: "The cause of an observed outage may be on the leader, and end with its process.",
+		Doubt:  "The partition is unavailable now, and the capture does not show whether another leader would work.",
+	}
+)
+
+// A verdict is an availability that observations establish, with the rule that derives it. The
+// zero value means that they establish none.
+type verdict struct {
+	rule *Rule
+	// available replaces the result of the model if it is Yes or No. Unknown limits that result.
+	available Tristate
+}
+
+// ObservedAvailability returns Yes if the samples of the capture show that the partition applies
+// records, No if the samples or the reads show that it serves no requests, and Unknown if its
+// availability has to be inferred.
+func (e *Evidence) ObservedAvailability(id cluster.PartitionID) Tristate {
+	if e.Snapshot.Progress == nil {
+		return Unknown
+	} else if observed := e.PartitionState(id).observed; observed.rule != nil {
+		return observed.available
+	}
+	return Unknown
+}
+
+// LeaderProgress returns what the progress samples show of the leader of partition, without the
+// samples of observers in a minority.
+func (e *Evidence) LeaderProgress(partition *snapshots.Partition) snapshots.LeaderProgress {
+	return e.Snapshot.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, func(observer cluster.NodeID) bool {
+		return !e.IsInMinority(observer)
+	})
+}
+
+// RespondedToRead reports whether partition id responded to a read through an ingress that is not
+// in a minority.
+func (e *Evidence) RespondedToRead(id cluster.PartitionID) bool {
+	return e.PartitionState(id).leaderResponded
+}
+
+// IsInMinority reports whether node id is on a side of a possible network partition that cannot
+// elect leaders, so that its leaders may have been replaced without its knowledge. It is set only
+// for captures with progress samples or ingress reads.
+func (e *Evidence) IsInMinority(id cluster.NodeID) bool { return e.inMinority[id] }
+
+// findMinority sets inMinority. A group of connected nodes is no minority if it has a majority of
+// the metadata servers or, with an external metadata store, of the nodes that may be running. It is
+// none either if no other node may be running.
+func (e *Evidence) findMinority() {
+	e.inMinority = make(map[cluster.NodeID]bool)
+	mayRun := e.countNodes(func(n *Node) bool { return n.Running != No })
+	for _, group := range e.ConnectedGroups() {
+		hasMajority := len(group) >= cluster.Majority(mayRun)
+		if len(e.metadataMembers) > 0 {
+			voters := e.countNodes(func(n *Node) bool { return slices.Contains(group, n.ID) && slices.Contains(e.metadataMembers, n.ID) })
+			hasMajority = voters >= cluster.Majority(len(e.metadataMembers))
+		}
+		for _, id := range group {
+			e.inMinority[id] = !hasMajority && len(group) < mayRun
+		}
+	}
+}
+
+func (e *Evidence) countNodes(match func(*Node) bool) (count int) {
+	for i := range e.NodeStates {
+		if match(&e.NodeStates[i]) {
+			count++
+		}
+	}
+	return count
+}
+
+// hasIngress reports whether the node may be running, and accepts client requests if it does.
+func (n *Node) hasIngress() bool {
+	return n.Running != No && !n.replaced && n.HasRole(cluster.RoleHTTPIngress)
+}
+
+// IngressReads returns the reads of partition id, without those through nodes that are down or have
+// no ingress. A frozen node accepts connections, and another service may listen on the port.
+func (e *Evidence) IngressReads(id cluster.PartitionID) []snapshots.IngressRead {
+	return slices.DeleteFunc(slices.Clone(e.Snapshot.Progress.ReadsOf(id)), func(read snapshots.IngressRead) bool {
+		node := e.Node(read.Node)
+		return node == nil || !node.hasIngress()
+	})
+}
+
+// isMissedByEveryProbe reports whether other ingresses responded to reads, while neither a read nor
+// an observation shows node id as running. Without an admin node, nothing else shows a dead node.
+func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
+	othersResponded := false
+	for _, read := range e.Snapshot.Progress.Reads() {
+		if read.Result == snapshots.ReadResponded && read.Node == id {
+			return false
+		}
+		othersResponded = othersResponded || read.Result == snapshots.ReadResponded
+	}
+	return othersResponded &&
+		!slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o snapshots.Observation) bool { return o.State.IsRunning() })
+}
+
+// inferLinksFromReads fills in the links that no query covered, such as those from nodes without
+// the admin role. The link from an ingress to a leader works if a read of that leader got a
+// response. It is broken if a read timed out that succeeded through another ingress.
+func (e *Evidence) inferLinksFromReads() {
+	if e.Snapshot.Progress == nil || e.links == nil {
+		return
+	}
+	isSteady := func(i int) bool {
+		return i >= 0 && e.NodeStates[i].Running == Yes && !e.NodeStates[i].Flaky && !e.NodeStates[i].recentlyStarted
+	}
+	responded := func(read snapshots.IngressRead) bool { return read.Result == snapshots.ReadResponded }
+	works := make(map[[2]int]Tristate) // Unknown if the reads of two partitions disagree
+	for partition := range e.Snapshot.EffectiveMetadata().Partitions.All() {
+		reads, leader := e.IngressReads(partition.ID), e.nodeIndex(e.leaderDuringReads(partition.ID))
+		if !isSteady(leader) || !slices.ContainsFunc(reads, responded) {
+			continue
+		}
+		for _, read := range reads {
+			route, result := [2]int{e.nodeIndex(read.Node), leader}, tristateOf(responded(read))
+			if read.Result == snapshots.ReadSkipped || !isSteady(route[0]) {
+				continue
+			}
+			if earlier, known := works[route]; known && earlier != result {
+				result = Unknown
+			}
+			works[route] = result
+		}
+	}
+	var confirmed [][2]int
+	for route, result := range works {
+		if forward := &e.links[route[0]][route[1]]; forward.canConnect == Unknown && result == No {
+			forward.canConnect = No
+		} else if forward.canConnect == Unknown && result == Yes && e.release.AtLeast(1, 7, 0) {
+			confirmed = append(confirmed, route) // in older releases, a follower may have responded
+		}
+	}
+	for _, route := range confirmed {
+		// behind a network fault, a replaced leader may have responded
+		forward, reverse := &e.links[route[0]][route[1]], e.links[route[1]][route[0]]
+		if forward.considersAlive != No && reverse.considersAlive != No && reverse.canConnect != No {
+			forward.canConnect = Yes
+		}
+	}
+}
+
+// leaderDuringReads returns the leader of partition id, or NoNode if it is unknown or if the
+// samples and the epoch metadata disagree, as they do during a change of leader.
+func (e *Evidence) leaderDuringReads(id cluster.PartitionID) cluster.NodeID {
+	leader, sampled := e.Snapshot.Progress.StableLeader(id)
+	if epoch := e.Snapshot.Epoch(id); epoch != nil && epoch.Leader != nil {
+		if sampled && leader != epoch.Leader.Node.ID {
+			return NoNode
+		}
+		leader = epoch.Leader.Node.ID
+	}
+	return cmp.Or(leader, NoNode)
+}
+
+// applyProgress corrects the states of all partitions by the progress samples and the ingress
+// reads, which outrank the signs in a single sample of the tables.
+func (e *Evidence) applyProgress() {
+	if e.Snapshot.Progress == nil {
+		return
+	}
+	e.findMinority()
+	ingresses, unreached := e.countNodes((*Node).hasIngress), e.findUnreachedNodes()
+	for _, partition := range e.EffectivePartitions {
+		state, log := e.PartitionState(partition.ID), e.logState(partition.Log)
+		trend, reads := e.LeaderProgress(&partition).Trend, e.summarizeReads(partition.ID)
+		state.leaderResponded = reads.respondedInMajority > 0
+		switch {
+		case reads.responded == 0 && reads.timedOut > 0 && reads.timedOut+reads.skipped >= cluster.Majority(ingresses):
+			state.observed = verdict{ruleReadsTimeOut, No}
+		case trend == snapshots.Advancing:
+			state.observed = verdict{ruleLeaderAdvances, Yes}
+			delete(e.sequencerInBackoff, log.ID)
+		case trend == snapshots.Stalled:
+			state.observed = verdict{ruleLeaderStalls, No}
+		case reads.responded == 0 && reads.timedOut > 0:
+			state.observed = verdict{ruleReadsTimeOut, Unknown}
+		case log.tail().Placement != nil && unreached[log.tail().Sequencer.ID]:
+			state.observed = verdict{ruleSequencerUnreached, Unknown}
+		}
+		// Signs that the partition has no working leader are void if one was observed.
+		// A leader that responds to reads may still be far behind its log.
+		if trend != snapshots.NotCompared || state.leaderResponded && e.release.AtLeast(1, 7, 0) {
+			lagging, _ := e.Snapshot.Live.StalledLeader(partition.ID, log.Log)
+			state.CannotStart, state.awaitsLeader, state.Stalled = false, false, trend == snapshots.NotCompared && lagging != nil
+		}
+	}
+}
+
+// A readSummary counts the ingresses by the result of their read of one partition.
+type readSummary struct {
+	responded, timedOut, skipped int
+	respondedInMajority          int // see Evidence.IsInMinority
+}
+
+func (e *Evidence) summarizeReads(id cluster.PartitionID) (sum readSummary) {
+	for _, read := range e.IngressReads(id) {
+		switch read.Result {
+		case snapshots.ReadResponded:
+			sum.responded++
+			if !e.IsInMinority(read.Node) && e.Node(read.Node).Running == Yes {
+				sum.respondedInMajority++
+			}
+		case snapshots.ReadTimedOut:
+			sum.timedOut++
+		case snapshots.ReadSkipped:
+			sum.skipped++
+		}
+	}
+	return sum
+}
+
+// findUnreachedNodes returns the running nodes that exchanged data with no observer: every query
+// that an observer sent to the node failed, and so did the node's own queries to its peers. A node
+// that only observers in a minority asked, or none, is not included.
+func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
+	failed := make(map[[2]cluster.NodeID]bool) // by observer and target
+	for i := range e.Snapshot.Observations {
+		if o := &e.Snapshot.Observations[i]; o.State == snapshots.Offline && !o.FromClient {
+			failed[[2]cluster.NodeID{o.Observer, o.Target.ID}] = true
+		}
+	}
+	asked, reached := make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool)
+	for i := range e.links {
+		for j := range e.links {
+			if i == j || !e.observed.nodes[i].reportedPeers || e.NodeStates[j].Running != Yes {
+				continue
+			}
+			observer, target := e.NodeStates[i].ID, e.NodeStates[j].ID
+			if !e.IsInMinority(observer) {
+				asked[observer], asked[target] = true, true
+			}
+			if !failed[[2]cluster.NodeID{observer, target}] {
+				reached[observer], reached[target] = true, true
+			}
+		}
+	}
+	for id := range reached {
+		delete(asked, id)
+	}
+	return asked
+}
+
+// doubtAboutLog returns the rule by which the observations of its partition leave log at best
+// unknown, or nil if there is none.
+func (e *Evidence) doubtAboutLog(log *logState) *Rule {
+	if e.Snapshot.Progress == nil {
+		return nil
+	} else if rule := e.PartitionState(log.partitionID).observed.rule; rule == ruleLeaderStalls || rule == ruleSequencerUnreached {
+		return rule
+	}
+	return nil
+}
+
+// overrideByObservation returns the availability of partition in the scenario: what the capture
+// observed, or else the result of the model. An observed outage outlasts further failures, except
+// that of the leader. Observed progress shows nothing about a modified scenario.
+func (s *Scenario) overrideByObservation(partition *snapshots.Partition) Tristate {
+	state := s.evidence.PartitionState(partition.ID)
+	observed := state.observed
+	if observed.rule == nil || observed.available == Yes && !s.unmodified {
+		return s.inferAvailability(partition)
+	}
+	switch leader := s.evidence.nodeIndex(state.Leader); {
+	case observed.available == Yes: // a leader with a disabled scheduler applies records too
+		return s.decide(observed.rule, s.bestComponentResult(func(c *component) Tristate {
+			if leader >= 0 && s.running[leader] && !c.contains(leader) {
+				return No
+			}
+			return min(tristateOf(c.hasIngress), s.runsInvocationsIn(c, partition.ID))
+		}))
+	case observed.available == Unknown:
+		return min(s.inferAvailability(partition), s.decide(observed.rule, Unknown))
+	case !s.unmodified && leader >= 0 && s.evidence.NodeStates[leader].Running == Yes && !s.running[leader]:
+		return min(s.inferAvailability(partition), s.decide(ruleStallMayEnd, Unknown))
+	}
+	return s.decide(observed.rule, No)
+}

@@ -1,0 +1,161 @@
+package commands_test
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"math/big"
+	"math/bits"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// firstKeys are the first keys of five partitions of unequal size, and partitionLeaders the nodes
+// that lead them.
+var (
+	firstKeys        = []uint64{0, 1 << 40, 1 << 50, 1 << 62, 3 << 62}
+	partitionLeaders = []int{1, 2, 2, 2, 3}
+)
+
+var readPathPattern = regexp.MustCompile(`^/restate/invocation/inv_1(\w{11})\w{22}/output$`)
+
+// fakeIngresses imitates the ingresses of a cluster, and counts the requests in flight.
+type fakeIngresses struct {
+	t                     *testing.T
+	lock                  sync.Mutex
+	inFlight, maxInFlight int
+	requests              int
+}
+
+// serve starts the ingress of a node and returns its port. N1 does not reach the leader N2, and the
+// port of N3 belongs to another service.
+func (f *fakeIngresses) serve(node int) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		f.count(1)
+		defer f.count(-1)
+		id := readPathPattern.FindStringSubmatch(r.URL.Path)
+		if id == nil || r.Method != http.MethodGet {
+			f.t.Errorf("unexpected request: %s %s", r.Method, r.URL)
+			return
+		}
+		swapped, _ := new(big.Int).SetString(id[1], 62)
+		next, _ := slices.BinarySearch(firstKeys, bits.ReverseBytes64(swapped.Uint64()))
+		switch {
+		case node == 1 && partitionLeaders[next-1] == 2:
+			<-r.Context().Done()
+		case node == 3:
+			http.NotFound(w, r)
+		case node == 4 && next-1 != 1: // shows that each id is in the key range of its partition
+			http.Error(w, "overloaded", http.StatusServiceUnavailable)
+		default:
+			http.Error(w, `{"message":"invocation not found"}`, http.StatusNotFound)
+		}
+	}))
+	f.t.Cleanup(server.Close)
+	return server.URL[strings.LastIndex(server.URL, ":")+1:]
+}
+
+func (f *fakeIngresses) count(change int) {
+	f.lock.Lock()
+	defer f.lock.Unlock()
+	f.inFlight, f.requests = f.inFlight+change, f.requests+max(change, 0)
+	f.maxInFlight = max(f.maxInFlight, f.inFlight)
+}
+
+// captureWithIngresses runs the capture script for a fake cluster of five nodes, and returns the
+// results of the reads by partition. The settings name no port for N5, which flags must provide.
+func captureWithIngresses(t *testing.T, f *fakeIngresses, flags ...string) (results []string) {
+	var nodes, settings, partitions, processors []string
+	for id := 1; id <= 5; id++ {
+		nodes = append(nodes, fmt.Sprintf(`{"plain_node_id":"N%d","address":"http://127.0.0.1:1/"}`, id))
+		setting := []string{`bind-port","value":"`, `bind-address","value":"0.0.0.0:`}[id%2]
+		if id < 5 {
+			settings = append(settings, fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"ingress.%s%s"}`, id, setting, f.serve(id)))
+		}
+	}
+	for id, first := range firstKeys {
+		last := uint64(math.MaxUint64)
+		if id+1 < len(firstKeys) {
+			last = firstKeys[id+1] - 1
+		}
+		partitions = append(partitions, fmt.Sprintf(`{"partition_id":%d,"start_key":%d,"end_key":%d,"log_id":%[1]d}`, id, first, last))
+		processors = append(processors, fmt.Sprintf(`{"partition_id":%d,"plain_node_id":"N%d","effective_mode":"leader"}`, id, partitionLeaders[id]))
+	}
+	restatectl := "#!/bin/sh\ncase \"$*\" in\n"
+	for query, rows := range map[string][]string{
+		"address FROM nodes": nodes, "AS value FROM config": settings, "* FROM partitions": partitions, "* FROM partition_state": processors,
+	} {
+		restatectl += fmt.Sprintf("*'%s') echo '[%s]' ;;\n", query, strings.Join(rows, ","))
+	}
+	dir := t.TempDir()
+	for name, text := range map[string]string{"restatectl": restatectl + "*) exit 1 ;;\nesac\n", "sleep": "#!/bin/sh\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, script, _ := runCLI(t, nil, append([]string{"capture"}, flags...)...)
+	command := exec.Command("sh", "-s")
+	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "http_proxy=http://127.0.0.1:1/")
+	command.Stdin = strings.NewReader(script)
+	archive, err := command.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := found[0].Read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id := range cluster.PartitionID(len(firstKeys)) {
+		for _, read := range s.Progress.ReadsOf(id) {
+			results = append(results, fmt.Sprint(id, " ", read.Node, " ", read.Result))
+		}
+	}
+	return results
+}
+
+func TestCaptureScript_ReadsThroughEachIngress(t *testing.T) {
+	if _, err := exec.LookPath("curl"); err != nil {
+		t.Skip(err)
+	}
+	t.Parallel()
+	f := &fakeIngresses{t: t}
+	got := captureWithIngresses(t, f, "--ingress-port", f.serve(5))
+	want := []string{
+		"0 N1 responded", "0 N2 responded", "0 N5 responded",
+		"1 N1 skipped", "1 N2 responded", "1 N4 responded", "1 N5 responded",
+		"2 N1 timed-out", "2 N2 responded", "2 N5 responded",
+		"3 N1 skipped", "3 N2 responded", "3 N5 responded",
+		"4 N1 responded", "4 N2 responded", "4 N5 responded",
+	}
+	if !slices.Equal(got, want) || f.requests != 23 || f.maxInFlight > 4 {
+		t.Errorf("%d requests, %d at once, with the results\n%s", f.requests, f.maxInFlight, strings.Join(got, "\n"))
+	}
+
+	f = &fakeIngresses{t: t}
+	if got := captureWithIngresses(t, f, "--no-ingress-reads"); got != nil || f.requests > 0 {
+		t.Errorf("--no-ingress-reads sent %d requests, with the results %q", f.requests, got)
+	}
+}
+
+func TestCapture_RejectsInvalidIngressPort(t *testing.T) {
+	for _, port := range []string{"0", "65536", "80;id", ""} {
+		if code, script, stderr := runCLI(t, nil, "capture", "--ingress-port="+port); code != 2 || script != "" {
+			t.Errorf("--ingress-port=%s: exit code %d: %s", port, code, stderr)
+		}
+	}
+}

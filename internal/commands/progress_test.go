@@ -1,0 +1,91 @@
+package commands_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+)
+
+// extractProgressCapture writes a capture with progress samples and ingress reads to a new
+// directory named capture, after passing the content of each file through edit.
+func extractProgressCapture(t *testing.T, name string, edit func([]byte) []byte) (dir string) {
+	t.Helper()
+	archive, err := txtar.ParseFile("../../analyze/health/testdata/progress/" + name + ".txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range archive.Files {
+		archive.Files[i].Data = edit(archive.Files[i].Data)
+	}
+	dir = filepath.Join(t.TempDir(), "capture")
+	fsys, err := txtar.FS(archive)
+	if err == nil {
+		err = os.CopyFS(dir, fsys)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func assertPrints(t *testing.T, arguments []string, parts ...string) {
+	t.Helper()
+	_, stdout, stderr := runCLI(t, nil, arguments...)
+	for _, part := range parts {
+		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), part) {
+			t.Errorf("%v does not print %q:\n%s%s", arguments, part, stdout, stderr)
+		}
+	}
+}
+
+func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
+	const basis = "observed for partitions 1-3, otherwise inferred"
+	healthy := extractProgressCapture(t, "healthy", bytes.Clone)
+	if code, stdout, _ := runCLI(t, nil, "check", healthy); code != 0 || strings.Contains(stdout, "inferred") {
+		t.Errorf("exit code %d:\n%s", code, stdout)
+	}
+	assertPrints(t, []string{"check", "--all", healthy}, basis)
+	assertPrints(t, []string{"check", "--format", "html", healthy}, basis)
+	assertPrints(t, []string{"describe", "--documents", healthy}, "progress_sample - 1,164 restatectl/sample-2", "ingress_reads")
+	assertPrints(t, []string{"check", extractProgressCapture(t, "large-packets-short-backlog", bytes.Clone)},
+		"observed for partitions 2, 4, otherwise inferred", "Partitions 2, 4 have stalled leaders")
+}
+
+// redact writes nothing unless the copy gives the same report.
+func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
+	for name, part := range map[string]string{
+		"large-packets-short-backlog": "observed for partitions 2, 4",
+		"broken-link-1.6.2":           "send client requests only to N1",
+	} {
+		redacted := filepath.Join(t.TempDir(), "redacted.tar")
+		if code, _, stderr := runCLI(t, nil, "redact", "--output", redacted, extractProgressCapture(t, name, bytes.Clone)); code != 0 {
+			t.Fatalf("%s: exit code %d: %s", name, code, stderr)
+		}
+		assertPrints(t, []string{"check", redacted}, part)
+	}
+	stalled := extractProgressCapture(t, "healthy", func(data []byte) []byte {
+		return regexp.MustCompile(`("sampled_by".*"log_id":0,.*"local_tail":)`).ReplaceAll(data, []byte("${1}9"))
+	})
+	assertPrints(t, []string{"minimize", "--finding", "partition-not-working", stalled}, `"sampled_by"`, "error partition-not-working@partition/0")
+}
+
+// Which states are observed depends on the traffic during the capture, and on whether curl exists.
+func TestProgress_DoesNotChangeGoldens(t *testing.T) {
+	goldens := t.TempDir()
+	if code, _, stderr := runCLI(t, nil, "golden", "accept", "--dir", goldens, extractProgressCapture(t, "healthy", bytes.Clone)); code != 0 {
+		t.Fatal(stderr)
+	}
+	busy := extractProgressCapture(t, "healthy", func(data []byte) []byte {
+		data = regexp.MustCompile(`("sample":2,.*"applied_log_lsn":)`).ReplaceAll(data, []byte("${1}9"))
+		return bytes.ReplaceAll(data, []byte(`"responded"`), []byte(`"not-connected"`))
+	})
+	if err := os.Remove(filepath.Join(busy, "restatectl", "ingress-reads.json")); err != nil {
+		t.Fatal(err)
+	}
+	assertPrints(t, []string{"golden", "check", "--dir", goldens, busy}, "1 capture matches its golden file")
+}

@@ -1,0 +1,104 @@
+package load
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// sampledLogs has one log, whose open segment is loglet 0_1 and begins at LSN 101.
+const sampledLogs = `[{"log_id":0,"segment_index":1,"base_lsn":101,"kind":"replicated","loglet_id":"0_1",` +
+	`"replication":"{node: 1}","nodeset":"[N1]","sequencer":"N1:1","logs_metadata_version":2}]`
+
+// leaderRow returns a row of a progress sample for partition 0. Times are seconds after noon.
+func leaderRow(observer string, sample int, sampledAt, reportedAt float64, leader string, epoch, applied int) string {
+	return fmt.Sprintf(`{"sampled_by":%q,"sample":%d,"sampled_at":"2026-12-26T12:00:%06.3f","partition_id":0,"gen_node_id":%q,`+
+		`"leader_epoch":%d,"applied_log_lsn":%d,"updated_at":"2026-12-26T12:00:%06.3fZ"}`,
+		observer, sample, sampledAt, leader, epoch, applied, reportedAt)
+}
+
+// tailRow returns a row of the first progress sample, at 10 seconds after noon.
+func tailRow(observer, loglet string, tail int) string {
+	return fmt.Sprintf(`{"sampled_by":%q,"sample":1,"sampled_at":"2026-12-26T12:00:10Z","log_id":0,"loglet_id":%q,"local_tail":%d}`,
+		observer, loglet, tail)
+}
+
+func TestProgress_OfLeader(t *testing.T) {
+	first, pending := leaderRow("N1", 1, 10, 9.5, "N1:1", 2, 110), tailRow("N1", "0_1", 12) // LSN 111 is stored
+	unchanged := leaderRow("N1", 2, 13, 12.5, "N1:1", 2, 110)
+	for name, test := range map[string]struct {
+		rows    []string
+		trend   snapshots.Trend
+		backlog cluster.LSN
+	}{
+		"applies a record":     {[]string{first, pending, leaderRow("N1", 2, 13, 12.5, "N1:1", 2, 111)}, snapshots.Advancing, 0},
+		"one record waits":     {[]string{first, pending, unchanged}, snapshots.Stalled, 1},
+		"nothing waits":        {[]string{first, tailRow("N1", "0_1", 11), unchanged}, snapshots.Idle, 0},
+		"no tails":             {[]string{first, unchanged}, snapshots.Idle, 0},
+		"in an older segment":  {[]string{first, tailRow("N1", "0_0", 200), unchanged}, snapshots.Idle, 0},
+		"one sample":           {[]string{first, pending}, snapshots.NotCompared, 0},
+		"too close":            {[]string{first, pending, leaderRow("N1", 2, 12.9, 12.5, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
+		"outdated status":      {[]string{first, pending, leaderRow("N1", 2, 13, 11.9, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
+		"two observers":        {[]string{first, leaderRow("N2", 2, 13, 12.5, "N1:1", 2, 111)}, snapshots.NotCompared, 0},
+		"new epoch":            {[]string{first, leaderRow("N1", 2, 13, 12.5, "N1:1", 3, 111)}, snapshots.NotCompared, 0},
+		"replaced leader":      {[]string{first, pending, unchanged, leaderRow("N2", 2, 13, 13, "N2:1", 3, 112)}, snapshots.NotCompared, 0},
+		"unknown observer":     {[]string{leaderRow("", 1, 10, 9, "N1:1", 2, 1), leaderRow("", 2, 13, 12, "N1:1", 2, 2)}, snapshots.Advancing, 0},
+		"observer not trusted": {[]string{leaderRow("N9", 1, 10, 9, "N1:1", 2, 1), leaderRow("N9", 2, 13, 12, "N1:1", 2, 2)}, snapshots.NotCompared, 0},
+		"clock of the leader is ahead": {
+			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 41, "N1:1", 2, 110)}, snapshots.NotCompared, 0,
+		},
+	} {
+		s, err := readFileMap(map[string]string{"logs.json": sampledLogs, "samples.json": "[" + strings.Join(test.rows, ",") + "]"})
+		if err != nil || s.HasDamagedFiles() {
+			t.Fatal(name, err, s.Gaps)
+		}
+		got := s.Progress.OfLeader(0, s.Logs.Get(0), func(observer cluster.NodeID) bool { return observer != 9 })
+		if got.Trend != test.trend || got.Backlog != test.backlog {
+			t.Errorf("%s: the trend is %d with a backlog of %d, want %d and %d", name, got.Trend, got.Backlog, test.trend, test.backlog)
+		}
+		if len(s.Live.Processors)+len(s.Live.Loglets) > 0 {
+			t.Errorf("%s: the samples were read as tables", name)
+		}
+	}
+}
+
+func TestProgress_LimitsSamplesAndObservers(t *testing.T) {
+	var rows []string
+	for i := range 100 {
+		rows = append(rows, leaderRow(fmt.Sprint("N", i+1), 1, 10, 10, "N1:1", 2, 1), leaderRow(fmt.Sprint("N", i+1), 2+i/20*250, 13, 13, "N1:1", 2, 1))
+	}
+	s, err := readFileMap(map[string]string{"samples.json": strings.Join(rows, "\n")})
+	if err != nil || len(s.Progress.CompleteObservers(false)) != 16 || !s.HasDamagedFiles() {
+		t.Errorf("%v: observers %v, gaps %v", err, s.Progress.CompleteObservers(false), s.Gaps)
+	}
+}
+
+func FuzzProgress(f *testing.F) {
+	f.Add(leaderRow("N1", 1, 10, 9, "N1:1", 2, 110) + "\n" + tailRow("N1", "0_1", 12) + "\n" + leaderRow("N1", 2, 13, 13, "N1:1", 2, 110))
+	f.Add(`[{"plain_node_id":"N1","partition_id":0,"ingress_read":"responded"},{"plain_node_id":"N1","partition_id":0,"ingress_read":"timed-out"}]`)
+	f.Fuzz(func(t *testing.T, data string) {
+		s, _ := readFileMap(map[string]string{"logs.json": sampledLogs, "samples.json": data})
+		for _, gap := range s.Gaps {
+			if strings.Contains(gap.Reason, "internal error") {
+				t.Fatal(gap)
+			}
+		}
+		var log *snapshots.Log
+		if s.Logs != nil {
+			log = s.Logs.Get(0)
+		}
+		got := s.Progress.OfLeader(0, log, func(cluster.NodeID) bool { return true })
+		if (got.Backlog > 0) != (got.Trend == snapshots.Stalled) || got.Trend != snapshots.NotCompared && got.Pos().File != "samples.json" {
+			t.Errorf("%+v", got)
+		}
+		reads := s.Progress.ReadsOf(0)
+		for i := 1; i < len(reads); i++ {
+			if reads[i-1].Node >= reads[i].Node {
+				t.Errorf("the reads are not sorted, or not unique: %+v", reads)
+			}
+		}
+	})
+}
