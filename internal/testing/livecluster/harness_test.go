@@ -34,6 +34,9 @@ const restatectlVersion = "1.7.12"
 // partitions is the number of partitions that Start provisions.
 const partitions = 4
 
+// namespaceIngressPort is the ingress port of all nodes that have a network namespace of their own.
+const namespaceIngressPort = 8081
+
 // A Cluster is a set of server processes with the node ids 1, 2, 3 and the names n1, n2, n3, and so
 // on.
 type Cluster struct {
@@ -121,6 +124,9 @@ func (c *Cluster) Add(settings ...string) {
 			ingress:  freePort(c.t),
 			settings: more,
 		})
+		if c.network != nil {
+			c.nodes[len(c.nodes)-1].ingress = namespaceIngressPort
+		}
 	}
 	for id := first; id <= len(c.nodes); id++ {
 		c.configure(id)
@@ -374,27 +380,49 @@ func (c *Cluster) running() (nodes []*node) {
 // sh", and returns the archive.
 func (c *Cluster) Capture(shell string) []byte {
 	c.t.Helper()
+	var flags []string
+	for id := range c.nodes {
+		flags = append(flags, "--server-config", c.Config(id+1), "--data-dir", c.Dir(id+1), "--server-log", c.Log(id+1))
+	}
+	archive, err := c.runScript(shell, os.Getenv("PATH"), c.captureScript(flags...))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return archive
+}
+
+// captureScript returns the script that `restate-lint capture` prints for the cluster, with more
+// flags.
+func (c *Cluster) captureScript(flags ...string) []byte {
+	c.t.Helper()
 	var script, failure bytes.Buffer
 	asked := c.nodes
 	if c.captureNode > 0 {
 		asked = c.nodes[c.captureNode-1 : c.captureNode]
 	}
-	arguments := []string{"capture", "--address", addresses(asked)}
-	for id := range c.nodes {
-		arguments = append(arguments, "--server-config", c.Config(id+1), "--data-dir", c.Dir(id+1), "--server-log", c.Log(id+1))
+	arguments := append([]string{"capture", "--address", addresses(asked)}, flags...)
+	if c.network != nil {
+		arguments = append(arguments, "--ingress-port", fmt.Sprint(namespaceIngressPort))
 	}
 	if code := commands.Run(arguments, commands.Environment{Stdout: &script, Stderr: &failure, Getenv: os.Getenv}); code != 0 {
 		c.t.Fatalf("restate-lint capture: %s", &failure)
 	}
+	return script.Bytes()
+}
+
+// runScript runs a capture script in shell, with restatectl and the directories of path in PATH. It
+// returns the archive even if the script fails.
+func (c *Cluster) runScript(shell, path string, script []byte) ([]byte, error) {
+	var failure bytes.Buffer
 	words := append(c.network.execPrefix(c.captureNode), strings.Fields(shell)...)
 	run := exec.CommandContext(c.t.Context(), words[0], words[1:]...)
-	run.Env = append(os.Environ(), "PATH="+filepath.Dir(c.restatectl)+string(os.PathListSeparator)+os.Getenv("PATH"), "TMPDIR="+c.dir)
-	run.Stdin, run.Stderr = &script, &failure
+	run.Env = append(os.Environ(), "PATH="+filepath.Dir(c.restatectl)+string(os.PathListSeparator)+path, "TMPDIR="+c.dir)
+	run.Stdin, run.Stderr = bytes.NewReader(script), &failure
 	archive, err := run.Output()
 	if err != nil {
-		c.t.Fatalf("capture with %s: %v: %s", shell, err, &failure)
+		err = fmt.Errorf("capture with %s: %w: %s", shell, err, &failure)
 	}
-	return archive
+	return archive, err
 }
 
 // hasProcess reports whether a node's process exists, frozen or not.

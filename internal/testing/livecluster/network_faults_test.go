@@ -357,7 +357,7 @@ func (b *networkTrial) execute(step remediation.Step) bool {
 	case remediation.ReplaceLostNode, remediation.RecreateLostNode:
 		return false // no node is permanently lost in these trials
 	case remediation.RestoreNetwork, remediation.ProbeNodes, remediation.FixNodeReachability, remediation.DiagnoseFlakyNode,
-		remediation.ConnectLogServers, remediation.ConnectMetadataStore, remediation.ConnectRemainingNodes:
+		remediation.ConnectLogServers, remediation.ConnectMetadataStore, remediation.ConnectRemainingNodes, remediation.ConnectIngresses:
 		for one := range b.nodes {
 			for other := range one {
 				b.network.reconnect(one+1, other+1)

@@ -81,7 +81,7 @@ func (op *operator) follow(steps []remediation.Step) {
 func (op *operator) applies(action remediation.ActionID, nodes []int) bool {
 	switch action {
 	case remediation.RestoreOldDisk, remediation.DiagnosePartitionStart, remediation.ProbeNodes, remediation.PreserveRemainingData,
-		remediation.CopyDataDirs, remediation.ConfigureSnapshotsIfMissing, remediation.StopRequests, remediation.RedirectRequests:
+		remediation.CopyDataDirs, remediation.ConfigureSnapshotsIfMissing, remediation.StopRequests, remediation.UseWorkingIngresses, remediation.RedirectRequests:
 		return false // no story needs these
 	case remediation.ReplaceLostNode, remediation.RemoveReplacedNode:
 		return len(op.lost) > 0

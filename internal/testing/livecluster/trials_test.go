@@ -5,6 +5,7 @@ package livecluster
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -75,10 +76,11 @@ type trial struct {
 	partitions  int
 	keys        map[uint64][]string // some keys of each partition
 	bucket      *bucket
-	grayFailure bool // inject a gray failure before killing nodes
-	trimGap     bool // a trim gap keeps new replicas from starting
-	oneCopy     bool // log replication is 1
-	killed      int  // number of nodes killed at once
+	grayFailure bool          // inject a gray failure before killing nodes
+	trimGap     bool          // a trim gap keeps new replicas from starting
+	oneCopy     bool          // log replication is 1
+	killed      int           // number of nodes killed at once
+	patience    time.Duration // timeout of invoke; 0 means 10 s
 	history     []string
 }
 
@@ -272,7 +274,7 @@ func (t *trial) invoke(n *node, key string, header ...string) (string, error) {
 	if len(header) == 2 {
 		request.Header.Set(header[0], header[1])
 	}
-	response, err := (&http.Client{Timeout: 10 * time.Second}).Do(request)
+	response, err := (&http.Client{Timeout: cmp.Or(t.patience, 10*time.Second)}).Do(request)
 	if err != nil {
 		return "", err
 	}
