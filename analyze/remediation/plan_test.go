@@ -327,3 +327,20 @@ func findStep(diagnosis *remediation.Diagnosis, action remediation.ActionID) rem
 	}
 	return remediation.Step{}
 }
+
+// Logs that survive any one failure are skipped when a restart is simulated, but not when several
+// nodes stop together.
+func TestSimulate_JointDowntimeCoversRedundantLogs(t *testing.T) {
+	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
+	s, err := load.Read("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	diagnosis, members := remediation.Diagnose(s), s.Logs.Get(0).Tail().Placement.Nodeset[:3]
+	steps := diagnosis.Simulate([]remediation.Step{
+		{Downtime: remediation.Restart(members...)}, {Downtime: remediation.Downtime{Nodes: members, Together: true}},
+	})
+	if steps[0].Warning != nil || !regexp.MustCompile(`partitions? 0\b`).MatchString(steps[1].Warning.String()) {
+		t.Errorf("the warning is %q for one node at a time, and %q for three of five together", steps[0].Warning, steps[1].Warning)
+	}
+}
