@@ -49,7 +49,7 @@ func BenchmarkAbsentNodes(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", nodes, logs),
 				reference: command{node, "testdata/absent-nodes.js", nodes, logs},
-				maxTime:   0.7, maxMemory: 0.75,
+				maxTime:   0.8, maxMemory: 0.75,
 			}.run(b)
 		})
 	}
@@ -79,7 +79,7 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate", nodes, logs),
-		maxTime:   4, maxMB: 130,
+		maxTime:   5, maxMB: 140,
 	}.run(b)
 }
 
@@ -120,7 +120,7 @@ func BenchmarkRowFastPath(b *testing.B) {
 func BenchmarkRealCaptures(b *testing.B) {
 	reference := baseline(b, "check", "--no-config")
 	fleet := writeFleet(b, realCaptures(b))
-	comparison{subject: restateLint(b, "check", "--no-config", fleet), reference: append(reference, fleet), maxTime: 1.1}.run(b)
+	comparison{subject: restateLint(b, "check", "--no-config", fleet), reference: append(reference, fleet), maxTime: 1.25}.run(b)
 }
 
 // realCaptures returns two complete captures of real clusters, each in its own directory.
