@@ -180,8 +180,9 @@ type LeaderProgress struct {
 const minSampleInterval = 3 * time.Second
 
 // minStallTime is how long a stored record must have waited when the leader reports that it has not
-// applied the record. It is shorter than minSampleInterval because statuses are cached.
-const minStallTime = 2 * time.Second
+// applied the record. It is shorter than minSampleInterval because statuses are cached: on a
+// healthy cluster of Restate 1.8.1, they were up to 1.4 s old.
+const minStallTime = time.Second
 
 // OfLeader compares the samples of the leader of partition id, whose log is log or nil if unknown.
 // It uses the observers for which isTrusted is true. Observers lag by different amounts, so it

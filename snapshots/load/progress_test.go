@@ -41,14 +41,14 @@ func TestProgress_OfLeader(t *testing.T) {
 		"in an older segment":  {[]string{first, tailRow("N1", "0_0", 200), unchanged}, snapshots.Idle, 0},
 		"one sample":           {[]string{first, pending}, snapshots.NotCompared, 0},
 		"too close":            {[]string{first, pending, leaderRow("N1", 2, 12.9, 12.5, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
-		"outdated status":      {[]string{first, pending, leaderRow("N1", 2, 13, 11.9, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
+		"outdated status":      {[]string{first, pending, leaderRow("N1", 2, 13, 10.9, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
 		"two observers":        {[]string{first, leaderRow("N2", 2, 13, 12.5, "N1:1", 2, 111)}, snapshots.NotCompared, 0},
 		"new epoch":            {[]string{first, leaderRow("N1", 2, 13, 12.5, "N1:1", 3, 111)}, snapshots.NotCompared, 0},
 		"replaced leader":      {[]string{first, pending, unchanged, leaderRow("N2", 2, 13, 13, "N2:1", 3, 112)}, snapshots.NotCompared, 0},
 		"unknown observer":     {[]string{leaderRow("", 1, 10, 9, "N1:1", 2, 1), leaderRow("", 2, 13, 12, "N1:1", 2, 2)}, snapshots.Advancing, 0},
 		"observer not trusted": {[]string{leaderRow("N9", 1, 10, 9, "N1:1", 2, 1), leaderRow("N9", 2, 13, 12, "N1:1", 2, 2)}, snapshots.NotCompared, 0},
 		"clock of the leader is ahead": {
-			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 41, "N1:1", 2, 110)}, snapshots.NotCompared, 0,
+			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 40.5, "N1:1", 2, 110)}, snapshots.NotCompared, 0,
 		},
 	} {
 		s, err := readFileMap(map[string]string{"logs.json": sampledLogs, "samples.json": "[" + strings.Join(test.rows, ",") + "]"})
