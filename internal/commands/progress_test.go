@@ -60,6 +60,7 @@ func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
 func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
 	for name, part := range map[string]string{
 		"large-packets-short-backlog": "observed for partitions 2, 4",
+		"only-admin-dead":             "observed for partition 0",
 		"broken-link-1.6.2":           "send client requests only to N1",
 	} {
 		redacted := filepath.Join(t.TempDir(), "redacted.tar")

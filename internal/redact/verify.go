@@ -103,6 +103,8 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 		content := originals.Replace(strings.ReplaceAll(strings.ToLower(value), "_", "-"))
 		// where text is truncated depends on the length of names
 		content, _, _ = strings.Cut(content, "…")
+		// a step quotes an error message, like errorTextPaths
+		content, _, _ = strings.Cut(content, "its output began:")
 		// this suffix joins names to other text
 		content, _, _ = strings.Cut(content, "/part/")
 		words := strings.FieldsFunc(content, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })
