@@ -63,6 +63,8 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 	want := map[string]struct{ observed, inferred string }{
 		"healthy":                     {"aAAAaa", "aaaaaa"},
 		"large-packets-short-backlog": {"aaUaUa", "??????"},
+		"large-packets-sealed-logs":   {"aaaa??", "??????"},
+		"large-packets-idle":          {"?aaaaa", "??????"},
 		"only-admin-dead":             {"Uuuuuu", "??????"},
 		"broken-link-1.6.2":           {"aaaaaa", "aaaaaa"},
 		"leader-in-minority":          {"aaaaaa", "aaaaaa"},
@@ -73,8 +75,9 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 		if got := summarizeStates(st); got != want[s.name].observed {
 			t.Errorf("%s: got %s, want %s: %s", s.name, got, want[s.name].observed, st.Headline)
 		}
-		if got := strings.Trim(fmt.Sprint(st.Partitions.Unavailable), "[]"); got != s.facts["stopped"] {
-			t.Errorf("%s: partitions %s are unavailable, but requests failed for %s", s.name, got, s.facts["stopped"])
+		failing := slices.Sorted(slices.Values(slices.Concat(st.Partitions.Unavailable, st.Partitions.Unknown)))
+		if got := strings.Trim(fmt.Sprint(failing), "[]"); got != s.facts["stopped"] {
+			t.Errorf("%s: partitions %s are unavailable or unknown, but requests failed for %s", s.name, got, s.facts["stopped"])
 		}
 		st = health.Assess(readProgressCapture(t, s.name, unobserved))
 		if got := summarizeStates(st); got != want[s.name].inferred || st.Observed != nil || st.Ingresses != nil {

@@ -29,6 +29,11 @@ var (
 		Source: "Leaders on a node that lost large packets responded to reads, and could not append.",
 		Doubt:  "No observer reaches the sequencer of the log, so the capture does not show whether the log accepts records.",
 	}
+	ruleSealOutlastsFault = &Rule{
+		Name: "seal-outlasts-fault", MeasuredOn: on1712And181,
+		Source: "In 8 of 9 cases, a leader with a broken or lossy link responded to reads, and opened no segment after a seal.",
+		Doubt:  "The log is sealed, and its leader has a network fault that may keep it from opening a new segment.",
+	}
 	ruleStallMayEnd = &Rule{
 		Name: "stall-may-end", MayImprove: true,
 		Source: "The cause of an observed outage may be on the leader, and end with its process.",
@@ -162,12 +167,12 @@ func (e *Evidence) inferLinksFromReads() {
 	for route, result := range works {
 		if forward := &e.links[route[0]][route[1]]; forward.canConnect == Unknown && result == No {
 			forward.canConnect = No
-		} else if forward.canConnect == Unknown && result == Yes && e.release.AtLeast(1, 7, 0) {
-			confirmed = append(confirmed, route) // in older releases, a follower may have responded
+		} else if forward.canConnect == Unknown && result == Yes {
+			confirmed = append(confirmed, route)
 		}
 	}
 	for _, route := range confirmed {
-		// behind a network fault, a replaced leader may have responded
+		// behind a network fault, a former leader may have responded
 		forward, reverse := &e.links[route[0]][route[1]], e.links[route[1]][route[0]]
 		if forward.considersAlive != No && reverse.considersAlive != No && reverse.canConnect != No {
 			forward.canConnect = Yes
@@ -212,6 +217,8 @@ func (e *Evidence) applyProgress() {
 			state.observed = verdict{ruleReadsTimeOut, Unknown}
 		case log.tail().Placement != nil && unreached[log.tail().Sequencer.ID]:
 			state.observed = verdict{ruleSequencerUnreached, Unknown}
+		case log.tail().Kind == snapshots.SealMarker && (unreached[state.Leader] || e.hasBrokenLink(state.Leader)):
+			state.observed = verdict{ruleSealOutlastsFault, Unknown}
 		}
 		// Signs that the partition has no working leader are void if one was observed.
 		// A leader that responds to reads may still be far behind its log.
@@ -243,6 +250,17 @@ func (e *Evidence) summarizeReads(id cluster.PartitionID) (sum readSummary) {
 		}
 	}
 	return sum
+}
+
+// hasBrokenLink reports whether node id is registered, and its link to a running peer is broken.
+func (e *Evidence) hasBrokenLink(id cluster.NodeID) bool {
+	i := e.nodeIndex(id)
+	for j := range e.links {
+		if i >= 0 && e.isLinkBroken(i, j, false) {
+			return true
+		}
+	}
+	return false
 }
 
 // findUnreachedNodes returns the running nodes that exchanged data with no observer: every query
@@ -281,7 +299,9 @@ func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
 func (e *Evidence) doubtAboutLog(log *logState) *Rule {
 	if e.Snapshot.Progress == nil {
 		return nil
-	} else if rule := e.PartitionState(log.partitionID).observed.rule; rule == ruleLeaderStalls || rule == ruleSequencerUnreached {
+	}
+	switch rule := e.PartitionState(log.partitionID).observed.rule; rule {
+	case ruleLeaderStalls, ruleSequencerUnreached, ruleSealOutlastsFault:
 		return rule
 	}
 	return nil
