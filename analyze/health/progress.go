@@ -106,12 +106,14 @@ func (a *assessor) describeHangingIngresses() {
 // lost. The model may then have guessed the wrong leader.
 func (a *assessor) withdrawRefutedLeaderLoss() {
 	st, e := a.status, a.evidence
-	if a.snapshot.Progress == nil || a.hasAssumedFailures ||
-		!slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool { return lost.kind == documents.LiveProcessors }) {
+	if a.snapshot.Progress == nil || a.hasAssumedFailures {
 		return
 	}
+	rowsLost := slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool { return lost.kind == documents.LiveProcessors })
 	st.Partitions.keepUnavailable(filter(st.Partitions.Unavailable, func(id cluster.PartitionID) bool {
-		return e.ObservedAvailability(id) == sim.No || !slices.ContainsFunc(e.IngressReads(id), hasResponded) ||
+		leader := e.PartitionState(id).Leader
+		isGuess := rowsLost || st.IsUp(leader) && !e.IsInMinority(leader) && e.LeaderStatus(id) == nil
+		return !isGuess || e.ObservedAvailability(id) == sim.No || !slices.ContainsFunc(e.IngressReads(id), hasResponded) ||
 			st.Logs.State(a.snapshot.EffectiveMetadata().Partitions.Get(id).Log) == Unavailable
 	}))
 }
