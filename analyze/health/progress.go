@@ -102,8 +102,8 @@ func (a *assessor) describeHangingIngresses() {
 }
 
 // withdrawRefutedLeaderLoss marks a partition as unknown that is inferred to be unavailable
-// although its log is writable and it responded to a read, if the status of some processors is
-// lost. The model may then have guessed the wrong leader.
+// although its log is writable and it responded to a read, if statuses of processors are lost or
+// its running leader reported none. The model may then have guessed the wrong leader.
 func (a *assessor) withdrawRefutedLeaderLoss() {
 	st, e := a.status, a.evidence
 	if a.snapshot.Progress == nil || a.hasAssumedFailures {
