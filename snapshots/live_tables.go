@@ -173,7 +173,9 @@ func (l *LiveState) addSetting(c *rowCells) bool {
 	value := cmp.Or(c.Cell("value").Str, "null")
 	key := l.settingGroupFor(c.Cell("key").Str)
 	setting := Setting{rowRef: c.rowRef, Node: node.ID, Key: key.name, Hash: hashSettingValue(value)}
-	if !key.shouldRedact(value) {
+	if len(key.settings) > 0 && key.settings[0].Value == value { // most nodes agree
+		setting.Value = key.settings[0].Value
+	} else if !key.shouldRedact(value) {
 		setting.Value = string(text.CloneUntrusted(StripURLCredentials(value)))
 	}
 	key.settings = append(key.settings, setting)
@@ -276,6 +278,9 @@ func (l *LiveState) addPartition(c *rowCells) bool {
 type rowCells struct {
 	rowRef
 	text.Row
+	// lastNode is the last valid gen_node_id, and lastNodeText its text. Most rows repeat it.
+	lastNode     cluster.GenerationalNodeID
+	lastNodeText string
 }
 
 func (c *rowCells) hasColumn(column string) bool { return !c.Cell(column).IsNull() }
@@ -319,7 +324,12 @@ func (c *rowCells) partitionID() (cluster.PartitionID, bool) {
 // nodeID returns the row's node id. It prefers the generational id, and returns generation 0 for
 // rows that have only the plain id.
 func (c *rowCells) nodeID() (node cluster.GenerationalNodeID, ok bool) {
-	if node, ok := decodeGenerationalNodeID(c.Cell("gen_node_id")); ok {
+	cell := c.Cell("gen_node_id")
+	if cell.Str != "" && cell.Str == c.lastNodeText {
+		return c.lastNode, true
+	}
+	if node, ok := decodeGenerationalNodeID(cell); ok {
+		c.lastNode, c.lastNodeText = node, cell.Str
 		return node, true
 	}
 	plain := c.Cell("plain_node_id")

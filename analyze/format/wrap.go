@@ -25,6 +25,9 @@ var colourEscapePattern = text.LazyRegexp("\x1b\\[[0-9;]*m")
 // displayWidth returns the number of terminal columns that sanitized text occupies, ignoring ANSI
 // colour sequences.
 func displayWidth(text string) int {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return len(text)
+	}
 	return terminalWidths.StringWidth(colourEscapePattern().ReplaceAllString(text, ""))
 }
 

@@ -162,7 +162,36 @@ func (m Message) Key() (key string) {
 // not be empty.
 func (m Message) StartsWithNodes() bool { return strings.HasPrefix(string(m[0].template), "{nodes") }
 
-var placeholderPattern = text.LazyRegexp(`\{[A-Za-z |]*\}`)
+// replacePlaceholders returns the template with each placeholder replaced by the result of replace,
+// which receives the placeholder with its braces. Braces around anything but letters, spaces and
+// "|" are kept, as in "{node: 2}".
+func (t Template) replacePlaceholders(replace func(placeholder string) string) string {
+	var out strings.Builder
+	rest := string(t)
+	for start := strings.IndexByte(rest, '{'); start >= 0; start = strings.IndexByte(rest, '{') {
+		end := start + 1
+		for end < len(rest) && isPlaceholderByte(rest[end]) {
+			end++
+		}
+		if end < len(rest) && rest[end] == '}' {
+			end++
+			out.WriteString(rest[:start])
+			out.WriteString(replace(rest[start:end]))
+		} else {
+			out.WriteString(rest[:end])
+		}
+		rest = rest[end:]
+	}
+	if out.Len() == 0 {
+		return rest
+	}
+	out.WriteString(rest)
+	return out.String()
+}
+
+func isPlaceholderByte(c byte) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == ' ' || c == '|'
+}
 
 // String renders the message, with a space between its statements. Only the first mention of a node
 // includes its name.
@@ -179,7 +208,7 @@ type mentions map[cluster.NodeID]bool
 
 func (s statement) render(mentioned mentions) string {
 	values := s.Values
-	return placeholderPattern().ReplaceAllStringFunc(string(s.template), func(name string) (word string) {
+	return s.template.replacePlaceholders(func(name string) (word string) {
 		if name != "{}" {
 			return s.args.expand(name, mentioned)
 		}
@@ -320,5 +349,5 @@ func IsShellSafeAddress(address string) bool { return safeAddressPattern().Match
 // Inflect returns the template with each choice such as {is|are} resolved for count things. The
 // template must have no other placeholders.
 func (t Template) Inflect(count int) string {
-	return placeholderPattern().ReplaceAllStringFunc(string(t), func(forms string) string { return chooseForm(count, forms) })
+	return t.replacePlaceholders(func(forms string) string { return chooseForm(count, forms) })
 }

@@ -14,7 +14,7 @@ func IsSecretName(name string) bool {
 	name = strings.ToLower(name)
 	for i := range len(name) {
 		for _, word := range secretWordsByInitial[name[i]] {
-			if len(word) <= len(name)-i && word[1] == name[i+1] && strings.HasPrefix(name[i:], word) {
+			if strings.HasPrefix(name[i:], word) {
 				return true
 			}
 		}
