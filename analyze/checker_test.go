@@ -1,6 +1,7 @@
 package analyze_test
 
 import (
+	"strings"
 	"testing"
 
 	"restate-lint/analyze"
@@ -26,5 +27,18 @@ func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 	}
 	if independentRuns != 1 {
 		t.Errorf("the independent rule ran %d times", independentRuns)
+	}
+}
+
+func TestCheck_SurvivesPanicWhileDescribingAFinding(t *testing.T) {
+	rule := &lint.Rule{ID: "custom-panics", Severity: lint.Error, Run: func(pass *lint.Pass) {
+		pass.ReportNodeset(lint.Finding{Subject: lint.Subject{Log: new(cluster.LogID)}}, func(*lint.Finding) { panic("broken") })
+	}}
+	result := analyze.Check(new(snapshots.Snapshot), []*lint.Rule{rule}, analyze.Options{Brief: true})
+	if len(result.Findings) != 1 {
+		t.Fatalf("got %d findings, want 1", len(result.Findings))
+	}
+	if result.Findings[0].Complete(); !strings.Contains(result.Findings[0].Title, "internal error, please report it: broken") {
+		t.Errorf("the title is %q", result.Findings[0].Title)
 	}
 }

@@ -33,8 +33,9 @@ func (r *Result) FillLayout() {
 	for _, p := range r.Layout.Partitions {
 		layoutSize += 1 + len(p.Nodeset) + len(p.Replicas)
 	}
+	r.Layout.Incomplete = true
 	if len(responsive)*layoutSize <= maxForecastWork {
-		r.Layout.Failures = forecastFailures(s, r.Health, responsive)
+		r.Layout.Failures, r.Layout.Incomplete = forecastFailures(s, r.Health, responsive)
 		r.Layout.Restarts = forecastRestarts(s, r.Health)
 	}
 }
@@ -73,7 +74,8 @@ func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) [
 
 // forecastFailures simulates the failure of each responsive node, of each pair of them, and of each
 // zone and region. A pair is listed only if it causes an outage that neither node causes alone.
-func forecastFailures(s *snapshots.Snapshot, status *remediation.Diagnosis, responsive NodeList) (list []Forecast) {
+// incomplete is true if the search for pairs reached its limit.
+func forecastFailures(s *snapshots.Snapshot, status *remediation.Diagnosis, responsive NodeList) (list []Forecast, incomplete bool) {
 	simulate := func(domain string, nodes NodeList) *health.Status {
 		after := status.Reassess(nodes...)
 		list = append(list, Forecast{domain, nodes, health.Impact{
@@ -85,6 +87,7 @@ func forecastFailures(s *snapshots.Snapshot, status *remediation.Diagnosis, resp
 	afterSingleFailure := make([]*health.Status, len(responsive))
 	for i, id := range responsive {
 		afterSingleFailure[i] = simulate("", NodeList{id})
+		incomplete = incomplete || afterSingleFailure[i].RedundancyIncomplete
 	}
 	for i, after := range afterSingleFailure {
 		for k := i + 1; k < len(responsive); k++ {
@@ -99,7 +102,7 @@ func forecastFailures(s *snapshots.Snapshot, status *remediation.Diagnosis, resp
 	for domain, nodes := range responsive.Domains(s.Nodes) {
 		simulate(domain, nodes)
 	}
-	return list
+	return list, incomplete
 }
 
 // maxRestartForecasts is the largest number of unresponsive nodes for which restarts are simulated.

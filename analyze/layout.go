@@ -22,6 +22,8 @@ type Layout struct {
 	Failures []Forecast `json:"failures,omitzero"`
 	// Restarts has, for each unresponsive node, what becomes available again if the node restarts.
 	Restarts []Forecast `json:"restarts,omitzero"`
+	// Incomplete is true if the cluster is so large that some or all forecasts were omitted.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // A PartitionPlacement lists the nodes that hold a partition and its log.

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -39,7 +40,9 @@ var _ = register(lint.Rule{
 			actions := replaceSegmentsActions(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
 			switch node.StorageState {
 			case cluster.StorageGone:
-				f.Severity = lint.Warning
+				if !slices.Contains(pass.Health.Details().DataLoss.Nodes, node.ID) {
+					f.Severity = lint.Warning // no untrimmed record had a copy on the node
+				}
 				f.Why = "Every segment with the node in its nodeset has lost a copy."
 				actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
 			case cluster.StorageDataLoss:

@@ -49,7 +49,11 @@ var _ = register(lint.Rule{
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
 			case logServer && node.StorageState == cluster.StorageDisabled &&
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
-				report("cannot restart: its log server is disabled", "storage state disabled",
+				phrase := "cannot restart: its log server is disabled"
+				if pass.Health.IsUnresponsive(node.ID) {
+					phrase = "will stay down, because its log server is disabled"
+				}
+				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",
 					node.StorageStatePos, manualStep("Remove log-server from the roles of {} before its next restart.", node))
 			case !logServer && node.StorageState == cluster.StorageReadWrite:

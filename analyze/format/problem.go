@@ -93,7 +93,7 @@ func groupTitle(findings []*lint.Finding) string {
 
 // isNodesetReference reports whether the finding f is fully described by its verdict clause and the
 // marked members of its nodeset.
-func isNodesetReference(f *lint.Finding) bool { return f.Nodeset != "" && !f.Clause.IsZero() }
+func isNodesetReference(f *lint.Finding) bool { return f.HasNodeset() && !f.Clause.IsZero() }
 
 // ruleTag returns the id of the finding's rule in brackets, after a space.
 func ruleTag(f *lint.Finding) richText {

@@ -68,13 +68,19 @@ type Finding struct {
 }
 
 // Complete fills in the text, the positions and the steps of a finding that a brief check left
-// incomplete. It does nothing for any other finding. See Pass.ReportNodeset.
+// incomplete. It does nothing for any other finding. If the rule's function panics, the title says
+// so. See Pass.ReportNodeset.
 func (f *Finding) Complete() {
 	if f.describe == nil {
 		return
 	}
 	describe, pass := f.describe, f.pass
 	f.describe, f.pass = nil, nil
+	defer func() {
+		if crash := recover(); crash != nil {
+			f.Title = fmt.Sprintf("%s cannot be described: internal error, please report it: %v", f.Subject.DisplayName(), crash)
+		}
+	}()
 	describe(f)
 	pass.finish(f)
 }

@@ -201,7 +201,7 @@ var catalog = []action{
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
 		do: "Check whether {nodes} {is|are} running: query {it|them} from your own machine and from another node. " +
-			"Any response means that the network is split. In that case, restore connectivity first.",
+			"If {it|a node} responds, it is running behind a network partition: restore connectivity first.",
 		command: probeCommand,
 		warning: noRestartWarning,
 	},
@@ -246,7 +246,7 @@ var catalog = []action{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "On {nodes}, look in base-dir for the data directory of {other nodes}. " +
 			"If it is there, set node-name = {} again and restart the server.",
-		warning:      "Skip this step if that data directory is missing: the server would then fail to start under either name.",
+		warning:      "Change node-name only if that data directory is there. Otherwise the server will no longer start, under either name.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
 		takesDown: restartsNodes,
@@ -746,8 +746,8 @@ var catalog = []action{
 		id: RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
-		warning: "First check that `restatectl status` lists more than half of the other metadata servers as Member. " +
-			"If it does not, this command permanently breaks the metadata quorum.",
+		warning: "First check that `restatectl status` lists the other metadata servers as Member. " +
+			"If half of them or more are offline, this command permanently breaks the metadata quorum.",
 	},
 	{
 		id: DrainLogServer, phase: phaseDrain,

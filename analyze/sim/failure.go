@@ -88,12 +88,12 @@ func (p *Prediction) afterLosing(id cluster.NodeID, key nodeKey) Availability {
 type NodeGroups struct {
 	included cluster.IDMap[cluster.NodeID, bool]
 	byClass  [][]cluster.NodeID
-	scope    *nodeScope
+	scope    *candidateSet
 }
 
-// A nodeScope lists the nodes of a NodeGroups together with the failed ones, in ascending order.
-// Failures that have the same outcome and the same scope have equivalent nodes left to lose.
-type nodeScope []cluster.NodeID
+// A candidateSet lists the nodes of a NodeGroups together with the failed ones, in ascending order.
+// Failures that have the same outcome and the same set have equivalent nodes left to lose.
+type candidateSet []cluster.NodeID
 
 // Contains reports whether node id is in the set.
 func (g *NodeGroups) Contains(id cluster.NodeID) bool { return g.included.Get(id) }
@@ -114,7 +114,7 @@ func (f *Failure) GroupNodes(ids []cluster.NodeID) *NodeGroups {
 			groupByClass[class], groups.byClass = len(groups.byClass), append(groups.byClass, []cluster.NodeID{id})
 		}
 	}
-	scope := nodeScope(slices.Concat(ids, f.failed))
+	scope := candidateSet(slices.Concat(ids, f.failed))
 	slices.Sort(scope)
 	if w := f.sweep; w.latestScope == nil || !slices.Equal(*w.latestScope, scope) {
 		w.latestScope = &scope

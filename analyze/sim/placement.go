@@ -19,7 +19,12 @@ type nodesetSelector struct {
 	// toleratedFailures is the number of unresponsive candidates that leave every possible nodeset
 	// a write quorum. It is -1 if the selection fails.
 	toleratedFailures int
+	// locations are the distinct locations of the candidates, up to maxTieBreakers of them.
+	locations []cluster.Location
 }
+
+// maxTieBreakers limits the locations that nextSegmentWritable tries as the winner of ties.
+const maxTieBreakers = 16
 
 // newNodesetSelector returns the selector for the effective nodes configuration, or nil if the
 // default provider is not the replicated one or was not captured.
@@ -35,6 +40,11 @@ func (e *Evidence) newNodesetSelector() *nodesetSelector {
 	}
 	// Ties in selectBy must not depend on node ids, or equal nodes would not be interchangeable.
 	slices.SortStableFunc(selector.candidates, func(a, b cluster.Member) int { return a.Location.Compare(b.Location) })
+	for _, m := range selector.candidates {
+		if len(selector.locations) < maxTieBreakers && !slices.Contains(selector.locations, m.Location) {
+			selector.locations = append(selector.locations, m.Location)
+		}
+	}
 	selection := cluster.SelectNodeset(selector.candidates, selector.replication, selector.targetSize)
 	selector.size = selection.Size
 	switch {
@@ -128,27 +138,36 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	if len(selector.candidates) > maxRankedCandidates {
 		return Unknown
 	}
-	writable := func(sequencer cluster.NodeID, tiesGoToResponsive bool) bool {
+	writableIf := func(sequencer cluster.NodeID, tiesGoToResponsive bool, preferred cluster.Location) bool {
 		nodeset := selector.selectBy(func(m cluster.Member) (rank int) {
 			if m.Node == sequencer {
 				return -1
 			}
 			if previous == nil || !slices.Contains(previous.Nodeset, m.Node) {
-				rank = 2
+				rank = 4
 			}
 			if responds(m) != tiesGoToResponsive {
+				rank += 2
+			}
+			if m.Location != preferred {
 				rank++
 			}
 			return rank
 		})
 		return cluster.NewChecker(nodeset, selector.replication).WriteQuorum(responds)
 	}
+	// always reports whether the result is the same whichever location wins the remaining ties.
+	always := func(writable bool, sequencer cluster.NodeID) bool {
+		return !slices.ContainsFunc(selector.locations, func(preferred cluster.Location) bool {
+			return writableIf(sequencer, !writable, preferred) != writable
+		})
+	}
 	// Leadership may pass through other replicas while failures are detected one by one, so a Yes
 	// must not depend on which node becomes the sequencer.
 	switch sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID)); {
-	case !writable(sequencer, true):
+	case always(false, sequencer):
 		return s.decide(ruleNodesetIgnoresLiveness, No)
-	case writable(sequencer, false) && writable(NoNode, false):
+	case always(true, sequencer) && always(true, NoNode):
 		return Yes
 	}
 	return Unknown

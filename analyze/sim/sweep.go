@@ -19,7 +19,7 @@ type Sweep struct {
 	classOf     []int // see classifyNodes
 	caches      [partKinds]cluster.IDMap[uint32, *partCache]
 	outcomes    int        // the number of outcomes in all caches
-	latestScope *nodeScope // of the latest call of GroupNodes, or nil
+	latestScope *candidateSet // of the latest call of GroupNodes, or nil
 }
 
 // newSweep returns a sweep in which nodes fail on top of the scenarios ss.
@@ -84,7 +84,7 @@ type outcome struct {
 	// further holds the results for one more failure, as far as they have been requested.
 	further []furtherFailure
 	// harmlessIn is a scope in which HarmfulLosses has found nothing, or nil.
-	harmlessIn *nodeScope
+	harmlessIn *candidateSet
 }
 
 type furtherFailure struct {

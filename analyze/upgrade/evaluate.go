@@ -229,6 +229,9 @@ func (e *evaluator) checkClusterStatus() {
 	case now.Service == health.Degraded && slices.ContainsFunc(e.nodes, func(n *snapshots.Node) bool { return now.IsCritical(n.ID) }):
 		// a cluster designed without redundancy is not degraded; a rule warns about its restarts
 		appendReason(&e.report.Blockers, item)
+	case now.RedundancyIncomplete:
+		item.Message = "The cluster is too large to simulate the restart of every node."
+		appendReason(&e.report.Warnings, item)
 	}
 	var frozen detection
 	var partitions []cluster.PartitionID

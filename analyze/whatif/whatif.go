@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -50,10 +49,12 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 	if err != nil {
 		return nil, err
 	}
-	evidence := sim.NewEvidence(s)
+	// Findings about nodesets forbid no restart, so they need not be described.
+	result := analyze.Check(s, checks, analyze.Options{Brief: true})
+	evidence := result.Health.Evidence()
 	w := &WhatIf{
 		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),
-		Before: remediation.DiagnoseEvidence(evidence), After: remediation.DiagnoseEvidence(evidence, down...),
+		Before: result.Health, After: remediation.DiagnoseEvidence(evidence, down...),
 		Bootstraps: health.Bootstraps(evidence), Gaps: analyze.ListGaps(s),
 	}
 	for _, epoch := range s.EffectiveMetadata().Epochs {
@@ -61,7 +62,6 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 			w.PausedPartitions = append(w.PausedPartitions, epoch.Partition)
 		}
 	}
-	result := analyze.Check(s, checks, analyze.Options{})
 	w.Current = result.Verdict
 	if len(down) > 0 {
 		w.Before.Steps = append(w.Before.Steps, restartPrerequisites(result.Findings, w)...)
