@@ -48,6 +48,7 @@ func TestProcedures(t *testing.T) {
 	for _, procedure := range procedures {
 		for _, variant := range []string{"with a repository", "without a repository"} {
 			t.Run(procedure.name+" "+variant, func(t *testing.T) {
+				t.Parallel()
 				op, settings := &operator{repository: newBucket(t, "127.0.0.1").settings() + rareSnapshots, lost: make(map[int]bool)}, ""
 				if variant == "with a repository" {
 					settings = op.repository
@@ -113,7 +114,9 @@ func (a *auditor) auditStep(plan []remediation.Step, done int) {
 	if slices.Contains(remaining, join) && !slices.Contains(got, join) && result.Health.Metadata.Members < len(a.nodes) {
 		a.t.Errorf("after step %d, the plan %v no longer restores the metadata store", done, got)
 	}
-	if promisesFaultTolerance(result) {
+	// A restarted node forgets which snapshots exist, so that removable asks for another one. Killing
+	// a node after that step too would never end.
+	if promisesFaultTolerance(result) && plan[done-1].Action != remediation.CreateMissingSnapshots {
 		a.killOneNode()
 	}
 }
