@@ -32,7 +32,7 @@ var _ = register(lint.Rule{
 		for _, node := range nodes {
 			address, ok := parseEndpoint(node.Address)
 			if strings.ContainsAny(string(node.Address), "$<>{}%") {
-				f := addressFinding(pass, node, 0, "The address contains an unexpanded placeholder.")
+				f := addressFinding(node, 0, "The address contains an unexpanded placeholder.")
 				if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
 					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
 						serverconfig.FormatPlaceholder(found) + " in its address was not expanded"
@@ -49,11 +49,11 @@ var _ = register(lint.Rule{
 			case address.isLoopback():
 				local = append(local, node)
 			case address.ip.IsUnspecified():
-				pass.Report(addressFinding(pass, node, 0, "With this address, each peer connects to itself and considers the node dead."))
+				pass.Report(addressFinding(node, 0, "With this address, each peer connects to itself and considers the node dead."))
 			case address.ip.IsLinkLocalUnicast():
-				pass.Report(addressFinding(pass, node, lint.Warning, "Only machines on the same link can reach a link-local address."))
+				pass.Report(addressFinding(node, lint.Warning, "Only machines on the same link can reach a link-local address."))
 			case address.scheme == "http" && address.port == "80":
-				pass.Report(addressFinding(pass, node, lint.Warning,
+				pass.Report(addressFinding(node, lint.Warning,
 					"The address uses port 80, the default for http. Nodes listen on port 5122 by default."))
 			}
 		}
@@ -61,13 +61,13 @@ var _ = register(lint.Rule{
 			return // all nodes run on one machine
 		}
 		for _, node := range local {
-			pass.Report(addressFinding(pass, node, 0,
+			pass.Report(addressFinding(node, 0,
 				"With this address, peers on other machines connect to themselves and consider the node dead."))
 		}
 	},
 })
 
-func addressFinding(pass *lint.Pass, node *snapshots.Node, severity lint.Severity, why string) lint.Finding {
+func addressFinding(node *snapshots.Node, severity lint.Severity, why string) lint.Finding {
 	verb := "cannot"
 	if severity == lint.Warning {
 		verb = "may be unable to"

@@ -51,12 +51,12 @@ func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 		const listStart = `"captures": [`
 		head, tail, _ := bytes.Cut(frame, []byte(listStart))
 		out := bufio.NewWriter(w) // keeps the first error for Flush
-		fmt.Fprintf(out, "%s%s", head, listStart)
+		_, _ = fmt.Fprintf(out, "%s%s", head, listStart)
 		for i, result := range results {
-			fmt.Fprint(out, textIf(i > 0, ","), "\n", resultIndent)
+			_, _ = fmt.Fprint(out, textIf(i > 0, ","), "\n", resultIndent)
 			_, _ = out.Write(result)
 		}
-		fmt.Fprintf(out, "%s%s\n", textIf(len(results) > 0, "\n"+listIndent), tail)
+		_, _ = fmt.Fprintf(out, "%s%s\n", textIf(len(results) > 0, "\n"+listIndent), tail)
 		return out.Flush()
 	}
 	return p

@@ -158,9 +158,9 @@ func (p *page) addBullet(indent int, parts ...any) {
 }
 
 // addListSection adds a section with a bulleted list, unless items is empty.
-func (p *page) addListSection(title string, items []string, more ...any) {
+func (p *page) addListSection(title string, items []string) {
 	if len(items) > 0 {
-		p.addSection(title, more...)
+		p.addSection(title)
 	}
 	for _, item := range items {
 		p.addBullet(2, item)

@@ -66,7 +66,7 @@ func (r randomCluster) changeConfiguration(node *snapshots.Node) {
 		if roles := slices.Clone(node.Roles); node.HasRole(role) {
 			node.Roles = slices.DeleteFunc(roles, func(other cluster.Role) bool { return other == role })
 		} else {
-			node.Roles = append(roles, role)
+			node.Roles = slices.Concat(roles, []cluster.Role{role})
 		}
 	case 3:
 		node.StorageState = pick(r, cluster.StorageReadOnly, cluster.StorageDisabled, cluster.StorageProvisioning)

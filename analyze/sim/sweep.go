@@ -18,7 +18,7 @@ type Sweep struct {
 	evidence    *Evidence
 	classOf     []int // see classifyNodes
 	caches      [partKinds]cluster.IDMap[uint32, *partCache]
-	outcomes    int        // the number of outcomes in all caches
+	outcomes    int           // the number of outcomes in all caches
 	latestScope *candidateSet // of the latest call of GroupNodes, or nil
 }
 

@@ -20,8 +20,8 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// NoFeature, as an entry of Request.UsedFeatures, declares that no features are in use other than
-// those listed or detected.
+// NoFeature is the entry of Request.UsedFeatures that declares that no features are in use other
+// than those listed or detected.
 const NoFeature = "none"
 
 // A Request describes an upgrade or a rollback to evaluate. At least one of To and RollbackTo must

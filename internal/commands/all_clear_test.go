@@ -168,7 +168,7 @@ func TestAllClear_NeedsEvidence(t *testing.T) {
 			args[len(args)-1] = filepath.Join("testdata", "all-clear", args[len(args)-1])
 			code, stdout, stderr := runCLI(t, nil, args...)
 			output := stdout + stderr
-			if !slices.Contains(check.exit, int(code)) {
+			if !slices.Contains(check.exit, code) {
 				t.Errorf("exit code %d, want one of %v", code, check.exit)
 			}
 			for _, pattern := range check.says {

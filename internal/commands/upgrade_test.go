@@ -98,7 +98,7 @@ func TestUpgrade_MatchesRealChanges(t *testing.T) {
 				}
 			}
 			code, stdout, stderr := runCLI(t, nil, args...)
-			if int(code) != check.exit {
+			if code != check.exit {
 				t.Errorf("exit code %d, want %d", code, check.exit)
 			}
 			for _, pattern := range slices.Concat(check.says, check.never) {
@@ -123,7 +123,7 @@ func TestUpgrade_CIFormatsFollowVerdict(t *testing.T) {
 	} {
 		for target, want := range map[string]int{"1.7.9": 0, "1.6.2": 1, "1.7.6": 3} {
 			code, stdout, _ := runCLI(t, nil, "upgrade", "--rollback-to", target, "--format", format, capture)
-			if int(code) != want || stdout == "" || matchesWrapped(failure, stdout) != (want != 0) {
+			if code != want || stdout == "" || matchesWrapped(failure, stdout) != (want != 0) {
 				t.Errorf("%s, rollback to %s: exit code %d, want %d:\n%s", format, target, code, want, stdout)
 			}
 		}

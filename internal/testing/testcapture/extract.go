@@ -28,7 +28,7 @@ func Extract(t testing.TB, archive string) string {
 	}
 	file, err := os.Open(archive)
 	check(err)
-	defer file.Close()
+	defer func() { check(file.Close()) }()
 	decompressed, err := zstd.NewReader(file)
 	check(err)
 	defer decompressed.Close()
