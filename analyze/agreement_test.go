@@ -123,6 +123,11 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Dia
 		if quorums == nil || quorums.Observed == nil {
 			continue
 		}
+		if slices.ContainsFunc(status.UnknownReasons, func(r health.UnknownReason) bool {
+			return r.Rule == "progress-contradicts-log" && slices.Contains(r.Logs, log.ID)
+		}) {
+			continue // the status reports the contradiction itself
+		}
 		// the next write opens a new segment
 		moves := slices.ContainsFunc(tail.Placement.Nodeset, func(id cluster.NodeID) bool {
 			node := s.Nodes.Get(id)

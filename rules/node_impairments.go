@@ -5,7 +5,10 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/wording"
 )
 
 // These rules report the running nodes that the health assessment considers impaired. Each cause
@@ -42,8 +45,32 @@ func registerImpairment(id, expected string, faults ...health.Fault) *lint.Rule 
 					reportImpairment(pass, impairment, expected)
 				}
 			}
+			if slices.Contains(faults, health.FaultHanging) {
+				reportHangingIngresses(pass, expected)
+			}
 		},
 	})
+}
+
+// reportHangingIngresses reports the nodes through which reads timed out, unless the fault of an
+// impaired node explains that.
+func reportHangingIngresses(pass *lint.Pass, expected string) {
+	for _, ingress := range pass.Health.Ingresses {
+		node := pass.Snapshot.Nodes.Get(ingress.Node)
+		if node == nil || len(ingress.TimedOut) == 0 || len(pass.Health.Impaired) > 0 {
+			continue
+		}
+		pass.Report(lint.Finding{
+			Subject:      nodeSubject(node),
+			Phrase:       "is running, but requests through its ingress time out",
+			PluralPhrase: "are running, but requests through their ingresses time out",
+			Observed:     "no response from " + wording.NounWithIDs("partition", ingress.TimedOut),
+			Expected:     expected,
+			Why:          "Client requests take the same route as the test requests of the capture.",
+			Pos:          node.Pos,
+			Steps:        stepsFor(pass, remediation.ConnectIngresses, message.Nodes(node.ID)),
+		})
+	}
 }
 
 func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected string) {

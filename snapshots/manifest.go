@@ -39,11 +39,10 @@ type Manifest struct {
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
 	storeSlow    bool                             // a metadata store request was slow
 	// some command had no output, so its file is empty
-	hasEmptyOutput   bool
-	anySucceeded     bool // at least one restatectl command succeeded
-	relayingNodes    []cluster.NodeID
-	failureReasons   map[FailureReason]bool
-	hasSampleQueries bool // see RequestedSamples
+	hasEmptyOutput bool
+	anySucceeded   bool // at least one restatectl command succeeded
+	relayingNodes  []cluster.NodeID
+	failureReasons map[FailureReason]bool
 	// restatectl could connect to no advertised address, so no request reached the metadata store
 	storeNotReached bool
 	failedRequests  []FailedRequest
@@ -151,7 +150,6 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 		}
 		m.recordFailure(request, entry)
 		if sampleQueryPattern().MatchString(command) {
-			m.hasSampleQueries = true
 			continue // its warnings repeat those of the observer's link probe
 		}
 		if len(observations) < text.MaxElements {
@@ -338,10 +336,6 @@ func (m *Manifest) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
 	}
 	return nodes
 }
-
-// RequestedSamples reports whether the capture queried progress samples, successfully or not. The
-// receiver may be nil.
-func (m *Manifest) RequestedSamples() bool { return m != nil && m.hasSampleQueries }
 
 // RelayingNodes returns the nodes that themselves relayed a response from the metadata store, when
 // addressed with --single-address. The receiver may be nil.

@@ -250,7 +250,7 @@ func compareSamples(earlier, later *progressSample, id cluster.PartitionID, log 
 type ReadResult string
 
 // The values of ReadResult, as the capture script writes them. A read that could not connect to the
-// ingress, or got an unexpected response, shows nothing about the partition and is not kept.
+// ingress, got an unexpected response or was cut off by the time limit of all reads, shows nothing about the partition and is not kept.
 const (
 	// ReadResponded means that a processor responded which considers itself the leader. It does not
 	// show that the log is writable, and an isolated leader still responds. Before Restate 1.7 a
@@ -259,7 +259,7 @@ const (
 	// ReadTimedOut means that the ingress accepted the request, and no response came within 2 s.
 	ReadTimedOut ReadResult = "timed-out"
 	// ReadSkipped means that the read was not sent, because one through the same ingress to the
-	// same leader had failed.
+	// same leader had timed out.
 	ReadSkipped ReadResult = "skipped"
 )
 

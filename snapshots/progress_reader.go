@@ -88,6 +88,7 @@ func (l *LiveState) addIngressRead(c *rowCells) bool {
 	if !isNode || !isPartition {
 		return false
 	}
+	l.hasIngressReads = true
 	for _, result := range []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped} {
 		if c.Cell(ingressReadColumn).Str == string(result) {
 			l.progress.reads = append(l.progress.reads, IngressRead{c.rowRef, partition, node.ID, result})

@@ -53,6 +53,7 @@ func (r *Reader) reset(name string) {
 // once, after the last read.
 func (r *Reader) Snapshot() *Snapshot {
 	r.snapshot.Progress = r.live.progress.finalize()
+	r.snapshot.IngressReadsFailed = r.live.hasIngressReads && len(r.snapshot.Progress.Reads()) == 0
 	r.snapshot.finalize()
 	r.snapshot.Logs.countMembers(r.snapshot.Nodes)
 	return r.snapshot

@@ -70,6 +70,9 @@ type Snapshot struct {
 	Live *LiveState
 	// Progress holds the progress samples and the ingress reads, or is nil if there are none.
 	Progress *Progress
+	// IngressReadsFailed is true if the capture tried ingress reads, and none of them got a response
+	// from a leader or timed out.
+	IngressReadsFailed bool
 	// Observations combines the liveness observations from all files of the capture.
 	Observations Observations
 	// Manifest records how the capture was taken, or is nil if the capture has no manifest.

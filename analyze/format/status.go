@@ -54,9 +54,15 @@ func (p *page) addVerdict(r *analyze.Result) {
 	c := r.Health
 	informative := c.Basis != health.MetadataOnly || c.Service == health.Degraded || c.Service == health.Outage ||
 		c.Topic == health.TopicDataDirs || c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
-	if (statusRank(c) > 0 || p.ShowAll && c.Observed != nil) && c.Logs.Total+c.Partitions.Total != 0 && informative {
+	triedToObserve := c.Observed != nil || c.IngressReadsFailed
+	if (statusRank(c) > 0 || p.ShowAll && triedToObserve) && c.Logs.Total+c.Partitions.Total != 0 && informative {
 		p.addStatusRows(currentStatusRows(c))
 		p.addUnknownReasons(c.UnknownReasons)
+		if c.IngressReadsFailed {
+			p.addBlankLine()
+			p.addItem(2, 0, "", "Not checked: all test requests to the ingresses failed. They need curl 7.52 or later, "+
+				"and the right port. To set the port, use `restate-lint capture --ingress-port PORT`.")
+		}
 	}
 }
 
@@ -116,15 +122,16 @@ func currentStatusRows(c *remediation.Diagnosis) []statusRow {
 // describeBasis returns whether the known states in g were observed or inferred, or "" if no state
 // is known. noun is "log" or "partition", and observed lists the ids with an observed state.
 func describeBasis[ID ~uint32](noun string, g *health.Group[ID], observed []ID) string {
+	subject := textIf(len(g.Unknown) > 0, "known states are ")
 	switch known := g.Total - len(g.Unknown); {
 	case known == 0:
 		return ""
 	case len(observed) == 0:
-		return "inferred"
+		return subject + "inferred"
 	case len(observed) == known:
-		return "observed"
+		return subject + "observed"
 	}
-	return "observed for " + wording.NounWithIDs(noun, observed) + ", otherwise inferred"
+	return subject + "observed for " + wording.NounWithIDs(noun, observed) + ", otherwise inferred"
 }
 
 // availabilityRows returns the status rows for the metadata store, logs and partitions in c. Logs

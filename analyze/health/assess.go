@@ -155,6 +155,7 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		st.Data = DataUnknown
 	}
 	a.withdrawUnprovenOutage()
+	a.withdrawRefutedLogOutage()
 	a.withdrawUnsupportedStates()
 	a.recordObservations()
 	st.Service = a.overallService()

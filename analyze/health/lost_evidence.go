@@ -173,8 +173,6 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 		lost.Request, lost.Command = "the query of "+table, "restatectl sql 'SELECT * FROM "+table+"'"
 	case failed.Kind.IsStored():
 		lost.Request, lost.Command = "the request for "+failed.Key, "restatectl metadata get --key "+failed.Key
-	case failed.Kind == documents.ProgressSample:
-		lost.Request, lost.Command = "a progress sample", "restatectl sql 'SELECT * FROM partition_state'"
 	case failed.Kind == snapshots.StatusRequest:
 		lost.Request, lost.Command = "`restatectl status`", "restatectl status"
 	case failed.Kind == snapshots.MetadataServersRequest:
@@ -202,7 +200,7 @@ func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
 	if a.hasAssumedFailures {
 		return filter(a.status.LostEvidenceFor(ClaimFaultTolerant), func(lost LostEvidence) bool { return !lost.explained })
 	}
-	return a.status.LostEvidenceFor(ClaimAvailable)
+	return filter(a.status.LostEvidenceFor(ClaimAvailable), func(lost LostEvidence) bool { return !a.concernsNoLeader(&lost) })
 }
 
 // withdrawUnsupportedStates marks the logs and partitions as unknown whose availability rests on
@@ -224,11 +222,9 @@ func (a *assessor) withdrawUnsupportedStates() {
 		case lost.kind == documents.LiveProcessors:
 			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return isLeaderObserved(e, id) }
 		case a.lacksOnlyOwnRows(&lost):
-			showsLog, showsPartition = always, func(id cluster.PartitionID) bool {
-				return lost.kind == documents.ProgressSample && e.HasRecentProgress(id) || a.isLedByOthers(id, lost.MissingNodes)
-			}
+			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return a.isUnaffectedBy(id, &lost) }
 		case lost.kind == documents.LiveConfig:
-			showsLog, showsPartition = always, never
+			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return a.advancesWithScheduler(id, &lost) }
 		}
 		st.Logs.withdraw(logsWhere(a.snapshot, func(id cluster.LogID) bool { return !showsLog(e.PartitionOfLog(id)) }))
 		var partitions []cluster.PartitionID
@@ -238,6 +234,9 @@ func (a *assessor) withdrawUnsupportedStates() {
 			}
 		}
 		st.Partitions.withdraw(partitions)
+		if lost.kind == documents.LiveConfig && !a.hasAssumedFailures {
+			a.explainUnknownSchedulers(partitions)
+		}
 	}
 }
 
@@ -257,7 +256,7 @@ func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster
 	}
 	// An unreliable connection is explanation enough for settings, but not for state that the same
 	// fault may have changed, unless the capture observed that state in another way.
-	anyFailureExplains := hasProgress || table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
+	anyFailureExplains := hasCompleteSamples(e.Snapshot) || table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
 		e.Snapshot.Manifest != nil && len(e.UnreachablePeers(e.Snapshot.Manifest.Node)) > 0
 	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
 		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0

@@ -29,10 +29,13 @@ type Ingress struct {
 	// TimedOut lists, in ascending order, the partitions whose read timed out although they are not
 	// unavailable. More partitions of the same leaders may be affected: the capture skips them.
 	TimedOut []cluster.PartitionID `json:"timed_out"`
+	// ReachesAllLeaders is true if no read timed out, and the leader of every partition that is not
+	// unavailable responded to one.
+	ReachesAllLeaders bool `json:"reaches_all_leaders"`
 }
 
-// HangingIngresses returns the nodes through which a read timed out that succeeded through another
-// node, in ascending order.
+// HangingIngresses returns the nodes through which a read timed out although the partition
+// responded through another node or applied records, in ascending order.
 func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 	for _, ingress := range st.Ingresses {
 		if len(ingress.TimedOut) > 0 {
@@ -42,10 +45,12 @@ func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 	return nodes
 }
 
-// recordObservations sets Status.Observed and Status.Ingresses, after all states have been
-// determined. Both describe the captured cluster, so they stay empty if failures are assumed.
+// recordObservations sets Observed, Ingresses and IngressReadsFailed of the status, after all
+// states have been determined. They describe the captured cluster, so they stay empty if failures
+// are assumed.
 func (a *assessor) recordObservations() {
 	st, e := a.status, a.evidence
+	st.IngressReadsFailed = a.snapshot.IngressReadsFailed && !a.hasAssumedFailures && len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
 	if a.snapshot.Progress == nil || a.hasAssumedFailures {
 		return
 	}
@@ -70,12 +75,14 @@ func (a *assessor) recordObservations() {
 }
 
 // summarizeIngresses returns the ingresses whose reads show whether they reach the leaders, in
-// ascending order of nodes. A partition that responded to no read shows nothing about an ingress.
+// ascending order of nodes. A partition that neither responded to a read nor applied records shows
+// nothing about an ingress.
 func (a *assessor) summarizeIngresses() (list []Ingress) {
 	timedOut := make(map[cluster.NodeID][]cluster.PartitionID)
 	for _, partition := range a.evidence.EffectivePartitions {
 		reads := a.evidence.IngressReads(partition.ID)
-		if a.status.Partitions.State(partition.ID) == Unavailable || !slices.ContainsFunc(reads, hasResponded) {
+		if a.status.Partitions.State(partition.ID) == Unavailable ||
+			!slices.ContainsFunc(reads, hasResponded) && a.evidence.LeaderProgress(&partition).Trend != snapshots.Advancing {
 			continue
 		}
 		for _, read := range reads {
@@ -87,18 +94,104 @@ func (a *assessor) summarizeIngresses() (list []Ingress) {
 			}
 		}
 	}
+	reached, leaders := a.countReachedLeaders()
 	for _, id := range slices.Sorted(maps.Keys(timedOut)) {
-		list = append(list, Ingress{id, timedOut[id]})
+		list = append(list, Ingress{id, timedOut[id], len(timedOut[id]) == 0 && reached[id] == leaders})
 	}
 	return list
+}
+
+// countReachedLeaders returns how many leaders responded through each ingress, and how many leaders
+// there are. It ignores unavailable partitions. Each unknown leader counts separately.
+func (a *assessor) countReachedLeaders() (reached map[cluster.NodeID]int, total int) {
+	type leader struct {
+		node      cluster.NodeID
+		partition cluster.PartitionID // set only if node is unknown
+	}
+	ingresses := make(map[leader]nodeSet)
+	for _, partition := range a.evidence.EffectivePartitions {
+		if a.status.Partitions.State(partition.ID) == Unavailable {
+			continue
+		}
+		key := leader{node: a.evidence.PartitionState(partition.ID).Leader}
+		if key.node == sim.NoNode {
+			key.partition = partition.ID
+		}
+		if ingresses[key] == nil {
+			ingresses[key] = make(nodeSet)
+		}
+		for _, read := range filter(a.evidence.IngressReads(partition.ID), hasResponded) {
+			ingresses[key][read.Node] = true
+		}
+	}
+	reached = make(map[cluster.NodeID]int)
+	for _, nodes := range ingresses {
+		for id := range nodes {
+			reached[id]++
+		}
+	}
+	return reached, len(ingresses)
 }
 
 // describeHangingIngresses adds to the headline the ingresses that miss a leader, unless the fault
 // of a node explains that.
 func (a *assessor) describeHangingIngresses() {
-	if nodes := a.status.HangingIngresses(); len(nodes) > 0 && len(a.status.Impaired) == 0 {
-		a.status.addHeadline("Requests through {nodes} time out for some partitions.", message.Nodes(nodes...))
+	if len(a.status.HangingIngresses()) == 0 || len(a.status.Impaired) > 0 {
+		return
 	}
+	reached, _ := a.countReachedLeaders()
+	a.status.addNodesHeadline(filter(a.status.HangingIngresses(), func(id cluster.NodeID) bool { return reached[id] == 0 }),
+		"All test requests through the ingress of {nodes} timed out.")
+	a.status.addNodesHeadline(filter(a.status.HangingIngresses(), func(id cluster.NodeID) bool { return reached[id] > 0 }),
+		"Requests through {nodes} time out for some partitions.")
+}
+
+// withdrawRefutedLogOutage marks a log as unknown that is inferred not to be writable, although its
+// partition is available and has just applied records.
+func (a *assessor) withdrawRefutedLogOutage() {
+	st, e := a.status, a.evidence
+	if a.hasAssumedFailures || len(st.Logs.Unavailable) == 0 {
+		return
+	}
+	isRefuted := func(log cluster.LogID) bool {
+		id := e.PartitionOfLog(log)
+		return e.HasRecentProgress(id) && st.Partitions.State(id) != Unavailable && st.Partitions.State(id) != Unknown
+	}
+	if refuted := filter(st.Logs.Unavailable, isRefuted); len(refuted) > 0 {
+		st.Logs.keepUnavailable(filter(st.Logs.Unavailable, func(log cluster.LogID) bool { return !isRefuted(log) }))
+		st.UnknownReasons = append(st.UnknownReasons, UnknownReason{
+			Rule: "progress-contradicts-log", Logs: refuted,
+			Reason: message.New("The nodes' states suggest that the log is not writable, but its partition has just applied records."),
+		})
+	}
+}
+
+// explainUnknownSchedulers adds the reason why partitions that applied records are unknown if the
+// settings of their leaders are lost. withdrawn are the partitions without these settings.
+func (a *assessor) explainUnknownSchedulers(withdrawn []cluster.PartitionID) {
+	advancing := filter(withdrawn, func(id cluster.PartitionID) bool {
+		return a.evidence.ObservedAvailability(id) == sim.Yes && a.status.Partitions.State(id) == Unknown
+	})
+	if len(advancing) > 0 {
+		a.status.UnknownReasons = append(a.status.UnknownReasons, UnknownReason{
+			Rule: "scheduler-not-captured", Partitions: advancing,
+			Reason: message.New("The leader applies records, but the query of its settings failed. With {}, it would run no invocations.",
+				snapshots.SettingDisableScheduler),
+		})
+	}
+}
+
+// advancesWithScheduler reports whether partition id applied records, on a leader whose scheduler
+// the lost settings cannot have disabled: its own rows are not lost, or its release lacks the
+// option, which Restate 1.7.6 introduced.
+func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvidence) bool {
+	e := a.evidence
+	if e.ObservedAvailability(id) != sim.Yes {
+		return false
+	}
+	leader := e.Node(e.LeaderProgress(a.snapshot.EffectiveMetadata().Partitions.Get(id)).Leader)
+	return leader != nil && (len(lost.MissingNodes) > 0 && !slices.Contains(lost.MissingNodes, leader.ID) ||
+		!leader.Release.IsZero() && !leader.Release.AtLeast(1, 7, 6))
 }
 
 // withdrawRefutedLeaderLoss marks a partition as unknown that is inferred to be unavailable
@@ -121,8 +214,19 @@ func (a *assessor) withdrawRefutedLeaderLoss() {
 // lacksOnlyOwnRows reports whether lost is a part of a result that concerns only the partitions
 // which the missing nodes lead or sequence, in a capture that observed the other partitions.
 func (a *assessor) lacksOnlyOwnRows(lost *LostEvidence) bool {
-	return a.snapshot.Progress != nil && len(lost.MissingNodes) > 0 &&
-		(lost.kind == documents.LiveConfig || lost.kind == documents.ProgressSample)
+	return a.snapshot.Progress != nil && len(lost.MissingNodes) > 0 && lost.kind == documents.LiveConfig
+}
+
+// isUnaffectedBy reports whether the state of partition id holds without the rows of lost, for
+// which lacksOnlyOwnRows must be true.
+func (a *assessor) isUnaffectedBy(id cluster.PartitionID, lost *LostEvidence) bool {
+	return a.advancesWithScheduler(id, lost) || a.isLedByOthers(id, lost.MissingNodes)
+}
+
+// concernsNoLeader reports whether lost lacks only rows that the state of no partition depends on.
+func (a *assessor) concernsNoLeader(lost *LostEvidence) bool {
+	return a.lacksOnlyOwnRows(lost) &&
+		!slices.ContainsFunc(a.evidence.EffectivePartitions, func(p snapshots.Partition) bool { return !a.isUnaffectedBy(p.ID, lost) })
 }
 
 // isLedByOthers reports whether the leader of partition id reported its status, and neither that
@@ -135,14 +239,7 @@ func (a *assessor) isLedByOthers(id cluster.PartitionID, nodes []cluster.NodeID)
 
 func hasResponded(read snapshots.IngressRead) bool { return read.Result == snapshots.ReadResponded }
 
-// hasIntactSamples reports whether some observer took all its progress samples, with the rows of
-// every running node.
-func hasIntactSamples(e *sim.Evidence) bool {
-	hasTails := e.Snapshot.Live != nil && len(e.Snapshot.Live.Loglets) > 0
-	return slices.ContainsFunc(e.Snapshot.Progress.CompleteObservers(hasTails), func(observer cluster.NodeID) bool {
-		return !slices.ContainsFunc(e.Snapshot.FailedRequests(), func(failed snapshots.FailedRequest) bool {
-			return failed.Kind == documents.ProgressSample && failed.Through == observer &&
-				lacksRows(e, &failed, func(*sim.Node) bool { return true })
-		})
-	})
+// hasCompleteSamples reports whether some observer took all its progress samples.
+func hasCompleteSamples(s *snapshots.Snapshot) bool {
+	return len(s.Progress.CompleteObservers(s.Live != nil && len(s.Live.Loglets) > 0)) > 0
 }

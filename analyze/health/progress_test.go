@@ -65,6 +65,7 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 		"large-packets-short-backlog": {"aaUaUa", "??????"},
 		"large-packets-sealed-logs":   {"aaaa??", "??????"},
 		"large-packets-idle":          {"?aaaaa", "??????"},
+		"large-packets-no-leader":     {"aaaaaa", "??????"},
 		"only-admin-dead":             {"Uuuuuu", "??????"},
 		"broken-link-1.6.2":           {"aaaaaa", "aaaaaa"},
 		"leader-in-minority":          {"aaaaaa", "aaaaaa"},
@@ -105,18 +106,100 @@ func TestAssess_IgnoresSamplesFromMinority(t *testing.T) {
 	}
 }
 
-// Without the second sample, the stalled partitions would look like the others.
-func TestAssess_MissingSampleIsLostEvidence(t *testing.T) {
-	for name, want := range map[string]string{"healthy": "a progress sample", "large-packets-short-backlog": "whether partitions 2, 4"} {
+// Without the second sample, the capture is assessed like one that has no samples.
+func TestAssess_MissingSampleFallsBackToInference(t *testing.T) {
+	for name, want := range map[string]string{"healthy": "aaaaaa", "large-packets-short-backlog": "??????"} {
 		st := health.Assess(readProgressCapture(t, name, func(file string, data []byte) []byte {
 			if strings.Contains(file, "sample-2") {
 				return nil
 			}
 			return data
 		}))
-		if st.Service != health.ServiceUnknown || !strings.Contains(st.Headline.String(), want) {
-			t.Errorf("%s: %s: %s", name, st.Service, st.Headline)
+		if got := summarizeStates(st); got != want || (st.Service == health.ServiceAvailable) != (name == "healthy") {
+			t.Errorf("%s: %s, %s: %s", name, got, st.Service, st.Headline)
 		}
+	}
+}
+
+// withReads returns an edit that applies pairs of a pattern and a result to the reads. A pattern
+// matches the node and the partition, as in "N1 0".
+func withReads(pairs ...string) func(string, []byte) []byte {
+	return func(_ string, data []byte) []byte {
+		for pair := range slices.Chunk(pairs, 2) {
+			pattern := `(` + strings.Replace(pair[0], " ", `","partition_id":`, 1) + `,"ingress_read":")[a-z-]+`
+			data = regexp.MustCompile(pattern).ReplaceAll(data, []byte("${1}"+pair[1]))
+		}
+		return data
+	}
+}
+
+// In the healthy capture, partitions 1 to 3 apply records and the others are idle.
+func TestAssess_SkippedAndTimedOutReads(t *testing.T) {
+	for _, test := range []struct {
+		reads            []string
+		states, headline string
+	}{
+		{[]string{`N. [01]`, "skipped"}, "?AAAaa", ""},
+		{[]string{`N. 0`, "skipped", `N1 0`, "timed-out"}, "?AAAaa", ""},
+		{[]string{`N. 1`, "skipped", `N1 1`, "timed-out"}, "aAAAaa", "through N1 time out for some"},
+		{[]string{`N. 1`, "timed-out"}, "a?AAaa", "through N1, N2 and N3 time out for some"},
+	} {
+		d := remediation.Diagnose(readProgressCapture(t, "healthy", withReads(test.reads...)))
+		restarts := slices.ContainsFunc(d.Steps, func(step remediation.Step) bool { return step.Action == remediation.RestartNodes })
+		if got := summarizeStates(&d.Status); got != test.states || restarts || !strings.Contains(d.Headline.String(), test.headline) {
+			t.Errorf("%v: %s, restarts: %t: %s", test.reads, got, restarts, d.Headline)
+		}
+	}
+}
+
+func TestAssess_LostSettingsOfAdvancingLeader(t *testing.T) {
+	for release, want := range map[string]string{"1.8.1": "??????", "1.7.5": "?AAA??"} {
+		st := health.Assess(readProgressCapture(t, "healthy", func(file string, data []byte) []byte {
+			if strings.Contains(file, "sql-config") {
+				return nil
+			}
+			return regexp.MustCompile(`1\.[78]\.\d+`).ReplaceAll(data, []byte(release))
+		}))
+		explained := slices.ContainsFunc(st.UnknownReasons, func(r health.UnknownReason) bool { return r.Rule == "scheduler-not-captured" })
+		if got := summarizeStates(st); got != want || explained != (release == "1.8.1") {
+			t.Errorf("%s: %s, %+v", release, got, st.UnknownReasons)
+		}
+	}
+}
+
+// N4 leads no partition, so its missing rows matter only after a failover.
+func TestAssess_LostRowsOfFollower(t *testing.T) {
+	st := health.Assess(readProgressCapture(t, "large-packets-no-leader", unedited))
+	if st.Service != health.ServiceAvailable || !st.LacksEvidence(health.ClaimFaultTolerant) {
+		t.Errorf("%s, %s: %s", st.Service, summarizeStates(st), st.Headline)
+	}
+}
+
+func TestPlan_RecommendsOnlyIngressesThatReachedAllLeaders(t *testing.T) {
+	for want, reads := range map[string][]string{
+		"only to N3.": {`N1 0`, "timed-out", `N2 [^0]`, "failed"},
+		"These responded: partition 0 through N2 and N3; partitions 1-5 through N1.": {`N1 0`, "timed-out", `N[23] [^0]`, "failed"},
+	} {
+		d := remediation.Diagnose(readProgressCapture(t, "healthy", withReads(reads...)))
+		if !slices.ContainsFunc(d.Steps, func(step remediation.Step) bool { return strings.Contains(step.Do.String(), want) }) {
+			t.Errorf("no step says %q: %+v", want, d.Steps)
+		}
+	}
+}
+
+// A read through one ingress shows nothing about those at the ends of a broken link.
+func TestPlan_RedirectsByLinksWhereReadsAreMissing(t *testing.T) {
+	archive, err := txtar.ParseFile("testdata/network/link-cut-1-from-outside.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive.Files = append(archive.Files, txtar.File{
+		Name: "restatectl/ingress-reads.json", Data: []byte(`[{"plain_node_id":"N2","partition_id":0,"ingress_read":"responded"}]`),
+	})
+	d := remediation.Diagnose(testcapture.ReadArchive(t, "broken-link", archive))
+	redirects := slices.ContainsFunc(d.Steps, func(step remediation.Step) bool { return step.Action == remediation.RedirectRequests })
+	if len(d.Ingresses) != 1 || !redirects {
+		t.Errorf("ingresses %+v, steps %+v", d.Ingresses, d.Steps)
 	}
 }
 
@@ -152,10 +235,12 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 // Timeouts through fewer than half of the ingresses prove no outage, but forbid an all-clear.
 func TestAssess_TimeoutsThroughFewIngressesAreUnknown(t *testing.T) {
 	s := readProgressCapture(t, "healthy", func(_ string, data []byte) []byte {
-		data = bytes.Replace(data, []byte(`"N1","partition_id":0,"ingress_read":"responded"`), []byte(`"N1","partition_id":0,"ingress_read":"timed-out"`), 1)
+		data = bytes.Replace(data, []byte(`"N1","partition_id":0,"ingress_read":"responded"`),
+			[]byte(`"N1","partition_id":0,"ingress_read":"timed-out"`), 1)
 		return bytes.ReplaceAll(data, []byte(`"responded"`), []byte(`"not-connected"`))
 	})
-	if st := health.Assess(s); summarizeStates(st) != "?AAAaa" || len(st.UnknownReasons) != 1 || st.UnknownReasons[0].Rule != "reads-time-out" {
+	if st := health.Assess(s); summarizeStates(st) != "?AAAaa" || len(st.UnknownReasons) != 1 ||
+		st.UnknownReasons[0].Rule != "reads-time-out" {
 		t.Errorf("%s, %+v", summarizeStates(st), st.UnknownReasons)
 	}
 }
@@ -176,5 +261,13 @@ func TestAssess_PredictionsAreInferred(t *testing.T) {
 	st := health.Assess(readProgressCapture(t, "large-packets-short-backlog", unedited), 4)
 	if st.Partitions.State(2) != health.Unavailable || st.Partitions.State(4) != health.Unavailable {
 		t.Errorf("without N4: %s", summarizeStates(st))
+	}
+}
+
+// Requests to all partitions succeeded while this capture was taken.
+func TestAssess_RecentProgressContradictsUnwritableLog(t *testing.T) {
+	st := health.Assess(testcapture.ReadFile(t, "testdata/network/zones-3-zone-dead-third-just-started.txtar"))
+	if st.Service == health.Outage || st.Logs.State(0) != health.Unknown || len(st.UnknownReasons) == 0 {
+		t.Errorf("%s: %s", st.Service, st.Headline)
 	}
 }

@@ -132,17 +132,6 @@ var Requirements = []Requirement{
 		},
 	},
 	{
-		Evidence: "that no leader is stalled", NeededBy: allButData, mayRefuteOutage: true,
-		Sources: []documents.Kind{documents.ProgressSample},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
-			e := st.evidence
-			return lacksRows(e, failed, func(*sim.Node) bool { return true }) && !hasIntactSamples(e) &&
-				slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
-					return e.ObservedAvailability(p.ID) == sim.Unknown
-				})
-		},
-	},
-	{
 		Evidence: "the records and the trim points on every log server", NeededBy: allButAvailability,
 		Sources: []documents.Kind{documents.LiveLoglets},
 		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {

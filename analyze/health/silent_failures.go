@@ -55,7 +55,9 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 	if slices.ContainsFunc(e.NodeStates, hasUptime) {
 		add(snapshots.StatusRequest, func(n *sim.Node) bool {
 			// the row of a node that did not respond has no uptime either
-			failed := slices.ContainsFunc(s.Observations.ForTarget(n.ID), func(o snapshots.Observation) bool { return !o.State.IsRunning() })
+			failed := slices.ContainsFunc(s.Observations.ForTarget(n.ID), func(o snapshots.Observation) bool {
+				return !o.State.IsRunning()
+			})
 			return !failed && !hasUptime(*n) && !s.Observations.ShowsMetadataRole(n.ID)
 		})
 	}
@@ -63,12 +65,6 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 	if len(s.Live.Processors) > 0 || !startingUp {
 		silent := nodesWithSilentReplicas(e)
 		add(documents.LiveProcessors, func(n *sim.Node) bool { return runsProcessors(n) && silent[n.ID] })
-	}
-
-	// A leader that reported its status is in the progress samples too.
-	if s.Manifest.RequestedSamples() && len(s.Progress.CompleteObservers(len(s.Live.Loglets) > 0)) == 0 &&
-		slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool { return e.LeaderStatus(p.ID) != nil }) {
-		failures = append(failures, snapshots.FailedRequest{Kind: documents.ProgressSample})
 	}
 	return failures
 }

@@ -54,6 +54,9 @@ type Status struct {
 	Observed *ObservedStates `json:"observed,omitempty"`
 	// Ingresses are the results of the reads through each ingress, in ascending order of nodes.
 	Ingresses []Ingress `json:"ingresses,omitempty"`
+	// IngressReadsFailed is true if a node with an ingress is up, and every read failed without
+	// reaching a partition, for example because the port was wrong.
+	IngressReadsFailed bool `json:"ingress_reads_failed,omitempty"`
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
 	// their logs were trimmed and no snapshot is known to cover the trimmed records.
 	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`

@@ -135,6 +135,7 @@ const (
 	// away from Args.OtherNodes, whose reads timed out.
 	UseWorkingIngresses ActionID = "use-working-ingresses"
 	// expectTimeouts replaces UseWorkingIngresses if no ingress is known to reach all leaders.
+	// Args.Text names the partitions that responded through each ingress.
 	expectTimeouts ActionID = "expect-timeouts"
 	// ConnectIngresses repairs the links from Args.Nodes, whose ingress reads timed out, to the
 	// partition leaders.

@@ -400,12 +400,12 @@ var catalog = []action{
 	{
 		id: UseWorkingIngresses, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
-			"Test requests through {other nodes} timed out for some partitions.",
+			"Test requests through {other nodes} timed out.",
 	},
 	{
 		id: expectTimeouts, phase: phaseMitigate,
 		do: "Until connectivity is restored, let clients retry through another node. " +
-			"Test requests through {nodes} timed out for some partitions.",
+			"No node is known to reach all partitions. These responded: {}.",
 	},
 	{
 		id: RestoreWritable, phase: phaseMitigate,

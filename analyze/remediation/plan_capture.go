@@ -75,8 +75,9 @@ const maxRepeatSteps = 3
 func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Step) {
 	for i, request := range lost {
 		if len(steps) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
-			return earlier.IsExplainedByFault() && request.IsExplainedByFault() || slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
-				(request.MissingNodes != nil || earlier.Error == request.Error)
+			return earlier.IsExplainedByFault() && request.IsExplainedByFault() ||
+				slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
+					(request.MissingNodes != nil || earlier.Error == request.Error)
 		}) {
 			continue
 		}

@@ -3,6 +3,7 @@ package remediation
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -104,14 +105,36 @@ func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) 
 
 // redirectRequests returns the tasks that keep client requests away from broken links. Restate
 // sends a request directly to the leader of its partition, never through a third node.
-// The ingress reads of the capture decide where there are any, and otherwise the broken links do.
-func (p *planner) redirectRequests() (tasks []task) {
-	if p.status.Observed != nil && len(p.snapshot.Progress.Reads()) > 0 {
-		return p.redirectByReads()
+// The ingress reads of the capture decide as far as they go, and otherwise the broken links do.
+func (p *planner) redirectRequests() []task {
+	hanging := p.status.HangingIngresses()
+	var working []cluster.NodeID
+	for _, ingress := range p.status.Ingresses {
+		// The leaders that a minority reaches may be outdated, and a flaky node may fail next time.
+		if id := ingress.Node; ingress.ReachesAllLeaders && p.status.IsUp(id) && !p.evidence.IsInMinority(id) &&
+			!p.evidence.Node(id).Flaky {
+			working = append(working, id)
+		}
 	}
-	ingresses := p.nodesWhere(func(n *sim.Node) bool {
-		return p.status.IsUp(n.ID) && n.HasRole(cluster.RoleHTTPIngress) && !p.status.IsImpaired(n.ID)
-	})
+	ingresses := p.nodesWhere(func(n *sim.Node) bool { return p.status.IsUp(n.ID) && n.HasRole(cluster.RoleHTTPIngress) })
+	minority, majority := split(ingresses, p.evidence.IsInMinority)
+	switch {
+	case len(hanging) > 0 && len(working) > 0:
+		return []task{{UseWorkingIngresses, message.Args{Nodes: working, OtherNodes: hanging}}}
+	case len(hanging) > 0:
+		if routes := p.describeRoutes(); routes != "" {
+			return []task{{expectTimeouts, message.Args{Text: routes}}}
+		}
+		return nil
+	case len(working) > 0 && len(working) == len(majority):
+		return taskIfAny(StopRequests, message.Nodes(minority...))
+	}
+	return p.redirectByLinks(filter(ingresses, func(id cluster.NodeID) bool { return !p.status.IsImpaired(id) }))
+}
+
+// redirectByLinks returns the tasks that follow from the broken links alone. ingresses are the
+// nodes with an ingress that are up and not impaired.
+func (p *planner) redirectByLinks(ingresses []cluster.NodeID) (tasks []task) {
 	if len(ingresses) == 0 {
 		return nil
 	}
@@ -139,31 +162,41 @@ func (p *planner) redirectRequests() (tasks []task) {
 	return append(tasks, task{RedirectRequests, args})
 }
 
-// redirectByReads returns the task that keeps client requests away from the ingresses whose reads
-// timed out. A read that succeeded is no recommendation if the node may have an outdated leader, or
-// loses packets, and neither is the lack of a read.
-func (p *planner) redirectByReads() []task {
-	hanging := p.status.HangingIngresses()
-	isSuspect := func(id cluster.NodeID) bool {
-		return p.evidence.IsInMinority(id) || p.evidence.Node(id).Flaky || !p.status.IsUp(id)
-	}
-	var working []cluster.NodeID
-	for _, ingress := range p.status.Ingresses {
-		if len(ingress.TimedOut) == 0 && !isSuspect(ingress.Node) {
-			working = append(working, ingress.Node)
+// maxRoutes is the number of groups of partitions that describeRoutes names.
+const maxRoutes = 5
+
+// describeRoutes returns which partitions responded through which ingresses, such as "partitions 0,
+// 3 through N1 and N4; partition 1 through N2", or "" if none did. It omits unavailable partitions,
+// and the ingresses of a minority if others got a response too.
+func (p *planner) describeRoutes() string {
+	var routes []string
+	partitions := make(map[string][]cluster.PartitionID)
+	for _, partition := range p.evidence.EffectivePartitions {
+		var nodes []cluster.NodeID
+		for _, read := range p.evidence.IngressReads(partition.ID) {
+			if read.Result == snapshots.ReadResponded {
+				nodes = append(nodes, read.Node)
+			}
 		}
+		if len(nodes) == 0 || p.status.Partitions.State(partition.ID) == health.Unavailable {
+			continue
+		}
+		if _, majority := split(nodes, p.evidence.IsInMinority); len(majority) > 0 {
+			nodes = majority
+		}
+		route := wording.JoinAnd(nodes)
+		if partitions[route] == nil {
+			routes = append(routes, route)
+		}
+		partitions[route] = append(partitions[route], partition.ID)
 	}
-	switch {
-	case len(hanging) > 0 && len(working) > 0:
-		return []task{{UseWorkingIngresses, message.Args{Nodes: working, OtherNodes: hanging}}}
-	case len(hanging) > 0:
-		return []task{{expectTimeouts, message.Nodes(hanging...)}}
-	case len(working) == 0:
-		return nil
+	for i, route := range routes {
+		routes[i] = wording.NounWithIDs("partition", partitions[route]) + " through " + route
 	}
-	return taskIfAny(StopRequests, message.Nodes(p.nodesWhere(func(n *sim.Node) bool {
-		return p.status.IsUp(n.ID) && p.evidence.IsInMinority(n.ID) && n.HasRole(cluster.RoleHTTPIngress)
-	})...))
+	if len(routes) > maxRoutes {
+		routes = append(routes[:maxRoutes], "others through other nodes")
+	}
+	return strings.Join(routes, "; ")
 }
 
 // checkIngressLinks returns the task for ingresses whose reads timed out although no node has a

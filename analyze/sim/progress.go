@@ -24,10 +24,20 @@ var (
 		Source: "A read takes the route of a real request. In 54 of 54 cases, a write failed through an ingress whose read had timed out.",
 		Doubt:  "No read of the partition got a response, but most ingresses could not be asked.",
 	}
+	ruleReadsSkipped = &Rule{
+		Name:   "reads-skipped",
+		Source: "The capture script stops asking a leader through an ingress after a read has timed out.",
+		Doubt:  "The partition was not tested, because a read of another partition with the same leader timed out.",
+	}
+	ruleReadsContradictProgress = &Rule{
+		Name:   "reads-contradict-progress",
+		Source: "A leader can apply records that do not come from an ingress, and a slow ingress can exceed the timeout of a read.",
+		Doubt:  "The leader applies records, but reads through most ingresses timed out, and none got a response.",
+	}
 	ruleSequencerUnreached = &Rule{
 		Name: "sequencer-unreached", MeasuredOn: on181,
 		Source: "Leaders on a node that lost large packets responded to reads, and could not append.",
-		Doubt:  "No observer reaches the sequencer of the log, so the capture does not show whether the log accepts records.",
+		Doubt:  "None of the queried nodes reaches the sequencer of the log, so the capture does not show whether the log accepts records.",
 	}
 	ruleSealOutlastsFault = &Rule{
 		Name: "seal-outlasts-fault", MeasuredOn: on1712And181,
@@ -201,12 +211,17 @@ func (e *Evidence) applyProgress() {
 	}
 	e.findMinority()
 	ingresses, unreached := e.countNodes((*Node).hasIngress), e.findUnreachedNodes()
+	hanging := e.findHangingRoutes()
 	for _, partition := range e.EffectivePartitions {
 		state, log := e.PartitionState(partition.ID), e.logState(partition.Log)
-		trend, reads := e.LeaderProgress(&partition).Trend, e.summarizeReads(partition.ID)
+		trend, reads := e.LeaderProgress(&partition).Trend, e.summarizeReads(partition.ID, hanging)
 		state.leaderResponded = reads.respondedInMajority > 0
+		mostTimedOut := reads.responded == 0 && reads.timedOut > 0 && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
 		switch {
-		case reads.responded == 0 && reads.timedOut > 0 && reads.timedOut+reads.skipped >= cluster.Majority(ingresses):
+		case mostTimedOut && trend == snapshots.Advancing:
+			state.observed = verdict{ruleReadsContradictProgress, Unknown}
+			delete(e.sequencerInBackoff, log.ID)
+		case mostTimedOut:
 			state.observed = verdict{ruleReadsTimeOut, No}
 		case trend == snapshots.Advancing:
 			state.observed = verdict{ruleLeaderAdvances, Yes}
@@ -219,6 +234,8 @@ func (e *Evidence) applyProgress() {
 			state.observed = verdict{ruleSequencerUnreached, Unknown}
 		case log.tail().Kind == snapshots.SealMarker && (unreached[state.Leader] || e.hasBrokenLink(state.Leader)):
 			state.observed = verdict{ruleSealOutlastsFault, Unknown}
+		case reads.responded == 0 && reads.skipped > 0:
+			state.observed = verdict{ruleReadsSkipped, Unknown}
 		}
 		// Signs that the partition has no working leader are void if one was observed.
 		// A leader that responds to reads may still be far behind its log.
@@ -233,9 +250,27 @@ func (e *Evidence) applyProgress() {
 type readSummary struct {
 	responded, timedOut, skipped int
 	respondedInMajority          int // see Evidence.IsInMinority
+	// leaderTimedOut counts the skipped reads whose ingress timed out on the same leader.
+	leaderTimedOut int
 }
 
-func (e *Evidence) summarizeReads(id cluster.PartitionID) (sum readSummary) {
+// An ingressRoute is the path of a request from an ingress to a leader, which may be NoNode.
+type ingressRoute struct{ ingress, leader cluster.NodeID }
+
+// findHangingRoutes returns the routes on which a read timed out.
+func (e *Evidence) findHangingRoutes() map[ingressRoute]bool {
+	hanging := make(map[ingressRoute]bool)
+	for _, partition := range e.EffectivePartitions {
+		for _, read := range e.Snapshot.Progress.ReadsOf(partition.ID) {
+			if read.Result == snapshots.ReadTimedOut {
+				hanging[ingressRoute{read.Node, e.PartitionState(partition.ID).Leader}] = true
+			}
+		}
+	}
+	return hanging
+}
+
+func (e *Evidence) summarizeReads(id cluster.PartitionID, hanging map[ingressRoute]bool) (sum readSummary) {
 	for _, read := range e.IngressReads(id) {
 		switch read.Result {
 		case snapshots.ReadResponded:
@@ -247,6 +282,9 @@ func (e *Evidence) summarizeReads(id cluster.PartitionID) (sum readSummary) {
 			sum.timedOut++
 		case snapshots.ReadSkipped:
 			sum.skipped++
+			if hanging[ingressRoute{read.Node, e.PartitionState(id).Leader}] {
+				sum.leaderTimedOut++
+			}
 		}
 	}
 	return sum

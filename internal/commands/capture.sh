@@ -247,20 +247,24 @@ record_sample() (
 
 # record_ingress_reads asks each ingress, for each partition, for the output of an invocation that
 # does not exist. The partition's leader responds without writing anything. At most four reads are
-# in flight, and no leader is asked after 20 seconds.
+# in flight, and all of them end after $read_seconds. The ingresses take turns, and each pair of
+# ingress and leader gets a share of the remaining time, so that a slow one does not use it all.
 record_ingress_reads() (
 	mkdir "$work/leaders" "$work/unreachable"
 	list_partitions 2>/dev/null | group_invocation_ids
-	list_ingresses 2>/dev/null | while read -r id url; do
-		for leader in "$work"/leaders/*; do
-			if [ -f "$leader" ]; then echo "$id $url ${leader##*/}"; fi
-		done
+	list_ingresses 2>/dev/null >"$work/ingresses"
+	for leader in "$work"/leaders/*; do
+		while [ -f "$leader" ] && read -r id url; do echo "$id $url ${leader##*/}"; done <"$work/ingresses"
 	done >"$work/routes"
-	deadline=$(($(date +%s) + 20))
+	read_seconds=20
+	deadline=$(($(date +%s) + read_seconds))
 	for lane in 0 1 2 3; do
-		awk "NR % 4 == $lane" "$work/routes" | while read -r id url leader && [ "$(date +%s)" -le "$deadline" ]; do
-			read_through "$id" "$url" "$work/leaders/$leader"
-		done >"$work/reads-$lane" &
+		awk "NR % 4 == $lane"' { route[n++] = $0 } END { for (i = 0; i < n; i++) print n - i, route[i] }' "$work/routes" |
+			while read -r routes_left id url leader; do
+				left=$((deadline - $(date +%s)))
+				share=$((left / routes_left > 3 ? left / routes_left : 3)) # a read times out after 2 seconds
+				read_through "$id" "$url" "$work/leaders/$leader" $((share < left ? share : left))
+			done >"$work/reads-$lane" &
 	done
 	wait
 	if [ -s "$work/routes" ]; then
@@ -322,15 +326,23 @@ list_ingresses() {
 	done | awk '{ line[NR] = $0; url[NR] = $2; uses[$2]++ } END { for (i = 1; i <= NR; i++) if (uses[url[i]] == 1) print line[i] }'
 }
 
-# read_through NODE URL FILE reads the invocations in FILE, one after the other, through the ingress
-# of NODE, and prints a JSON row for each. It skips the rest after a read without a response. Each
-# ingress starts at a different line, so that no partition is skipped by all of them.
+# read_through NODE URL FILE SECONDS reads the invocations in FILE, one after the other, through the
+# ingress of NODE, and prints a JSON row for each. After a timeout the rest is "skipped", and after
+# SECONDS it is "out-of-time". Each ingress starts at a different line, so that one partition that
+# hangs does not hide all the others. If the leader hangs, every ingress may skip a partition.
 read_through() (
 	awk -v turn="${1#N}" '{ line[NR] = $0 } END { for (i = 0; i < NR; i++) print line[(i + turn) % NR + 1] }' "$3" >"$work/asked-$lane"
-	if [ ! -e "$work/unreachable/$1" ]; then
+	if [ -e "$work/unreachable/$1" ]; then
+		echo read-rest not-connected
+	elif [ "$4" -le 0 ]; then
+		echo read-rest out-of-time
+	else
 		sed "s|.* \(.*\)|url = $2/restate/invocation/\1/output|" "$work/asked-$lane" |
-			curl -q --config - --silent --globoff --noproxy '*' --fail-early --connect-timeout 1 --max-time 2 \
+			timeout "$4" curl -q --config - --silent --no-buffer --globoff --noproxy '*' --fail-early --connect-timeout 1 --max-time 2 \
 				--write-out '\nread-result %{http_code} %{size_request} %{time_total}\n' 2>/dev/null
+		case $? in
+		124 | 143) printf '\nread-rest out-of-time\n' ;;
+		esac
 	fi | awk -v node="$1" -v asked="$work/asked-$lane" -v marker="$work/unreachable/$1" '
 		function report(result,    line) {
 			if ((getline line <asked) <= 0) return 0
@@ -342,9 +354,11 @@ read_through() (
 			result = $2 == 404 && from_leader ? "responded" : $3 == 0 ? "not-connected" : $2 == 0 && $4 >= 1.9 ? "timed-out" : "failed"
 			report(result); from_leader = 0
 		}
+		$1 == "read-rest" && $2 ~ /^(not-connected|out-of-time)$/ { rest = $2 }
 		END {
 			if (result == "not-connected") printf "" >marker
-			while (report(result == "" || result == "not-connected" ? "not-connected" : "skipped"));
+			if (rest == "") rest = result == "timed-out" ? "skipped" : result == "not-connected" ? result : "failed"
+			while (report(rest));
 		}'
 )
 

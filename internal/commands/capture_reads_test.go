@@ -159,3 +159,26 @@ func TestCapture_RejectsInvalidIngressPort(t *testing.T) {
 		}
 	}
 }
+
+// curl never returns here, so only the time limit ends the reads.
+func TestCaptureScript_RecordsReadsThatRunOutOfTime(t *testing.T) {
+	if _, err := exec.LookPath("timeout"); err != nil {
+		t.Skip(err)
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "curl"), []byte("#!/bin/sh\nexec sleep 600\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, script, _ := runCLI(t, nil, "capture")
+	command := exec.Command("sh", "-s")
+	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "work="+dir)
+	command.Stdin = strings.NewReader(strings.Replace(strings.TrimSuffix(script, "main\n"), "read_seconds=20", "read_seconds=2", 1) + `
+		list_partitions() { printf 'range %s 0 99999999999\nleader %s N%s\n' 0 0 1 1 1 1 2 2 2; }
+		list_ingresses() { printf 'N%s http://ingress\n' 1 2 3; }
+		record_ingress_reads
+		cat "$work/capture/restatectl/ingress-reads.json"`)
+	if rows, err := command.Output(); err != nil || bytes.Count(rows, []byte(`"out-of-time"`)) != 9 {
+		t.Errorf("%v: %s", err, rows)
+	}
+}

@@ -90,3 +90,14 @@ func TestProgress_DoesNotChangeGoldens(t *testing.T) {
 	}
 	assertPrints(t, []string{"golden", "check", "--dir", goldens, busy}, "1 capture matches its golden file")
 }
+
+func TestProgress_ReportsFailedAndHangingReads(t *testing.T) {
+	withResult := func(nodes, result string) string {
+		return extractProgressCapture(t, "healthy", func(data []byte) []byte {
+			return regexp.MustCompile(`(`+nodes+`","partition_id":\d,"ingress_read":")responded`).ReplaceAll(data, []byte("${1}"+result))
+		})
+	}
+	assertPrints(t, []string{"check", "--all", withResult(`N\d`, "failed")}, "--ingress-port")
+	assertPrints(t, []string{"check", withResult("N1", "timed-out")}, "All test requests through the ingress of N1", "[node-hanging]")
+	assertPrints(t, []string{"check", withResult(`N\d`, "skipped")}, "unknown: partitions 0, 4-5; known states are observed")
+}
