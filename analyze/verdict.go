@@ -70,7 +70,8 @@ var (
 func serviceLabel(status *health.Status) string {
 	label := serviceLabels[status.Service]
 	switch {
-	case status.Service == health.ServiceAvailable && status.Topic == health.TopicDataDirs:
+	case status.Service == health.ServiceAvailable && status.Topic == health.TopicDataDirs,
+		status.Service == health.ServiceUnknown && status.Topic == health.TopicMissingDataDirs:
 		label = "LIVE STATE UNKNOWN"
 	case isAssumedAvailable(status):
 		label = "ASSUMED AVAILABLE"

@@ -25,13 +25,16 @@ const (
 	LinkProbe documents.Kind = "link-probe"
 	// StoreProbe reads from the metadata store through one node.
 	StoreProbe documents.Kind = "store-probe"
+	// FinalVersionRequest reads a document again at the end of the capture. It counts as failed
+	// only if the nodes use a newer version than the first read returned.
+	FinalVersionRequest documents.Kind = "final-version"
 )
 
 // A FailedRequest is a request of a capture that returned no result, or a result without the rows
 // of some nodes. A response that a key, table or column does not exist is not a failure.
 type FailedRequest struct {
 	Kind documents.Kind
-	// Key is the metadata key. It is empty unless Kind.IsStored.
+	// Key is the metadata key. It is empty unless Kind.IsStored or Kind is FinalVersionRequest.
 	Key string
 	// Through is the node to which a probe was sent, or 0 for other requests.
 	Through cluster.NodeID

@@ -25,6 +25,7 @@ func (s *Snapshot) collectFailedRequests() {
 	s.findDamagedOutputs()
 	if s.Manifest != nil {
 		s.findLostOutputs()
+		s.findFailedRereads()
 	}
 }
 

@@ -33,6 +33,7 @@ type Manifest struct {
 	NoSnapshots bool
 
 	finalVersions map[string]cluster.Version // see finalVersion
+	failedRereads []string                   // keys whose second read, at the end of the capture, returned no version
 
 	lostEncoding documents.Kind // see firstWithLostEncoding
 
@@ -126,7 +127,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 	statusDocument := &documents.Document{Kind: kindStatus, Source: source, Complete: true}
 	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 if missing
 	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
-	m.finalVersions = parseFinalVersions(gjson.GetBytes(manifest, "final_versions"))
+	m.finalVersions, m.failedRereads = parseFinalVersions(gjson.GetBytes(manifest, "final_versions"))
 	var storeRequestTimes []time.Time
 	for _, entry := range gjson.GetBytes(manifest, "asked").ForEach {
 		command, problem := entry.Get("command").String(), entry.Get("error").String()
@@ -223,15 +224,18 @@ func (r *Request) recordTimes(entry gjson.Result, latency time.Duration) {
 }
 
 // parseFinalVersions parses the versions that the store returned at the end of the capture, by
-// metadata key. It skips invalid values.
-func parseFinalVersions(object gjson.Result) map[string]cluster.Version {
-	versions := make(map[string]cluster.Version)
+// metadata key. failed lists the keys whose value is null or otherwise not a version.
+func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Version, failed []string) {
+	versions = make(map[string]cluster.Version)
 	for _, kind := range append([]documents.Kind{documents.SchemaRegistry}, requiredDocuments...) {
-		if version, err := strconv.ParseUint(object.Get(string(kind)).Raw, 10, 32); err == nil {
+		value := object.Get(string(kind))
+		if version, err := strconv.ParseUint(value.Raw, 10, 32); err == nil {
 			versions[string(kind)] = cluster.Version(version)
+		} else if value.Exists() {
+			failed = append(failed, string(kind))
 		}
 	}
-	return versions
+	return versions, failed
 }
 
 // extractObservations returns the liveness observations implied by one command result, and adds the

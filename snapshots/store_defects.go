@@ -133,6 +133,19 @@ func (s *Snapshot) SuspectedStoreDefects() (defects []StoreDefect) {
 	return defects
 }
 
+// findFailedRereads adds a failed request for each document of which the nodes use a newer version
+// than the captured one, if the second read, which would have told a race from a restore, failed.
+func (s *Snapshot) findFailedRereads() {
+	if len(s.Manifest.failedRereads) == 0 {
+		return
+	}
+	for _, lead := range s.versionLeads() {
+		if !lead.proven && slices.Contains(s.Manifest.failedRereads, lead.Key) {
+			s.addFailedRequest(FailedRequest{Kind: FinalVersionRequest, Key: lead.Key})
+		}
+	}
+}
+
 // fewVersions is how often Restate is assumed to change a document during a capture, apart from the
 // changes for each log or node. Real captures of healthy clusters show leads of up to 3 versions.
 const fewVersions = 10
@@ -258,17 +271,34 @@ func (s *Snapshot) appendAbsentEpoch(leads []versionLead) []versionLead {
 		}
 	}
 	defect, view := StoreDefect{Kind: StoreLacksDocument, Document: documents.EpochMetadata}, nodeView{}
+	var partition cluster.PartitionID
 	for i := range s.Live.Processors {
 		p := &s.Live.Processors[i]
 		if p.LeaderEpoch == 0 || s.epochs[p.Partition] != nil || view.version > 0 && p.IdleDuration <= view.age {
 			continue
 		}
 		if key := fmt.Sprintf("pp_epoch_%d", p.Partition); absent[key] {
-			defect.Key = key
+			defect.Key, partition = key, p.Partition
 			view = nodeView{version: uint64(p.LeaderEpoch), table: documents.LiveProcessors, pos: p.Pos, age: p.IdleDuration}
 		}
 	}
-	return s.appendLead(leads, defect, nil, view)
+	for _, lead := range s.appendLead(nil, defect, nil, view) {
+		// A partition whose log has been trimmed had its first leader long before the capture.
+		lead.proven = lead.proven || s.hasDroppedSegments(partition)
+		leads = append(leads, lead)
+	}
+	return leads
+}
+
+// hasDroppedSegments reports whether a trim has removed segments with records from the log of
+// partition id.
+func (s *Snapshot) hasDroppedSegments(id cluster.PartitionID) bool {
+	partition := s.Partitions.Get(id)
+	if partition == nil {
+		return false
+	}
+	log := s.Logs.Get(partition.Log)
+	return log != nil && len(log.Segments) > 0 && log.Segments[0].BaseLSN > 1
 }
 
 // appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that

@@ -65,19 +65,29 @@ func (p *page) addRestartPermission(r *whatif.WhatIf) {
 	}
 	nodes := wording.JoinAnd(r.AssumedDown)
 	p.addBlankLine()
-	switch {
-	case len(r.PausedPartitions) > 0:
+	if len(r.PausedPartitions) > 0 {
 		p.addLine("Restart " + nodes + " one at a time: " + wording.NounWithIDs("partition", r.PausedPartitions) +
 			wording.Plural(len(r.PausedPartitions), " has", " have") + " no other replicas and would be temporarily unavailable.")
-	case r.Before.IsStoreAccessUnverified():
-		p.addLine(nodes + " can be restarted if all other nodes can reach the metadata store. The capture does not show whether they can.")
-	default:
-		p.addLine(nodes + " can be restarted safely" + textIf(len(r.AssumedDown) > 1, " at the same time") +
-			textIf(len(r.Before.Steps) > 0, ", even before the steps above are done") + ".")
-		if others := r.After.NonObservers(); others != nil {
-			p.addLine("This assumes that " + wording.JoinAnd(others) +
-				" can reach each other. Only admin nodes report which peers they can reach.")
-		}
+		return
+	}
+	var unchecked []string
+	if uncovered := r.Before.SnapshotCoverage.Unknown; len(uncovered) > 0 {
+		unchecked = append(unchecked, "Not checked: the snapshots of "+wording.NounWithIDs("partition", uncovered)+
+			". Stop "+nodes+" gracefully, and keep all data directories.")
+	}
+	if r.Before.IsStoreAccessUnverified() {
+		unchecked = append(unchecked, "Not checked: whether the other nodes can reach the external metadata store. "+
+			"A node that cannot reach it takes over no partitions. A new capture from `restate-lint capture` checks this.")
+	}
+	p.addLine(nodes + " can be restarted" + textIf(unchecked == nil, " safely") + textIf(len(r.AssumedDown) > 1, " at the same time") +
+		textIf(len(r.Before.Steps) > 0, ", even before the steps above are done") +
+		textIf(unchecked != nil, ", as far as the capture shows") + ".")
+	for _, line := range unchecked {
+		p.addLine(line)
+	}
+	if others := r.After.NonObservers(); others != nil {
+		p.addLine("This assumes that " + wording.JoinAnd(others) +
+			" can reach each other. Only admin nodes report which peers they can reach.")
 	}
 }
 

@@ -292,6 +292,7 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 	case a.status.Metadata.State == Unknown:
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
+		a.status.Topic = TopicMissingDataDirs
 		return "The log data of {nodes} is missing from the capture, so it cannot be checked.", message.Nodes(a.missingDataDirs()...)
 	case a.mayLackServices():
 		template = "A node that restarted recently may have no services."

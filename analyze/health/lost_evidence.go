@@ -173,6 +173,8 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 		lost.Request, lost.Command = "the query of "+table, "restatectl sql 'SELECT * FROM "+table+"'"
 	case failed.Kind.IsStored():
 		lost.Request, lost.Command = "the request for "+failed.Key, "restatectl metadata get --key "+failed.Key
+	case failed.Kind == snapshots.FinalVersionRequest:
+		lost.Request, lost.Command = "the second request for "+failed.Key, "restatectl metadata get --key "+failed.Key
 	case failed.Kind == snapshots.StatusRequest:
 		lost.Request, lost.Command = "`restatectl status`", "restatectl status"
 	case failed.Kind == snapshots.MetadataServersRequest:
@@ -219,6 +221,12 @@ func (a *assessor) withdrawUnsupportedStates() {
 			if votesLost && st.Metadata.Members > 0 && st.Metadata.State != Unavailable {
 				st.Metadata = Metadata{State: Unknown}
 			}
+		case lost.kind == documents.LiveLoglets:
+			showsLog = func(id cluster.PartitionID) bool {
+				partition := a.snapshot.EffectiveMetadata().Partitions.Get(id)
+				return e.HasRecentProgress(id) || partition != nil && !mayHideStoppedLog(e, id, partition.Log)
+			}
+			showsPartition = showsLog
 		case lost.kind == documents.LiveProcessors:
 			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return isLeaderObserved(e, id) }
 		case a.lacksOnlyOwnRows(&lost):
@@ -331,6 +339,9 @@ func (a *assessor) describeUnknownClaims() {
 		return
 	}
 	dataUnknown, toleranceUnknown := st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
+	if dataUnknown && st.Topic == TopicSingleNode {
+		st.Topic = "" // the verdict on that topic omits the headline
+	}
 	// the headline then says that a failure is not tolerated
 	hasCriticalNodes := len(st.CriticalNodes()) > 0
 	switch {

@@ -92,6 +92,11 @@ var Requirements = []Requirement{
 		},
 	},
 	{
+		Evidence: "that the store is not older than the nodes' metadata", NeededBy: predictions,
+		Sources: []documents.Kind{snapshots.FinalVersionRequest},
+		isLost:  func(*Status, *snapshots.FailedRequest) bool { return true },
+	},
+	{
 		Evidence: "which nodes are running", NeededBy: allButData,
 		Sources: []documents.Kind{documents.LiveNodes, snapshots.LivenessProbe, snapshots.StatusRequest},
 		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return !st.evidence.HasLivenessData },
@@ -127,7 +132,7 @@ var Requirements = []Requirement{
 		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, reportsLoglets) &&
 				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
-					return !st.evidence.HasRecentProgress(p.ID)
+					return mayHideStoppedLog(st.evidence, p.ID, p.Log)
 				})
 		},
 	},
@@ -211,6 +216,24 @@ func lacksRows(e *sim.Evidence, failed *snapshots.FailedRequest, hasRows func(*s
 	return slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
 		return n.Running == sim.Yes && !n.CrashLooping && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
 	})
+}
+
+// mayHideStoppedLog reports whether the rows that loglet_workers lacks could show that log, which
+// belongs to partition, accepts no appends. That needs a partition without progress, and missing
+// rows of a node that writes or stores the open segment. Rows that a failed connection withheld
+// always count, because the network fault may affect other nodes too.
+func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log cluster.LogID) bool {
+	if e.HasRecentProgress(partition) {
+		return false
+	}
+	tail := e.TailSegment(log)
+	if tail.Placement == nil || slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
+		return n.Running == sim.Yes && n.FailureReason != "" && e.Snapshot.LacksRows(documents.LiveLoglets, n.ID)
+	}) {
+		return true
+	}
+	involved := append([]cluster.NodeID{tail.Sequencer.ID, e.PartitionState(partition).Leader}, tail.Placement.Nodeset...)
+	return slices.ContainsFunc(involved, func(id cluster.NodeID) bool { return e.Snapshot.LacksRows(documents.LiveLoglets, id) })
 }
 
 func hasTrimmedLog(e *sim.Evidence) bool {

@@ -182,6 +182,9 @@ const (
 	TopicOther      Topic = "other"
 	TopicSingleNode Topic = "single-node"      // the cluster has only one node
 	TopicDataDirs   Topic = "data-directories" // the capture consists of data directories
+	// TopicMissingDataDirs means that the capture has the data directories of only some log
+	// servers.
+	TopicMissingDataDirs Topic = "missing-data-directories"
 )
 
 // IsUnresponsive reports whether a registered node is down, unreachable, or assumed to be down.

@@ -26,12 +26,19 @@ type UnknownReason struct {
 	Data bool `json:"data,omitempty"`
 }
 
-// ruleIsolatedReplica is the only reason for an unknown availability that the assessment adds to
-// those of the simulation.
+// ruleIsolatedReplica and ruleReleaseTooOld are the reasons for an unknown availability that the
+// assessment adds to those of the simulation.
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
 	Doubt:  "{nodes} cannot reach enough log servers, and may take over the partition at any time.",
+}
+
+var ruleReleaseTooOld = &sim.Rule{
+	Name:   "release-too-old",
+	Source: "The epoch metadata of Restate 1.3 and older has no replica sets.",
+	Doubt: "The metadata has no replica sets, as in Restate 1.3 and older, which is too old to predict a failover. " +
+		"Before a restart, run `restatectl partitions list`, and check that each partition is active on another node.",
 }
 
 // explainUnknownStates sets Status.UnknownReasons, after the states of the metadata store and of
@@ -63,6 +70,9 @@ func (a *assessor) explainUnknownStates() {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) })
 		if slices.ContainsFunc(a.evidence.PartitionState(id).Replicas, isIsolated) {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})
+		}
+		if epoch := a.snapshot.Epoch(id); epoch != nil && epoch.Current == nil {
+			reasons = append([]sim.Reason{{Rule: ruleReleaseTooOld}}, reasons...) // the first reason is always printed
 		}
 		record(reasons, func(r *UnknownReason) { r.Partitions = append(r.Partitions, id) })
 	}

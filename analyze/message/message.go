@@ -300,6 +300,7 @@ var cachedDocuments = map[documents.Kind]struct{ name, table string }{
 	documents.BifrostConfig:  {"log metadata", "logs"},
 	documents.PartitionTable: {"partition table", "partitions"},
 	documents.SchemaRegistry: {name: "schema registry"}, // no table shows it
+	documents.EpochMetadata:  {name: "epoch metadata of a partition"},
 }
 
 // describeNetworkPartition returns a sentence that names the components in Groups.

@@ -331,7 +331,8 @@ const (
 	// snapshot, so one attempt may not be enough.
 	VerifyLogsTrimmed ActionID = "verify-logs-trimmed"
 
-	// ReplaceRestoredNode applies to Args.Nodes, whose disks were restored from older backups.
+	// ReplaceRestoredNode applies to Args.Nodes, whose disks may have been restored from older
+	// backups. Args.Text is the id of the node to replace first.
 	ReplaceRestoredNode ActionID = "replace-restored-node"
 	// allowEmptyDiskAfterTrim applies to the log servers Args.Nodes, whose lost data is no longer
 	// needed.

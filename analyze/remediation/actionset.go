@@ -26,6 +26,30 @@ func (set ActionSet) Steps(s *snapshots.Snapshot) []Step {
 	return buildSteps(s, tasks, nil)
 }
 
+// StepsAfter returns the steps earlier, followed by those of the selected actions that earlier does
+// not cover.
+func (set ActionSet) StepsAfter(s *snapshots.Snapshot, earlier []Step) []Step {
+	return slices.Concat(earlier, slices.DeleteFunc(set.Steps(s), func(later Step) bool {
+		return slices.ContainsFunc(earlier, func(step Step) bool { return step.covers(later) })
+	}))
+}
+
+// covers reports whether later would repeat or contradict s, which precedes it in a plan. Steps
+// from the removal onwards, such as trims, may be needed again.
+func (s Step) covers(later Step) bool {
+	hasAllNodes := !slices.ContainsFunc(later.Args.Nodes, func(id cluster.NodeID) bool { return !slices.Contains(s.Args.Nodes, id) })
+	switch later.Action {
+	case AddMetadataMember:
+		return s.Command.Equal(later.Command)
+	case RecreateLostNode:
+		return (s.Action == ReplaceLostNode || s.Action == RecreateLostNode) && hasAllNodes
+	case StartNodes:
+		return s.Action == StartNodes && hasAllNodes
+	}
+	return s.Action == later.Action &&
+		(later.Action.ProtectsData() || catalog[catalogIndex[later.Action]].phase < phasePrepareRemoval && s.Equal(later))
+}
+
 // Add selects an action, unless args lists no node, log or partition.
 func (set ActionSet) Add(id ActionID, args message.Args) { set.addTasks(taskIfAny(id, args)) }
 

@@ -863,10 +863,10 @@ var catalog = []action{
 
 	{
 		id: ReplaceRestoredNode, phase: phaseRejoinAfterTrim,
-		do: "Start a new node to replace {nodes}, whose disk was restored from an older backup. " +
-			"Then get the steps to remove the old node.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
-		warning: "After you stop {nodes}, never start {it|them} again with the restored data directory.",
+		do: "If the disk of {any} was restored from an older backup, start a new node to replace it, " +
+			"then get the steps to remove the old node. A node that started with an empty disk can stay.",
+		command: "restate-lint capture | sh | restate-lint removable {} -",
+		warning: "Replace only one node at a time. After you stop a node, never start it again with the restored data directory.",
 	},
 	{
 		id: allowEmptyDiskAfterTrim, phase: phaseRejoinAfterTrim,

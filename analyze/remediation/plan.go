@@ -206,7 +206,9 @@ func (p *planner) restoreLostCopies() (tasks []task) {
 		tasks = append(tasks, trimTasks(TrimLogs, p.snapshot, nil)...)
 	}
 	restored := filter(loss.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
-	tasks = append(tasks, taskIfAny(ReplaceRestoredNode, message.Nodes(restored...))...)
+	if len(restored) > 0 {
+		tasks = append(tasks, task{ReplaceRestoredNode, message.Args{Nodes: restored, Text: restored[0].String()}})
+	}
 	if len(dataLost) == 0 {
 		return tasks
 	}

@@ -31,8 +31,8 @@ func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
 }
 
 // protectDataTasks returns the tasks of AddProtectData. A running replica that has the records can
-// create a snapshot, once all workers share a repository. Records that are only in a parked or a
-// former replica can merely be preserved.
+// create a snapshot, once all workers share a repository. So can a drained worker after it has been
+// recalled. Records that are only in a parked or another former replica can merely be preserved.
 func protectDataTasks(e *sim.Evidence, ids []cluster.PartitionID) []task {
 	var needSnapshot, abandoned []cluster.PartitionID
 	var preserve message.Args
@@ -45,16 +45,18 @@ func protectDataTasks(e *sim.Evidence, ids []cluster.PartitionID) []task {
 		if p.SnapshotAheadOfLog {
 			abandoned = append(abandoned, id)
 		}
-		if isUncovered && !isStranded {
+		var recalled []cluster.NodeID
+		if isStranded {
+			recalled = filter(gap.PossibleHolders, func(id cluster.NodeID) bool {
+				return e.Node(id) != nil && e.Node(id).WorkerState == cluster.WorkerDraining
+			})
+			drained = append(drained, recalled...)
+		}
+		if isUncovered && (!isStranded || len(recalled) > 0) {
 			needSnapshot = append(needSnapshot, id)
 		}
 		if keep := p.DisksToKeep(); len(keep) > 0 && (isStranded || len(p.AheadOfLog) > 0) {
 			preserve.Nodes, preserve.Partitions = append(preserve.Nodes, keep...), append(preserve.Partitions, id)
-		}
-		if isStranded {
-			drained = append(drained, filter(gap.PossibleHolders, func(id cluster.NodeID) bool {
-				return e.Node(id) != nil && e.Node(id).WorkerState == cluster.WorkerDraining
-			})...)
 		}
 	}
 	preserve.Nodes = sortedUnique(preserve.Nodes)

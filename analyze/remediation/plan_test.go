@@ -228,7 +228,7 @@ func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
 	for text, want := range map[string]bool{string(data): false, string(older): true} {
 		steps := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse([]byte(text)))).Steps
 		if got := slices.ContainsFunc(steps, func(s remediation.Step) bool {
-			return strings.Contains(s.Do.String(), "N2, whose disk was restored")
+			return strings.Contains(s.Do.String(), "If the disk of N2 was restored")
 		}); got != want {
 			t.Errorf("a step to replace N2: %t, want %t: %+v", got, want, steps)
 		}

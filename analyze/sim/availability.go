@@ -116,7 +116,7 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
 	reportedFailure := state.CannotStart || state.Stalled || s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode
 	switch reported := s.isReportedFrom(c, state); {
-	case !reported && (reportedFailure || state.awaitsLeader):
+	case !reported && (reportedFailure || state.awaitsLeader || state.leaderCatchingUp):
 		return min(s.predictAvailability(c, partition), s.decide(ruleReportersFailed, Yes))
 	case !reported:
 	case reportedFailure:
@@ -125,6 +125,8 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 		return s.decide(ruleDualLeaders, Unknown)
 	case state.awaitsLeader:
 		return min(s.predictAvailability(c, partition), s.decide(ruleAwaitsLeader, Unknown))
+	case state.leaderCatchingUp:
+		return min(s.predictAvailability(c, partition), s.decide(ruleLeaderCatchingUp, Unknown))
 	case state.recentlyApplied && s.unmodified && c.hasIngress:
 		return Yes
 	}

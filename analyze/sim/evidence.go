@@ -333,6 +333,9 @@ type PartitionState struct {
 	dualLeaders bool
 	// awaitsLeader is true if every replica that may be running was queried, and none leads.
 	awaitsLeader bool
+	// leaderCatchingUp is true if the leader is behind the log and has not applied a record
+	// recently.
+	leaderCatchingUp bool
 }
 
 // PartitionState returns the state of a partition, or a state without leader and replicas if the

@@ -175,6 +175,10 @@ var (
 		Name: "awaits-leader", Source: "A partition whose running replicas all reported, and none as leader, may be between two leaders.",
 		Doubt: "The partition has no leader, and the capture does not show whether a replica is about to take over.",
 	}
+	ruleLeaderCatchingUp = &Rule{
+		Name: "leader-catching-up", Source: "A leader responds to a request only after it has applied all earlier records of its log.",
+		Doubt: "The leader of the partition is behind its log, and has not applied a record recently.",
+	}
 	ruleReportersFailed = &Rule{
 		Name: "reporters-failed", MayImprove: true,
 		Source: "The state that a replica reported ends with its process, and a new replica may not share its fault.",

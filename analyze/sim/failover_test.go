@@ -104,6 +104,7 @@ func TestQueryRules(t *testing.T) {
 			return nil
 		}},
 		{ruleDualLeaders, Unknown, func(s subject) nodes { s.state.dualLeaders = true; return nil }},
+		{ruleLeaderCatchingUp, Unknown, func(s subject) nodes { s.state.leaderCatchingUp = true; return nil }},
 		{ruleAwaitsLeader, Unknown, func(s subject) nodes { s.state.awaitsLeader = true; return nil }},
 		{ruleReportersFailed, Yes, func(s subject) nodes {
 			s.state.Stalled, s.state.reportingNodes = true, nodes{s.state.Leader}

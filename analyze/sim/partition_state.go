@@ -80,9 +80,13 @@ func (e *Evidence) queriedAllRunning(nodes []cluster.NodeID) bool {
 // starting, or it is behind the log and has not applied a record recently. Measured with Restate
 // 1.8.1: a replica whose records are on no log server stays in catching_up, and reports no error.
 func IsReplicaWaiting(p *snapshots.ProcessorStatus) bool {
-	advances := p.IdleDuration > 0 && p.IdleDuration < replicaStartTimeout
 	return p.ReplayStatus == cluster.ReplayStarting ||
-		p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader && !advances
+		p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader && !isAdvancing(p)
+}
+
+// isAdvancing reports whether a processor applied a record within replicaStartTimeout.
+func isAdvancing(p *snapshots.ProcessorStatus) bool {
+	return p.IdleDuration > 0 && p.IdleDuration < replicaStartTimeout
 }
 
 // CannotCatchUp reports whether a processor that is behind the log needs records that it cannot
@@ -124,6 +128,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 		p.dualLeaders = p.dualLeaders || p.Leader != NoNode && (e.considersDead(p.Leader, node) || e.considersDead(node, p.Leader))
 		if processor.LeaderEpoch >= newest {
 			p.Leader, newest = node, processor.LeaderEpoch
+			p.leaderCatchingUp = processor.ReplayStatus == cluster.ReplayCatchingUp && !isAdvancing(processor)
 		}
 	}
 	allReplicasReported := true

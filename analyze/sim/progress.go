@@ -242,6 +242,7 @@ func (e *Evidence) applyProgress() {
 		if trend != snapshots.NotCompared || state.leaderResponded && e.release.AtLeast(1, 7, 0) {
 			lagging, _ := e.Snapshot.Live.StalledLeader(partition.ID, log.Log)
 			state.CannotStart, state.awaitsLeader, state.Stalled = false, false, trend == snapshots.NotCompared && lagging != nil
+			state.leaderCatchingUp = false
 		}
 	}
 }

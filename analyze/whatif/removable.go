@@ -203,20 +203,12 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 			steps = append(steps, remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(node.ID)}.Steps(r.snapshot)...)
 		}
 	case registered:
-		needs := r.requiredActions(node, refs, blockers)
+		first := r.status.StepsBeforeRemoval(id)
 		// the removal must wait until other nodes have recovered
 		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage {
-			steps = slices.Clone(r.status.Steps)
-			for _, step := range steps {
-				// the cluster's remediation already includes the action
-				if step.Action.ProtectsData() {
-					delete(needs, step.Action)
-				}
-			}
-		} else {
-			steps = r.status.StepsBeforeRemoval(id)
+			first = r.status.Steps
 		}
-		steps = append(steps, needs.Steps(r.snapshot)...)
+		steps = r.requiredActions(node, refs, blockers, first).StepsAfter(r.snapshot, first)
 	case node != nil && node.Unreadable:
 		steps = []remediation.Step{{
 			Do:      message.New("Look up the node in the running cluster."),

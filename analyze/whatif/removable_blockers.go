@@ -228,8 +228,10 @@ func describeShortage(
 }
 
 // requiredActions returns the actions that clear the blockers of a registered node or, if there are
-// none, that stop and remove it.
-func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.NodeRefs, blockers []Blocker) remediation.ActionSet {
+// none, that stop and remove it. first are the steps that precede these actions in the plan.
+func (r *removalChecker) requiredActions(
+	node *snapshots.Node, refs *noderefs.NodeRefs, blockers []Blocker, first []remediation.Step,
+) remediation.ActionSet {
 	needs, thisNode := remediation.RemovalActions(r.status, r.references, refs, r.status.IsUnresponsive(node.ID)), message.Nodes(node.ID)
 	var shortages []string
 	for _, b := range blockers {
@@ -244,7 +246,7 @@ func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.No
 		case BlockedByWorkerState:
 			needs[remediation.DrainWorker] = thisNode
 		case BlockedByMetadataMembership:
-			r.planMetadataExit(needs, node.ID)
+			r.planMetadataExit(needs, node.ID, first)
 		}
 	}
 	if node.StorageState == cluster.StorageDataLoss && r.status.DependsOnLostNodes() {
@@ -281,16 +283,22 @@ func (r *removalChecker) scheduleRepositorySetup(needs remediation.ActionSet, le
 
 // keepsMetadataQuorum reports whether the metadata cluster has a quorum in every scenario after the
 // leaving nodes are removed. It is true if no member remains, because the last members hand over to
-// another node first.
-func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList) bool {
+// another node first. The nodes that the steps in first start count as running.
+func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList, first []remediation.Step) bool {
+	scenarios := r.scenarios
+	if i := slices.IndexFunc(first, func(step remediation.Step) bool { return step.Action == remediation.StartNodes }); i >= 0 {
+		scenarios = scenarios.AfterRepair(&sim.Repair{Nodes: first[i].Args.Nodes})
+	}
 	return len(r.remainingMetadataMembers(leaving)) == 0 ||
-		r.scenarios.AfterRemoval(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
+		scenarios.AfterRemoval(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
 }
 
 // planMetadataExit adds the actions that remove a node from the metadata cluster. If fewer than
-// three members would remain, a standby node joins first.
-func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluster.NodeID) {
-	if !r.keepsMetadataQuorum(analyze.NodeList{id}) || !r.keepsMetadataQuorum(slices.Concat(r.leavingMetadata, analyze.NodeList{id})) {
+// three members would remain, a standby node joins before it leaves. first are the steps that
+// precede these actions in the plan.
+func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluster.NodeID, first []remediation.Step) {
+	node := analyze.NodeList{id}
+	if !r.keepsMetadataQuorum(node, first) || !r.keepsMetadataQuorum(slices.Concat(r.leavingMetadata, node), first) {
 		return // leaving would break the metadata quorum, so the other members must recover first
 	}
 	r.planMetadataReplacements(needs, analyze.NodeList{id})
@@ -380,7 +388,7 @@ func (r *removalChecker) evaluateJointRemoval(removals []NodeRemoval) *JointRemo
 	var b blockerSummaries
 	if len(registered) > 1 { // otherwise the verdict on the one node has these blockers
 		b = r.capacityBlockers(registered)
-		b.addIf(r.canSimulate && !r.keepsMetadataQuorum(registered), BlockedByOutage,
+		b.addIf(r.canSimulate && !r.keepsMetadataQuorum(registered, nil), BlockedByOutage,
 			"without these nodes, the remaining metadata servers have no quorum")
 	}
 	return &JointRemoval{

@@ -28,18 +28,26 @@ func (r *removalChecker) jointSteps(leaving analyze.NodeList, removals []NodeRem
 		return slices.Concat(r.status.Steps, recheck.Steps(r.snapshot))
 	}
 	needs, blockers := make(remediation.ActionSet), slices.Clone(joint)
+	for _, removal := range removals {
+		if leaving.Has(removal.Node) {
+			blockers = append(blockers, removal.Blockers...)
+		}
+	}
+	first := r.status.StepsBeforeRemoval(leaving...)
+	if r.needsOtherNodesBack(leaving, blockers) {
+		first = r.status.Steps
+	}
 	r.leavingMetadata = nil
 	for _, removal := range removals {
 		if !leaving.Has(removal.Node) {
 			needs.Merge(remediation.RemovalActions(r.status, r.references, r.references.Lookup(removal.Node), true))
 			continue
 		}
-		own := r.requiredActions(r.snapshot.Nodes.Get(removal.Node), r.references.Lookup(removal.Node), removal.Blockers)
+		own := r.requiredActions(r.snapshot.Nodes.Get(removal.Node), r.references.Lookup(removal.Node), removal.Blockers, first)
 		if _, leaves := own[remediation.RemoveMetadataMember]; leaves {
 			r.leavingMetadata = append(r.leavingMetadata, removal.Node)
 		}
 		needs.Merge(own)
-		blockers = append(blockers, removal.Blockers...)
 	}
 	r.planJointCapacity(needs, leaving, joint)
 	if _, early := needs[remediation.ConfigureSnapshotsBeforeDrain]; early {
@@ -50,16 +58,7 @@ func (r *removalChecker) jointSteps(leaving analyze.NodeList, removals []NodeRem
 		delete(needs, remediation.RemoveNodes)
 		needs.Merge(recheck)
 	}
-	first := r.status.StepsBeforeRemoval(leaving...)
-	if r.needsOtherNodesBack(leaving, blockers) {
-		first = r.status.Steps
-		for _, step := range first {
-			if step.Action.ProtectsData() { // the cluster's remediation already includes the action
-				delete(needs, step.Action)
-			}
-		}
-	}
-	return r.status.Simulate(slices.Concat(first, needs.Steps(r.snapshot)))
+	return r.status.Simulate(needs.StepsAfter(r.snapshot, first))
 }
 
 // planJointCapacity adds the actions that replace the capacity and the metadata servers that the

@@ -87,6 +87,10 @@ var allClearChecks = []allClearCheck{
 		exit:    []int{0}, says: []string{`3 nodes`},
 		never: []string{`failed to respond`, `node-query-failed`, `2 of 3`, `Missing:[^.]*bifrost_config`},
 	},
+	{
+		command: "whatif --without N1 healthy-1.3/capture.tar.gz",
+		exit:    []int{3}, says: []string{`Restate 1\.3 and older`, `restatectl partitions list`},
+	},
 	// `restatectl status` timed out. It would have shown that N3 does not vote, so that restarting
 	// N1 ends the metadata quorum.
 	{
