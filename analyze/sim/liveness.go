@@ -17,18 +17,31 @@ const gossipSettleTime = 15 * time.Second
 
 // markReplacedNodes finds the dead nodes whose address now belongs to a live node, as happens when
 // a server is renamed, or to an unjoined server. Responses from that address describe the new
-// server.
+// server. The table of nodes may be missing or may lag, so a node also counts as live if it returned
+// rows of its own, and as dead if it did not and some peer considers it dead.
 func (e *Evidence) markReplacedNodes() {
+	consideredDead := make(map[cluster.NodeID]bool)
+	for i := range e.Snapshot.Observations {
+		if observation := &e.Snapshot.Observations[i]; observation.State == snapshots.Dead {
+			consideredDead[observation.Target.ID] = true
+		}
+	}
+	hasOwnRows := make(map[cluster.NodeID]bool)
+	for _, id := range e.nodesWithOwnRows() {
+		hasOwnRows[id] = true
+	}
 	var dead []*Node
 	living := make(map[text.Untrusted]bool)
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		switch now := e.Snapshot.Live.Node(node.ID); {
-		case now == nil || node.Address == "":
-		case now.State.IsRunning():
+		case node.Address == "":
+		case hasOwnRows[node.ID]:
 			living[node.Address] = true
-		case now.State == snapshots.Dead:
+		case consideredDead[node.ID], now != nil && now.State == snapshots.Dead:
 			dead = append(dead, node)
+		case now != nil && now.State.IsRunning():
+			living[node.Address] = true
 		}
 	}
 	for _, node := range dead {
@@ -41,7 +54,7 @@ func (e *Evidence) inferRunningNodes() {
 	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !isLoopback(string(n.Address)) })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		e.inferNodeLiveness(node, e.observed.nodes[i], singleHost || node.replaced)
+		e.inferNodeLiveness(node, e.observed.nodes[i], singleHost)
 		if node.Running == Unknown {
 			e.doubts = addReason(e.doubts, ruleUnresponsiveNode, node.ID)
 		}
@@ -67,6 +80,8 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 	provenDown := node.FailureReason == snapshots.ConnectionRefused || node.FailureReason == snapshots.ShutDown ||
 		node.FailureReason == snapshots.TimedOut
 	switch {
+	case node.replaced:
+		node.Running = No
 	case node.recentlyStarted:
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case signals.responded:
