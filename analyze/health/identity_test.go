@@ -20,7 +20,7 @@ func TestAssess_SharedAddressDoesNotReviveTheOldNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		archive.Files = append(archive.Files, txtar.File{
-			Name: "restatectl/seen-by-N1.json", Data: []byte(`[{"seen_by":"N1","plain_node_id":"N3","gen_node_id":"N3:1","state":"dead"}]`),
+			Name: "restatectl/seen-by-N1.json", Data: []byte(`[{"seen_by":"N1","plain_node_id":"N3","gen_node_id":"N3:5","state":"dead"}]`),
 		})
 		changed := false
 		for i, file := range archive.Files {
