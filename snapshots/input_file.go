@@ -117,6 +117,13 @@ func newInputFile(source *text.Source, key string, explicit bool) *inputFile {
 	}
 }
 
+// isCapturedOutput reports whether the file is a JSON file in one of the directories in which
+// `restate-lint capture` stores the output of restatectl. Such a file is not a server log.
+func (f *inputFile) isCapturedOutput() bool {
+	dir := path.Base(path.Dir(string(f.Name)))
+	return (dir == "metadata" || dir == "restatectl") && path.Ext(string(f.Name)) == ".json"
+}
+
 // textFileKind returns the kind of a non-JSON file, based on the path at which `restate-lint
 // capture` stores it, or "" for any other path.
 func textFileKind(name string) documents.Kind {

@@ -111,7 +111,7 @@ func (r *Reader) ReadFile(source *text.Source, key string, explicit bool) {
 			return
 		}
 	}
-	if key == "" && (serverlog.IsLog(scanner.Lookahead(manifestSniffSize)) ||
+	if key == "" && !f.isCapturedOutput() && (serverlog.IsLog(scanner.Lookahead(manifestSniffSize)) ||
 		path.Ext(string(source.Name)) == ".log" && serverlog.HasLog(source)) {
 		logs, err := serverlog.Read(source)
 		r.snapshot.ServerLogs = append(r.snapshot.ServerLogs, logs...)

@@ -14,7 +14,8 @@ func IsSecretName(name string) bool {
 	name = strings.ToLower(name)
 	for i := range len(name) {
 		for _, word := range secretWordsByInitial[name[i]] {
-			if strings.HasPrefix(name[i:], word) {
+			// the second letter rules out most words without a call
+			if len(word) <= len(name)-i && word[1] == name[i+1] && strings.HasPrefix(name[i:], word) {
 				return true
 			}
 		}

@@ -168,8 +168,8 @@ type parser struct {
 // parseLine reads one line, from which color codes, quote markers and outer spaces are removed.
 func (p *parser) parseLine(line string) {
 	p.lastLineIsRow = false
-	if match := missingNodePattern().FindStringSubmatch(line); match != nil {
-		p.addAbsent(match[1], RemovedOrUnknown)
+	if id := findMissingNode(line); id != "" {
+		p.addAbsent(id, RemovedOrUnknown)
 	} else if row := nodeRowPattern().FindStringSubmatch(line); row != nil {
 		p.addListedNode(row[1])
 	} else if title := nodesTitlePattern().FindStringSubmatch(line); title != nil {
@@ -182,6 +182,18 @@ func (p *parser) parseLine(line string) {
 	} else {
 		p.parseBoundary(line)
 	}
+}
+
+// findMissingNode returns the node that an error message in line reports as missing, or "". Most
+// lines are long table rows, which the unanchored pattern is slow to reject.
+func findMissingNode(line string) string {
+	if !strings.Contains(line, "seem to exist") {
+		return ""
+	}
+	if match := missingNodePattern().FindStringSubmatch(line); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 // parseBoundary reads a line without data, which may start or end a section. Any other line, such

@@ -26,18 +26,22 @@ const (
 
 // String returns a plain word unchanged, and any other string as Quoted does.
 func (u Untrusted) String() string {
-	if len(u) <= maxStringLength && !strings.ContainsFunc(string(u), needsQuoting) &&
-		!strings.HasPrefix(string(u), "::") && !strings.Contains(string(u), "##[") {
-		return string(u)
+	if len(u) > maxStringLength || strings.HasPrefix(string(u), "::") || strings.Contains(string(u), "##[") {
+		return u.Quoted()
 	}
-	return u.Quoted()
+	for _, r := range u {
+		if (r < 'a' || r > 'z') && r != '-' && needsQuoting(r) { // most characters need no call
+			return u.Quoted()
+		}
+	}
+	return string(u)
 }
 
 // needsQuoting reports whether r is a character that does not occur in ordinary names, addresses
 // and paths, in any script.
 func needsQuoting(r rune) bool {
-	if r < utf8.RuneSelf { // fast path for ASCII, lower-case letters first
-		return (r < 'a' || r > 'z') && !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-._:/@+=%~#[]", r)
+	if r < utf8.RuneSelf {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-._:/@+=%~#[]", r)
 	}
 	return !unicode.In(r, unicode.L, unicode.M, unicode.N) || IsInvisible(r)
 }
