@@ -275,10 +275,14 @@ func (p *planner) startOrder(nodes []cluster.NodeID) message.Args {
 const maxStartCandidates = 6
 
 // endsOutageAlone reports whether starting only this one of several missing nodes ends the outage.
-// It is always false during a network partition, and if the outcome is unknown.
+// It is always false during a network partition, and if the outcome is unknown or rests on lost
+// evidence.
 func (p *planner) endsOutageAlone(id cluster.NodeID) bool {
 	candidates, scenarios := len(p.missing.startable), p.details.Scenarios
-	if candidates < 2 || candidates > maxStartCandidates || scenarios.HasNetworkPartition() ||
+	lacksEvidence := slices.ContainsFunc(p.status.LostEvidenceFor(health.ClaimFaultTolerant), func(lost health.LostEvidence) bool {
+		return !lost.IsExplainedByFault()
+	})
+	if lacksEvidence || candidates < 2 || candidates > maxStartCandidates || scenarios.HasNetworkPartition() ||
 		!p.isOutageOverIn(scenarios.AfterRepair(&sim.Repair{Nodes: []cluster.NodeID{id}})) {
 		return false
 	}
