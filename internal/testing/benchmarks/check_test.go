@@ -16,6 +16,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testincident"
 )
 
 // absentNodeClusters are clusters whose nodesets reference three nodes that are absent from the
@@ -28,6 +29,10 @@ var absentNodeClusters = []testcluster.Cluster{
 	// 47 MB
 	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 2, Logs: 65535, Segments: 2},
 }
+
+// withNoise returns the limit for a target that the program meets with little to spare. Ratios vary
+// by that much between runs.
+func withNoise(target float64) float64 { return 1.15 * target }
 
 // writeMetadata writes the nodes configuration and the log metadata of c into a temporary
 // directory, and returns the paths of the two files.
@@ -43,13 +48,13 @@ func BenchmarkAbsentNodes(b *testing.B) {
 	if err != nil {
 		b.Skip("Node.js is not installed")
 	}
-	for _, c := range absentNodeClusters {
+	for i, c := range absentNodeClusters {
 		b.Run(fmt.Sprint("logs=", c.Logs), func(b *testing.B) {
 			nodes, logs := writeMetadata(b, c)
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", nodes, logs),
 				reference: command{node, "testdata/absent-nodes.js", nodes, logs},
-				maxTime:   0.8, maxMemory: 0.75,
+				maxTime:   withNoise([]float64{0.5, 0.5, 0.6}[i]), maxMemory: withNoise(0.65),
 			}.run(b)
 		})
 	}
@@ -79,7 +84,7 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate", nodes, logs),
-		maxTime:   5, maxMB: 140,
+		maxTime:   withNoise(3), maxMB: 130,
 	}.run(b)
 }
 
@@ -108,19 +113,41 @@ func BenchmarkSegmentFastPath(b *testing.B) {
 
 // BenchmarkRowFastPath does the same for the fast path that reads the rows of SQL tables.
 func BenchmarkRowFastPath(b *testing.B) {
-	captures := realCaptures(b)
+	// the table config of 300 nodes, each with 260 settings
+	var table bytes.Buffer
+	for i := range 300 * 260 {
+		fmt.Fprintf(&table, `,{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.setting-%d","value":"100"}`, 1+i/260, i%260)
+	}
+	capture := fstest.MapFS{
+		"nodes_config.json": {Data: testcluster.Cluster{Nodes: 3}.NodesConfig()},
+		"sql-config.json":   {Data: fmt.Appendf(nil, "[%s]", table.Bytes()[1:])},
+	}
 	comparison{
-		subject:   restateLint(b, "check", "--no-config", writeFleet(b, captures)),
-		reference: restateLint(b, "check", "--no-config", writeFleet(b, withReplacement(b, captures, "sql-*.json", `,{"`, `,{ "`))),
-		maxTime:   1,
+		subject:   restateLint(b, "check", "--no-config", writeCapture(b, capture)),
+		reference: restateLint(b, "check", "--no-config", writeCapture(b, withReplacement(b, capture, "sql-*.json", `,{"`, `,{ "`))),
+		maxTime:   0.85,
 	}.run(b)
+}
+
+// BenchmarkServerLogs compares the timeline of 1 GB of server logs with that of the baseline. Each
+// log is that of a real incident, followed by routine messages.
+func BenchmarkServerLogs(b *testing.B) {
+	reference := baseline(b, "timeline")
+	const routine = "2026-12-23T23:00:00.000000Z  INFO restate_partition_store::snapshots: Uploaded the files of a snapshot partition_id=3\n"
+	files := testincident.ReadFiles(b, "../../../snapshots/testdata/incidents/orders/logs.tar.gz")
+	logs := fstest.MapFS{}
+	for _, file := range files {
+		logs[file.Name] = &fstest.MapFile{Data: append(file.Content, bytes.Repeat([]byte(routine), 1e9/len(files)/len(routine))...)}
+	}
+	dir := writeCapture(b, logs)
+	comparison{subject: restateLint(b, "timeline", dir), reference: append(reference, dir), maxTime: withNoise(1)}.run(b)
 }
 
 // BenchmarkRealCaptures compares the check of 300 captures with that of the baseline.
 func BenchmarkRealCaptures(b *testing.B) {
 	reference := baseline(b, "check", "--no-config")
 	fleet := writeFleet(b, realCaptures(b))
-	comparison{subject: restateLint(b, "check", "--no-config", fleet), reference: append(reference, fleet), maxTime: 1.25}.run(b)
+	comparison{subject: restateLint(b, "check", "--no-config", fleet), reference: append(reference, fleet), maxTime: withNoise(1)}.run(b)
 }
 
 // realCaptures returns two complete captures of real clusters, each in its own directory.
