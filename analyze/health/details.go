@@ -142,7 +142,7 @@ func (st *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
 func (st *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, partitions []cluster.PartitionID) {
 	for log := range st.evidence.Snapshot.EffectiveMetadata().Logs.All() {
-		if scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log.ID) }) == sim.No {
+		if scenarios.IsLogUnwritable(log.ID) {
 			logs = append(logs, log.ID)
 		}
 	}

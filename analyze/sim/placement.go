@@ -167,7 +167,7 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	switch sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID)); {
 	case always(false, sequencer):
 		return s.decide(ruleNodesetIgnoresLiveness, No)
-	case always(true, sequencer) && always(true, NoNode):
+	case !s.skipsProofs && always(true, sequencer) && always(true, NoNode):
 		return Yes
 	}
 	return Unknown

@@ -34,6 +34,9 @@ type Scenario struct {
 	// two runs of the same failure left different partitions unavailable.
 	failoverRace bool
 	repair       Repair
+	// skipsProofs lets nextSegmentWritable return Unknown in place of Yes, which takes longer to
+	// prove. See IsLogUnwritable.
+	skipsProofs bool
 	// decisions collects the decisions of a traced query. It is nil otherwise.
 	decisions *[]decision
 }

@@ -180,6 +180,16 @@ func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 	return inferred
 }
 
+// IsLogUnwritable reports whether LogWritable is No in all scenarios. It is faster than asking each
+// scenario, because it need not tell Yes from Unknown.
+func (ss Scenarios) IsLogUnwritable(id cluster.LogID) bool {
+	return !slices.ContainsFunc(ss, func(s *Scenario) bool {
+		quick := *s
+		quick.skipsProofs = true
+		return quick.LogWritable(id) != No
+	})
+}
+
 // PartitionAvailable reports whether the partition serves requests in some component. It returns
 // Unknown for a partition that is not in the partition table.
 func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
