@@ -86,6 +86,21 @@ func (s *Scenario) markGossipOnlyLinks() (found bool) {
 	return found
 }
 
+// provenGossipOnlyLinks returns gossipOnly without the links that are only assumed to be broken. A
+// prediction must not rely on those: if other links work, gossip may take another path. The links of
+// a node with clock skew stay, because their doubt is a fault of that node.
+func (s *Scenario) provenGossipOnlyLinks() (links [][]bool) {
+	e := s.evidence
+	for i, row := range s.gossipOnly {
+		links = append(links, slices.Clone(row))
+		for j := range row {
+			proven := min(e.connectivity[i][j], e.connectivity[j][i]) == No
+			links[i][j] = row[j] && (proven || e.NodeStates[i].ClockSkewed || e.NodeStates[j].ClockSkewed)
+		}
+	}
+	return links
+}
+
 // without returns a copy of the scenario in which the given nodes have failed.
 func (s *Scenario) without(ids ...cluster.NodeID) *Scenario {
 	next := *s
@@ -101,6 +116,7 @@ func (s *Scenario) without(ids ...cluster.NodeID) *Scenario {
 			}
 		}
 	}
+	next.gossipOnly = s.provenGossipOnlyLinks()
 	next.computeComponents()
 	if len(running) > 1 && !next.anyComponentCanPlaceReplicas() && s.anyComponentCanPlaceReplicas() {
 		next.failoverRace = len(running) > maxFailureOrderings ||
