@@ -87,7 +87,7 @@ func checkLogReplication(pass *lint.Pass) {
 		})
 	}
 	if len(selection.Shortfalls) > 0 {
-		f.Title += formatShortage(selection.Shortfalls)
+		f.Title += "the log replication " + formatShortage(selection.Shortfalls)
 	} else {
 		f.Title += "the default replication needs zones, but there is no zone for " + formatNodeIDs(selection.Unlocated)
 		f.Steps = eitherOrSteps(
@@ -104,14 +104,14 @@ func checkLogReplication(pass *lint.Pass) {
 	pass.Report(f)
 }
 
-// formatShortage returns a clause such as "the replication needs 5 nodes, but only 3 are
+// formatShortage returns a phrase such as "needs 5 nodes, but only 3 are
 // eligible". missing must not be empty.
 func formatShortage(missing []cluster.Shortfall) string {
 	have, want := formatShortfalls(missing)
 	if len(missing) == 1 {
 		have = strconv.Itoa(missing[0].Have)
 	}
-	return "the replication needs " + want + ", but only " + have + wording.Plural(missing[0].Have, " is", " are") + " eligible"
+	return "needs " + want + ", but only " + have + wording.Plural(missing[0].Have, " is", " are") + " eligible"
 }
 
 func checkPartitionReplication(pass *lint.Pass) {
@@ -128,7 +128,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
-		Title:    "No partition can get new replicas: " + formatShortage(selection.Shortfalls),
+		Title:    "No partition can get new replicas: the partition replication " + formatShortage(selection.Shortfalls),
 		Observed: "workers in state active: " + wording.JoinAnd(candidates),
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",

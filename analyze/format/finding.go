@@ -195,7 +195,8 @@ func combinedTitle(findings []*lint.Finding) string {
 	}):
 		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
 	case first.Subject.Segment != nil:
-		return first.Title + " (" + wording.Count(len(findings), "segment") + " in all, of " + formatSubjects(findings) + ")"
+		return first.Title + ". " + wording.CountWithVerb(len(findings)-1, "more segment", "is", "are") +
+			" affected, of " + formatSubjects(findings[1:])
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
 		return first.Title + " (also affected: " + formatSubjects(findings[1:]) + ")"
 	}

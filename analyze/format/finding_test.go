@@ -20,7 +20,7 @@ func TestCombinedTitle(t *testing.T) {
 		{"p0 p1", "Partition 0 is down: log 0 cannot be written|Partition 1 is down: log 1 cannot be written", "",
 			"Partition 0 is down: log 0 cannot be written (also affected: partition 1)"},
 		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "",
-			"Log 0, segment 1 has no copy (2 segments in all, of log 0)"},
+			"Log 0, segment 1 has no copy. 1 more segment is affected, of log 0"},
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead (also affected: N1)"},
 	} {
 		var findings []*lint.Finding

@@ -149,7 +149,7 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 		!slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
-	want := "Start N3 or N5 (n2) with its existing data directory. One node is enough to end the outage."
+	want := "Start N3 or N5 (named n2) with its existing data directory. One node is enough to end the outage."
 	if len(c.Steps) == 0 || c.Steps[0].Do.String() != want || c.Steps[0].Warning.String() == "" {
 		t.Errorf("got steps %+v", c.Steps)
 	}

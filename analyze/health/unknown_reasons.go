@@ -31,7 +31,7 @@ type UnknownReason struct {
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
-	Doubt:  "{nodes} cannot reach enough log servers, and may take over the partition at any time.",
+	Doubt:  "A partition stops if its leadership moves to {nodes}, which cannot reach enough log servers. That can happen at any time.",
 }
 
 var ruleReleaseTooOld = &sim.Rule{

@@ -91,7 +91,7 @@ func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Ste
 		if request.IsExplainedByFault() {
 			step.Do = message.New(repeatAfterRepairInstruction, description)
 		} else if request.MissingNodes == nil && request.Error != "" {
-			step.Do = step.Do.Append(message.New(`Its output began: "{}"`, request.Error))
+			step.Do = step.Do.Append(message.New(`The failed request's output began: "{}"`, request.Error))
 		}
 		step.Command = message.Verbatim(request.Command)
 		steps = append(steps, step)

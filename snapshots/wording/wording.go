@@ -83,12 +83,21 @@ func ListWithVerb[T any](items []T, singular, plural string) string {
 }
 
 // NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
-// or has 64 bytes or more.
+// or has 64 bytes or more. A name that looks like a node id is marked as a name: "N5 (named n2)".
 func NodeLabel[Name ~string](id cluster.NodeID, name Name) string {
 	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
 		return id.String()
 	}
+	if looksLikeNodeID(string(name)) {
+		return fmt.Sprintf("%v (named %v)", id, name)
+	}
 	return fmt.Sprintf("%v (%v)", id, name)
+}
+
+// looksLikeNodeID reports whether name is "n" or "N" followed by digits.
+func looksLikeNodeID(name string) bool {
+	digits, found := strings.CutPrefix(strings.ToLower(name), "n")
+	return found && digits != "" && strings.Trim(digits, "0123456789") == ""
 }
 
 // maxRanges is the number of ranges that IDRanges prints before "…".
