@@ -23,7 +23,8 @@ var _ = register(lint.Rule{
 		highest, ahead := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]lint.Finding)
 		isAhead := func(generation cluster.GenerationalNodeID) bool {
 			node := nodes.Get(generation.ID)
-			if node == nil || node.Removed || generation.Generation <= max(node.Generation.Generation, highest[generation.ID]) {
+			if node == nil || node.Removed || generation.Generation <= node.Generation.Generation ||
+				generation.Generation <= highest[generation.ID] {
 				return false
 			}
 			highest[generation.ID] = generation.Generation
@@ -41,8 +42,12 @@ var _ = register(lint.Rule{
 			}
 		}
 		reused := make(map[cluster.NodeID]bool)
+		type segmentRef struct {
+			log   *snapshots.Log
+			index int
+		}
+		var latest cluster.IDMap[cluster.NodeID, segmentRef] // the last segment that each node sequenced
 		for log := range pass.Snapshot.Logs.All() {
-			latest := make(map[cluster.NodeID]int) // the last segment that each node sequenced
 			for i := range log.Segments {
 				if log.Segments[i].Placement == nil {
 					continue
@@ -52,12 +57,12 @@ var _ = register(lint.Rule{
 					ahead[sequencer.ID] = generationAheadFinding(nodes, sequencer,
 						fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerPos(i))
 				}
-				before, again := latest[sequencer.ID]
-				latest[sequencer.ID] = i
-				if again && log.Segments[before].Sequencer.Generation > sequencer.Generation &&
+				before := latest.Get(sequencer.ID)
+				latest.Set(sequencer.ID, segmentRef{log, i})
+				if before.log == log && log.Segments[before.index].Sequencer.Generation > sequencer.Generation &&
 					!reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Registered {
 					reused[sequencer.ID] = true
-					pass.Report(generationRegressionFinding(log, before, i, nodes.Get(sequencer.ID)))
+					pass.Report(generationRegressionFinding(log, before.index, i, nodes.Get(sequencer.ID)))
 				}
 			}
 		}
