@@ -188,7 +188,7 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 		}
 	}
 	if defect := log.DefectReason(i); defect != "" {
-		report(log.ParamsPos, "its parameters cannot be decoded: %s", defect)
+		report(log.ParamsPos, "its parameters cannot be decoded (%s)", defect)
 	}
 	placement := segment.Placement
 	if placement == nil {

@@ -157,7 +157,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.Directory}),
 		Related: lint.RelatedAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
 			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
-		Steps: []lint.Step{{Do: message.New("Do not start these servers together.")},
+		Steps: []lint.Step{{Do: message.New("Do not start the servers of these data directories together.")},
 			{Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
 				"and run the check again without that directory.")}},
 	}
@@ -175,7 +175,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"
 		f.Why = "The directories come from two clusters. This report ignores the other cluster."
-		f.Steps = []lint.Step{{Do: message.New("Do not start these servers together.")},
+		f.Steps = []lint.Step{{Do: message.New("Do not start the servers of these data directories together.")},
 			{Do: message.New("Check the directories of each cluster separately.")}}
 	}
 	return f

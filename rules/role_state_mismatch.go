@@ -41,7 +41,7 @@ var _ = register(lint.Rule{
 			}
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
-				report("was set back to provisioning, although nodesets reference it", "storage state provisioning",
+				report("was reset to the storage state provisioning, but nodesets still list it", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
 					restart("Restart {}, which makes its log server read-write. If its disk was replaced, trim the logs first."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:

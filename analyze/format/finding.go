@@ -196,9 +196,9 @@ func combinedTitle(findings []*lint.Finding) string {
 		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
 	case first.Subject.Segment != nil:
 		return first.Title + ". " + wording.CountWithVerb(len(findings)-1, "more segment", "is", "are") +
-			" affected, of " + formatSubjects(findings[1:])
+			" affected too, in " + formatSubjects(findings[1:])
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
-		return first.Title + " (also affected: " + formatSubjects(findings[1:]) + ")"
+		return first.Title + ". Similar findings concern " + formatSubjects(findings[1:])
 	}
 	var titles []string
 	for _, f := range findings {

@@ -72,7 +72,7 @@ func (p *page) addStatusRows(list []statusRow) {
 }
 
 // addUnknownReasons adds the reasons why the state of a part of the cluster is unknown. The status
-// rows name these parts, so the reasons do so only if they apply to different parts. Of the reasons
+// rows name these parts, so a reason does so only if it is one of several, or is about one part. Of the reasons
 // for the same parts, only the first is shown unless ShowAll is set.
 func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
 	partsOf := func(r health.UnknownReason) string {
@@ -86,7 +86,7 @@ func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
 		p.addBlankLine()
 	}
 	for _, r := range reasons {
-		p.addItem(2, 0, "", "Why unknown"+textIf(len(reasons) > 1, " ("+partsOf(r)+")")+": "+r.Reason.String())
+		p.addItem(2, 0, "", "Why unknown"+textIf(len(reasons) > 1 || len(r.Logs)+len(r.Partitions) == 1 && !r.Metadata, " ("+partsOf(r)+")")+": "+r.Reason.String())
 	}
 }
 

@@ -65,7 +65,7 @@ var faultTexts = []faultText{
 	{FaultGenerationReused, "{is|are} running under a reused node id and generation, which {its|their} peers reject", "reused node id"},
 	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew", "clock skew"},
 	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead", "considered dead"},
-	{FaultPartitioned, "{is|are} running, but a network partition separates {it|them} from other nodes", "network partition"},
+	{FaultPartitioned, "{is|are} running, but affected by a network partition", "network partition"},
 	{FaultUnreachable, "{is|are} running, but unreachable from other nodes", "unreachable"},
 	{FaultWritesRejected, "{rejects|reject} log writes because {its disk|their disks} filled up or failed", "disk full"},
 	{FaultNoLogServerRole, "{lacks|lack} the log-server role, but logs still write to {it|them}", "no log server"},

@@ -168,7 +168,7 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 	}
 	switch table, isTable := failed.Kind.Table(); {
 	case failed.Kind == documents.LiveConfig: // the values may be secrets
-		lost.Request, lost.Command = "the query of config", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
+		lost.Request, lost.Command = "the query of the `config` table", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
 	case isTable:
 		lost.Request, lost.Command = "the query of "+table, "restatectl sql 'SELECT * FROM "+table+"'"
 	case failed.Kind.IsStored():
@@ -224,7 +224,7 @@ func (a *assessor) withdrawUnsupportedStates() {
 		case lost.kind == documents.LiveLoglets:
 			showsLog = func(id cluster.PartitionID) bool {
 				partition := a.snapshot.EffectiveMetadata().Partitions.Get(id)
-				return e.HasRecentProgress(id) || partition != nil && !mayHideStoppedLog(e, id, partition.Log)
+				return e.HasRecentProgress(id) || partition != nil && !mayHideStoppedLog(e, id, partition.Log, lost.MissingNodes)
 			}
 			showsPartition = showsLog
 		case lost.kind == documents.LiveProcessors:
@@ -272,10 +272,11 @@ func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster
 }
 
 // scenariosOfProof returns the scenarios in which an outage has to occur to count as proven. If
-// lost evidence might have shown that the disputed nodes work, they are assumed to work.
+// lost evidence might have shown that the disputed and the starting nodes work, they are assumed to
+// work.
 func (a *assessor) scenariosOfProof() (scenarios sim.Scenarios, inDoubt bool) {
 	st := a.status
-	disputed := st.disputedNodes()
+	disputed := append(st.disputedNodes(), a.startingNodes()...)
 	if len(disputed) == 0 || !slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool {
 		return lost.mayRefuteOutage && !lost.explained
 	}) {
@@ -350,7 +351,7 @@ func (a *assessor) describeUnknownClaims() {
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
 	case toleranceUnknown && hasCriticalNodes:
-		st.addHeadline("Whether the cluster tolerates the loss of other nodes is unknown: {}.",
+		st.addHeadline("Other nodes may be critical too, so fault tolerance is unknown: {}.",
 			message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
 	case toleranceUnknown:
 		st.addHeadline("Fault tolerance is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})

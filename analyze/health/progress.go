@@ -161,7 +161,7 @@ func (a *assessor) withdrawRefutedLogOutage() {
 		st.Logs.keepUnavailable(filter(st.Logs.Unavailable, func(log cluster.LogID) bool { return !isRefuted(log) }))
 		st.UnknownReasons = append(st.UnknownReasons, UnknownReason{
 			Rule: "progress-contradicts-log", Logs: refuted,
-			Reason: message.New("The nodes' states suggest that the log is not writable, but its partition has just applied records."),
+			Reason: message.New("The evidence conflicts. Too few log servers seem to be up, yet the partition has just applied new records from its log."),
 		})
 	}
 }

@@ -132,7 +132,7 @@ var Requirements = []Requirement{
 		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, reportsLoglets) &&
 				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
-					return mayHideStoppedLog(st.evidence, p.ID, p.Log)
+					return mayHideStoppedLog(st.evidence, p.ID, p.Log, failed.MissingNodes)
 				})
 		},
 	},
@@ -221,8 +221,9 @@ func lacksRows(e *sim.Evidence, failed *snapshots.FailedRequest, hasRows func(*s
 // mayHideStoppedLog reports whether the rows that loglet_workers lacks could show that log, which
 // belongs to partition, accepts no appends. That needs a partition without progress, and missing
 // rows of a node that writes or stores the open segment. Rows that a failed connection withheld
-// always count, because the network fault may affect other nodes too.
-func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log cluster.LogID) bool {
+// always count, because the network fault may affect other nodes too. missing are nodes whose rows
+// are absent although the manifest may not say so.
+func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log cluster.LogID, missing []cluster.NodeID) bool {
 	if e.HasRecentProgress(partition) {
 		return false
 	}
@@ -233,7 +234,9 @@ func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log clust
 		return true
 	}
 	involved := append([]cluster.NodeID{tail.Sequencer.ID, e.PartitionState(partition).Leader}, tail.Placement.Nodeset...)
-	return slices.ContainsFunc(involved, func(id cluster.NodeID) bool { return e.Snapshot.LacksRows(documents.LiveLoglets, id) })
+	return slices.ContainsFunc(involved, func(id cluster.NodeID) bool {
+		return slices.Contains(missing, id) || e.Snapshot.LacksRows(documents.LiveLoglets, id)
+	})
 }
 
 func hasTrimmedLog(e *sim.Evidence) bool {

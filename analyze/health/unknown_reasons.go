@@ -31,7 +31,7 @@ type UnknownReason struct {
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
-	Doubt:  "A partition stops if its leadership moves to {nodes}, which cannot reach enough log servers. That can happen at any time.",
+	Doubt:  "Leadership can move to {nodes} at any time. The partition would then stop, because {ids} cannot reach enough log servers.",
 }
 
 var ruleReleaseTooOld = &sim.Rule{
@@ -72,7 +72,8 @@ func (a *assessor) explainUnknownStates() {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})
 		}
 		if epoch := a.snapshot.Epoch(id); epoch != nil && epoch.Current == nil {
-			reasons = append([]sim.Reason{{Rule: ruleReleaseTooOld}}, reasons...) // the first reason is always printed
+			// the first reason is always printed
+			reasons = append([]sim.Reason{{Rule: ruleReleaseTooOld}}, reasons...)
 		}
 		record(reasons, func(r *UnknownReason) { r.Partitions = append(r.Partitions, id) })
 	}

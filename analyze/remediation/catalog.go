@@ -3,7 +3,7 @@ package remediation
 // Warnings that several actions share.
 const (
 	neverEmptyWarning     = "Never start a node with an empty data directory: its records would be lost."
-	onlyWithDataWarning   = "Running this command without the old data in place loses records."
+	onlyWithDataWarning   = "Run this command only if the old data directory is in place. Otherwise records will be lost."
 	keepRunningWarning    = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
 	gracefulStopWarning   = "Restart each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed."
@@ -246,7 +246,7 @@ var catalog = []action{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "On {nodes}, look in base-dir for the data directory of {other nodes}. " +
 			"If it is there, set node-name = {} again and restart the server.",
-		warning:      "Change node-name only if that data directory is there. Otherwise the server will no longer start, under either name.",
+		warning:      "Do not change node-name if that data directory is missing: the server would no longer start.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
 		takesDown: restartsNodes,
@@ -336,7 +336,7 @@ var catalog = []action{
 	{
 		id: ConnectLogServers, phase: phaseFixReachability,
 		do: "Restore network connectivity between {nodes} and the log servers. " +
-			"All log servers are running, but too few receive the records.",
+			"All log servers are running, but too few are reachable to write records.",
 		verification: verifyAllHaveLeaders,
 	},
 	{
@@ -377,7 +377,7 @@ var catalog = []action{
 	{
 		id: captureOnNode, phase: phaseFixReachability,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
-			"only the connection from the machine that took this capture is broken.",
+			"the fault is not in the cluster, but in the connection from the machine that took this capture.",
 		command:    "restate-lint capture | ssh NODE sh",
 		outputFile: "capture.tar",
 	},
@@ -442,7 +442,7 @@ var catalog = []action{
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
 		do: "Stop the server at the address that {nodes} share: it has not joined the cluster. " +
-			"Then set its node-name to the name of the node whose data directory is on that machine.",
+			"Check which node's data directory is on that machine, and set node-name to the name of that node.",
 		warning: "Do not run `restatectl provision`, even if the server asks for it. Only one node can run at this address.",
 	},
 	{
@@ -483,7 +483,7 @@ var catalog = []action{
 	},
 	{
 		id: fixClusterName, phase: phaseStartNodes,
-		do:      "Set cluster-name of {nodes} to the name of this cluster, then start {it|them}.",
+		do:      "{nodes} {is|are} configured with the wrong cluster-name. Correct that setting, then start {it|them}.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -505,7 +505,7 @@ var catalog = []action{
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
 		do: "If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}. " +
-			"A node cannot join the cluster while its only metadata address is down.",
+			"That setting now has only one address, and a node cannot join while that server is down.",
 	},
 	{
 		id: VerifyNodesOnline, phase: phaseStartNodes,
@@ -521,7 +521,7 @@ var catalog = []action{
 	},
 	{
 		id: RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
-		do:           "Make {nodes} active again. A drained worker keeps its partition stores, and resumes from them.",
+		do:           "{nodes} {is|are} drained, but should still have {its|their} partition data. Make {it|them} active again, so that the partitions resume.",
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 		verification: verifyAllHaveLeaders,
 	},
@@ -546,7 +546,7 @@ var catalog = []action{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
 		command:      "restatectl snapshots create{partition args}",
-		warning:      "Do not stop the nodes that run {partition} until this command succeeds: they have the only copies of the trimmed records.",
+		warning:      "The data of {partition} survives only on the nodes that run {it|them}. Keep those nodes running until this command succeeds.",
 		verification: verifySnapshotted,
 	},
 
@@ -567,8 +567,9 @@ var catalog = []action{
 	},
 	{
 		id: RenewGeneration, phase: phaseRepairNodes,
-		do: "Restart {nodes}, so that {it gets|each gets} a new generation. " +
-			"If {the|a} node was removed on purpose, remove it again instead.",
+		do: "{nodes} {seems|seem} to have rejoined under {its old id|their old ids} after being removed. " +
+			"To keep the {node|nodes}, restart {it|them}. A restart gives {it|each} a new generation, which peers accept. " +
+			"If the removal was intended, remove {it|them} again.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
@@ -590,7 +591,7 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "To restore its vote, remove {nodes} from the metadata store. The node then rejoins automatically.",
+		do:           "Remove {nodes} from the metadata store, so that the node rejoins automatically as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member first: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
@@ -746,8 +747,8 @@ var catalog = []action{
 		id: RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
-		warning: "First check that `restatectl status` lists the other metadata servers as Member. " +
-			"If half of them or more are offline, this command permanently breaks the metadata quorum.",
+		warning: "First check that `restatectl status` lists the remaining metadata servers as Member. " +
+			"Unless a majority of the remaining servers is online, this command permanently breaks the metadata quorum.",
 	},
 	{
 		id: DrainLogServer, phase: phaseDrain,

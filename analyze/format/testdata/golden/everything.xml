@@ -111,7 +111,7 @@ error: N4 was removed too early: 6 log segments still need it
   fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
   fix        Run: restatectl logs describe 0-3
 
-effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed. 3 more segments are affected, of logs 0-2
+effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed. 3 more segments are affected too, in logs 0-2
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>
