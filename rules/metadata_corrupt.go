@@ -184,7 +184,7 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 		case marker && segment.Index < before.Index:
 			report(log.SegmentPos, "the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
 		case !marker && segment.Index <= before.Index:
-			report(log.SegmentPos, "index %d is not above the previous index %d", segment.Index, before.Index)
+			report(log.SegmentPos, "it is out of order, after segment %d", before.Index)
 		}
 	}
 	if defect := log.DefectReason(i); defect != "" {
@@ -195,7 +195,7 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 		return at, problems
 	}
 	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
-		report(log.LogletPos, "its loglet id is %v, not %v", segment.Loglet, want)
+		report(log.LogletPos, "its loglet id should be %v, but is %v", want, segment.Loglet)
 	}
 	if placement.ReplicationErr != nil {
 		report(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)

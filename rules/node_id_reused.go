@@ -104,8 +104,9 @@ func generationAheadFinding(
 ) lint.Finding {
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
-		Subject:  nodeSubject(node),
-		Phrase:   fmt.Sprintf("is referenced as %v, but the nodes configuration only has %v", generation, node.Generation),
+		Subject: nodeSubject(node),
+		Phrase: fmt.Sprintf("is referenced with generation %d, but the nodes configuration has only generation %d",
+			generation.Generation, node.Generation.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why: "Either the node restarted during the capture, " +

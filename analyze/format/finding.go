@@ -198,7 +198,7 @@ func combinedTitle(findings []*lint.Finding) string {
 		return first.Title + ". " + wording.CountWithVerb(len(findings)-1, "more segment", "is", "are") +
 			" affected too, in " + formatSubjects(findings[1:])
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
-		return first.Title + ". Similar findings concern " + formatSubjects(findings[1:])
+		return first.Title + ". Also affected: " + formatSubjects(findings[1:])
 	}
 	var titles []string
 	for _, f := range findings {

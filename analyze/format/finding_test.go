@@ -18,10 +18,10 @@ func TestCombinedTitle(t *testing.T) {
 		{"2 0 1 7", "Log 2 is sealed|Log 0 is sealed|Log 1 is sealed|Log 7 is sealed", "are sealed", "Logs 0-2, 7 are sealed"},
 		{"p0 p1", "Partition 0 has no leader|Partition 1 has no leader", "have no leader", "Partitions 0-1 have no leader"},
 		{"p0 p1", "Partition 0 is down: log 0 cannot be written|Partition 1 is down: log 1 cannot be written", "",
-			"Partition 0 is down: log 0 cannot be written. Similar findings concern partition 1"},
+			"Partition 0 is down: log 0 cannot be written. Also affected: partition 1"},
 		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "",
 			"Log 0, segment 1 has no copy. 1 more segment is affected too, in log 0"},
-		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead. Similar findings concern N1"},
+		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead. Also affected: N1"},
 	} {
 		var findings []*lint.Finding
 		titles, forms := strings.Split(test.titles, "|"), strings.Split(test.together, "|")

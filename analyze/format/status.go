@@ -216,6 +216,9 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *
 			return textIf(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
 		}
 		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Unavailable)-len(g.Unknown), g.Total, available)
+		if len(g.Unknown) > 0 && len(g.Unknown)+len(g.Unavailable) == g.Total {
+			f.State = fmt.Sprintf("%d of %d %s", len(g.Unavailable), g.Total, unavailable) // "0 of 4 available" would claim too much
+		}
 		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
 			part("no redundancy", g.NoRedundancy), part("unknown", g.Unknown))
 	}

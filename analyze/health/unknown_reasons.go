@@ -31,7 +31,7 @@ type UnknownReason struct {
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
-	Doubt:  "Leadership can move to {nodes} at any time. The partition would then stop, because {ids} cannot reach enough log servers.",
+	Doubt:  "The partition may be working now, but it stops as soon as {nodes} becomes its leader: {ids} cannot reach enough log servers.",
 }
 
 var ruleReleaseTooOld = &sim.Rule{
