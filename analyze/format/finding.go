@@ -198,7 +198,13 @@ func combinedTitle(findings []*lint.Finding) string {
 		return first.Title + ". " + wording.CountWithVerb(len(findings)-1, "more segment", "is", "are") +
 			" affected too, in " + formatSubjects(findings[1:])
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
-		return first.Title + ". Also affected: " + formatSubjects(findings[1:])
+		others := slices.DeleteFunc(slices.Clone(findings[1:]), func(f *lint.Finding) bool {
+			return numbered(f) && formatSubjects([]*lint.Finding{f}) == formatSubjects(findings[:1])
+		})
+		if len(others) == 0 {
+			return first.Title + " (and " + wording.Count(len(findings)-1, "similar finding") + ")"
+		}
+		return first.Title + ". Also affected: " + formatSubjects(others)
 	}
 	var titles []string
 	for _, f := range findings {

@@ -50,7 +50,7 @@ func (p *page) addResult(r *analyze.Result) {
 	p.addVerdict(r)
 	plan := r.Health.Steps
 	if !p.ShowAll {
-		plan = withRecapture(r.Health, problems)
+		plan = withPrerequisite(r.Health, problems)
 	}
 	p.status, p.shownSteps = r.Health, slices.Clone(plan)
 	if r.Health.Service == health.Outage {
@@ -82,15 +82,16 @@ func (p *page) addResult(r *analyze.Result) {
 	}
 }
 
-// withRecapture returns the remediation plan of c. If one of problems may stem from an outdated
-// nodes configuration, the step that rules this out comes first, unless the plan is empty or
-// urgent.
-func withRecapture(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
+// withPrerequisite returns the remediation plan of c. A step of one of problems comes first
+// if it may make the plan unnecessary, unless the plan is empty or urgent: ruling out an outdated
+// nodes configuration, or making a disabled log server readable again.
+func withPrerequisite(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
 	if len(c.Steps) == 0 || c.Service == health.Outage || c.Steps[0].Risk == remediation.RiskRestart {
 		return c.Steps
 	}
+	prerequisites := []remediation.ActionID{remediation.RecaptureNodes, remediation.EnableLogServerReads}
 	for _, problem := range problems {
-		if steps := problem.Causes[0].Steps; len(steps) > 0 && steps[0].Action == remediation.RecaptureNodes {
+		if steps := problem.Causes[0].Steps; len(steps) > 0 && slices.Contains(prerequisites, steps[0].Action) {
 			return slices.Concat(steps[:1], c.Steps)
 		}
 	}

@@ -72,8 +72,8 @@ func (p *page) addStatusRows(list []statusRow) {
 }
 
 // addUnknownReasons adds the reasons why the state of a part of the cluster is unknown. The status
-// rows name these parts, so a reason does so only if it is one of several, or is about one part. Of the reasons
-// for the same parts, only the first is shown unless ShowAll is set.
+// rows name these parts, so a reason does so only if it is one of several, or is about one part. Of
+// the reasons for the same parts, only the first is shown unless ShowAll is set.
 func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
 	partsOf := func(r health.UnknownReason) string {
 		return joinNonEmpty("; ", textIf(r.Metadata, "metadata"), textIf(len(r.Logs) > 0, wording.NounWithIDs("log", r.Logs)),
@@ -217,7 +217,8 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *
 		}
 		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Unavailable)-len(g.Unknown), g.Total, available)
 		if len(g.Unknown) > 0 && len(g.Unknown)+len(g.Unavailable) == g.Total {
-			f.State = fmt.Sprintf("%d of %d %s", len(g.Unavailable), g.Total, unavailable) // "0 of 4 available" would claim too much
+			// "0 of 4 available" would claim too much
+			f.State = fmt.Sprintf("%d of %d %s", len(g.Unavailable), g.Total, unavailable)
 		}
 		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
 			part("no redundancy", g.NoRedundancy), part("unknown", g.Unknown))

@@ -521,7 +521,7 @@ var catalog = []action{
 	},
 	{
 		id: RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
-		do:           "{nodes} {is|are} drained, but should still have {its|their} partition data. Make {it|them} active again, so that the partitions resume.",
+		do:           "{nodes} {is|are} drained, but probably still {has its|have their} partition data. Make {it|them} active again, so that the partitions resume.",
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 		verification: verifyAllHaveLeaders,
 	},
