@@ -49,7 +49,7 @@ var _ = register(lint.Rule{
 			} else if isPartitionDown(pass, partition.ID) {
 				explainUnavailable(pass, partition, processors, &f)
 				addLogEvidence(pass, &f, 0, &partition.ID)
-			} else if len(leaders) > 1 {
+			} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
 				f.Phrase = fmt.Sprintf("has %d leaders", len(leaders))
 				f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
 				f.Why = "Only the newest leader can write. Requests that reach another leader hang."
@@ -60,6 +60,14 @@ var _ = register(lint.Rule{
 		}
 	},
 })
+
+// isHandover reports whether a second leader of the partition is only a cached status from before a
+// change of leader, as it is after a rolling restart: the capture also sampled the leaders, and
+// shows the partition as available.
+func isHandover(pass *lint.Pass, id cluster.PartitionID) bool {
+	state := pass.Health.Partitions.State(id)
+	return pass.Snapshot.Progress != nil && (state == health.Available || state == health.NoRedundancy)
+}
 
 // explainStall fills in f for a leader that has applied its log up to the LSN applied, and not the
 // backlog records after it.

@@ -42,6 +42,7 @@ type leaderSample struct {
 	// reported is when the leader reported this status, by its own clock, or zero if unknown. The
 	// observer caches statuses: with Restate 1.7.12 on a busy machine they were up to 4 s old.
 	reported time.Time
+	archived cluster.LSN // 0 if the leader knows of no snapshot, or the sample lacks the column
 }
 
 // Limits of the samples that are kept. The capture script takes 2 samples through at most 3

@@ -54,8 +54,27 @@ func (l *LiveState) addSampleRow(c *rowCells) bool {
 		epoch:    decodeLeaderEpoch(c.Cell("leader_epoch")),
 		applied:  text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
 		reported: c.time("updated_at"),
+		archived: text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
 	})
 	return true
+}
+
+// adoptSampledSnapshots raises the archived LSN of each processor to the highest that a sample
+// shows for it. Statuses are cached for seconds, so the table partition_state can miss a snapshot
+// although loglet_workers already shows the trim that followed it (seen with Restate 1.8.1). The
+// result stays within the processor's applied LSN, because the log has grown since the tables were
+// read, and a snapshot beyond its end would mean a restore.
+func (l *LiveState) adoptSampledSnapshots() {
+	for _, series := range l.progress.series {
+		for _, sample := range series {
+			for i := range l.Processors {
+				p := &l.Processors[i]
+				if leader, sampled := sample.leaders[p.Partition]; sampled && leader.node == p.Node {
+					p.ArchivedLSN = max(p.ArchivedLSN, min(leader.archived, p.LastAppliedLSN))
+				}
+			}
+		}
+	}
 }
 
 // sampleTime returns the column sampled_at, or the zero time if it is missing or invalid. The SQL
@@ -75,7 +94,9 @@ func (s *progressSample) addTables(tables *LiveState) {
 	}
 	for i := range tables.Processors {
 		if p := &tables.Processors[i]; p.EffectiveMode == cluster.Leader {
-			s.addLeader(p.Partition, leaderSample{p.rowRef, p.Node, p.LeaderEpoch, p.LastAppliedLSN, p.ReportTime})
+			s.addLeader(p.Partition, leaderSample{
+				rowRef: p.rowRef, node: p.Node, epoch: p.LeaderEpoch, applied: p.LastAppliedLSN, reported: p.ReportTime,
+			})
 		}
 	}
 }
