@@ -14,7 +14,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -375,11 +374,9 @@ func (t *trial) trim() {
 	t.record("the logs are trimmed")
 }
 
-// capture returns the documents that whatif reads. It retries while placement changes during the
+// capture returns a capture with the documents of the snapshot repository. It retries while placement changes during the
 // capture.
 func (t *trial) capture() *txtar.Archive {
-	wanted := []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "nodes.json", "logs.json",
-		"partitions.json", "partition_state.json", "loglet_workers.json", "config.json", "status.txt", "capture.json"}
 	moving := func() string {
 		state, _ := t.try("sql", "--json", "SELECT partition_id, plain_node_id, effective_mode FROM partition_state ORDER BY 1, 2")
 		logs, _ := t.try("metadata", "get", "--key", "bifrost_config")
@@ -397,8 +394,7 @@ func (t *trial) capture() *txtar.Archive {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if name := path.Base(header.Name); slices.Contains(wanted, strings.TrimPrefix(name, "sql-")) ||
-				strings.HasPrefix(name, "pp_epoch_") || strings.HasPrefix(name, "seen-by-") {
+			if header.Typeflag == tar.TypeReg {
 				data, err := io.ReadAll(files)
 				if err != nil {
 					t.Fatal(err)
