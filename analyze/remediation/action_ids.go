@@ -280,6 +280,9 @@ const (
 	// RemoveMetadataMember applies to the metadata servers Args.Nodes, which are being removed or
 	// lost their data.
 	RemoveMetadataMember ActionID = "remove-metadata-member"
+	// RemoveMetadataMemberLater applies to the metadata servers Args.Nodes, which can only leave after
+	// other members are back online.
+	RemoveMetadataMemberLater ActionID = "remove-metadata-member-later"
 	// DrainLogServer makes the log servers Args.Nodes read-only.
 	DrainLogServer ActionID = "drain-log-server"
 	// DrainWorker moves all partitions off the workers Args.Nodes.

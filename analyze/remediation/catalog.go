@@ -751,6 +751,12 @@ var catalog = []action{
 			"Unless a majority of the remaining servers is online, this command permanently breaks the metadata quorum.",
 	},
 	{
+		id: RemoveMetadataMemberLater, phase: phaseDrain,
+		do:      "When all nodes are back online, capture again to get the command that removes {nodes} from the metadata store.",
+		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+		warning: "Removing {nodes} from the metadata store any earlier would permanently break the metadata quorum.",
+	},
+	{
 		id: DrainLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",

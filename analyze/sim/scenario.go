@@ -111,7 +111,8 @@ func (s *Scenario) without(ids ...cluster.NodeID) *Scenario {
 	for _, id := range ids {
 		if i := s.evidence.nodeIndex(id); i >= 0 {
 			next.running[i], next.unmodified = false, false
-			if s.voting[i] { // the failed node may be one of the inferred voters
+			// The failed node may be one of the inferred voters. A member votes while it is still starting.
+			if node := &s.evidence.NodeStates[i]; s.voting[i] || node.Starting && node.IsMetadataMember() {
 				next.inferredVoters = max(next.inferredVoters-1, 0)
 			}
 		}

@@ -298,11 +298,18 @@ func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList, first []r
 // precede these actions in the plan.
 func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluster.NodeID, first []remediation.Step) {
 	node := analyze.NodeList{id}
-	if !r.keepsMetadataQuorum(node, first) || !r.keepsMetadataQuorum(slices.Concat(r.leavingMetadata, node), first) {
-		return // leaving would break the metadata quorum, so the other members must recover first
+	mayLeaveAfter := func(steps []remediation.Step) bool {
+		return r.keepsMetadataQuorum(node, steps) && r.keepsMetadataQuorum(slices.Concat(r.leavingMetadata, node), steps)
 	}
-	r.planMetadataReplacements(needs, analyze.NodeList{id})
-	needs[remediation.RemoveMetadataMember] = message.Nodes(id)
+	switch {
+	case mayLeaveAfter(nil):
+		r.planMetadataReplacements(needs, node)
+		needs[remediation.RemoveMetadataMember] = message.Nodes(id)
+	case mayLeaveAfter(first):
+		// A lost metadata quorum cannot be restored, so the command is not printed until a capture
+		// shows that the other members have really started.
+		needs[remediation.RemoveMetadataMemberLater] = message.Nodes(id)
+	}
 }
 
 // RemainingRisk lists the single points of failure that remain after nodes are drained and removed.

@@ -840,6 +840,17 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 	}
 }
 
+// N2 is down, so N1 alone would have no quorum. The plan mentions the exit, but without its command.
+func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
+	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/captures/faults-1.8.1-1-n2-killed.txtar"), 3).Steps
+	has := func(action remediation.ActionID) bool {
+		return slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == action })
+	}
+	if has(remediation.RemoveMetadataMember) || !has(remediation.RemoveMetadataMemberLater) {
+		t.Errorf("the steps are %+v", steps)
+	}
+}
+
 // With packet loss on every link, it is unknown whether two of the three metadata servers would
 // keep a quorum.
 func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
