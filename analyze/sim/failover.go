@@ -87,7 +87,7 @@ var failoverCases = []failoverCase{
 	{
 		rule: &Rule{
 			Name: "leader-may-stay", MeasuredOn: on181,
-			Source: "A new replica never took over behind a broken link, nor with logs that keep a single copy of each record.",
+			Source: "A new replica did not take over behind a broken link, with one copy of each record, or with replicas placed by zone.",
 			Doubt:  "The log cannot be sealed, so the partition is available only until a new replica takes over.",
 		},
 		applies: func(f failoverFacts) bool { return !f.canSeal && f.leaderAlive == Yes && f.mayKeepLeader },
