@@ -177,7 +177,7 @@ func (p *parser) parseLine(line string) {
 		p.nodesVersion, _ = strconv.ParseUint(title[1], 10, 64) // ten digits always fit
 	} else if field := logletFieldPattern().FindStringSubmatch(line); field != nil {
 		p.parseLogletField(field[1], field[2])
-	} else if row := logRowPattern().FindStringSubmatch(line); row != nil && p.inLogsList {
+	} else if row := p.matchLogRow(line); row != nil {
 		p.parseLogRow(row[1], row[2], row[3], row[4])
 	} else {
 		p.parseBoundary(line)
@@ -194,6 +194,14 @@ func findMissingNode(line string) string {
 		return match[1]
 	}
 	return ""
+}
+
+// matchLogRow returns the submatches of logRowPattern, or nil if line is not a row of the logs list.
+func (p *parser) matchLogRow(line string) []string {
+	if !p.inLogsList {
+		return nil
+	}
+	return logRowPattern().FindStringSubmatch(line)
 }
 
 // parseBoundary reads a line without data, which may start or end a section. Any other line, such

@@ -357,7 +357,7 @@ func indexKnownText(text []byte) int {
 	table := needleTable()
 	for at := 0; at+4 <= len(text); at += probeStride {
 		for c := table[hashFourBytes(text[at:at+4])]; c != nil; c = c.next {
-			if at >= c.offset && bytes.HasPrefix(text[at-c.offset:], c.text) {
+			if start := at - c.offset; start >= 0 && text[start] == c.text[0] && bytes.HasPrefix(text[start:], c.text) {
 				return at
 			}
 		}
