@@ -14,8 +14,8 @@ import (
 type nodesetSelector struct {
 	candidates  []cluster.Member // the read-write log servers, dead or alive
 	replication cluster.Replication
-	targetSize  int // the configured nodeset size, or 0 for automatic
-	size        int // the size of the selected nodeset, or 0 if the selection fails
+	targetSize  int               // the configured nodeset size, or 0 for automatic
+	selection   cluster.Selection // its Size is 0 if the selection fails
 	// toleratedFailures is the number of unresponsive candidates that leave every possible nodeset
 	// a write quorum. It is -1 if the selection fails.
 	toleratedFailures int
@@ -46,7 +46,7 @@ func (e *Evidence) newNodesetSelector() *nodesetSelector {
 		}
 	}
 	selection := cluster.SelectNodeset(selector.candidates, selector.replication, selector.targetSize)
-	selector.size = selection.Size
+	selector.selection = selection
 	switch {
 	case !selection.Possible():
 		selector.toleratedFailures = -1
@@ -107,7 +107,7 @@ func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *node
 		return nil
 	case isDown(state.Leader) && !slices.Contains(state.Replicas, tail.Sequencer.ID):
 		return ruleLeaderOpensSegment
-	case quorum.needsNewNodeset && e.selector != nil && e.selector.size >= len(tail.Placement.Nodeset):
+	case quorum.needsNewNodeset && e.selector != nil && e.selector.selection.Size >= len(tail.Placement.Nodeset):
 		return ruleStorageStateOpensSegment
 	}
 	return nil
@@ -124,12 +124,12 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	switch {
 	case selector == nil || s.repair.LogReplication || c.canPlaceSegment == No:
 		return c.canPlaceSegment
-	case selector.size == 0:
+	case selector.selection.Size == 0:
 		return No
 	}
 	responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
 	if quorum := s.evidence.quorumOf(previous); quorum != nil && !quorum.needsNewNodeset &&
-		previous.Replication == selector.replication && len(previous.Nodeset) == selector.size && quorum.WriteQuorum(responds) {
+		previous.Replication == selector.replication && len(previous.Nodeset) == selector.selection.Size && quorum.WriteQuorum(responds) {
 		return Yes // the same nodes are selected again
 	}
 	if s.countUnresponsiveCandidates(c) <= selector.toleratedFailures {

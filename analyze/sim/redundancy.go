@@ -55,6 +55,11 @@ func (s *Scenario) newLogRedundancy(c *component) *logRedundancy {
 	redundancy := &logRedundancy{writers: cluster.NewPool(writers), forNewSegments: -1}
 	if selector := s.evidence.selector; selector != nil {
 		redundancy.forNewSegments = selector.toleratedFailures - s.countUnresponsiveCandidates(c)
+		responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
+		if redundancy.forNewSegments < 0 && selector.toleratedFailures >= 0 && len(selector.candidates) <= maxRankedCandidates &&
+			selector.selection.AlwaysHasWriteQuorum(selector.replication, responds) {
+			redundancy.forNewSegments = 0
+		}
 	}
 	return redundancy
 }

@@ -71,3 +71,33 @@ func TestSelection_ToleratedFailuresHoldForEveryNodeset(t *testing.T) {
 		t.Errorf("only %d selections tolerate a failure", redundant)
 	}
 }
+
+func TestSelection_AlwaysHasWriteQuorumHoldsForEveryNodeset(t *testing.T) {
+	random, beyondCounting := rand.New(rand.NewPCG(5, 6)), 0
+	for range 3000 {
+		servers, replication := randomServers(t, random)
+		target, failed := random.IntN(10), make(map[cluster.NodeID]bool)
+		for _, server := range servers {
+			if server.Location == servers[0].Location && random.IntN(4) > 0 || random.IntN(8) == 0 {
+				failed[server.Node] = true
+			}
+		}
+		responds := func(m cluster.Member) bool { return !failed[m.Node] }
+		selection := cluster.SelectNodeset(servers, replication, target)
+		if !selection.AlwaysHasWriteQuorum(replication, responds) {
+			continue
+		}
+		if len(failed) > selection.ToleratedFailures(replication) {
+			beyondCounting++
+		}
+		for range 8 {
+			random.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
+			if nodeset := cluster.SelectNodeset(servers, replication, target).Nodeset(); !cluster.NewChecker(nodeset, replication).WriteQuorum(responds) {
+				t.Fatalf("%v of %v with %v has no write quorum without %v", nodeset, servers, replication, failed)
+			}
+		}
+	}
+	if beyondCounting < 30 {
+		t.Errorf("only %d selections survive more failures than they tolerate in general", beyondCounting)
+	}
+}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"slices"
+	"sort"
 )
 
 // MaxNodesetSize is the largest nodeset that Restate creates, and the largest target size that it
@@ -101,6 +102,39 @@ func (selection Selection) ToleratedFailures(replication Replication) int {
 	}
 	nodeset := selection.Nodeset()
 	return NewPool(nodeset).ToleratedFailures(IDs(nodeset), replication)
+}
+
+// AlwaysHasWriteQuorum reports whether every nodeset that Restate might select has a write quorum
+// among the candidates for which responds is true. False means only that this is not certain. Unlike
+// ToleratedFailures, it considers where the failures are, so it also covers the loss of a whole zone.
+// replication must be the property that was passed to SelectNodeset.
+func (selection Selection) AlwaysHasWriteQuorum(replication Replication, responds func(Member) bool) bool {
+	if !selection.Possible() || replication.Zone > 0 && replication.Region > 0 {
+		return false
+	}
+	sizes, failed := make(map[Location]int), make(map[Location]int)
+	for _, candidate := range selection.candidates {
+		domain, _ := candidate.Location.Domain(selection.largestScope)
+		sizes[domain]++
+		if !responds(candidate) {
+			failed[domain]++
+		}
+	}
+	// Restate picks one node from each domain in turn, so only the last, partial round is uncertain.
+	pickedIn := func(rounds int) (nodes int) {
+		for _, size := range sizes {
+			nodes += min(size, rounds)
+		}
+		return nodes
+	}
+	fullRounds := sort.Search(selection.Size, func(rounds int) bool { return pickedIn(rounds+1) > selection.Size })
+	nodes, domains := 0, 0
+	for domain, size := range sizes {
+		if responsive := min(size, fullRounds) - failed[domain]; responsive > 0 {
+			nodes, domains = nodes+responsive, domains+1
+		}
+	}
+	return nodes >= replication.Copies() && domains >= int(max(replication.Zone, replication.Region))
 }
 
 // NodesetSize returns the nodeset size that Restate aims for if there are enough candidates:
