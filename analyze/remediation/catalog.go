@@ -748,13 +748,13 @@ var catalog = []action{
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
 		warning: "First check that `restatectl status` lists the remaining metadata servers as Member. " +
-			"Unless a majority of the remaining servers is online, this command permanently breaks the metadata quorum.",
+			"Unless a majority of the remaining servers is online, this command breaks the metadata quorum.",
 	},
 	{
 		id: RemoveMetadataMemberLater, phase: phaseDrain,
 		do:      "When all nodes are back online, capture again to get the command that removes {nodes} from the metadata store.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
-		warning: "Removing {nodes} from the metadata store any earlier would permanently break the metadata quorum.",
+		warning: "Removing {nodes} from the metadata store any earlier would break the metadata quorum.",
 	},
 	{
 		id: DrainLogServer, phase: phaseDrain,

@@ -306,8 +306,8 @@ func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluste
 		r.planMetadataReplacements(needs, node)
 		needs[remediation.RemoveMetadataMember] = message.Nodes(id)
 	case mayLeaveAfter(first):
-		// A lost metadata quorum cannot be restored, so the command is not printed until a capture
-		// shows that the other members have really started.
+		// Only the missing members could restore the quorum, so the command is not printed until a capture
+		// shows that they have really started.
 		needs[remediation.RemoveMetadataMemberLater] = message.Nodes(id)
 	}
 }

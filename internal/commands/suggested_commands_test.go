@@ -306,7 +306,7 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 }
 
 // After every step that removable suggests, a majority of the metadata servers must still be able
-// to vote, because a lost metadata quorum cannot be restored.
+// to vote, because a metadata quorum that depends on dead members may never come back.
 func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil || len(samples) == 0 {
