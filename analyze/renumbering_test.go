@@ -2,6 +2,7 @@ package analyze_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -111,7 +112,11 @@ func usesOrderAsAge(r *analyze.Result) bool {
 // Reversing the order of the node ids changes nothing but the ids, so no tie is broken by them.
 func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 	operations := testcapture.ExtractAsTxtar(t, "../internal/commands/testdata/operations/captures.tar.zst")
-	for _, path := range append(realCapturePaths(t), exhaustive.Sample(operations, 8)...) {
+	incidents, err := filepath.Glob("health/testdata/*/*.txtar")
+	if err != nil || len(incidents) == 0 {
+		t.Fatal("no captures", err)
+	}
+	for _, path := range append(exhaustive.Sample(incidents, 4), exhaustive.Sample(operations, 8)...) {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -1,16 +1,34 @@
-package durability
+package durability_test
 
 import (
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/datadir"
 	"restate-lint/snapshots/text"
 )
+
+// A logStore is the content of one log store, by loglet.
+type logStore struct {
+	tails, trimPoints map[cluster.LogletID]uint64
+	records           map[cluster.LogletID][]datadir.Record
+}
+
+// copyOf returns LogCopies that consist of this store, taken from the given node.
+func (s logStore) copyOf(node cluster.NodeID, isCurrent bool) *durability.LogCopies {
+	state, copies := new(stores.LogServerState), new(durability.LogCopies)
+	for id, tail := range s.tails {
+		state.Loglets = append(state.Loglets, stores.Loglet{ID: uint64(id), LocalTail: tail, TrimPoint: uint32(s.trimPoints[id])})
+	}
+	copies.Add(node, isCurrent, state, s.records)
+	return copies
+}
 
 // For a random segment chain with random lost records, Replay advances up to the first missing
 // record, and counts all later records as lost.
@@ -18,12 +36,7 @@ func TestReplay_StopsAtFirstMissingRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const log = cluster.LogID(2)
 		var chain []snapshots.Segment
-		l := &LogCopies{
-			nodes:        []cluster.NodeID{1},
-			currentNodes: []cluster.NodeID{1},
-			tails:        make(map[cluster.LogletID]uint64),
-			records:      make(map[cluster.LogletID][]datadir.Record),
-		}
+		l := logStore{tails: make(map[cluster.LogletID]uint64), records: make(map[cluster.LogletID][]datadir.Record)}
 		start := cluster.LSN(rapid.IntRange(0, 30).Draw(t, "start"))
 		next, until, broken, sizes := cluster.OldestLSN, start, false, rapid.SliceOfN(rapid.IntRange(0, 12), 1, 4).Draw(t, "sizes")
 		for i, size := range sizes {
@@ -48,7 +61,7 @@ func TestReplay_StopsAtFirstMissingRecord(t *testing.T) {
 				}
 			}
 		}
-		p := l.Replay(log, &snapshots.Log{ID: log, Segments: chain}, start)
+		p := l.copyOf(1, true).Replay(log, &snapshots.Log{ID: log, Segments: chain}, start)
 		if p.LastLSN != until || p.LostRecords != uint64(max(next-1, until)-until) || p.Truncated != (until != next-1) {
 			t.Fatalf("up to %d with %d lost (truncated: %v), and it is up to %d of %d", p.LastLSN, p.LostRecords,
 				p.Truncated, until, next-1)
@@ -86,8 +99,7 @@ func TestReplay_StartsAtAppliedLSN(t *testing.T) {
 		{missing: 1, truncated: true},
 	} {
 		id := segment.Loglet
-		l := &LogCopies{
-			nodes: segment.Placement.Nodeset[:1], currentNodes: segment.Placement.Nodeset[:1],
+		l := logStore{
 			tails:      map[cluster.LogletID]uint64{id: 101},
 			trimPoints: map[cluster.LogletID]uint64{id: uint64(test.trimmed)}, records: make(map[cluster.LogletID][]datadir.Record),
 		}
@@ -96,7 +108,7 @@ func TestReplay_StartsAtAppliedLSN(t *testing.T) {
 				l.records[id] = append(l.records[id], datadir.Record{Offset: offset})
 			}
 		}
-		if p := l.Replay(0, s.Logs.Get(0), test.applied); p.LastLSN != test.until ||
+		if p := l.copyOf(segment.Placement.Nodeset[0], true).Replay(0, s.Logs.Get(0), test.applied); p.LastLSN != test.until ||
 			p.LostRecords != uint64(max(test.until, 100)-test.until) || p.Truncated != test.truncated {
 			t.Errorf("%+v: got %+v", test, p)
 		}
@@ -112,15 +124,12 @@ func TestReplay_UnknownTail(t *testing.T) {
 		Loglet:    id,
 		Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}},
 	}}}
-	one, records := []cluster.NodeID{1}, map[cluster.LogletID][]datadir.Record{id: {{Offset: 1}}}
-	for name, l := range map[string]*LogCopies{
-		"only a backup has the open segment": {nodes: one, tails: map[cluster.LogletID]uint64{id: 2}, records: records},
-		"the metadata is older than the disk": {
-			nodes:        one,
-			currentNodes: one,
-			tails:        map[cluster.LogletID]uint64{id: 2, id + 1: 5},
-			records:      records,
-		},
+	records := map[cluster.LogletID][]datadir.Record{id: {{Offset: 1}}}
+	oneRecord := logStore{tails: map[cluster.LogletID]uint64{id: 2}, records: records}
+	withLaterLoglet := logStore{tails: map[cluster.LogletID]uint64{id: 2, id + 1: 5}, records: records}
+	for name, l := range map[string]*durability.LogCopies{
+		"only a backup has the open segment":  oneRecord.copyOf(1, false),
+		"the metadata is older than the disk": withLaterLoglet.copyOf(1, true),
 	} {
 		if p := l.Replay(0, log, 0); p.LastLSN != 1 || !p.Truncated {
 			t.Errorf("%s: %+v", name, p)
@@ -131,15 +140,14 @@ func TestReplay_UnknownTail(t *testing.T) {
 		Loglet:    id + 1,
 		Placement: log.Segments[0].Placement,
 	})}
-	if p := new(LogCopies).Replay(0, sealed, 0); p.LostRecords != 0 || !p.Truncated {
+	if p := new(durability.LogCopies).Replay(0, sealed, 0); p.LostRecords != 0 || !p.Truncated {
 		t.Errorf("lost records are counted although no node has the open segment: %+v", p)
 	}
 	local := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1, Kind: snapshots.Local}}}
-	if p := new(LogCopies).Replay(0, local, 0); !p.Truncated {
+	if p := new(durability.LogCopies).Replay(0, local, 0); !p.Truncated {
 		t.Errorf("a local segment counts as read: %+v", p)
 	}
-	stray := &LogCopies{nodes: []cluster.NodeID{2}, tails: map[cluster.LogletID]uint64{id: 2}, records: records}
-	if p := stray.Replay(0, log, 0); p.LastLSN != 0 || !p.Truncated {
+	if p := oneRecord.copyOf(2, false).Replay(0, log, 0); p.LastLSN != 0 || !p.Truncated {
 		t.Errorf("a node outside of the nodeset counts: %+v", p)
 	}
 }

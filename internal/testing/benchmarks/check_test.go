@@ -84,7 +84,7 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate", nodes, logs),
-		maxTime:   withNoise(4.2), maxMB: 130, // the target of 3 is not met yet
+		maxTime:   withNoise(3), maxMB: 130,
 	}.run(b)
 }
 
@@ -134,7 +134,7 @@ func BenchmarkRowFastPath(b *testing.B) {
 func BenchmarkServerLogs(b *testing.B) {
 	reference := baseline(b, "timeline")
 	const routine = "2026-12-23T23:00:00.000000Z  INFO restate_partition_store::snapshots: Uploaded the files of a snapshot partition_id=3\n"
-	files := testincident.ReadFiles(b, "../../../snapshots/testdata/incidents/orders/logs.tar.gz")
+	files := testincident.ReadFiles(b, incidentLogs)
 	logs := fstest.MapFS{}
 	for _, file := range files {
 		logs[file.Name] = &fstest.MapFile{Data: append(file.Content, bytes.Repeat([]byte(routine), 1e9/len(files)/len(routine))...)}

@@ -10,14 +10,13 @@
 package benchmarks
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"syscall"
 	"testing"
@@ -114,46 +113,44 @@ type comparison struct {
 }
 
 // run runs both commands in turn, reports the metrics x-time, x-memory and peak-MB, and fails if a
-// limit is exceeded. Machine load only adds to the cost of a process, so the cheapest run of each
-// command counts, and runs are repeated while a limit is exceeded.
+// limit is exceeded. The speed of a shared machine drifts, so each run of the subject is compared
+// with the adjacent run of the reference, and the median of those ratios counts. More rounds are
+// added while a limit is exceeded.
 func (c comparison) run(b *testing.B) {
 	b.Helper()
-	const minRounds, maxRounds = 3, 8
-	unlimited := math.Inf(1)
-	subject, reference := usage{unlimited, unlimited}, usage{unlimited, unlimited}
+	const minRounds, maxRounds = 3, 11
+	var times, memories, peaks []float64
+	within := func(values []float64, limit float64) bool { return limit == 0 || median(values) <= limit }
 	withinLimits := func() bool {
-		return subject.seconds/reference.seconds <= cmp.Or(c.maxTime, unlimited) &&
-			subject.peakMB/reference.peakMB <= cmp.Or(c.maxMemory, unlimited) &&
-			subject.peakMB <= cmp.Or(c.maxMB, unlimited)
+		return within(times, c.maxTime) && within(memories, c.maxMemory) && within(peaks, c.maxMB)
 	}
 	for b.Loop() {
+		var reference usage
 		for round := 0; round < minRounds || round < maxRounds && !withinLimits(); round++ {
-			subject = subject.lowest(measure(b, c.subject))
 			// The noise of a long run is small, and repeating it is expensive.
-			if round == 0 || reference.seconds < 5 {
-				reference = reference.lowest(measure(b, c.reference))
+			if reference.seconds < 5 {
+				reference = measure(b, c.reference)
 			}
+			subject := measure(b, c.subject)
+			times = append(times, subject.seconds/reference.seconds)
+			memories = append(memories, subject.peakMB/reference.peakMB)
+			peaks = append(peaks, subject.peakMB)
 		}
 	}
 	b.ReportMetric(0, "ns/op") // omits the wall time of all rounds together
-	b.ReportMetric(subject.seconds/reference.seconds, "x-time")
-	b.ReportMetric(subject.peakMB/reference.peakMB, "x-memory")
-	b.ReportMetric(subject.peakMB, "peak-MB")
+	b.ReportMetric(median(times), "x-time")
+	b.ReportMetric(median(memories), "x-memory")
+	b.ReportMetric(median(peaks), "peak-MB")
 	if !withinLimits() {
-		b.Errorf("used %v, and the reference %v; the limits (0 is none) are %g times its time, %g times its memory, and %g MB",
-			subject, reference, c.maxTime, c.maxMemory, c.maxMB)
+		b.Errorf("used %.3g times the time and %.3g times the memory of the reference, and %.0f MB; the limits (0 is none) are %g, %g and %g",
+			median(times), median(memories), median(peaks), c.maxTime, c.maxMemory, c.maxMB)
 	}
 }
 
+func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
+
 // usage is the cost of one process: its CPU time (user and system) and its peak resident memory.
 type usage struct{ seconds, peakMB float64 }
-
-func (u usage) String() string { return fmt.Sprintf("%.3f s and %.0f MB", u.seconds, u.peakMB) }
-
-// lowest returns the lower time and the lower memory of u and other.
-func (u usage) lowest(other usage) usage {
-	return usage{min(u.seconds, other.seconds), min(u.peakMB, other.peakMB)}
-}
 
 // measure runs c once and returns its cost.
 //

@@ -1,4 +1,4 @@
-package snapshots_test
+package load_test
 
 import (
 	"fmt"

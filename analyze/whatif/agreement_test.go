@@ -1,4 +1,4 @@
-package analyze_test
+package whatif_test
 
 import (
 	"path/filepath"
@@ -23,7 +23,7 @@ import (
 // All commands derive availability from the same simulation, so none may contradict the health
 // status.
 func TestCommands_AgreeWithHealthStatus(t *testing.T) {
-	paths, err := filepath.Glob("health/testdata/*/*.txtar")
+	paths, err := filepath.Glob("../health/testdata/*/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -161,7 +161,7 @@ func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *remediation.
 // N1 cannot open connections to N3. The effect of losing N1 is unknown, and check reports that N1
 // must keep running.
 func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
-	w, err := whatif.NewWhatIf("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), []string{"N1"})
+	w, err := whatif.NewWhatIf("", testcapture.ReadFile(t, "../health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 
 // Only the link between N1 and N2 is broken. N3 served requests for all partitions, and N1 did not.
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
-	r := analyze.Check(testcapture.ReadFile(t, "health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
+	r := analyze.Check(testcapture.ReadFile(t, "../health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems()[0].Causes[0]
 	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
@@ -183,7 +183,7 @@ func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 
 // The effect of losing N1 is unknown, so the survey must not claim that any one node can be lost.
 func TestSurvey_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
-	v, err := whatif.NewFailureSurvey("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
+	v, err := whatif.NewFailureSurvey("", testcapture.ReadFile(t, "../health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,22 +1,23 @@
 //go:build unix
 
-package serverlog_test
+package benchmarks
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots/load"
+	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/serverlog"
 )
 
@@ -43,20 +44,32 @@ var logFormats = map[string]struct{ incident, noise string }{
 	"compact": {"n3.log", "%s %5s %s: %s %s=%s %s=%s\n"},
 }
 
+// dockerLine and kubectlLine wrap a line as Docker's log file and `kubectl logs --prefix
+// --timestamps` do.
+func dockerLine(line string) string {
+	wrapped, _ := json.Marshal(map[string]string{"log": line + "\n", "stream": "stdout", "time": "2026-12-22T07:19:37Z"})
+	return string(wrapped)
+}
+
+func kubectlLine(line string) string { return "[pod/restate-2/restate] 2026-12-22T07:19:37.2Z " + line }
+
+// incidentLogs are the server logs of a real incident.
+const incidentLogs = "../../../snapshots/testdata/incidents/orders/logs.tar.gz"
+
 var epochPattern = regexp.MustCompile(`epoch e\d+`)
 
 // writeLogs writes size bytes of logs into the given number of files in dir, and returns their
-// names. Each simulated hour has perHour noise messages and one incident. If tool is not empty,
-// each line is wrapped as that tool would.
-func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int) (names []string) {
+// names. Each simulated hour has perHour noise messages and one incident. If wrap is not nil, it
+// is applied to each line.
+func writeLogs(b *testing.B, dir, format string, wrap func(string) string, perHour, size, files int) (names []string) {
 	b.Helper()
 	wrapped := func(text string) []byte {
-		if tool == "" {
+		if wrap == nil {
 			return []byte(text)
 		}
 		var all []byte
 		for line := range strings.Lines(text) {
-			all = append(all, serverlog.LineWrappers[tool](1, strings.TrimSuffix(line, "\n"))+"\n"...)
+			all = append(all, wrap(strings.TrimSuffix(line, "\n"))+"\n"...)
 		}
 		return all
 	}
@@ -66,7 +79,9 @@ func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int)
 		at := start.Add(time.Duration(i) * 51 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
 		fmt.Fprintf(&quiet, logFormats[format].noise, append([]any{at}, noiseMessages[random.IntN(len(noiseMessages))]...)...)
 	}
-	before, incident := wrapped(quiet.String()), wrapped(string(serverlog.ReadIncidentLogs(b, "orders")[logFormats[format].incident]))
+	logs := testincident.ReadFiles(b, incidentLogs)
+	i := slices.IndexFunc(logs, func(file testincident.File) bool { return file.Name == logFormats[format].incident })
+	before, incident := wrapped(quiet.String()), wrapped(string(logs[i].Content))
 	var hour []byte
 	for round := 0; len(names) < files; {
 		names = append(names, filepath.Join(dir, fmt.Sprintf("server.log.%d", files-len(names))))
@@ -93,10 +108,10 @@ func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int)
 	return names
 }
 
-// BenchmarkTimeline builds the timeline of 1 GB of logs (100 MB with -short), and compares the time
+// BenchmarkLogFormats builds the timeline of 1 GB of logs (100 MB with -short), and compares the time
 // with that of grep searching for the same messages. Logs that consist only of incidents get a
 // higher limit, because every line must be parsed while grep stops at a line's first match.
-func BenchmarkTimeline(b *testing.B) {
+func BenchmarkLogFormats(b *testing.B) {
 	grep, err := exec.LookPath("grep")
 	if err != nil {
 		b.Skip("there is no grep")
@@ -109,81 +124,30 @@ func BenchmarkTimeline(b *testing.B) {
 		b.Fatal(err)
 	}
 	size := map[bool]int{false: 1e9, true: 1e8}[testing.Short()]
-	const usual, docker = 20_000, "docker's file"
+	const usual = 20_000
 	for _, logs := range []struct {
-		name, format, tool string
-		perHour, files     int
-		maxRatios          [2]float64 // highest allowed ratio to grep, on one core and on two
+		name, format   string
+		wrap           func(string) string
+		perHour, files int
+		maxTime        float64
 	}{
-		{"pretty", "pretty", "", usual, 1, [2]float64{2, 1.2}},
-		{"json", "json", "", usual, 1, [2]float64{2, 1.2}},
-		{"compact", "compact", "", usual, 1, [2]float64{2, 1.2}},
-		{"200 files", "compact", "", usual, 200, [2]float64{2, 1.2}},
-		{"docker, pretty", "pretty", docker, usual, 1, [2]float64{2, 1.2}},
-		{"docker, json", "json", docker, usual, 1, [2]float64{2, 1.2}},
-		{"kubectl, json", "json", "kubectl --prefix --timestamps", usual, 1, [2]float64{2, 1.2}},
-		{"only incidents", "json", "", 0, 1, [2]float64{9, 9}},
+		{"pretty", "pretty", nil, usual, 1, 2},
+		{"json", "json", nil, usual, 1, 2},
+		{"compact", "compact", nil, usual, 1, 2},
+		{"200 files", "compact", nil, usual, 200, 2},
+		{"docker, pretty", "pretty", dockerLine, usual, 1, 2},
+		{"docker, json", "json", dockerLine, usual, 1, 2},
+		{"kubectl, json", "json", kubectlLine, usual, 1, 2},
+		{"only incidents", "json", nil, 0, 1, 9},
 	} {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()
-			files := writeLogs(b, dir, logs.format, logs.tool, logs.perHour, size, logs.files)
-			grepTime, peak := time.Hour, 0.0
-			for b.Loop() {
-				for i, maxRatio := range logs.maxRatios {
-					// Background load only ever slows a run, so the fastest run counts. Runs are
-					// repeated while the limit is exceeded.
-					timelineTime := time.Hour
-					for round := 0; round < 2 || round < 10 && float64(timelineTime) > maxRatio*float64(grepTime); round++ {
-						took, _ := measureProgram(b, 1, grep, append([]string{"-c", "-F", "-f", list}, files...)...)
-						grepTime = min(grepTime, took)
-						took, memory := measureProgram(b, i+1, os.Args[0], dir)
-						timelineTime, peak = min(timelineTime, took), max(peak, memory)
-					}
-					ratio := float64(timelineTime) / float64(grepTime)
-					b.ReportMetric(ratio, fmt.Sprintf("x-grep-%d-cores", i+1))
-					if ratio > maxRatio || peak > 100 {
-						b.Errorf("on %d cores it takes %.2f times as long as grep, and %.0f MB", i+1, ratio, peak)
-					}
-				}
-			}
-			b.ReportMetric(peak, "peak-MB")
+			files := writeLogs(b, dir, logs.format, logs.wrap, logs.perHour, size, logs.files)
+			comparison{
+				subject:   restateLint(b, "timeline", dir),
+				reference: append(command{"env", "LC_ALL=C", grep, "-c", "-F", "-f", list}, files...),
+				maxTime:   logs.maxTime, maxMB: 100,
+			}.run(b)
 		})
 	}
-}
-
-const inputPathEnv = "RESTATE_LINT_READS"
-
-// measureProgram runs program on the given number of cores. It returns the duration and, if the
-// program prints it, the peak memory in MB. The duration is the smaller of wall time and CPU time,
-// because wall time is inflated on a busy machine.
-func measureProgram(b *testing.B, cores int, program string, arguments ...string) (took time.Duration, peak float64) {
-	b.Helper()
-	process := exec.Command(program, arguments...)
-	process.Env = append(os.Environ(), "LC_ALL=C", fmt.Sprint("GOMAXPROCS=", cores), inputPathEnv+"="+arguments[len(arguments)-1])
-	start := time.Now()
-	output, err := process.Output() // grep stops at the first match if its output is discarded
-	if err != nil {
-		b.Fatalf("%s: %v", program, err)
-	}
-	took = min(time.Since(start), process.ProcessState.UserTime()+process.ProcessState.SystemTime())
-	_, _ = fmt.Sscanf(string(output), "VmHWM: %f kB", &peak) // available only on Linux
-	return took, peak / 1024
-}
-
-func init() {
-	file := os.Getenv(inputPathEnv)
-	if file == "" {
-		return
-	}
-	logs, _, err := load.ReadAll(nil, file)
-	stories := timeline.NewPerCluster(logs)
-	if err != nil || len(stories) != 1 || len(stories[0].CondensedEvents(35)) == 0 {
-		fmt.Fprintln(os.Stderr, len(stories), err)
-		os.Exit(1)
-	}
-	status, _ := os.ReadFile("/proc/self/status")
-	if at := strings.Index(string(status), "VmHWM:"); at >= 0 {
-		fmt.Println(string(status[at:]))
-	}
-	os.Exit(0)
 }

@@ -1,4 +1,4 @@
-package analyze_test
+package whatif_test
 
 import (
 	"fmt"
@@ -17,11 +17,11 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// realCapturePaths returns the txtar archives of real clusters: all of them, or every fourth under
-// -short.
+// realCapturePaths returns the txtar archives of real clusters: all of them with EXHAUSTIVE=1, and
+// otherwise every fourth.
 func realCapturePaths(t *testing.T) []string {
 	t.Helper()
-	all, err := filepath.Glob("health/testdata/*/*.txtar")
+	all, err := filepath.Glob("../health/testdata/*/*.txtar")
 	if err != nil || len(all) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -105,7 +105,7 @@ func TestSimulate_AgreesWithWhatIf(t *testing.T) {
 // A server runs under a new name, and another node is down. Restarting the server first would cost
 // more than starting the other node first.
 func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
-	s := testcapture.ReadFile(t, "health/testdata/network/renamed.txtar")
+	s := testcapture.ReadFile(t, "../health/testdata/network/renamed.txtar")
 	postponed := 0
 	for _, id := range analyze.ResponsiveNodes(s, remediation.Diagnose(s)) {
 		var order []string
