@@ -8,9 +8,18 @@ package exhaustive
 import (
 	"flag"
 	"os"
+	"runtime/debug"
 	"strconv"
 	"testing"
 )
+
+// The expensive tests allocate much and keep little. Fewer garbage collections save a tenth of
+// their time.
+func init() {
+	if os.Getenv("GOGC") == "" && !Enabled() {
+		debug.SetGCPercent(400)
+	}
+}
 
 // Enabled reports whether all tests run on all of their inputs.
 func Enabled() bool { return os.Getenv("EXHAUSTIVE") == "1" }
