@@ -26,14 +26,31 @@ type Listing struct {
 var dataDirEntries = []string{"log-store", "replicated-metadata-server", "local-metadata-store", "local-loglet",
 	"db-snapshots", documents.MarkerFile}
 
-// listingLinePattern matches one line of a listing: the total of ls -l, a file with its mode, a
-// directory heading of ls -R, or a bare path.
-var listingLinePattern = text.LazyRegexp(`^(?:total [0-9]+\S*|[-dlbcps][-rwxsStT]{9}[.+@]? .*?([^ /]+)/?|([^ \t\r\n]+):|([^ \t\r\n]+))\r?\n?$`)
+// The starts of the lines of ls -l: the total, and a file with its mode.
+var (
+	totalPattern    = text.LazyRegexp(`^total [0-9]+\S*$`)
+	fileModePattern = text.LazyRegexp(`^[-dlbcps][-rwxsStT]{9}[.+@]? `)
+)
+
+// parseListingLine returns the path in one line of a listing, or "" for the total of ls -l. isHeading
+// is set for a directory heading of ls -R. ok is false if the line does not belong to a listing.
+func parseListingLine(line string) (entry string, isHeading, ok bool) {
+	line = strings.TrimRight(line, "\r\n")
+	switch {
+	case fileModePattern().MatchString(line):
+		line = strings.TrimSuffix(line, "/")
+		return line[strings.LastIndexAny(line, " /")+1:], false, true
+	case strings.ContainsAny(line, " \t\r"):
+		return "", false, totalPattern().MatchString(line)
+	}
+	entry, isHeading = strings.CutSuffix(line, ":")
+	return entry, isHeading, true
+}
 
 // ReadListing parses content as a listing of data directories. It returns nil for any other text.
 func ReadListing(source *text.Source, content []byte) *Listing {
 	if !slices.ContainsFunc(dataDirEntries, func(entry string) bool { return bytes.Contains(content, []byte(entry)) }) {
-		return nil // fast path for most files: skip the regular expression
+		return nil // spares most files the parsing
 	}
 	l := &Listing{Source: source, entryOffsets: make(map[string]int64)}
 	folder, offset := "", int64(0)
@@ -43,14 +60,12 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		match := listingLinePattern().FindSubmatch(line)
-		if match == nil {
+		entry, isHeading, ok := parseListingLine(string(line))
+		if !ok {
 			return nil
 		}
-		entry := string(match[1]) + string(match[3])
-		if len(match[2]) > 0 {
-			folder = string(match[2])
-			entry = folder
+		if isHeading {
+			folder = entry
 		} else if !strings.Contains(entry, "/") {
 			entry = path.Join(folder, entry)
 		}

@@ -129,6 +129,7 @@ func TestRead_DetectsDirectoryListingByContent(t *testing.T) {
 	}{
 		"find":       {"data/n1\ndata/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\ndata/n2/log-store\n", 2, true},
 		"ls -la":     {"total 8\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 .\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 db\n-rw-r--r-- 1 root root 10 Nov 23 02:00 .cluster-marker\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 local-metadata-store/\n", 1, true},
+		"ls -l":      {"total 8\r\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 local-metadata-store\r\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 db\n", 1, true},
 		"ls":         {"db\nlog-store\nreplicated-metadata-server\n", 1, false},
 		"ls -R":      {"/d/n1:\ndb\nlog-store\n\n/d/n1/log-store:\n000.log\n\n/d/n2:\nlocal-metadata-store\n", 2, true},
 		"prose":      {"The directory\nlocal-metadata-store\nis gone.\n", 0, false},
