@@ -3,6 +3,7 @@ package snapshots
 import (
 	"bytes"
 	"cmp"
+	"path"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -12,6 +13,9 @@ import (
 // readPasted adds the facts in content, the text of f, to Snapshot.Pasted. It reports whether f has
 // any and needs no further reading, which it does if a JSON document was pasted along with them.
 func (r *Reader) readPasted(f *inputFile, content []byte) (done bool) {
+	if s := r.snapshot; s.Nodes != nil && s.Logs != nil && path.Base(path.Dir(string(f.Name))) == "restatectl" && pasted.Resembles(content) {
+		return !bytes.Contains(content, []byte("\n{")) // the documents have all of its facts
+	}
 	output := cmp.Or(r.snapshot.Pasted, new(pasted.Output))
 	wasTruncated := output.Truncated
 	if !output.Read(f.Source, content) {

@@ -102,10 +102,15 @@ func (o *Output) Presence(id cluster.NodeID) Presence {
 // markers are the strings of which a text needs at least one to be parsed.
 var markers = []string{"Node Configuration", "L-ID", "Loglet Id", "seem to exist in nodes"}
 
+// Resembles reports whether content has a title or message of the output that Read understands.
+func Resembles(content []byte) bool {
+	return slices.ContainsFunc(markers, func(marker string) bool { return bytes.Contains(content, []byte(marker)) })
+}
+
 // Read adds the facts in content, the text of source, and reports whether there were any. The
 // caller must bound the size of content.
 func (o *Output) Read(source *text.Source, content []byte) (found bool) {
-	if !slices.ContainsFunc(markers, func(marker string) bool { return bytes.Contains(content, []byte(marker)) }) {
+	if !Resembles(content) {
 		return false
 	}
 	if o.loglets == nil {
