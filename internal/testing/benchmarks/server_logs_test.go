@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -80,7 +81,7 @@ func writeLogs(b *testing.B, dir, format string, wrap func(string) string, perHo
 		fmt.Fprintf(&quiet, logFormats[format].noise, append([]any{at}, noiseMessages[random.IntN(len(noiseMessages))]...)...)
 	}
 	logs := testincident.ReadFiles(b, incidentLogs)
-	i := slices.IndexFunc(logs, func(file testincident.File) bool { return file.Name == logFormats[format].incident })
+	i := slices.IndexFunc(logs, func(file testincident.File) bool { return path.Base(file.Name) == logFormats[format].incident })
 	before, incident := wrapped(quiet.String()), wrapped(string(logs[i].Content))
 	var hour []byte
 	for round := 0; len(names) < files; {
