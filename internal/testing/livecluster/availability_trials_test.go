@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 
@@ -28,7 +28,7 @@ import (
 // the number of faults for each cluster (default 5), and FAULT selects keys of availabilityFaults.
 // KEEP names a directory for the captures, which TestAvailabilityScore can score again.
 func TestAvailabilityTrials(t *testing.T) {
-	skipUnlessEnabled(t)
+	skipIfShort(t)
 	faults, err := strconv.Atoi(cmp.Or(os.Getenv("FAULTS"), "5"))
 	if err != nil {
 		t.Fatalf("FAULTS: %v", err)

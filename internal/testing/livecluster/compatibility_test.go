@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 
@@ -246,7 +246,7 @@ func (table *compatibilityTable) guesses(h history) (guesses []cluster.Release) 
 // The table that the upgrade command embeds must have a row for every experimental option of every
 // release in the settings table. To measure the missing rows, at about 15 seconds each:
 //
-//	LIVE_CLUSTERS=1 go test ./internal/testing/livecluster -run CompatibilityTable -timeout 0 -update
+//	go test -tags live ./internal/testing/livecluster -run CompatibilityTable -timeout 0 -update
 //
 // To measure a row again, delete it first.
 func TestCompatibilityTable(t *testing.T) {

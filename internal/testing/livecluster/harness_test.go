@@ -1,8 +1,9 @@
-//go:build unix
+//go:build live && unix
 
 // Package livecluster tests restate-lint against clusters of real Restate servers, installed from
 // npm. The servers listen on the loopback interface, or in network namespaces that the tests
-// create. The tests are skipped unless LIVE_CLUSTERS is set.
+// create. The package is only built with `-tags live`. With -short, it runs the few tests that
+// need no server.
 package livecluster
 
 import (
@@ -65,7 +66,7 @@ type node struct {
 }
 
 // Start starts a cluster with a replication of 2 (1 for a single node) and waits until it is
-// healthy. It skips the test unless LIVE_CLUSTERS is set.
+// healthy. It skips the test with -short.
 func Start(t testing.TB, version string, nodes int, settings string) *Cluster {
 	t.Helper()
 	copies := fmt.Sprint(min(nodes, 2))
@@ -85,7 +86,7 @@ func launch(t testing.TB, version string, metadata int, settings []string, provi
 // launchOn is like launch, but gives each node its own address in network.
 func launchOn(network *network, t testing.TB, version string, metadata int, settings []string, provision ...string) *Cluster {
 	t.Helper()
-	skipUnlessEnabled(t)
+	skipIfShort(t)
 	c := &Cluster{
 		t:               t,
 		dir:             t.TempDir(),

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 
@@ -23,7 +23,7 @@ type network struct {
 // Linux.
 func newNetwork(t testing.TB, seed uint64) *network {
 	t.Helper()
-	skipUnlessEnabled(t)
+	skipIfShort(t)
 	n := &network{seed % 250, make(map[[2]int]string)}
 	bridge := n.name(gateway)
 	t.Cleanup(func() {

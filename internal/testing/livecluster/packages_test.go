@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 
@@ -37,12 +37,9 @@ func installBinary(t testing.TB, name, version string) string {
 	return file
 }
 
-func skipUnlessEnabled(t testing.TB) {
+func skipIfShort(t testing.TB) {
 	t.Helper()
-	switch {
-	case testing.Short():
+	if testing.Short() {
 		t.Skip("starts real servers: not with -short")
-	case os.Getenv("LIVE_CLUSTERS") == "":
-		t.Skip("starts real servers: set LIVE_CLUSTERS=1 to run it")
 	}
 }

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 
@@ -265,7 +265,7 @@ type recoveryOperator struct {
 }
 
 func newRecoveryOperator(t *testing.T, scenario disaster) *recoveryOperator {
-	skipUnlessEnabled(t)
+	skipIfShort(t)
 	r := &recoveryOperator{
 		operator: &operator{lost: make(map[int]bool)},
 		t:        t,

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 
@@ -267,7 +267,7 @@ func TestSettingsMatchServers(t *testing.T) {
 // The table must list every release on npm from its oldest on. To add a missing release, which
 // takes two minutes:
 //
-//	ASK_SERVERS=1 go test ./internal/testing/livecluster -run SettingsOfAllReleases -update
+//	ASK_SERVERS=1 go test -tags live ./internal/testing/livecluster -run SettingsOfAllReleases -update
 func TestSettingsOfAllReleases(t *testing.T) {
 	if os.Getenv("ASK_SERVERS") == "" {
 		t.Skip("asks real servers: set ASK_SERVERS=1 to run it")

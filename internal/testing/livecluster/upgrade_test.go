@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build live && unix
 
 package livecluster
 
@@ -100,7 +100,7 @@ func runUpgradeTrial(t *testing.T, h history, target cluster.Release, disableFir
 // and invocations, unless the report lists the option as not checked. The test logs how many other
 // answers were needless.
 func TestUpgradeTrials(t *testing.T) {
-	skipUnlessEnabled(t)
+	skipIfShort(t)
 	answers, needless := make(map[string]int), make(map[string]int)
 	forEachSeed(t, func(t *testing.T, seed uint64) {
 		random, releases := rand.New(rand.NewPCG(seed, 0)), measurableReleases()
