@@ -26,8 +26,9 @@ import (
 func TestAssess_MatchesMeasuredGrayFailures(t *testing.T) {
 	for _, folder := range []string{"gray", "network"} {
 		for i, s := range loadSamples(t, folder) {
-			for _, offset := range exhaustive.Choose([]int{0}, []int{0, 1 + i%2}) {
-				t.Run(fmt.Sprintf("%s/%d", s.name, offset), func(t *testing.T) { renumberedSample(t, s.path, offset).checkFacts(t) })
+			t.Run(s.name, s.checkFacts)
+			if exhaustive.Enabled() {
+				t.Run(s.name+"/renumbered", func(t *testing.T) { renumberedSample(t, s.path, 1+i%2).checkFacts(t) })
 			}
 		}
 	}

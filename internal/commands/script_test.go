@@ -6,7 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,9 +32,12 @@ func init() {
 	}
 }
 
-// needsProcessPattern matches the scripts that give the program a standard input, or that use shell
-// completion, for which urfave/cli reads os.Args.
-var needsProcessPattern = regexp.MustCompile(`(?m)^stdin |completion`)
+// needsProcess reports whether the script's next command has a standard input, which testscript
+// passes only to subprocesses, or asks for shell completion, for which urfave/cli reads os.Args.
+func needsProcess(ts *testscript.TestScript, arguments []string) bool {
+	stdin := reflect.ValueOf(ts).Elem().FieldByName("stdin") // testscript has no accessor
+	return stdin.Len() > 0 || slices.Contains(arguments, "--generate-bash-completion")
+}
 
 // runAsProcess runs the program as a subprocess of a script, and returns its exit code.
 func runAsProcess(ts *testscript.TestScript, program string, arguments []string) int {
@@ -91,10 +94,8 @@ func TestScripts(t *testing.T) {
 		}
 	})
 	run := func(ts *testscript.TestScript, want int, arguments []string) {
-		script, err := os.ReadFile(filepath.Join(scripts, ts.Name()+".txtar"))
-		ts.Check(err)
 		var code int
-		if exhaustive.Enabled() || needsProcessPattern.Match(script) {
+		if exhaustive.Enabled() || needsProcess(ts, arguments) {
 			code = runAsProcess(ts, program, arguments)
 		} else {
 			code = runInProcess(ts, arguments)
