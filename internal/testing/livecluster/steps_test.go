@@ -137,6 +137,7 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 	case remediation.ShareSnapshotRepository:
 		op.restartAllGracefully(op.repository)
 	case remediation.PreservePartitionStores: // no test deletes a partition store afterwards
+	case remediation.DiagnoseUnreadyReplicas: // on a busy machine they are only late, or else the verification fails
 	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		for i, n := range op.nodes {
@@ -253,9 +254,9 @@ func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
 	case "":
 		return op.verify(verification)
 	case remediation.AwaitActiveReplicas:
-		return op.expect(step.Command.String(), func(output string) bool {
-			return strings.Contains(output, "Active") && !strings.Contains(output, "Starting") && !strings.Contains(output, "Catching")
-		})
+		return op.expect(step.Command.String(), showsAllActive)
+	case remediation.DiagnoseUnreadyReplicas:
+		holds = showsAllActive
 	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder:
 		holds = op.showsNoneOffline
 	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination, remediation.RestartNodes,
@@ -322,6 +323,11 @@ func (op *operator) showsNoneOffline(output string) bool {
 // showsAllLeaders reports whether the output of restatectl partitions list has a leader for each
 // partition.
 func showsAllLeaders(output string) bool { return strings.Count(output, " Leader ") == partitions }
+
+// showsAllActive reports whether the output of restatectl partitions list has only active replicas.
+func showsAllActive(output string) bool {
+	return strings.Contains(output, "Active") && !strings.Contains(output, "Starting") && !strings.Contains(output, "Catching")
+}
 
 // showsNode returns a check that the output has the node's id, directly followed by pattern.
 func showsNode(id int, pattern string) func(output string) bool {
