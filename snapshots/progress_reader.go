@@ -59,18 +59,16 @@ func (l *LiveState) addSampleRow(c *rowCells) bool {
 	return true
 }
 
-// adoptSampledSnapshots raises the archived LSN of each processor to the highest that a sample
-// shows for it. Statuses are cached for seconds, so the table partition_state can miss a snapshot
-// although loglet_workers already shows the trim that followed it (seen with Restate 1.8.1). The
-// result stays within the processor's applied LSN, because the log has grown since the tables were
-// read, and a snapshot beyond its end would mean a restore.
-func (l *LiveState) adoptSampledSnapshots() {
+// adoptSampledLSNs sets the SampledLSN of each leader, and raises its ArchivedLSN to the highest that
+// a sample shows. Statuses are cached for seconds, so the table partition_state can miss a snapshot
+// although loglet_workers already shows the trim that followed it (seen with Restate 1.8.1).
+func (l *LiveState) adoptSampledLSNs() {
 	for _, series := range l.progress.series {
 		for _, sample := range series {
 			for i := range l.Processors {
 				p := &l.Processors[i]
 				if leader, sampled := sample.leaders[p.Partition]; sampled && leader.node == p.Node {
-					p.ArchivedLSN = max(p.ArchivedLSN, min(leader.archived, p.LastAppliedLSN))
+					p.SampledLSN, p.ArchivedLSN = max(p.SampledLSN, leader.applied), max(p.ArchivedLSN, leader.archived)
 				}
 			}
 		}

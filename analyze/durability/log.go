@@ -37,7 +37,7 @@ func (p *Partition) findTail() cluster.LSN {
 		}
 	}
 	for i := range p.processors {
-		tail = max(tail, p.processors[i].LastAppliedLSN)
+		tail = max(tail, p.processors[i].LastAppliedLSN, p.processors[i].SampledLSN)
 	}
 	return tail
 }

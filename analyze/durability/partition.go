@@ -130,11 +130,8 @@ func (p *Partition) newGap(records Range, trimmed bool) *Gap {
 func (p *Partition) possibleHolders(gap *Gap, trimmed bool) (nodes []cluster.NodeID) {
 	for i := range p.processors {
 		processor := &p.processors[i]
-		// The trim point is queried after the processors, so an active replica can appear behind
-		// it.
-		overtaken := trimmed && processor.ReplayStatus == cluster.ReplayActive
 		_, isHolder := slices.BinarySearch(gap.Holders, processor.Node.ID)
-		if !isHolder && (overtaken || processor.BrokenReason != "" || p.opening[processor.Node.ID]) {
+		if !isHolder && (trimmed && p.isOutdated(processor) || processor.BrokenReason != "" || p.opening[processor.Node.ID]) {
 			nodes = append(nodes, processor.Node.ID)
 		}
 	}

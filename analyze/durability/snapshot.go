@@ -80,6 +80,12 @@ func (p *Partition) isStuckStarting(replica snapshots.ProcessorStatus) bool {
 	return replica.ReplayStatus == cluster.ReplayStarting && replica.BrokenReason == "" && !p.opening[replica.Node.ID]
 }
 
+// isOutdated reports whether the status of a replica is older than the last trim: an active replica
+// cannot be behind the trim point. Admin nodes cache statuses for seconds, but not trim points.
+func (p *Partition) isOutdated(replica *snapshots.ProcessorStatus) bool {
+	return replica.ReplayStatus == cluster.ReplayActive && replica.LastAppliedLSN < TrimPoint(p.model.capture, p.Log)
+}
+
 // hasDefectiveSnapshot reports whether the captured repository shows that the newest snapshot is
 // missing, damaged or from another cluster.
 func (p *Partition) hasDefectiveSnapshot() bool {
@@ -177,8 +183,8 @@ func (p *Partition) hasUnreportedReplica() bool {
 // includes lsn, although its archived LSN is lower. Both advance the replica's durable LSN. A
 // replica that is stuck in the state starting would have started from such a snapshot.
 func (p *Partition) mayHaveCreatedSnapshot(replica *snapshots.ProcessorStatus, lsn cluster.LSN) bool {
-	if replica.BrokenReason != "" || p.opening[replica.Node.ID] {
-		return true // the replica reports no LSNs
+	if replica.BrokenReason != "" || p.opening[replica.Node.ID] || p.isOutdated(replica) {
+		return true // the replica reports no current LSNs
 	}
 	return replica.DurableLSN >= lsn && (replica.ArchivedLSN == 0 || !p.model.retainsOneSnapshot)
 }

@@ -62,6 +62,7 @@ func summarizeStates(st *health.Status) (letters string) {
 func TestAssess_ObservationOutranksInference(t *testing.T) {
 	want := map[string]struct{ observed, inferred string }{
 		"healthy":                     {"aAAAaa", "aaaaaa"},
+		"just-trimmed":                {"AAAA", "aaaa"},
 		"large-packets-short-backlog": {"aaUaUa", "??????"},
 		"large-packets-sealed-logs":   {"aaaa??", "??????"},
 		"large-packets-idle":          {"?aaaaa", "??????"},

@@ -74,6 +74,26 @@ func TestProcedures(t *testing.T) {
 	}
 }
 
+// Admin nodes cache the status of processors, so a capture right after a trim can show replicas
+// that are behind the trim point and know only an older snapshot. That is no trim gap.
+func TestCheck_RightAfterTrim(t *testing.T) {
+	op := &operator{repository: newBucket(t, "127.0.0.1").settings() + rareSnapshots}
+	op.Cluster = Start(t, "1.8.1", 3, op.repository)
+	op.installRestateLint()
+	op.Serve()
+	for round := range 8 {
+		op.Load(2 * partitions)
+		op.must("snapshots", "create", "--trim-log")
+		var report analyze.Report
+		op.lintJSON("restate-lint capture | sh | restate-lint check -", &report)
+		for _, problem := range report.Captures[0].Problems() {
+			if problem.Severity == lint.Error {
+				t.Fatalf("after trim %d, %s reports an error: %s", round+1, problem.Rule(), report.Captures[0].Health.Headline)
+			}
+		}
+	}
+}
+
 // An auditor checks the reports and the data of a cluster while an operator follows a plan.
 type auditor struct {
 	*operator
