@@ -206,8 +206,13 @@ func (b *builder) inferLeaderships(messages []message) (leaderships []leadership
 			since = m.Time
 		}
 		by := b.node(m.Process.Node.ID)
+		// An isolated node's messages do not reflect the cluster. But if it still tries to append,
+		// it was the leader when it became isolated.
 		if by.isDown(m.Time, 0) {
-			continue // an isolated node's messages do not reflect the cluster
+			if downtime := by.lastDowntime(m.Time); m.Kind == serverlog.AppendWaveFailed && leaderships == nil && downtime != nil {
+				add(downtime.From, by)
+			}
+			continue
 		}
 		var leader *nodeHistory
 		for i := len(leaderships) - 1; i >= 0 && leader == nil; i-- {
