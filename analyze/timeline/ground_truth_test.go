@@ -67,6 +67,19 @@ func TestNew_OutagesMatchGroundTruth(t *testing.T) {
 	})
 }
 
+// Only the failed appends of the isolated n1 show that it led partitions 1 and 3.
+func TestNew_InfersIsolatedLeader(t *testing.T) {
+	const incident = "slow-failover-1.6.2"
+	at := func(milliseconds time.Duration) time.Time {
+		return time.Date(2026, 12, 26, 17, 30, 0, 0, time.UTC).Add(milliseconds * time.Millisecond)
+	}
+	testincident.GroundTruth{
+		0: {{From: at(41_821), To: at(44_041)}},
+		1: {{From: at(16_530), To: at(32_277)}},
+		3: {{From: at(16_533), To: at(32_253)}},
+	}.CheckLeaveOneOut(t, parseIncidentLogs(t, incident), minDetectableOutage(incident))
+}
+
 // Releases up to 1.7.2 do not log partition leaders. Removing those messages from newer logs
 // simulates such a release.
 func TestNew_FindsOutagesWithoutLeaderMessages(t *testing.T) {
