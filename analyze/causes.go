@@ -257,23 +257,23 @@ func (r *Result) Problems() (problems []*Problem) {
 	}
 	explained, groups := effects.explainedBy(unsuppressed), make(map[group][]int32)
 	for _, i := range unsuppressed {
-		if explained[i] {
+		if _, isEffect := slices.BinarySearch(explained, i); isEffect {
 			continue
 		}
 		f := &r.Findings[i]
-		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects[i]) == 0}
+		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.direct[i]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
 			key.settingFix = f.Steps[0].Do.Key()
 		}
 		groups[key] = append(groups[key], i)
 	}
 	for _, causes := range groups {
-		p, isEffect := new(Problem), effects.explainedBy(causes)
+		p := new(Problem)
 		for _, i := range causes {
 			p.Causes = append(p.Causes, &r.Findings[i])
 		}
-		for _, i := range unsuppressed {
-			if isEffect[i] {
+		for _, i := range effects.explainedBy(causes) {
+			if r.Findings[i].Suppressed == nil {
 				p.Effects = append(p.Effects, &r.Findings[i])
 			}
 		}
@@ -291,8 +291,11 @@ func (r *Result) Problems() (problems []*Problem) {
 	return problems
 }
 
-// An effectIndex lists for each finding the findings that it directly explains, all by index.
-type effectIndex [][]int32
+// An effectIndex finds the effects of findings, all by index.
+type effectIndex struct {
+	direct  [][]int32 // for each finding, the findings that it directly explains
+	reached []bool    // scratch space of explainedBy, all false between calls
+}
 
 func newEffectIndex(findings []lint.Finding) effectIndex {
 	byCause := make(map[string][]int32)
@@ -301,23 +304,32 @@ func newEffectIndex(findings []lint.Finding) effectIndex {
 			byCause[cause] = append(byCause[cause], int32(i))
 		}
 	}
-	effects := make(effectIndex, len(findings))
+	effects := effectIndex{direct: make([][]int32, len(findings)), reached: make([]bool, len(findings))}
 	for i := range findings {
-		effects[i] = byCause[findings[i].Fingerprint]
+		effects.direct[i] = byCause[findings[i].Fingerprint]
 	}
 	return effects
 }
 
-// explainedBy reports for each finding whether the given causes explain it, directly or indirectly.
-func (effects effectIndex) explainedBy(causes []int32) []bool {
-	reached := make([]bool, len(effects))
-	for pending := slices.Clone(causes); len(pending) > 0; pending = pending[1:] {
-		for _, i := range effects[pending[0]] {
-			if !reached[i] && len(effects[i]) > 0 {
-				pending = append(pending, i)
+// explainedBy returns the findings that the given causes explain, directly or indirectly, in
+// ascending order.
+func (effects effectIndex) explainedBy(causes []int32) (explained []int32) {
+	addEffectsOf := func(cause int32) {
+		for _, i := range effects.direct[cause] {
+			if !effects.reached[i] {
+				explained, effects.reached[i] = append(explained, i), true
 			}
-			reached[i] = true
 		}
 	}
-	return reached
+	for _, cause := range causes {
+		addEffectsOf(cause)
+	}
+	for next := 0; next < len(explained); next++ {
+		addEffectsOf(explained[next])
+	}
+	for _, i := range explained {
+		effects.reached[i] = false
+	}
+	slices.Sort(explained)
+	return explained
 }

@@ -39,7 +39,7 @@ func BenchmarkManyProblems(b *testing.B) {
 	for b.Loop() {
 		ratio := each(10_000) / each(500)
 		b.ReportMetric(ratio, "x-few")
-		if ratio > 8 {
+		if ratio > 4 {
 			b.Errorf("each of many problems takes %.1f times as long as one of a few", ratio)
 		}
 	}
