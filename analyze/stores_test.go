@@ -1,4 +1,4 @@
-package analyze
+package analyze_test
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -53,7 +54,7 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result := Check(snapshot, rules.All(), Options{})
+			result := analyze.Check(snapshot, rules.All(), analyze.Options{})
 			// only an exported capture has a timestamp
 			result.Name, result.CapturedAt = "", time.Time{}
 			// data directories suggest that the cluster may be down

@@ -1,4 +1,4 @@
-package snapshots
+package snapshots_test
 
 import (
 	"strings"

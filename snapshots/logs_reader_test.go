@@ -1,4 +1,4 @@
-package snapshots
+package snapshots_test
 
 import (
 	"bytes"
@@ -11,24 +11,31 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
 
 // describeLogs parses a bifrost_config document and formats everything that was decoded, including
-// offsets. general disables the fast path.
+// offsets. If general is set, a space is moved into the parameters of each segment. That changes
+// neither their meaning nor the offsets of segments, but the fast path no longer applies.
 func describeLogs(document []byte, general bool) string {
-	defer func(before bool) { disableFastPath = before }(disableFastPath)
-	disableFastPath = general
+	const usual, unusual = `"params": "{\"loglet_id\":`, `"params":"{ \"loglet_id\":`
+	if general {
+		document = bytes.ReplaceAll(document, []byte(usual), []byte(unusual))
+	}
 	s, _ := readFiles(map[string]string{"bifrost_config.json": string(document)})
 	var b strings.Builder
 	fmt.Fprintln(&b, s.Gaps)
-	if s.Logs != nil {
-		fmt.Fprintln(&b, s.Logs.Document.CompactSize)
+	if s.Logs != nil && s.Logs.Document.Complete {
+		fmt.Fprintln(&b, s.Logs.Document.CompactSize-snapshots.CompactJSONSize(bytes.NewReader(document)))
 	}
 	for log := range s.Logs.All() {
-		fmt.Fprintln(&b, "log", log.ID, log.offset, log.Defects, log.Seal)
+		fmt.Fprintln(&b, "log", log.ID, log.Pos().Offset, log.Seal)
+		for _, defect := range log.Defects {
+			fmt.Fprintln(&b, "defect in", defect.Segment) // its reason quotes the parameters
+		}
 		for _, anomaly := range log.Anomalies {
-			fmt.Fprintln(&b, anomaly.Kind, anomaly.Pos.Offset, anomaly.Pos.Pointer, anomaly.Subject, anomaly.Value, anomaly.Expected)
+			fmt.Fprintln(&b, anomaly.Kind, anomaly.Pos.Pointer, anomaly.Subject, anomaly.Value, anomaly.Expected)
 		}
 		for _, segment := range log.Segments {
 			placement := segment.Placement
@@ -61,6 +68,9 @@ func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 		document, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if bytes.Count(document, []byte(`"params": "{\"loglet_id`)) != bytes.Count(document, []byte(`loglet_id`)) {
+			t.Fatalf("%s is not formatted as describeLogs expects", file)
 		}
 		compare(document, file)
 		if len(document) > 20_000 || i%4 > 0 {
@@ -110,7 +120,7 @@ func BenchmarkLongNodesets(b *testing.B) {
 			chain = append(chain, fmt.Sprintf(`[%d,{"kind":"replicated","params":%q}]`, i+1, params))
 		}
 		source := text.FromBytes("bifrost_config.json", []byte(`{"version":1,"logs":[[0,{"chain":[`+strings.Join(chain, ",")+`]}]]}`))
-		start, r := time.Now(), NewReader("")
+		start, r := time.Now(), snapshots.NewReader("")
 		r.ReadFile(source, "", true)
 		if got := r.Snapshot().Logs.Get(0).Tail().Placement.MemberCounts.Distinct; got != 100_000/nodesets {
 			b.Fatalf("%d members", got)
@@ -142,7 +152,7 @@ func TestDocument_CompactSizeOmitsWhiteSpace(t *testing.T) {
 		}
 		s, _ := readFiles(map[string]string{filepath.Base(file): string(document)})
 		for _, d := range s.Documents {
-			if want := CompactJSONSize(bytes.NewReader(document)); d.Complete && d.CompactSize != want {
+			if want := snapshots.CompactJSONSize(bytes.NewReader(document)); d.Complete && d.CompactSize != want {
 				t.Errorf("%s has the compact size %d, want %d", file, d.CompactSize, want)
 			}
 		}

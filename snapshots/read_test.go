@@ -1,4 +1,4 @@
-package snapshots
+package snapshots_test
 
 import (
 	"maps"
@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
 
 // readFiles builds a snapshot from a map of file names to contents, reading the files in order of
 // name.
-func readFiles(files map[string]string) (*Snapshot, error) {
-	r := NewReader("test")
+func readFiles(files map[string]string) (*snapshots.Snapshot, error) {
+	r := snapshots.NewReader("test")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		r.ReadFile(text.FromBytes(name, []byte(files[name])), "", len(files) == 1)
 	}
