@@ -317,6 +317,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 
 // No finding depends on the formatting of documents or on the order of their nodes and logs.
 func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
+	exhaustive.LimitChecks(t, 25)
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawModelCluster(t)
 		renderFindings := func(label string) []string {
@@ -374,7 +375,7 @@ func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
 		func(text string) string { return text[len(text)/2:] },
 	}
 	next := 0
-	for _, c := range exhaustive.Sample(loadCases(t), 6) {
+	for _, c := range exhaustive.Sample(loadCases(t), 16) {
 		t.Run(c.rule+"/"+c.name, func(t *testing.T) {
 			for _, name := range fileNames(c.files) {
 				if len(c.files[name].Data) > 1<<20 {

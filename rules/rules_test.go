@@ -416,7 +416,7 @@ func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
 		}
 	}
 	next := 0 // rotate the corruptions over the cases
-	for _, c := range exhaustive.Sample(loadCases(t), 6) {
+	for _, c := range exhaustive.Sample(loadCases(t), 16) {
 		for _, name := range fileNames(c.files) {
 			if !containsDocument(t, name, c.files[name], documents.BifrostConfig) {
 				continue

@@ -75,7 +75,7 @@ func (truth *groundTruth) destroyCopy(random *rand.Rand) string {
 }
 
 func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T) {
-	seeds := exhaustive.Choose(150, 400)
+	seeds := exhaustive.Choose(75, 400)
 	bySeverity := []health.Data{health.Safe, health.DataUnknown, health.AtRisk, health.Lost}
 	seen := make(map[durability.Verdict]int)
 	for seed := range uint64(seeds) {

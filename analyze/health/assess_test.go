@@ -17,6 +17,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -156,7 +157,7 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 }
 
 func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
-	for _, s := range slices.Concat(loadSamples(t, "captures"), loadSamples(t, "trials")) {
+	for _, s := range exhaustive.Sample(slices.Concat(loadSamples(t, "captures"), loadSamples(t, "trials")), 4) {
 		t.Run(s.name, func(t *testing.T) {
 			snapshot := s.read(t, false)
 			var nodes []cluster.NodeID
@@ -185,6 +186,7 @@ func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
 }
 
 func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
+	exhaustive.LimitChecks(t, 20)
 	rapid.Check(t, func(r *rapid.T) {
 		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(r, name) }
 		generated := testcluster.Cluster{

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -31,8 +32,8 @@ var killOrStartActions = []remediation.ActionID{
 // A node's own response takes precedence over the verdicts of its peers: the node is running, and
 // no step kills or starts it.
 func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
-	for _, s := range slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray"), loadSamples(t, "trials"),
-		loadSamples(t, "network")) {
+	samples := slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray"), loadSamples(t, "trials"), loadSamples(t, "network"))
+	for _, s := range exhaustive.Sample(samples, 4) {
 		t.Run(s.name, func(t *testing.T) {
 			capture, c := archiveFS(t, s.path), remediation.Diagnose(s.read(t, false))
 			answered := make(map[string]bool)

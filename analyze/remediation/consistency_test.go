@@ -32,7 +32,7 @@ var (
 
 // Every node, log and partition that a step names exists, and no step contradicts another one.
 func TestPlan_StepsAreConsistent(t *testing.T) {
-	for _, s := range testcapture.Sample(t, 6, "../../snapshots/testdata/captures",
+	for _, s := range testcapture.Sample(t, 16, "../../snapshots/testdata/captures",
 		"../../snapshots/testdata/series/*.txtar", "../health/testdata/*/*.txtar", "../../rules/testdata/*/*.txtar") {
 		diagnosis := remediation.Diagnose(s)
 		checkStepsConsistent(t, s, diagnosis)

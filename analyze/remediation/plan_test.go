@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -61,7 +62,7 @@ func parseNodeIDs(t testing.TB, text string) (ids []cluster.NodeID) {
 // Following the plan results in a working cluster, unless the plan asks the operator to
 // investigate.
 func TestPlan_RestoresService(t *testing.T) {
-	for _, s := range findSamples(t, "captures", "trials", "gray") {
+	for _, s := range exhaustive.Sample(findSamples(t, "captures", "trials", "gray"), 4) {
 		t.Run(s.name, func(t *testing.T) {
 			snapshot := s.read(t)
 			simulatePlan(t, snapshot)

@@ -37,7 +37,7 @@ func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 		t.Fatalf("found %d captures: %v", len(paths), err)
 	}
 	paths = append(paths, testcapture.ExtractAsTxtar(t, "testdata/operations/captures.tar.zst")...)
-	for i, file := range exhaustive.Sample(paths, 24) {
+	for i, file := range exhaustive.Sample(paths, 48) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
 			capture := readRecordedCapture(t, file)

@@ -207,7 +207,8 @@ func TestRead_SeparatesServersInOneFile(t *testing.T) {
 func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 	var log bytes.Buffer
 	start := time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
-	for i := range 100_000 {
+	count := exhaustive.Choose(10_000, 100_000)
+	for i := range count {
 		at := start.Add(time.Duration(i) * 100 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
 		fmt.Fprintf(&log, "%s  WARN restate_bifrost::appender: Append wave failed, retrying with a new wave after 1s 5ms. Status is [N1(COMMITTED), N2(ERROR(attempts=5, last_err='x'))] log_id=7\n", at)
 	}
@@ -216,7 +217,7 @@ func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 		t.Fatalf("kept %d messages", len(logs[0].Messages))
 	}
 	m := logs[0].Messages[0]
-	if m.Kind != AppendWaveFailed || m.ID != 7 || m.Count != 100_000 || m.LastTime-m.Time != 9_999_900*Millisecond ||
+	if m.Kind != AppendWaveFailed || m.ID != 7 || int(m.Count) != count || m.LastTime-m.Time != Time(count-1)*100*Millisecond ||
 		m.Duration != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
 		t.Errorf("got %+v", m)
 	}
