@@ -175,9 +175,6 @@ func splitAlternatives(pattern string) (alternatives []string) {
 var (
 	nodeIDPatterns = []string{
 		`\bN(\d+)\b`, `"(?:current_generation|node_id)":\[(\d+)`, `\[(\d+),(?:\{"Node"|"Tombstone")`, `"n[\w-]*":(\d+)`,
-		`(?:nodeset\\"|"replica_set"):\[(\d+)`, `(?:nodeset\\"|"replica_set"):\[\d+,(\d+)`,
-		`(?:nodeset\\"|"replica_set"):\[(?:\d+,){2}(\d+)`,
-		`(?:nodeset\\"|"replica_set"):\[(?:\d+,){3}(\d+)`, `(?:nodeset\\"|"replica_set"):\[(?:\d+,){4}(\d+)`,
 	}
 	partitionIDPatterns = []string{`"(?:partition_id|log_id)": ?(\d+)`, `pp_epoch_(\d+)`, `"loglet_id":"(\d+)_`,
 		`\[(\d+),\{"(?:chain|cf_name)"`, `/(\d+)/(?:lsn_|latest)`}
@@ -214,7 +211,11 @@ func renumberedSample(t *testing.T, path string, offset int) *sample {
 			text = b.String() + text[from:]
 		}
 	}
-	replace(nodeIDPatterns, func(id uint64) uint64 { return (id-1+uint64(offset))%uint64(nodes) + 1 })
+	idPatterns := slices.Clone(nodeIDPatterns)
+	for i := range nodes { // one for each position in a list of nodes
+		idPatterns = append(idPatterns, fmt.Sprintf(`(?:nodeset\\"|"replica_set"):\[(?:\d+,){%d}(\d+)`, i))
+	}
+	replace(idPatterns, func(id uint64) uint64 { return (id-1+uint64(offset))%uint64(nodes) + 1 })
 	replace(partitionIDPatterns, partition)
 	replace(logletIDPatterns, func(id uint64) uint64 { return partition(id>>32)<<32 | id&(1<<32-1) })
 	s := newSample(t, path, txtar.Parse([]byte(text)))
