@@ -49,7 +49,7 @@ func (s *Suppression) coversRuleAndCapture(rule, capture string) bool {
 func (s *Suppression) isExpired(today string) bool { return s.Expires != "" && s.Expires < today }
 
 // A Suppressor applies the suppressions of a configuration file to results, and tracks their use in
-// order to report unused and expired entries. Apply may be called concurrently.
+// order to report unused and expired entries. Apply and MarkUnreadable may be called concurrently.
 type Suppressor struct {
 	mu      sync.Mutex
 	file    *File
@@ -145,6 +145,8 @@ func isDecided(state analyze.OutcomeState) bool {
 // MarkUnreadable records that the named capture could not be checked, so that entries that cover it
 // are not reported as unused.
 func (a *Suppressor) MarkUnreadable(capture string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for _, e := range a.entries {
 		if e.Capture == "" || matchGlob(e.Capture, capture) {
 			e.inconclusive = true

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -220,8 +221,10 @@ unused third`},
 		})
 	}
 	unread := config.NewSuppressor(file, "2025-01-01")
-	unread.Apply(newResult("s", analyze.Passed))
-	unread.MarkUnreadable("broken")
+	var concurrent sync.WaitGroup // for the race detector
+	concurrent.Go(func() { unread.Apply(newResult("s", analyze.Passed)) })
+	concurrent.Go(func() { unread.MarkUnreadable("broken") })
+	concurrent.Wait()
 	for _, remark := range unread.Remarks() {
 		t.Errorf("%s, although a capture could not be read", remark.Message)
 	}
