@@ -36,8 +36,8 @@ func readSampledCapture(t *testing.T, name, part, from, to string) *snapshots.Sn
 	return testcapture.ReadArchive(t, "sampled", archive)
 }
 
-// Right after a trim, the cached statuses know no snapshot. The later sample proves that one exists.
-// Without it, that is unknown, and never a trim gap.
+// Right after a trim, the cached statuses know no snapshot. The later sample proves that one
+// exists. Without it, that is unknown, and never a trim gap.
 func TestCheck_OutdatedStatusesAreNoTrimGap(t *testing.T) {
 	for column, want := range map[string]durability.Verdict{"archived_log_lsn": durability.Safe, "omitted": durability.Undecided} {
 		s := readSampledCapture(t, "just-trimmed", "sample-2", "archived_log_lsn", column)

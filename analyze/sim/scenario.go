@@ -17,7 +17,8 @@ type Scenario struct {
 	// brokenLinks are the pairs of node indexes that are not reachable in both directions.
 	brokenLinks [][2]int
 	// gossipOnly[i][j] is true if nodes i and j consider each other alive although neither can
-	// connect to the other, because only small messages get through. It is nil if there is no such pair.
+	// connect to the other, because only small messages get through. It is nil if there is no such
+	// pair.
 	gossipOnly [][]bool
 	components []component
 	// unmodified is true if no simulated failure or repair has changed nodes or leaders, so that

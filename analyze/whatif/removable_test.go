@@ -840,7 +840,8 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 	}
 }
 
-// N2 is down, so N1 alone would have no quorum. The plan mentions the exit, but without its command.
+// N2 is down, so N1 alone would have no quorum. The plan mentions the exit, but without its
+// command.
 func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/captures/faults-1.8.1-1-n2-killed.txtar"), 3).Steps
 	has := func(action remediation.ActionID) bool {

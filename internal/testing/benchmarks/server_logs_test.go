@@ -109,8 +109,8 @@ func writeLogs(b *testing.B, dir, format string, wrap func(string) string, perHo
 	return names
 }
 
-// BenchmarkLogFormats builds the timeline of 1 GB of logs (100 MB with -short), and compares the time
-// with that of grep searching for the same messages. Logs that consist only of incidents get a
+// BenchmarkLogFormats builds the timeline of 1 GB of logs (100 MB with -short), and compares the
+// time with that of grep searching for the same messages. Logs that consist only of incidents get a
 // higher limit, because every line must be parsed while grep stops at a line's first match.
 func BenchmarkLogFormats(b *testing.B) {
 	grep, err := exec.LookPath("grep")

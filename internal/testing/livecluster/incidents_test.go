@@ -28,8 +28,8 @@ import (
 //	INCIDENTS  a directory in which to keep the logs
 //
 // SEED=1 (Restate 1.6.2) has a known, intermittent failure: when an isolated node returns, a short
-// outage can be reported as up to 6 s too long. The sequencer of a sealed loglet keeps logging failed
-// append waves, and no message shows when the partition resumed on the next segment.
+// outage can be reported as up to 6 s too long. The sequencer of a sealed loglet keeps logging
+// failed append waves, and no message shows when the partition resumed on the next segment.
 func TestIncidents(t *testing.T) {
 	forEachSeed(t, func(t *testing.T, seed uint64) {
 		random := rand.New(rand.NewPCG(seed, 1))
