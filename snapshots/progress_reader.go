@@ -59,9 +59,10 @@ func (l *LiveState) addSampleRow(c *rowCells) bool {
 	return true
 }
 
-// adoptSampledLSNs sets the SampledLSN of each leader, and raises its ArchivedLSN to the highest that
-// a sample shows. Statuses are cached for seconds, so the table partition_state can miss a snapshot
-// although loglet_workers already shows the trim that followed it (seen with Restate 1.8.1).
+// adoptSampledLSNs sets the SampledLSN of each leader, and raises its ArchivedLSN to the highest
+// that a sample shows. Statuses are cached for seconds, so the table partition_state can miss a
+// snapshot although loglet_workers already shows the trim that followed it (seen with Restate
+// 1.8.1).
 func (l *LiveState) adoptSampledLSNs() {
 	for _, series := range l.progress.series {
 		for _, sample := range series {

@@ -39,8 +39,8 @@ type Replication struct {
 // ParseReplication reads the text form that Restate accepts: a factor alone, "3", for nodes, or
 // factors by scope, "{node: 3, zone: 2}", in any order and case, with white space between the
 // tokens inside the braces. Factors are in the range 1-255. A scope given twice keeps its last
-// factor. Each factor must fit those read before it: one for a bigger scope may not exceed one for a
-// smaller scope.
+// factor. Each factor must fit those read before it: one for a bigger scope may not exceed one for
+// a smaller scope.
 func ParseReplication(input string) (Replication, error) {
 	if factor, ok := parseFactor(input); ok {
 		return Replication{Node: factor}, nil

@@ -105,9 +105,9 @@ func (selection Selection) ToleratedFailures(replication Replication) int {
 }
 
 // AlwaysHasWriteQuorum reports whether every nodeset that Restate might select has a write quorum
-// among the candidates for which responds is true. False means only that this is not certain. Unlike
-// ToleratedFailures, it considers where the failures are, so it also covers the loss of a whole zone.
-// replication must be the property that was passed to SelectNodeset.
+// among the candidates for which responds is true. False means only that this is not certain.
+// Unlike ToleratedFailures, it considers where the failures are, so it also covers the loss of a
+// whole zone. replication must be the property that was passed to SelectNodeset.
 func (selection Selection) AlwaysHasWriteQuorum(replication Replication, responds func(Member) bool) bool {
 	if !selection.Possible() || replication.Zone > 0 && replication.Region > 0 {
 		return false

@@ -32,8 +32,9 @@ var (
 	fileModePattern = text.LazyRegexp(`^[-dlbcps][-rwxsStT]{9}[.+@]? `)
 )
 
-// parseListingLine returns the path in one line of a listing, or "" for the total of ls -l. isHeading
-// is set for a directory heading of ls -R. ok is false if the line does not belong to a listing.
+// parseListingLine returns the path in one line of a listing, or "" for the total of ls -l.
+// isHeading is set for a directory heading of ls -R. ok is false if the line does not belong to a
+// listing.
 func parseListingLine(line string) (entry string, isHeading, ok bool) {
 	line = strings.TrimRight(line, "\r\n")
 	switch {

@@ -201,7 +201,8 @@ func findMissingNode(line string) string {
 	return ""
 }
 
-// matchLogRow returns the submatches of logRowPattern, or nil if line is not a row of the logs list.
+// matchLogRow returns the submatches of logRowPattern, or nil if line is not a row of the logs
+// list.
 func (p *parser) matchLogRow(line string) []string {
 	if !p.inLogsList {
 		return nil

@@ -374,8 +374,8 @@ func (t *trial) trim() {
 	t.record("the logs are trimmed")
 }
 
-// capture returns a capture with the documents of the snapshot repository. It retries while placement changes during the
-// capture.
+// capture returns a capture with the documents of the snapshot repository. It retries while
+// placement changes during the capture.
 func (t *trial) capture() *txtar.Archive {
 	moving := func() string {
 		state, _ := t.try("sql", "--json", "SELECT partition_id, plain_node_id, effective_mode FROM partition_state ORDER BY 1, 2")
