@@ -3,6 +3,7 @@ package health_test
 import (
 	"bytes"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,6 +64,7 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 	want := map[string]struct{ observed, inferred string }{
 		"healthy":                     {"aAAAaa", "aaaaaa"},
 		"just-trimmed":                {"AAAA", "aaaa"},
+		"paused-observer":             {"aaaaaa", "aaaaaa"},
 		"large-packets-short-backlog": {"aaUaUa", "??????"},
 		"large-packets-sealed-logs":   {"aaaa??", "??????"},
 		"large-packets-idle":          {"?aaaaa", "??????"},
@@ -84,6 +86,41 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 		st = health.Assess(readProgressCapture(t, s.name, unobserved))
 		if got := summarizeStates(st); got != want[s.name].inferred || st.Observed != nil || st.Ingresses != nil {
 			t.Errorf("%s without observations: got %s, want %s", s.name, got, want[s.name].inferred)
+		}
+	}
+}
+
+// A node that considers its peers dead for a moment raises no alarm, but only if the reads prove
+// that they did not die at that moment.
+func TestAssess_TransientDeadVerdicts(t *testing.T) {
+	// withStates gives the nodes in a view the states a (alive) and d (dead), starting with N1.
+	withStates := func(states map[string]string) func(string, []byte) []byte {
+		return func(file string, data []byte) []byte {
+			for i, letter := range states[path.Base(file)] {
+				row := regexp.MustCompile(fmt.Sprintf(`("gen_node_id":"N%d:\d+","state":")[a-z]+`, i+1))
+				data = row.ReplaceAll(data, []byte("${1}"+map[rune]string{'a': "alive", 'd': "dead"}[letter]))
+			}
+			return data
+		}
+	}
+	const firstOfN1, firstOfN2, lastOfN1 = "seen-by-N1.json", "seen-by-N2.json", "sql-nodes.json"
+	for name, test := range map[string]struct {
+		states    map[string]string
+		reads     []string
+		available bool
+	}{
+		"all peers dead at the end":       {available: true},
+		"all peers dead, and no reads":    {reads: []string{`N. \d`, "skipped"}},
+		"all peers dead at the start":     {states: map[string]string{firstOfN2: "daddd", lastOfN1: "aaaaa"}, available: true},
+		"one peer dead at the end":        {states: map[string]string{lastOfN1: "adaaa"}, available: true},
+		"one peer dead, and without read": {states: map[string]string{lastOfN1: "adaaa"}, reads: []string{`N2 \d`, "skipped"}},
+		"one peer dead at both ends":      {states: map[string]string{firstOfN1: "adaaa", lastOfN1: "adaaa"}},
+	} {
+		st := health.Assess(readProgressCapture(t, "paused-observer", func(file string, data []byte) []byte {
+			return withReads(test.reads...)(file, withStates(test.states)(file, data))
+		}))
+		if (st.Service == health.ServiceAvailable) != test.available {
+			t.Errorf("%s: %s: %s", name, st.Service, st.Headline)
 		}
 	}
 }

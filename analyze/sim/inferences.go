@@ -20,6 +20,7 @@ var inferences = []inference{
 	{ruleLossyNode, (*Evidence).markLossyNodes},
 	{ruleUnobservedLink, (*Evidence).inferUnobservedLinks},
 	{ruleIngressLink, (*Evidence).inferLinksFromReads},
+	{ruleTransientVerdict, (*Evidence).dropTransientVerdicts},
 	{ruleSharedGossip, (*Evidence).propagateGossip},
 	{ruleClockSkew, (*Evidence).detectClockSkew},
 	{ruleIsolatedView, (*Evidence).discountIsolatedViews},
@@ -69,6 +70,10 @@ var (
 	ruleIngressLink = &Rule{
 		Name: "ingress-link", MeasuredOn: []string{"1.6.2", "1.8.1"},
 		Source: "An ingress sends each read directly to the leader. Behind a broken link, only the reads of that leader timed out.",
+	}
+	ruleTransientVerdict = &Rule{
+		Name: "transient-verdict", MeasuredOn: []string{"1.7.12"},
+		Source: "An overloaded node of a healthy cluster considered all its peers dead for a moment, and reached them before and after.",
 	}
 	ruleSharedGossip = &Rule{
 		Name: "shared-gossip", MeasuredOn: on181,

@@ -78,6 +78,7 @@ func TestInferences(t *testing.T) {
 		{ruleUnobservedLink, readCapture(t, "network/two-just-started"), "N1>N2 connects=yes"},
 		{ruleUnobservedLink, readCapture(t, "network/one-link-of-three-cut"), "N3>N1 connects=yes"},
 		{ruleIngressLink, readCapture(t, "progress/broken-link-1.6.2"), "N3>N2 connects=no"},
+		{ruleTransientVerdict, readCapture(t, "progress/reads-time-out"), "N2>N3 connects=yes"},
 		{ruleSharedGossip, readCapture(t, "network/cut-with-one-witness"), "N2>N3 connects=no"},
 		{ruleClockSkew, readCapture(t, "network/clock-5s-behind"), "N1>N3 connects=yes"},
 		{ruleClockSkew, readCapture(t, "network/clock-40s-ahead"), "N3 ClockSkewed"},

@@ -173,6 +173,39 @@ func (e *Evidence) inferUnobservedLinks() {
 	}
 }
 
+// dropTransientVerdicts discards the "dead" verdicts that a short pause of a process explains. It
+// only considers peers to which no request failed. Such a peer may still have died just before the
+// verdict, so a read, which comes after all verdicts, must show otherwise. A verdict is dropped if
+//   - the observer considered the peer alive at the other end of the capture, and the peer served a
+//     read, or
+//   - the observer considered all its peers dead, although one of them considered it alive and one
+//     served a read. Clock skew looks different: the skewed node considers all its peers alive.
+func (e *Evidence) dropTransientVerdicts() {
+	servedRead := e.nodesThatServedReads()
+	hasServedRead := func(i int) bool { return servedRead[e.NodeStates[i].ID] }
+	for observer, outgoing := range e.links {
+		var suspects []int // the peers that the observer reached, but considers dead
+		seesLivePeer, isSeenAlive := false, false
+		for peer, forward := range outgoing {
+			if peer == observer {
+				continue
+			}
+			seesLivePeer = seesLivePeer || forward.considersAlive == Yes
+			isSeenAlive = isSeenAlive || e.observed.links[peer][observer].considersAlive == Yes
+			if forward == (link{canConnect: Yes, considersAlive: No}) && e.NodeStates[peer].FailureReason == "" {
+				suspects = append(suspects, peer)
+			}
+		}
+		// with a single suspect, the fault may as well be in that node
+		wasPaused := !seesLivePeer && isSeenAlive && len(suspects) > 1 && slices.ContainsFunc(suspects, hasServedRead)
+		for _, peer := range suspects {
+			if wasPaused || e.observed.seenAlive[[2]int{observer, peer}] && hasServedRead(peer) {
+				outgoing[peer].considersAlive = Yes
+			}
+		}
+	}
+}
+
 // propagateGossip copies "dead" verdicts to nodes that were not queried, because nodes that
 // consider each other alive share their verdicts through gossip. If two nodes both see no live
 // peer, their verdicts on each other are discarded: both may merely be slow.

@@ -16,7 +16,9 @@ type observed struct {
 	// failedLinks are the directed links on which a connection failed during the capture, and
 	// unexplainedLinks those on which a request failed for an unknown reason.
 	failedLinks, unexplainedLinks map[[2]int]bool
-	anyRunning                    bool // some observation shows a node as alive
+	// seenAlive are the directed links whose source considered the target alive at least once.
+	seenAlive  map[[2]int]bool
+	anyRunning bool // some observation shows a node as alive
 }
 
 // nodeSignals collects the liveness signals that a capture contains for one node.
@@ -40,7 +42,7 @@ type nodeSignals struct {
 func (e *Evidence) collectObservations() *observed {
 	o := &observed{
 		nodes:       make([]nodeSignals, len(e.NodeStates)),
-		failedLinks: make(map[[2]int]bool), unexplainedLinks: make(map[[2]int]bool),
+		failedLinks: make(map[[2]int]bool), unexplainedLinks: make(map[[2]int]bool), seenAlive: make(map[[2]int]bool),
 	}
 	if len(e.NodeStates) <= maxNodesForLinkMatrix {
 		o.links = make(linkMatrix, len(e.NodeStates))
@@ -73,6 +75,9 @@ func (e *Evidence) collectObservations() *observed {
 			continue
 		}
 		o.links[observer][target].applyObservation(observation)
+		if !observation.Direct && observation.State.IsRunning() {
+			o.seenAlive[[2]int{observer, target}] = true
+		}
 		if observation.Reason == snapshots.UnknownReason {
 			o.unexplainedLinks[[2]int{observer, target}] = true
 		}

@@ -145,6 +145,17 @@ func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 		!slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o snapshots.Observation) bool { return o.State.IsRunning() })
 }
 
+// nodesThatServedReads returns the nodes whose ingress returned the response of a leader.
+func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
+	served := make(map[cluster.NodeID]bool)
+	for _, read := range e.Snapshot.Progress.Reads() {
+		if read.Result == snapshots.ReadResponded {
+			served[read.Node] = true
+		}
+	}
+	return served
+}
+
 // inferLinksFromReads fills in the links that no query covered, such as those from nodes without
 // the admin role. The link from an ingress to a leader works if a read of that leader got a
 // response. It is broken if a read timed out that succeeded through another ingress.
