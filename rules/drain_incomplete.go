@@ -49,7 +49,7 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 	listed, related := describeReferences(uses)
 	f := lint.Finding{
 		Subject:  nodeSubject(node),
-		Title:    "Do not remove " + node.String() + " yet: " + formatDependents(pass, uses, "it"),
+		Title:    node.String() + " is being drained, but cannot be removed yet: " + formatDependents(pass, uses, "it"),
 		Observed: fmt.Sprintf("log server %s, worker %s; referenced by %s", node.StorageState, node.WorkerState, listed),
 		Expected: "no references to a node that is being drained",
 		Why:      "Removing the node would lose the data that it holds.",

@@ -102,7 +102,7 @@ func reportCorruptChains(pass *lint.Pass) {
 			}
 			pass.Report(lint.Finding{
 				Subject: segmentSubject(log, i),
-				Phrase:  "is corrupt: " + strings.Join(problems, "; "),
+				Phrase:  "is corrupt: " + strings.Join(problems, ", and "),
 				Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", log.Segments[i].BaseLSN, log.Segments[i].Index,
 					log.Segments[i].Kind),
 				Expected: "a valid log chain",
@@ -131,7 +131,7 @@ func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expe
 // servers have already loaded the corrupt version.
 func chainRepairSteps(s *snapshots.Snapshot) []lint.Step {
 	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
-		return manualStep("Ask Restate's developers to help repair the log metadata. The servers have already loaded the corrupt version.")
+		return manualStep("Send this capture to Restate's developers, and ask how to repair the log metadata.")
 	}
 	return remediation.RepairDocumentSteps(s, documents.BifrostConfig)
 }
@@ -184,7 +184,7 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 		case marker && segment.Index < before.Index:
 			report(log.SegmentPos, "the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
 		case !marker && segment.Index <= before.Index:
-			report(log.SegmentPos, "it is out of order, after segment %d", before.Index)
+			report(log.SegmentPos, "it is listed after segment %d", before.Index)
 		}
 	}
 	if defect := log.DefectReason(i); defect != "" {
@@ -195,7 +195,7 @@ func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) t
 		return at, problems
 	}
 	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
-		report(log.LogletPos, "its loglet id should be %v, but is %v", want, segment.Loglet)
+		report(log.LogletPos, "its loglet id is %v instead of %v", segment.Loglet, want)
 	}
 	if placement.ReplicationErr != nil {
 		report(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)

@@ -1,8 +1,6 @@
 package rules
 
 import (
-	"fmt"
-
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -52,8 +50,7 @@ var _ = register(lint.Rule{
 		case store.Members > 0 && store.Alive == 0:
 			f.Title = "The metadata store has no quorum: no member is up"
 		case store.Members > 0:
-			f.Title = fmt.Sprintf("The metadata store has no quorum: %d of %s %s up, quorum is %d", store.Alive,
-				wording.Count(store.Members, "member"), wording.Plural(store.Alive, "is", "are"), store.Quorum)
+			f.Title = "The metadata store has no quorum: " + pass.Health.DescribeQuorum()
 		case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Title = "No metadata server is a member of the metadata store"
 			f.Pos = nodes[0].MetadataServerStatePos

@@ -157,7 +157,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.Directory}),
 		Related: lint.RelatedAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
 			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
-		Steps: []lint.Step{{Do: message.New("Do not start the servers of these data directories together.")},
+		Steps: []lint.Step{{Do: message.New("Do not run servers with the conflicting data directories in one cluster.")},
 			{Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
 				"and run the check again without that directory.")}},
 	}
@@ -170,7 +170,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 	}
 	if conflict.OtherCluster {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = fmt.Sprintf("Metadata server %s belongs to another cluster", memberDisplayName(member))
+		f.Title = fmt.Sprintf("One of the data directories is from %s of another cluster", memberDisplayName(member))
 		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"

@@ -87,7 +87,7 @@ func checkLogReplication(pass *lint.Pass) {
 		})
 	}
 	if len(selection.Shortfalls) > 0 {
-		f.Title += "the log replication " + formatShortage(selection.Shortfalls)
+		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls)
 	} else {
 		f.Title += "the default replication needs zones, but there is no zone for " + formatNodeIDs(selection.Unlocated)
 		f.Steps = eitherOrSteps(
@@ -128,7 +128,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
-		Title:    "No partition can get new replicas: the partition replication " + formatShortage(selection.Shortfalls),
+		Title:    "No partition can get new replicas: the configured partition replication " + formatShortage(selection.Shortfalls),
 		Observed: "workers in state active: " + wording.JoinAnd(candidates),
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",

@@ -41,9 +41,9 @@ var _ = register(lint.Rule{
 			}
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
-				report("was reset to the storage state provisioning, but nodesets still list it", "storage state provisioning",
+				report("had its storage state reset to `provisioning`, but nodesets still list it", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("Restart {}, which makes its log server read-write. If its disk was replaced, trim the logs first."))
+					restart("Restart {} to make its log server read-write. If its disk was replaced, trim the logs before the restart."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)

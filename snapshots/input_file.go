@@ -71,9 +71,9 @@ func Resemblance(source *text.Source) string {
 func textResemblance(head []byte) string {
 	switch {
 	case repository.MentionsSnapshotFiles(head):
-		return "looks like a listing of the snapshot repository, in an unsupported format: use `aws s3 ls --recursive` or `rclone lsjson -R`"
+		return "it seems to list the snapshot repository in an unsupported format. Create the list with `aws s3 ls --recursive` or `rclone lsjson -R`"
 	case bytes.Contains(head, []byte("_config::version")):
-		return "looks like the keys of etcd, in an unsupported format: use `etcdctl get --prefix \"\" -w json`"
+		return "it seems to list the keys of etcd in an unsupported format. Export them with `etcdctl get --prefix \"\" -w json`"
 	}
 	return ""
 }

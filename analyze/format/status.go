@@ -104,6 +104,12 @@ func currentStatusRows(c *remediation.Diagnosis) []statusRow {
 			facts[i].Detail = "not observed"
 		}
 	}
+	reopening := slices.DeleteFunc(slices.Clone(c.SealedLogs), func(id cluster.LogID) bool {
+		return c.Logs.State(id) == health.Unavailable || c.Logs.State(id) == health.Unknown
+	})
+	if len(reopening) > 0 {
+		facts[1].Detail = joinNonEmpty("; ", wording.NounWithIDs("log", reopening)+" will open a new segment at the next write", facts[1].Detail)
+	}
 	if seen := c.Observed; seen != nil {
 		metadata := "observed"
 		if !seen.Metadata {
@@ -170,14 +176,7 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 }
 
 func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
-	m, up := &c.Metadata, " up"
-	if c.Basis == health.MetadataOnly {
-		up = " usable"
-	}
-	if m.Members > 0 {
-		detail = fmt.Sprintf("%d of %s %s%s, quorum is %d", m.Alive, wording.Count(m.Members, "member"),
-			wording.Plural(m.Alive, "is", "are"), up, m.Quorum)
-	}
+	m, detail := &c.Metadata, c.DescribeQuorum()
 	switch m.State {
 	case health.Available:
 		if c.Basis == health.MetadataOnly && m.Members == 0 {

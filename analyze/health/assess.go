@@ -67,6 +67,7 @@ func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
+		SealedLogs:       facts.sealedLogs,
 		StoreDefects:     facts.storeDefects,
 		evidence:         e,
 		facts:            facts,

@@ -283,7 +283,7 @@ func (a *assessor) overallService() Service {
 		return ServiceUnknown
 	case st.hasLostStoreContents() || len(st.HangingIngresses()) > 0:
 		return Degraded
-	case len(a.status.facts.sealedLogs) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
+	case len(a.status.SealedLogs) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
 		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return Degraded
 	case st.PartitionsUnobserved:

@@ -105,7 +105,15 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 func (st *Status) describeDataRisks() {
 	hasLostRecords := func(risk DataRisk) bool { return risk.Cause == RecordsMissing || risk.Cause == ReplicaAheadOfLog }
 	if st.Data != Lost && !slices.ContainsFunc(st.DataRisks, hasLostRecords) {
-		st.addNodesHeadline(st.details.DataLoss.Nodes, "Some records are under-replicated: their copies on {nodes} are missing.")
+		// the headline has already said what is wrong with a node that is absent or down
+		template, nodes := message.Template("Without the data of {nodes}, some records are under-replicated."), st.details.DataLoss.Nodes
+		if !slices.ContainsFunc(nodes, func(id cluster.NodeID) bool {
+			node := st.evidence.Node(id)
+			return node == nil || node.Running != sim.Yes || node.StorageState == cluster.StorageDisabled
+		}) {
+			template = "{nodes} {has|have} lost log data, so some records are under-replicated."
+		}
+		st.addNodesHeadline(nodes, template)
 	}
 	var keep []cluster.NodeID
 	describe := func(template message.Template, causes ...RiskCause) {
@@ -122,7 +130,7 @@ func (st *Status) describeDataRisks() {
 	describe("The {log|logs} of {partition} {has|have} lost records.", RecordsMissing, ReplicaAheadOfLog)
 	describe("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.", SnapshotAheadOfLog)
 	describe("{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.", RecordsTrimmed)
-	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}: {it|they} may hold the last {copy|copies} of some records.")
+	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}: {its|their} partition stores may hold data that exists nowhere else.")
 }
 
 // worsenData sets Data to the given value, unless it is already worse.

@@ -54,8 +54,6 @@ type Details struct {
 	UnreadyNodes []cluster.NodeID
 	// BackoffLogs are the logs whose sequencers are waiting to retry a write.
 	BackoffLogs []cluster.LogID
-	// SealedLogs are the logs whose next write has to open a new segment.
-	SealedLogs []cluster.LogID
 	// DisabledSchedulers are the nodes that are up and run with worker.disable-scheduler.
 	DisabledSchedulers []cluster.NodeID
 	// UnreadableDocuments are the documents in the metadata store that no server can decode.
@@ -177,7 +175,6 @@ func (a *assessor) recordDetails() {
 	d.IsolatedSequencers = a.isolatedSequencers()
 	d.UnreadyNodes, _ = a.unreadyReplicas()
 	d.BackoffLogs = a.backoffLogs()
-	d.SealedLogs = a.status.facts.sealedLogs
 	d.DisabledSchedulers = a.disabledSchedulers()
 	d.UnreadableDocuments = a.unreadableDocuments()
 	d.ExternalStore = a.externalStoreName()

@@ -145,15 +145,8 @@ func (a *assessor) describeImpairedNodes() {
 // describeRedundancy adds the effect of one more node failure to the headline.
 func (a *assessor) describeRedundancy() {
 	critical, single := a.status.CriticalNodes(), len(a.evidence.NodeStates) == 1
-	members := a.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })
-	if !single && len(members) == 1 && a.status.IsCritical(members[0]) {
-		a.status.addNodesHeadline(members, "{nodes} is the only metadata server.")
-	}
-	if a.status.Service == ServiceAvailable && len(members) == 2 && a.status.Metadata.State == NoRedundancy {
-		a.status.addHeadline("The metadata store has only two members.", message.Args{})
-	}
-	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && a.status.IsCritical(ingress[0]) {
-		a.status.addNodesHeadline(ingress, "Only {nodes} accepts ingress requests.")
+	if !single {
+		a.describeSinglePointsOfFailure()
 	}
 	if a.status.RedundancyIncomplete {
 		a.status.addHeadline("The cluster is too large to simulate the failure of every node.", message.Args{})
@@ -177,6 +170,25 @@ func (a *assessor) describeRedundancy() {
 		a.status.addHeadline("Losing any node would cause an outage.", message.Args{})
 	default:
 		a.status.addHeadline("Losing any running node would cause an outage.", message.Args{})
+	}
+}
+
+// describeSinglePointsOfFailure adds the reasons why nodes are critical, where no fault explains
+// it.
+func (a *assessor) describeSinglePointsOfFailure() {
+	st, statements := a.status, len(a.status.Headline)
+	members := a.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })
+	if len(members) == 1 && st.IsCritical(members[0]) {
+		st.addNodesHeadline(members, "{nodes} is the only metadata server.")
+	}
+	if st.Service == ServiceAvailable && len(members) == 2 && st.Metadata.State == NoRedundancy {
+		st.addHeadline("The metadata store has only two members, and needs both for a quorum.", message.Args{})
+	}
+	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); len(ingress) == 1 && st.IsCritical(ingress[0]) {
+		st.addNodesHeadline(ingress, "Only {nodes} accepts ingress requests.")
+	}
+	if len(st.Headline) == statements && st.Service == ServiceAvailable && len(st.Partitions.NoRedundancy) > 0 {
+		st.addHeadline("{Partition} {has|have} no redundancy.", message.Partitions(st.Partitions.NoRedundancy...))
 	}
 }
 
@@ -270,7 +282,8 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 	case allStopped(a.status.IsBlockedByFreeze):
 		return "{count} of {total} partitions {is|are} unavailable: leader election is frozen.", stopped
 	case a.hasForeignSnapshots() && allStopped(func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }):
-		return "{count} of {total} partitions {is|are} unavailable: the snapshots belong to another cluster.", stopped
+		return "{count} of {total} partitions {is|are} unavailable. " +
+			"{It|They} cannot start, because the snapshot repository holds snapshots of another cluster.", stopped
 	case stopped.Count > 0:
 		return a.stoppedPartitions()
 	case storeUnresponsive && a.status.HasStoreDefect(snapshots.StoreLostEncoding):
@@ -287,13 +300,15 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		template = "The capture does not show whether the cluster is available: {}."
 		if a.hasAssumedFailures {
 			template = "The capture does not show whether the cluster would stay available: {}."
+		} else if len(logs.Unknown) > 0 && len(partitions.Unknown) == 0 {
+			template = "The capture does not show whether all logs are writable: {}."
 		}
 		return template, message.Args{Text: describeAll(a.lostAvailabilityEvidence())}
 	case a.status.Metadata.State == Unknown:
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
 		a.status.Topic = TopicMissingDataDirs
-		return "The log data of {nodes} is missing from the capture, so it cannot be checked.", message.Nodes(a.missingDataDirs()...)
+		return "The input lacks the log data of {nodes}. The logs cannot be fully checked without it.", message.Nodes(a.missingDataDirs()...)
 	case a.mayLackServices():
 		template = "A node that restarted recently may have no services."
 	case a.status.Service == ServiceUnknown && a.status.PartitionsUnobserved && len(logs.Unknown)+len(partitions.Unknown) == 0:
@@ -309,8 +324,8 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 			message.Nodes(a.unlocatedLogServers()...)
 	case a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		template = "There are too few log servers for the log replication. Logs can become unwritable at any time."
-	case len(a.status.facts.sealedLogs) > 0:
-		return "{} {is|are} sealed, and {needs|need} a new segment for the next write.", logArgs(a.status.facts.sealedLogs)
+	case len(a.status.SealedLogs) > 0:
+		return "{} {is|are} sealed. Restate opens a new segment automatically at the next write.", logArgs(a.status.SealedLogs)
 	case a.hasOnlyDataDirs():
 		a.status.Topic = TopicDataDirs
 		template = "The capture contains only data directories."
@@ -346,10 +361,10 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions {is|are} unavailable on the nodes that responded.",
+		return "{count} of {total} partitions {is|are} unavailable, unless nodes that did not respond still serve {it|them}.",
 			message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs {is|are} not writable on the nodes that responded.",
+		return "{count} of {total} logs {is|are} not writable, except possibly on nodes that did not respond.",
 			message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
 	return "The responsive nodes have no metadata quorum.", message.Args{}

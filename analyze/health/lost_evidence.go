@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze/message"
@@ -13,7 +14,7 @@ import (
 
 // LostEvidence is a request of the capture that failed, and without which some claims are unknown.
 type LostEvidence struct {
-	// Request names the request, such as "`restatectl status`" or "the query of loglet_workers".
+	// Request names the request, such as "`restatectl status`" or "the log server status query".
 	Request string `json:"request"`
 	// Error is the beginning of the error output. It is empty if rows are missing without a
 	// warning.
@@ -36,7 +37,7 @@ type LostEvidence struct {
 // Describe returns a clause that names the request and how it failed.
 func (l *LostEvidence) Describe() string {
 	if len(l.MissingNodes) > 0 {
-		return l.Request + " returned no rows from " + wording.JoinAnd(l.MissingNodes)
+		return l.Request + " got no response from " + wording.JoinAnd(l.MissingNodes)
 	} else if l.OutputLost {
 		return l.Request + " has no readable output"
 	}
@@ -70,7 +71,12 @@ func (st *Status) LacksRowsOf(table documents.Kind, id cluster.NodeID) bool {
 // DescribeLostEvidence returns a clause about the failed requests that leave claim unknown, such as
 // "`restatectl status` failed". It returns "" if there are none.
 func (st *Status) DescribeLostEvidence(claim Claim) string {
-	return describeAll(st.LostEvidenceFor(claim))
+	lost := st.LostEvidenceFor(claim)
+	// With clock skew, the rows of healthy nodes are missing. Naming them would suggest a second fault.
+	if len(lost) > 0 && len(lost[0].MissingNodes) > 0 && len(st.NodesWithFault(FaultClockSkew))+len(st.NodesWithFault(FaultConsideredDead)) > 0 {
+		return lost[0].Request + " returned only partial results"
+	}
+	return describeAll(lost)
 }
 
 func describeAll(lost []LostEvidence) string {
@@ -152,6 +158,12 @@ func (st *Status) firstLoss(failures []snapshots.FailedRequest, kind documents.K
 	return nil
 }
 
+// queryNames describe the queries of the tables whose names do not say what they contain.
+var queryNames = map[documents.Kind]string{
+	documents.LiveLoglets:    "the log server status query",
+	documents.LiveProcessors: "the partition status query",
+}
+
 // newLostEvidence describes a failed request. The command is built from constants and checked
 // values, because the commands in a manifest are untrusted.
 func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvidence {
@@ -168,9 +180,10 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 	}
 	switch table, isTable := failed.Kind.Table(); {
 	case failed.Kind == documents.LiveConfig: // the values may be secrets
-		lost.Request, lost.Command = "the query of the `config` table", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
+		lost.Request, lost.Command = "the query for the running settings", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
 	case isTable:
-		lost.Request, lost.Command = "the query of "+table, "restatectl sql 'SELECT * FROM "+table+"'"
+		lost.Request = cmp.Or(queryNames[failed.Kind], "the query of the "+table+" table")
+		lost.Command = "restatectl sql 'SELECT * FROM " + table + "'"
 	case failed.Kind.IsStored():
 		lost.Request, lost.Command = "the request for "+failed.Key, "restatectl metadata get --key "+failed.Key
 	case failed.Kind == snapshots.FinalVersionRequest:
@@ -343,17 +356,17 @@ func (a *assessor) describeUnknownClaims() {
 	if dataUnknown && st.Topic == TopicSingleNode {
 		st.Topic = "" // the verdict on that topic omits the headline
 	}
+	describe := func(claim Claim) message.Args { return message.Args{Text: st.DescribeLostEvidence(claim)} }
 	// the headline then says that a failure is not tolerated
 	hasCriticalNodes := len(st.CriticalNodes()) > 0
 	switch {
 	case dataUnknown && toleranceUnknown && !hasCriticalNodes:
-		st.addHeadline("Data safety and fault tolerance are unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
+		st.addHeadline("Data safety and fault tolerance are unknown: {}.", describe(ClaimDataSafe))
 	case dataUnknown:
-		st.addHeadline("Data safety is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimDataSafe)})
+		st.addHeadline("Data safety is unknown: {}.", describe(ClaimDataSafe))
 	case toleranceUnknown && hasCriticalNodes:
-		st.addHeadline("Other nodes may be critical too, so fault tolerance is unknown: {}.",
-			message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
+		st.addHeadline("Losing another node might have the same effect, but the capture cannot show it: {}.", describe(ClaimFaultTolerant))
 	case toleranceUnknown:
-		st.addHeadline("Fault tolerance is unknown: {}.", message.Args{Text: st.DescribeLostEvidence(ClaimFaultTolerant)})
+		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
 	}
 }

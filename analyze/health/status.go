@@ -8,6 +8,7 @@
 package health
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -16,6 +17,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 // A Status describes the availability and data safety of a cluster. Its lists of ids are in
@@ -42,6 +44,9 @@ type Status struct {
 	Metadata   Metadata                   `json:"metadata"`
 	Logs       Group[cluster.LogID]       `json:"logs"`
 	Partitions Group[cluster.PartitionID] `json:"partitions"`
+	// SealedLogs are the logs whose next write has to open a new segment, in ascending order. Such
+	// a log counts as writable if the cluster can open that segment.
+	SealedLogs []cluster.LogID `json:"sealed_logs,omitempty"`
 	// PartitionsUnobserved is true if nodes responded, but none reported the state of its partition
 	// processors, and the ingress reads do not cover all partitions. The states in Partitions are
 	// then inferred from the metadata alone.
@@ -380,4 +385,20 @@ func filter[T any](items []T, keep func(T) bool) []T {
 // sortedUnique returns ids in ascending order without duplicates, in a new slice.
 func sortedUnique[ID ~uint32](ids []ID) []ID {
 	return slices.Compact(slices.Sorted(slices.Values(ids)))
+}
+
+// DescribeQuorum returns a clause such as "2 of 3 members are up, quorum is 2". It returns "" if
+// the metadata store has no known members.
+func (st *Status) DescribeQuorum() string {
+	m, state := &st.Metadata, "up"
+	switch {
+	case m.Members == 0:
+		return ""
+	case st.Basis == MetadataOnly:
+		state = "usable"
+	case len(st.NodesWithFault(FaultPartitioned)) > 0:
+		state = "connected" // the other members may be up too
+	}
+	return fmt.Sprintf("%d of %s %s %s, quorum is %d", m.Alive, wording.Count(m.Members, "member"), wording.Plural(m.Alive, "is", "are"),
+		state, m.Quorum)
 }

@@ -30,7 +30,7 @@ var storeDefectHeadlines = map[snapshots.StoreDefectKind]message.Template{
 	snapshots.StoreLostEncoding:        "Objects in the metadata bucket have lost their Content-Encoding header.",
 	snapshots.StoreLacksDocument:       "The {document} is missing from the metadata store.",
 	snapshots.StoreDocumentTooLarge:    "The {document} in the metadata store is too large for the nodes to read.",
-	snapshots.StoreDocumentUndecodable: "The {document} in the metadata store is unreadable. Any running server uses an older cached copy.",
+	snapshots.StoreDocumentUndecodable: "The {document} in the metadata store is unreadable. Its last valid version exists only in the memory of running servers.",
 }
 
 // describeStoreDefects adds the defects of the metadata store to the headline.

@@ -14,17 +14,17 @@ const (
 
 // Instructions that replace those in the catalog for some arguments. See action.instantiate.
 const (
-	repeatAfterRepairInstruction = "After the repair, repeat {}. Once it succeeds, take a new capture."
+	repeatAfterRepairInstruction = "After the repair, repeat {}. Once it returns complete results, take a new capture."
 	emptyDiskUnneededInstruction = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
 	brokenLinkInstruction        = "Find out why the connection between {other nodes} fails. " +
 		"Check for a broken network link and for a wrong advertised-address."
-	noRedirectInstruction = "Until connectivity is restored, expect requests through {link start} to hang " +
-		"for partitions led by {link end}, and vice versa."
+	noRedirectInstruction = "Until connectivity is restored, requests hang if they go through {link start} to a partition led by {link end}, " +
+		"or through {link end} to one led by {link start}."
 	startKnownReleaseInstruction = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
 	recreateOthersInstruction    = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
 	startInOrderInstruction      = "Start {nodes} first, then {other nodes}, with their existing data directories."
 	thirdMemberInstruction       = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
-	moveNamedLogsInstruction     = "Reconfigure {log names}, so that new records go only to the remaining log servers."
+	moveNamedLogsInstruction     = "Reconfigure {log names}, so that new records go only to writable log servers."
 )
 
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
@@ -47,7 +47,7 @@ const (
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
 	trimInstruction          = "Create snapshots and trim the logs, which drops the old log segments."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
-	startEmptyInstruction    = "Delete the data {directory|directories} of {nodes}, then start the {node|nodes}."
+	startEmptyInstruction    = "Then delete the data {directory|directories} of {nodes}, and start the {node|nodes}."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
 	awaitWritableCommand     = "restatectl nodes list --extra"
 	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
@@ -193,7 +193,7 @@ var catalog = []action{
 
 	{
 		id: RecaptureNodes, phase: phaseInvestigate,
-		do: "Rule out an outdated nodes configuration: export it again, and repeat the check with the new file " +
+		do: "The exported nodes configuration may be outdated. Export it again, and repeat the check with the new file " +
 			"in place of the old one. If the findings change, follow the new report.",
 		command:    "restatectl metadata get -k nodes_config",
 		outputFile: "nodes_config.json",
@@ -244,8 +244,8 @@ var catalog = []action{
 	},
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
-		do: "On {nodes}, look in base-dir for the data directory of {other nodes}. " +
-			"If it is there, set node-name = {} again and restart the server.",
+		do: "{nodes} may be {other nodes}, restarted with a different node-name. " +
+			"If its base-dir still has the data directory of {other nodes}, set node-name = {} again and restart the server.",
 		warning:      "Do not change node-name if that data directory is missing: the server would no longer start.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
@@ -281,15 +281,15 @@ var catalog = []action{
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
 		do: "If you still have the old {disk|disks} of {nodes}, reattach {it|them}, run this command, and start the {node|nodes}. " +
-			"No data is lost in that case, so skip the remaining steps.",
+			"This restores the data, and you are done. The remaining steps are only for a lost disk.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
 	},
 	{
 		id: EnableLogServerReads, phase: phaseFixConfiguration,
-		do: "If the data of {nodes} is intact, make it readable again: " +
-			"run this command, then start the {node with its|nodes with their} existing data {directory|directories}. " +
+		do: "If the data of {nodes} is intact, run this command to change the storage state from disabled to read-only. " +
+			"Then start the {node with its|nodes with their} existing data {directory|directories}. " +
 			"You can remove the {node|nodes} after the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
@@ -395,7 +395,7 @@ var catalog = []action{
 	{
 		id: RedirectRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
-			"Requests through {link start} hang for partitions led by {link end}, and vice versa.",
+			"Requests hang if they go through {link start} to a partition led by {link end}, or through {link end} to one led by {link start}.",
 	},
 	{
 		id: UseWorkingIngresses, phase: phaseMitigate,
@@ -409,7 +409,7 @@ var catalog = []action{
 	},
 	{
 		id: RestoreWritable, phase: phaseMitigate,
-		do:      "Make {nodes} writable again: {it is|they are} read-only, and the logs have too few other log servers.",
+		do:      "The logs have too few writable log servers, partly because {nodes} {is|are} read-only. Make {it|them} writable again.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
 	},
 	{
@@ -441,13 +441,13 @@ var catalog = []action{
 	},
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
-		do: "Stop the server at the address that {nodes} share: it has not joined the cluster. " +
+		do: "A server is running at the shared address of {nodes}, but has not joined the cluster. Stop it. " +
 			"Check which node's data directory is on that machine, and set node-name to the name of that node.",
 		warning: "Do not run `restatectl provision`, even if the server asks for it. Only one node can run at this address.",
 	},
 	{
 		id: StartAnyNode, phase: phaseStartNodes,
-		do:      "Start {any} with its existing data directory. One node is enough to end the outage.",
+		do:      "Start {any} with its existing data directory. Starting one node is enough to end the outage.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -474,7 +474,7 @@ var catalog = []action{
 	},
 	{
 		id: StartOtherNodes, phase: phaseStartNodes,
-		do: "Start the other nodes that are down.",
+		do: "Start the other nodes too, if they are not running.",
 	},
 	{
 		id: freeDiskAndStart, phase: phaseStartNodes,
@@ -483,7 +483,7 @@ var catalog = []action{
 	},
 	{
 		id: fixClusterName, phase: phaseStartNodes,
-		do:      "{nodes} {is|are} configured with the wrong cluster-name. Correct that setting, then start {it|them}.",
+		do:      "The cluster-name setting of {nodes} differs from the name of this cluster. Correct the setting, then start the {node|nodes}.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -505,7 +505,7 @@ var catalog = []action{
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
 		do: "If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}. " +
-			"That setting now has only one address, and a node cannot join while that server is down.",
+			"With a single address in that setting, a node cannot join while the server at that address is down.",
 	},
 	{
 		id: VerifyNodesOnline, phase: phaseStartNodes,
@@ -546,7 +546,7 @@ var catalog = []action{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
 		command:      "restatectl snapshots create{partition args}",
-		warning:      "The data of {partition} survives only on the nodes that run {it|them}. Keep those nodes running until this command succeeds.",
+		warning:      "While this command runs, do not stop the nodes that host {partition}: they hold the only copies of the data.",
 		verification: verifySnapshotted,
 	},
 
@@ -591,7 +591,7 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Remove {nodes} from the metadata store, so that the node rejoins automatically as a voting member.",
+		do:           "Reset the metadata store membership of {nodes}. The command removes the node, which then rejoins automatically as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member first: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
@@ -624,7 +624,7 @@ var catalog = []action{
 	},
 	{
 		id: ReplaceLostNode, phase: phaseHandlePermanentLoss,
-		do: "If a node is permanently lost or its data is corrupt, start a new node to replace it. " +
+		do: "If {any} is permanently lost or its data is corrupt, start a new node to replace it. " +
 			"Then run this command, which prints the steps to remove the old node.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
@@ -634,7 +634,7 @@ var catalog = []action{
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost, " +
-			"and only after starting every other node that can start. Records that were stored only on the missing nodes are lost.",
+			"and only after starting every other node that can start. Records stored only on nodes that cannot start will be lost.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
@@ -657,7 +657,7 @@ var catalog = []action{
 	},
 	{
 		id: ReopenLogs, phase: phaseReopenLogs,
-		do:           "Reconfigure {log names}, so that Restate opens a new segment now.",
+		do:           "To open a new segment now, reconfigure {log names}.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
@@ -675,7 +675,7 @@ var catalog = []action{
 	},
 	{
 		id: DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
-		do: "Search the server {log|logs} of {nodes} for the reason why the replicas are not ready. " +
+		do: "Search the server {log|logs} of {nodes} for the error that keeps the replicas from starting. " +
 			"Check in particular that the {node|nodes} can read the snapshot repository (worker.snapshots.destination).",
 		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
 
@@ -689,7 +689,7 @@ var catalog = []action{
 	},
 	{
 		id: DiagnosePartitionStart, phase: phaseRecoverPartitions,
-		do:      "Search the server logs for the reason why no node can start {partition}.",
+		do:      "Search the server logs for the error that keeps {partition} from starting.",
 		warning: keepDataDirsWarning,
 	},
 	{
@@ -748,7 +748,7 @@ var catalog = []action{
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
 		warning: "First check that `restatectl status` lists the remaining metadata servers as Member. " +
-			"Unless a majority of the remaining servers is online, this command breaks the metadata quorum.",
+			"A majority of them must be online, or this command breaks the metadata quorum.",
 	},
 	{
 		id: RemoveMetadataMemberLater, phase: phaseDrain,
@@ -792,7 +792,7 @@ var catalog = []action{
 	{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
 		do: "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk. " +
-			"The logs cannot be trimmed until {this node is|these nodes are} back.",
+			"A later step trims the logs, and needs the {node|nodes} to be running.",
 		command: allowEmptyDiskCommand,
 		warning: keepLogServersWarning,
 	},
@@ -819,7 +819,7 @@ var catalog = []action{
 
 	{
 		id: MoveLogWrites, phase: phaseMoveWrites,
-		do:           "Reconfigure the logs, so that new records go only to the remaining log servers.",
+		do:           "Reconfigure the logs, so that new records go only to writable log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
@@ -905,7 +905,7 @@ var catalog = []action{
 
 	{
 		id: ContinueRemoval, phase: phaseRemove,
-		do:      "Get the remaining steps to remove {nodes}, which {is|are} already drained.",
+		do:      "{nodes} {was|were} drained, so a removal seems to be in progress. This command prints the remaining steps.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{

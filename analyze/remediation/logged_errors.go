@@ -85,7 +85,7 @@ func quoteServerLogs(s *snapshots.Snapshot, id ActionID, args message.Args) (quo
 // QuoteServerLog returns a sentence that quotes the logged error m, which must have a Quote.
 func QuoteServerLog(s *snapshots.Snapshot, m *serverlog.Message) message.Message {
 	if writer := s.WriterOf(m); writer != 0 {
-		return message.New(`The log of {} reports "{}".`, writer, m.Quote)
+		return message.New(`The server log of {} reports "{}".`, writer, m.Quote)
 	}
 	return message.New(`A server log reports "{}".`, m.Quote)
 }

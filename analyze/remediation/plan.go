@@ -184,7 +184,7 @@ func (p *planner) resumeLogs() []task {
 		tasks = taskIfAny(EndSequencerBackoff, message.Logs(p.details.BackoffLogs...))
 	}
 	if p.status.Service == health.Degraded {
-		tasks = append(tasks, taskIfAny(ReopenLogs, message.Logs(p.details.SealedLogs...))...)
+		tasks = append(tasks, taskIfAny(ReopenLogs, message.Logs(p.status.SealedLogs...))...)
 	}
 	return tasks
 }

@@ -83,15 +83,15 @@ func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Ste
 		}
 		description := request.Request + ", which failed"
 		if request.MissingNodes != nil {
-			description = request.Request + ", which returned no rows from " + wording.JoinAnd(request.MissingNodes)
+			description = request.Request + ", which got no response from " + wording.JoinAnd(request.MissingNodes)
 		} else if request.OutputLost {
 			description = request.Request + ", whose output is missing or damaged"
 		}
 		step := ActionSet{RepeatRequest: {Text: description}}.Steps(s)[0]
 		if request.IsExplainedByFault() {
-			step.Do = message.New(repeatAfterRepairInstruction, description)
+			step.Do = message.New(repeatAfterRepairInstruction, request.Request)
 		} else if request.MissingNodes == nil && request.Error != "" {
-			step.Do = step.Do.Append(message.New(`The failed request's output began: "{}"`, request.Error))
+			step.Do = step.Do.Append(message.New(`The error was: "{}"`, request.Error))
 		}
 		step.Command = message.Verbatim(request.Command)
 		steps = append(steps, step)

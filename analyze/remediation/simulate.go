@@ -315,13 +315,13 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 		return nil
 	}
 	if len(m.status.StoreDefects) > 0 && !downtime.Permanent {
-		return message.New("Do not restart any node until the metadata store is repaired.")
+		return message.New("Postpone the restart until the metadata store is repaired.")
 	}
 	if len(e.NodeStates) == 1 {
 		if m.status.Service == health.Outage {
 			return nil // nothing is left to become unavailable
 		}
-		return message.New("The cluster is unavailable while its only node is down.")
+		return message.New("This step causes downtime, because the cluster has only one node.")
 	}
 	if downtime.Together {
 		return m.describeJointLoss(state, nodes)

@@ -115,7 +115,7 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		{"healthy-3node-1.8.1-1-idle", "", "1.6", VerdictNoGo, "too-far-back", ""},
 		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", VerdictGo, "", ""},
 		{"compact-schema", "", "1.7", VerdictNoGo, "schema-in-bilrost", ""},
-		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "Search the server log of N4 for the reason"},
+		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "Search the server log of N4 for the error"},
 		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Restart all nodes on Restate 1.8.1"},
 		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Restart all nodes on Restate 1.8.1"},
 	} {

@@ -104,9 +104,9 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 		// where text is truncated depends on the length of names
 		content, _, _ = strings.Cut(content, "…")
 		// a step quotes an error message, like errorTextPaths
-		content, _, _ = strings.Cut(content, "output began:")
+		content, _, _ = strings.Cut(content, "the error was:")
 		// a pseudonym does not look like a node id
-		content = strings.ReplaceAll(content, "(named ", "(")
+		content = strings.ReplaceAll(content, "(whose node-name is ", "(")
 		// this suffix joins names to other text
 		content, _, _ = strings.Cut(content, "/part/")
 		words := strings.FieldsFunc(content, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })

@@ -439,7 +439,7 @@ func (v Value) EmbeddedObject() (*Object, error) {
 	var anomalies []Anomaly
 	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &anomalies)
 	if err != nil {
-		return nil, fmt.Errorf("the text %q is not JSON", Truncate(v.Str, 80))
+		return nil, fmt.Errorf("expected JSON, but found the text %q", Truncate(v.Str, 80))
 	}
 	if !inner.IsObject() {
 		return nil, fmt.Errorf("%s is not an object", Excerpt(inner.Result))

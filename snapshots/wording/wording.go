@@ -83,13 +83,14 @@ func ListWithVerb[T any](items []T, singular, plural string) string {
 }
 
 // NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
-// or has 64 bytes or more. A name that looks like a node id is marked as a name: "N5 (named n2)".
+// or has 64 bytes or more. A name that looks like a node id is marked as a name: "N5 (whose
+// node-name is n2)".
 func NodeLabel[Name ~string](id cluster.NodeID, name Name) string {
 	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
 		return id.String()
 	}
 	if looksLikeNodeID(string(name)) {
-		return fmt.Sprintf("%v (named %v)", id, name)
+		return fmt.Sprintf("%v (whose node-name is %v)", id, name)
 	}
 	return fmt.Sprintf("%v (%v)", id, name)
 }

@@ -24,7 +24,7 @@ func TestFormatting(t *testing.T) {
 		{ListWithVerb(nodes[:3], "is dead", "are dead"), "N1, N2 and N3 are dead"},
 		{NodeLabel(3, "restate-2"), "N3 (restate-2)"},
 		{NodeLabel(3, "n3"), "N3"},
-		{NodeLabel(5, "n2"), "N5 (named n2)"},
+		{NodeLabel(5, "n2"), "N5 (whose node-name is n2)"},
 		{NodeLabel(5, "n2-new"), "N5 (n2-new)"},
 		{NodeLabel(3, strings.Repeat("x", 64)), "N3"},
 		{NounWithIDs("log", many[:0]), ""},
