@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
@@ -66,6 +67,18 @@ const (
 	restartsAnyNode
 	stopsNodes // stops Args.Nodes permanently
 )
+
+// Actions returns an iterator over the ids of all actions in the catalog, in the order in which
+// [ActionSet.Steps] returns their steps.
+func Actions() iter.Seq[ActionID] {
+	return func(yield func(ActionID) bool) {
+		for i := range catalog {
+			if !yield(catalog[i].id) {
+				return
+			}
+		}
+	}
+}
 
 // catalogIndex maps each action to its index in catalog.
 var catalogIndex = func() map[ActionID]int {
