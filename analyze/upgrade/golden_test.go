@@ -1,4 +1,4 @@
-package upgrade
+package upgrade_test
 
 import (
 	"bytes"
@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -56,8 +57,8 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 	for _, s := range all {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
 		for i, release := range known {
-			for _, request := range []Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
-				report, err := Evaluate("test", s, rules.All(), request)
+			for _, request := range []upgrade.Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
+				report, err := upgrade.Evaluate("test", s, rules.All(), request)
 				if err != nil || report.To.IsZero() &&
 					(i+1 == len(known) ||
 						!strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", known[i+1].LatestPatch.Minor))) {
@@ -88,9 +89,9 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 
 // summarizeReport returns a compact text form of r. It abbreviates the remediation steps of the
 // cluster status, which have their own golden files.
-func summarizeReport(r *Report, now *remediation.Diagnosis) string {
+func summarizeReport(r *upgrade.Report, now *remediation.Diagnosis) string {
 	var text strings.Builder
-	for mark, items := range [][]Reason{r.Blockers, r.Warnings, r.Unknown} {
+	for mark, items := range [][]upgrade.Reason{r.Blockers, r.Warnings, r.Unknown} {
 		for _, item := range items {
 			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "health" {
 				item.Observed = item.Message // only these messages vary between captures
