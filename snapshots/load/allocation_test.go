@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"archive/tar"
@@ -19,6 +19,7 @@ import (
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
 )
 
 // measureAllocated returns the heap bytes that are allocated while do runs, including those freed
@@ -34,8 +35,8 @@ func measureAllocated(do func()) int {
 // readFromStdin passes text as standard input, once as "-" and once as "-/...", and reads every
 // capture that is found.
 func readFromStdin(text []byte) (all []*snapshots.Snapshot, errs []error) {
-	for _, given := range []string{stdinPath, stdinPath + "/..."} {
-		captures, err := FindWithStdin(bytes.NewReader(text), given)
+	for _, given := range []string{"-", "-/..."} {
+		captures, err := load.FindWithStdin(bytes.NewReader(text), given)
 		errs = append(errs, err)
 		for _, c := range captures {
 			s, err := c.Read()

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -162,14 +163,14 @@ func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
 		}
 	}
 	write("data/.cluster-marker", markerText)
-	if _, err := Open(dir + "/data"); err == nil {
+	if _, err := load.Open(dir + "/data"); err == nil {
 		t.Error("a data directory was mistaken for a capture")
 	}
 	write("capture/.cluster-marker", markerText)
 	write("capture/.hidden", markerText)
 	write("capture/config/n1/.cluster-marker", markerText)
 	write("capture/metadata/partition_table.json", `{"version":1,"num_partitions":1,"partitions":[]}`)
-	s, err := Open(dir + "/capture")
+	s, err := load.Open(dir + "/capture")
 	if err != nil || len(s.Markers) != 2 {
 		t.Errorf("%v, %d markers", err, len(s.Markers))
 	}
@@ -183,7 +184,7 @@ func FuzzReadAuxiliaryFile(f *testing.F) {
 		f.Add([]byte(seed[:len(seed)/2]))
 	}
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		s, _ := Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
+		s, _ := load.Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
 		for _, c := range s.Configs {
 			c.Has("worker")
 			c.Pos("worker")

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"encoding/binary"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/snapshots/load"
 )
 
 // makeZstdBomb returns a 20 KB Zstandard file that expands to 128 MiB of one repeated byte: a frame
@@ -67,7 +68,7 @@ func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
 	}
 	chdirToTempTree(t, files)
 	took := measureAllocated(func() {
-		captures, err := Find("d/...")
+		captures, err := load.Find("d/...")
 		if len(captures) != 4 {
 			t.Fatal(captures, err)
 		}

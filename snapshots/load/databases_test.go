@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/text"
 )
@@ -47,7 +48,7 @@ func readMapFS(t testing.TB, files fstest.MapFS) *snapshots.Snapshot {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	s, err := Read("cap", files, names...)
+	s, err := load.Read("cap", files, names...)
 	if err != nil {
 		t.Log(err)
 	}
@@ -175,7 +176,7 @@ func TestFind_NodeDatabases(t *testing.T) {
 		}
 	}
 	before := fingerprintFiles(t, root)
-	captures, err := Find(root + "/...")
+	captures, err := load.Find(root + "/...")
 	if err != nil || len(captures) != 2 {
 		t.Fatalf("%v: %v", captures, err)
 	}

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -28,7 +29,7 @@ func readFileMap(files map[string]string) (*snapshots.Snapshot, error) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	return Read("test", fsys, names...)
+	return load.Read("test", fsys, names...)
 }
 
 // dumpSnapshot renders err and the metadata model of s, one fact per line.

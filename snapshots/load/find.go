@@ -69,8 +69,8 @@ import (
 func Find(paths ...string) ([]Capture, error) { return FindWithStdin(nil, paths...) }
 
 // FindWithStdin is like Find, but the path "-" reads a file called "stdin" from the reader stdin.
-// Up to 1 GiB is buffered in memory. "-" can be used only once, and has no special meaning if stdin
-// is nil.
+// Up to [MaxStdinSize] bytes are buffered in memory. "-" can be used only once, and has no special
+// meaning if stdin is nil.
 func FindWithStdin(stdin io.Reader, paths ...string) ([]Capture, error) {
 	f := newFinder(stdin)
 	for _, arg := range paths {

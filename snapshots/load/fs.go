@@ -40,9 +40,10 @@ const (
 	stdinName = "stdin"
 )
 
-// maxStdinSize is the most that is buffered of standard input or of a pipe, in bytes. It is a
-// variable so that tests can lower it.
-var maxStdinSize int64 = 1 << 30
+// MaxStdinSize is the most that is buffered in memory of standard input or of a pipe, in bytes.
+// Larger input is rejected with an error. A program with little memory may lower the limit, but not
+// while another goroutine uses this package.
+var MaxStdinSize int64 = 1 << 30
 
 // A streamFS is a file system with one file, which holds the buffered content of standard input or
 // of a pipe, so that it can be read repeatedly.
@@ -51,11 +52,11 @@ type streamFS struct {
 	content []byte
 }
 
-// readStream buffers in as a file called name. It fails if in has more than maxStdinSize bytes.
+// readStream buffers in as a file called name. It fails if in has more than MaxStdinSize bytes.
 func readStream(name string, in io.Reader) (*streamFS, error) {
-	content, err := io.ReadAll(io.LimitReader(in, maxStdinSize+1))
-	if err == nil && int64(len(content)) > maxStdinSize {
-		err = fmt.Errorf("more than %d MiB: save the input to a file and pass its path", maxStdinSize>>20)
+	content, err := io.ReadAll(io.LimitReader(in, MaxStdinSize+1))
+	if err == nil && int64(len(content)) > MaxStdinSize {
+		err = fmt.Errorf("more than %d MiB: save the input to a file and pass its path", MaxStdinSize>>20)
 	}
 	return &streamFS{name, content}, err
 }

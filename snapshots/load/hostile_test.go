@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"bytes"
@@ -21,6 +21,7 @@ import (
 
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -32,7 +33,7 @@ const damageTargetCapture = "unknown-node-1.7.12/b-tail-segment"
 // testdata, keyed by capture name.
 func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	t.Helper()
-	found, err := Find("../testdata/captures/...")
+	found, err := load.Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -287,7 +288,7 @@ func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
 				runtime.GC()
 				runtime.ReadMemStats(&before)
 				start := time.Now()
-				s, err := Read("huge", fsys, "b.json")
+				s, err := load.Read("huge", fsys, "b.json")
 				took := time.Since(start)
 				runtime.ReadMemStats(&after)
 				allocatedMB := int(after.TotalAlloc-before.TotalAlloc) >> 20
@@ -326,7 +327,7 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
 		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
 	}
-	captures, err := Find("../testdata/captures/...")
+	captures, err := load.Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -351,7 +352,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 		fsys := wrappedFS{fstest.MapFS{"bifrost_config.json": {Data: document}}, func(r io.Reader) io.Reader {
 			return io.MultiReader(io.LimitReader(r, int64(at)), iotest.ErrReader(broken))
 		}}
-		s, _ := Read("test", fsys, "bifrost_config.json")
+		s, _ := load.Read("test", fsys, "bifrost_config.json")
 		if !strings.Contains(fmt.Sprint(s.Gaps), broken.Error()) {
 			t.Errorf("failing at %d: gaps %v", at, s.Gaps)
 		}
@@ -361,7 +362,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 // A missing file, a directory and a named pipe are each recorded as a gap.
 func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 	fsys := fstest.MapFS{"n.json": {Data: []byte(smallNodes)}, "pipe.json": {Mode: fs.ModeNamedPipe}, "dir/x": {}}
-	s, err := Read("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
+	s, err := load.Read("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,11 +1,13 @@
 //go:build unix
 
-package load
+package load_test
 
 import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"restate-lint/snapshots/load"
 )
 
 // Opening a named pipe would block, so one that is named like a document becomes a gap.
@@ -16,7 +18,7 @@ func TestFind_DoesNotOpenNamedPipes(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	captures, err := Find("c/...")
+	captures, err := load.Find("c/...")
 	want := []string{"metadata/nodes_config.json", "metadata/partition_table.json", "pp_epoch_0"}
 	if err != nil || len(captures) != 1 {
 		t.Fatal(err, captures)

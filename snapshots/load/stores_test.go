@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 )
 
@@ -100,7 +101,7 @@ func TestStores_MatchRestatectlOutput(t *testing.T) {
 	} {
 		for how, fsys := range map[string]fs.FS{"random access": c.files, "stream": sequentialFS{c.files}} {
 			t.Run(name+", "+how, func(t *testing.T) {
-				s, err := Read("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
+				s, err := load.Read("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -142,7 +143,7 @@ func TestStores_AgreeWithExportedDocuments(t *testing.T) {
 	files := readFixtureDir(t, capturedEtcd+"/metadata")
 	files["etcd/snapshot.db"] = &fstest.MapFile{Data: etcdSnapshot(t)}
 	files["etcd/get-prefix.json"] = &fstest.MapFile{Data: etcdOutput(t)}
-	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := load.Read("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -192,7 +193,7 @@ const jsonCodecPrefix = "\x05"
 
 func readEtcdctlOutput(t *testing.T, values map[string]string) *snapshots.Snapshot {
 	t.Helper()
-	s, _ := Read("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
+	s, _ := load.Read("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
 	if len(s.Stores) != 1 {
 		t.Fatalf("%+v", s.Gaps)
 	}
@@ -298,7 +299,7 @@ func TestStores_KeepPrefixOfDamagedValue(t *testing.T) {
 	// the first occurrence in the payload is printed near the end
 	i := bytes.Index(payload, []byte("node-a"))
 	payload[i] = 0xff
-	s, err := Read("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
+	s, err := load.Read("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -316,7 +317,7 @@ func TestStores_ReadRawValueFiles(t *testing.T) {
 			files["raw/etcd_"+name] = file
 		}
 	}
-	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := load.Read("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil || len(s.Documents) != 8 || len(s.Gaps) > 0 || len(s.Stores) != 1 || s.Stores[0].Format == "" {
 		t.Fatalf("%v: %d documents, gaps %v, %+v", err, len(s.Documents), s.Gaps, s.Stores)
 	}
@@ -329,7 +330,7 @@ func TestStores_RecordDeletedObjects(t *testing.T) {
 	files := readFixtureDir(t, capturedBucket+"/bucket/meta/cluster1")
 	files["schema_registry"] = &fstest.MapFile{Data: []byte("d")}
 	files["bifrost_config"] = &fstest.MapFile{Data: files["bifrost_config"].Data[:1000]}
-	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := load.Read("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -351,7 +352,7 @@ func TestStores_UnreadableStoreIsGap(t *testing.T) {
 		"object": {"e\xa2\x67version\x62V9\x65value\x80",
 			`the object's envelope has version "V9", but only "V1" is supported`},
 	} {
-		s, err := Read("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
+		s, err := load.Read("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
 		if err == nil || !strings.Contains(err.Error(), c.want) || len(sourceGaps(s)) != 1 {
 			t.Errorf("%s: %v, gaps %q", name, err, sourceGaps(s))
 		}
@@ -403,7 +404,7 @@ func TestFind_Stores(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			chdirToTempTree(t, c.files)
-			captures, err := Find(c.paths)
+			captures, err := load.Find(c.paths)
 			if got := formatCaptures(captures); got != c.want || (err == nil) != (c.want != "") {
 				t.Errorf("%v, found\n%s\nwant\n%s", err, got, c.want)
 			}
@@ -421,7 +422,7 @@ func FuzzStore(f *testing.F) {
 		if !fs.ValidPath(name) || name == "." {
 			return
 		}
-		s, err := Read("x", fstest.MapFS{name: {Data: text}}, name)
+		s, err := load.Read("x", fstest.MapFS{name: {Data: text}}, name)
 		if err != nil || s.Logs == nil {
 			return
 		}
