@@ -22,11 +22,14 @@ var flagAliases = map[string]string{
 	"version":     "--version",
 }
 
-// reorderArgs rewrites a command line into the order that urfave/cli requires: commands and flags,
+// ReorderArgs rewrites a command line into the order that urfave/cli requires: commands and flags,
 // then "--", then positional arguments. This allows flags after positional arguments. It also
 // expands flagAliases and comma-separated lists, inserts "check" if the first argument is a
 // capture, and supplies the default argument of "check" and "golden check".
-func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
+//
+// root is the command tree, and words excludes the program name. usesDefault reports whether the
+// default argument was supplied. Every error is a usage error.
+func ReorderArgs(root *cli.Command, words []string) (arranged []string, usesDefault bool, err error) {
 	var path, commandsAndFlags, positional []string
 	var errs *multierror.Error
 	command, help := root, false
@@ -53,7 +56,7 @@ func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, e
 			positional = append(positional, word)
 		case flag == nil && command.Subcommands != nil:
 			// The flag may take a value, so the subcommand and its flags are unknown.
-			return nil, unknownFlagError(command, path, word)
+			return nil, false, unknownFlagError(command, path, word)
 		case flag == nil:
 			errs = multierror.Append(errs, unknownFlagError(command, path, word))
 		case !flag.TakesValue():
@@ -69,18 +72,15 @@ func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, e
 	}
 	switch {
 	case errs != nil:
-		return nil, errs
+		return nil, false, errs
 	case isCompletion: // drop all other arguments, so that completion never runs the command
-		return append(path, completionFlag), nil
+		return append(path, completionFlag), false, nil
 	case help && (positional == nil || command.Subcommands == nil):
-		return append(path, "--help"), nil
+		return append(path, "--help"), false, nil
 	case positional == nil && command.Name == "check":
-		positional = []string{defaultCaptures}
-		if isPipe(c.Stdin) {
-			c.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
-		}
+		positional, usesDefault = []string{defaultCaptures}, true
 	}
-	return slices.Concat(commandsAndFlags, []string{"--"}, positional), nil
+	return slices.Concat(commandsAndFlags, []string{"--"}, positional), usesDefault, nil
 }
 
 // defaultCaptures names every capture in the current directory and its subdirectories.

@@ -1,7 +1,9 @@
-package commands
+package commands_test
 
 import (
-	"bytes"
+	"crypto/sha256"
+	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,8 +14,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/lint"
+	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/rules"
 )
 
 // completionsFor requests completion candidates as the bash script does. The last word is the one
@@ -29,7 +32,7 @@ func completionsFor(t *testing.T, words ...string) []string {
 		before = append(before, "-")
 	}
 	// a subprocess, because urfave/cli reads os.Args
-	cmd := exec.Command(program, append(before, completionFlag)...)
+	cmd := exec.Command(program, append(before, "--generate-bash-completion")...)
 	cmd.Env = append(os.Environ(), "RESTATE_LINT_AS_PROGRAM=1")
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -84,22 +87,24 @@ func TestCompletion_OffersCommandsFlagsAndValues(t *testing.T) {
 
 // Every completion candidate of an enum flag must be accepted by that flag.
 func TestCompletion_OffersOnlyValidEnumValues(t *testing.T) {
-	program := newInvocation(Environment{}).rootCommand()
+	program := commands.CommandTree()
 	checked := 0
 	walkCommands(program.Subcommands, nil, func(path []string, command *cli.Command) {
-		for _, flag := range command.Flags {
-			choice, ok := flag.(enumFlag)
-			if !ok {
+		for _, choice := range command.Flags {
+			if !isEnumFlag(choice) {
 				continue
 			}
 			checked++
-			offered := completionsFor(t, append(path, "--"+choice.Name, "")...)
+			name := choice.Names()[0]
+			offered := completionsFor(t, append(path, "--"+name, "")...)
 			if len(offered) < 2 {
-				t.Errorf("%q: --%s offers %q", path, choice.Name, offered)
+				t.Errorf("%q: --%s offers %q", path, name, offered)
 			}
 			for _, word := range offered {
-				if err := choice.Action(nil, word); err != nil {
-					t.Errorf("%q: --%s offers %q: %v", path, choice.Name, word, err)
+				values := flag.NewFlagSet("", flag.ContinueOnError)
+				values.String(name, word, "")
+				if err := choice.(cli.ActionableFlag).RunAction(cli.NewContext(nil, values, nil)); err != nil {
+					t.Errorf("%q: --%s offers %q: %v", path, name, word, err)
 				}
 			}
 		}
@@ -115,8 +120,8 @@ func TestCompletion_OffersOnlyValidEnumValues(t *testing.T) {
 	}
 }
 
-func walkCommands(commands []*cli.Command, path []string, do func([]string, *cli.Command)) {
-	for _, command := range commands {
+func walkCommands(list []*cli.Command, path []string, do func([]string, *cli.Command)) {
+	for _, command := range list {
 		path := append(slices.Clone(path), command.Name)
 		do(path, command)
 		walkCommands(command.Subcommands, path, do)
@@ -190,17 +195,21 @@ func TestCompletion_WorksInShells(t *testing.T) {
 			}
 		}
 	}
-	for _, shell := range supportedShells {
+	shells := completionsFor(t, "completion", "")
+	if !slices.Contains(shells, "bash") {
+		t.Errorf("the supported shells are %q", shells)
+	}
+	for _, shell := range shells {
 		path, err := exec.LookPath(shell)
 		if err != nil {
 			continue
 		}
-		script, err := completionScripts.ReadFile("completions/" + shell)
-		if err != nil {
-			t.Fatal(err)
+		code, script, stderr := runBuffered([]string{"completion", shell})
+		if code != exitOK || script == "" {
+			t.Fatalf("completion %s: exit code %d: %s", shell, code, stderr)
 		}
 		cmd := exec.Command(path, "-n")
-		cmd.Stdin = bytes.NewReader(script)
+		cmd.Stdin = strings.NewReader(script)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%s -n: %v\n%s", shell, err, out)
 		}
@@ -208,11 +217,11 @@ func TestCompletion_WorksInShells(t *testing.T) {
 }
 
 func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
-	program := newInvocation(Environment{}).rootCommand()
+	program := commands.CommandTree()
 	_, page, _ := runBuffered([]string{"man"})
 	plain := strings.NewReplacer(`\-`, "-", `\fB`, "", `\fP`, "", `\&`, "").Replace(page)
 	walkCommands(program.Subcommands, nil, func(path []string, command *cli.Command) {
-		_, section, ok := strings.Cut(plain, "usage: "+Name+" "+strings.Join(path, " "))
+		_, section, ok := strings.Cut(plain, "usage: "+commands.Name+" "+strings.Join(path, " "))
 		if !ok {
 			t.Errorf("no section on %q", path)
 		}
@@ -235,10 +244,14 @@ func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
 	}
 }
 
-func TestRuleSetDigest_DependsOnRules(t *testing.T) {
-	a, b := lint.Rule{ID: "a", Severity: lint.Error}, lint.Rule{ID: "a", Severity: lint.Note}
-	if ruleSetDigest([]*lint.Rule{&a}) == ruleSetDigest([]*lint.Rule{&b}) ||
-		ruleSetDigest(nil) == ruleSetDigest([]*lint.Rule{&a}) || !strings.HasPrefix(ruleSetDigest([]*lint.Rule{&a}), "1, ") {
-		t.Error("different rules have the same digest")
+// The rule set in the output of --version must depend on the id and the severity of every rule.
+func TestVersion_IdentifiesRuleSet(t *testing.T) {
+	hash := sha256.New()
+	for _, rule := range rules.All() {
+		fmt.Fprintln(hash, rule.ID, rule.Severity)
+	}
+	want := fmt.Sprintf("rule set  %d, %.6x\n", len(rules.All()), hash.Sum(nil))
+	if _, out, _ := runBuffered([]string{"--version"}); !strings.Contains(out, want) {
+		t.Errorf("got %q, want the line %q", out, want)
 	}
 }

@@ -1,4 +1,4 @@
-package commands
+package commands_test
 
 import (
 	"bytes"
@@ -49,7 +49,7 @@ func failingCaptures(t *testing.T) (dirs []string) {
 		if err := os.CopyFS(dir, files); err != nil {
 			t.Fatal(err)
 		}
-		if code, _, _ := runBuffered([]string{"check", "--quiet", dir}); code == int(exitFindings) {
+		if code, _, _ := runBuffered([]string{"check", "--quiet", dir}); code == exitFindings {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -74,8 +74,8 @@ var damagePatternByFormat = map[string]string{
 // every format has to report the damage.
 func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 	reports, command := t.TempDir(), []string{"check"}
-	for _, name := range formatNames(format.Formats()) {
-		command = append(command, "--format", name+"="+filepath.Join(reports, name))
+	for _, f := range format.Formats() {
+		command = append(command, "--format", f.Name+"="+filepath.Join(reports, f.Name))
 	}
 	damages := []func([]byte) []byte{
 		func(whole []byte) []byte { return whole[:len(whole)*2/3] },
@@ -104,13 +104,13 @@ func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 			if err := os.WriteFile(file, damages[tried%len(damages)](whole), 0o600); err != nil {
 				return err
 			}
-			if code, out, _ := runBuffered(append(command, dir)); code != int(exitUnreadable) {
+			if code, out, _ := runBuffered(append(command, dir)); code != exitUnreadable {
 				t.Errorf("exit code %d without a part of %s\n%s", code, file, out)
 			}
-			for _, name := range formatNames(format.Formats()) {
-				report, err := os.ReadFile(filepath.Join(reports, name))
-				if err != nil || !regexp.MustCompile(damagePatternByFormat[name]).Match(report) {
-					t.Errorf("%s does not report the damage in %s: %v\n%.3000s", name, file, err, report)
+			for _, f := range format.Formats() {
+				report, err := os.ReadFile(filepath.Join(reports, f.Name))
+				if err != nil || !regexp.MustCompile(damagePatternByFormat[f.Name]).Match(report) {
+					t.Errorf("%s does not report the damage in %s: %v\n%.3000s", f.Name, file, err, report)
 				}
 			}
 			return os.WriteFile(file, whole, 0o600)

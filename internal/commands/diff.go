@@ -27,7 +27,7 @@ func runDiff(c *invocation) error {
 		return err
 	}
 	d := statediff.NewDiff(Version, before, after)
-	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
+	c.raiseExitCodeIf(d.HasChanges(), ExitFindings)
 	return c.writeAnswer(format.Diff(d))
 }
 

@@ -1,4 +1,4 @@
-package commands
+package commands_test
 
 import (
 	"regexp"
@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
+
+	"restate-lint/internal/commands"
 )
 
 func TestHelp_FitsEightyColumns(t *testing.T) {
@@ -22,7 +24,7 @@ func TestHelp_FitsEightyColumns(t *testing.T) {
 		}
 	}
 	fits(nil, nil)
-	walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, fits)
+	walkCommands(commands.CommandTree().Subcommands, nil, fits)
 }
 
 // Every flag that a help text mentions must exist, unless it belongs to another program.
@@ -36,6 +38,6 @@ func TestHelp_MentionsOnlyExistingFlags(t *testing.T) {
 			}
 		}
 	}
-	check(nil, newInvocation(Environment{}).rootCommand())
+	check(nil, commands.CommandTree())
 	forEachCommand(check)
 }

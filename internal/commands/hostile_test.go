@@ -1,4 +1,4 @@
-package commands
+package commands_test
 
 import (
 	"bytes"
@@ -12,9 +12,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"restate-lint/internal/testing/exhaustive"
-
 	"github.com/urfave/cli/v2"
+
+	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/exhaustive"
 )
 
 // hostileTexts are strings that an attacker might use as the name of a node or a file: markup,
@@ -104,7 +105,7 @@ func writeHostileCapture(t *testing.T, text string) string {
 
 func runBuffered(arguments []string) (code int, out, errOut string) {
 	var stdout, stderr bytes.Buffer
-	code = Run(arguments, Environment{
+	code = commands.Run(arguments, commands.Environment{
 		Stdin:  strings.NewReader("q\n"),
 		Stdout: &stdout,
 		Stderr: &stderr,
@@ -138,7 +139,7 @@ func TestRun_EscapesHostileCaptureText(t *testing.T) {
 			{"golden", "review", "--format=json", "--dir=" + filepath.Join(to, "none")},
 		} {
 			code, out, stderr := runBuffered(append(command, dir))
-			if code == int(exitCrashed) {
+			if code == exitCrashed {
 				t.Errorf("%q crashed on %q: %s", command, text, stderr)
 			}
 			if command[len(command)-1] == "--color=always" {
@@ -156,7 +157,7 @@ func TestRun_EscapesHostileArguments(t *testing.T) {
 	try := func(arguments ...string) {
 		t.Helper()
 		code, out, stderr := runBuffered(arguments)
-		if code == int(exitCrashed) {
+		if code == exitCrashed {
 			t.Errorf("%.300q crashed: %s", arguments, stderr)
 		}
 		assertSafeOutput(t, arguments, out)
@@ -165,7 +166,7 @@ func TestRun_EscapesHostileArguments(t *testing.T) {
 	for _, text := range exhaustive.Sample(hostileTexts, 8) {
 		try(text)
 		try("--" + text)
-		walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, func(path []string, command *cli.Command) {
+		walkCommands(commands.CommandTree().Subcommands, nil, func(path []string, command *cli.Command) {
 			try(append(path, text)...)
 			try(append(path, text, text)...)
 			try(append(path, "--"+text)...)

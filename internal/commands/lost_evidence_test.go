@@ -1,4 +1,4 @@
-package commands
+package commands_test
 
 import (
 	"bytes"
@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
@@ -100,7 +101,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 	s := capture.load(t)
 	result := analyze.Check(s, rules.All(), analyze.Options{})
 	repeats := func(step remediation.Step) bool { return step.Action == remediation.RepeatRequest }
-	if checkExitCode(s) != exitUnknown || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
+	if checkExitCode(s) != commands.ExitUnknown || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
 		!slices.ContainsFunc(result.Health.Steps, repeats) {
 		t.Errorf("exit code %d: %s\n%v", checkExitCode(s), result.Verdict.Text, result.Health.Steps)
 	}
@@ -152,7 +153,7 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 // answers are what check, whatif and removable conclude from a capture.
 type answers struct {
 	status    *health.Status
-	exitCode  exitCode
+	exitCode  commands.ExitCode
 	restart   map[cluster.NodeID]whatif.Answer
 	removable map[cluster.NodeID]whatif.RemovalVerdict
 }
@@ -174,8 +175,8 @@ func answersFor(s *snapshots.Snapshot) answers {
 	return a
 }
 
-func checkExitCode(s *snapshots.Snapshot) exitCode {
-	return thresholds{failOn: lint.Error}.exitCodeFor(analyze.Check(s, rules.All(), analyze.Options{}))
+func checkExitCode(s *snapshots.Snapshot) commands.ExitCode {
+	return commands.Thresholds{FailOn: lint.Error}.ExitCodeFor(analyze.Check(s, rules.All(), analyze.Options{}))
 }
 
 // reversalsIn describes the answers for damaged that contradict those for the whole capture.

@@ -1,4 +1,4 @@
-package commands
+package commands_test
 
 import (
 	"encoding/json"
@@ -79,13 +79,13 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 			runtime.ReadMemStats(&before)
 			code, out, stderr := runBuffered(append(arguments, dir))
 			runtime.ReadMemStats(&after)
-			if arguments[0] == "check" && code != want || code == int(exitCrashed) {
+			if arguments[0] == "check" && code != want || code == exitCrashed {
 				t.Errorf("%s: %q exits with %d, and text with %d: %s", name, arguments, code, want, stderr)
 			}
 			if took := after.TotalAlloc - before.TotalAlloc; took > maxAllocatedBytes || len(out) > 16<<20 {
 				t.Errorf("%s: %q allocates %d MB and prints %d KB", name, arguments, took>>20, len(out)>>10)
 			}
-			if arguments[len(arguments)-1] == "--format=json" && code != int(exitUsage) && !json.Valid([]byte(out)) {
+			if arguments[len(arguments)-1] == "--format=json" && code != exitUsage && !json.Valid([]byte(out)) {
 				t.Errorf("%s: %q prints no JSON", name, arguments)
 			}
 		}
@@ -126,14 +126,17 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 	}
 }
 
-func TestParseNodeSelectors_LimitsFileSize(t *testing.T) {
+func TestWhatIf_LimitsSizeOfNodeListFile(t *testing.T) {
+	const maxNodeListBytes = 1 << 20
 	path := filepath.Join(t.TempDir(), "nodes.txt")
-	for size, ok := range map[int]bool{maxNodeListBytes: true, maxNodeListBytes + 1: false} {
+	for size, want := range map[int]int{maxNodeListBytes: exitUnreadable, maxNodeListBytes + 1: exitUsage} {
 		if err := os.WriteFile(path, []byte(strings.Repeat("x", size)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := parseNodeSelectors("NODE", []string{"@" + path}); (err == nil) != ok {
-			t.Errorf("%d bytes: %v", size, err)
+		// If the list is accepted, the command goes on to report the missing capture.
+		code, _, stderr := runBuffered([]string{"whatif", "--without=@" + path, "nowhere"})
+		if code != want || strings.Contains(stderr, "--without: ") != (want == exitUsage) {
+			t.Errorf("%d bytes: exit code %d, want %d: %.300s", size, code, want, stderr)
 		}
 	}
 }
