@@ -51,7 +51,19 @@ type testCase struct {
 	want, wantText []string
 }
 
+// allCases caches the result of parseCases.
+var allCases []testCase
+
+// loadCases returns the test cases of all rules. The caller must not modify their files.
 func loadCases(t *testing.T) []testCase {
+	t.Helper()
+	if allCases == nil {
+		allCases = parseCases(t)
+	}
+	return allCases
+}
+
+func parseCases(t *testing.T) []testCase {
 	t.Helper()
 	paths, err := filepath.Glob("testdata/*/*.txtar")
 	if err != nil {

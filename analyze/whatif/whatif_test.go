@@ -251,7 +251,7 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 
 // Steps for the captured cluster turn a yes into a no only if they forbid the restart.
 func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
-	operations := testcapture.Extract(t, "../../internal/commands/testdata/operations/captures.tar.zst")
+	operations := testcapture.Extract(t, "../../internal/commands/testdata/operations/captures.tar.zst", "new-name")
 	drained := testcapture.FindAll(t, filepath.Join(operations, "new-name/3-old-node-drained"))[0]
 	read := func(name string) *snapshots.Snapshot {
 		return testcapture.ReadFile(t, "../health/testdata/"+name+".txtar")

@@ -116,7 +116,7 @@ func TestUpgrade_MatchesRealChanges(t *testing.T) {
 // Every format for CI systems passes for "go" alone, and the exit code does not depend on the
 // format.
 func TestUpgrade_CIFormatsFollowVerdict(t *testing.T) {
-	capture := filepath.Join(testcapture.Extract(t, upgradeCaptures), "rollback-after-scoped-tables", "one-then-both")
+	capture := filepath.Join(testcapture.Extract(t, upgradeCaptures, "rollback-after-scoped-tables"), "rollback-after-scoped-tables", "one-then-both")
 	for format, failure := range map[string]string{
 		"sarif": `"level": "error",\s+"locations"`, "junit": `<failure`, "github": `::error`, "ndjson": `"severity":"error"`,
 		"gitlab": `"severity": "critical"`,

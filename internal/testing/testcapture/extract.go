@@ -4,21 +4,19 @@ import (
 	"archive/tar"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/tools/txtar"
 )
 
-// Extract unpacks the regular files of a .tar.zst archive into a temporary directory, and returns
-// the path of that directory.
-func Extract(t testing.TB, archive string) string {
+// readTarZst returns the regular files of a .tar.zst archive, sorted by name.
+func readTarZst(t testing.TB, archive string) (files []txtar.File) {
 	t.Helper()
 	check := func(err error) {
 		t.Helper()
@@ -32,7 +30,6 @@ func Extract(t testing.TB, archive string) string {
 	decompressed, err := zstd.NewReader(file)
 	check(err)
 	defer decompressed.Close()
-	files := fstest.MapFS{}
 	for entries := tar.NewReader(decompressed); ; {
 		header, err := entries.Next()
 		if errors.Is(err, io.EOF) {
@@ -40,14 +37,31 @@ func Extract(t testing.TB, archive string) string {
 		}
 		check(err)
 		if header.Typeflag == tar.TypeReg {
-			data, err := io.ReadAll(entries)
+			data := make([]byte, header.Size)
+			_, err := io.ReadFull(entries, data)
 			check(err)
-			files[header.Name] = &fstest.MapFile{Data: data}
+			files = append(files, txtar.File{Name: path.Clean(header.Name), Data: data})
 		}
 	}
-	dir := t.TempDir()
-	check(os.CopyFS(dir, files))
-	return dir
+	slices.SortFunc(files, func(a, b txtar.File) int { return strings.Compare(a.Name, b.Name) })
+	return files
+}
+
+// Extract unpacks the regular files of a .tar.zst archive into a temporary directory, and returns
+// the path of that directory. If dirs are given, it unpacks only the files below them.
+func Extract(t testing.TB, archive string, dirs ...string) string {
+	t.Helper()
+	root := t.TempDir()
+	for _, file := range readTarZst(t, archive) {
+		if len(dirs) > 0 && !slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(file.Name, dir+"/") }) {
+			continue
+		}
+		to := filepath.Join(root, file.Name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o777), os.WriteFile(to, file.Data, 0o666)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
 }
 
 // ExtractAsTxtar converts each capture in a .tar.zst archive to a txtar archive in a temporary
@@ -55,25 +69,25 @@ func Extract(t testing.TB, archive string) string {
 // capture.json.
 func ExtractAsTxtar(t testing.TB, archive string) (paths []string) {
 	t.Helper()
-	root, out := os.DirFS(Extract(t, archive)), t.TempDir()
-	err := fs.WalkDir(root, ".", func(dir string, _ fs.DirEntry, err error) error {
-		if _, statErr := fs.Stat(root, path.Join(dir, "capture.json")); err != nil || statErr != nil {
-			return err
+	files, out := readTarZst(t, archive), t.TempDir()
+	for _, manifest := range files {
+		dir, isManifest := strings.CutSuffix(manifest.Name, "/capture.json")
+		if !isManifest {
+			continue
 		}
 		var capture txtar.Archive
-		err = fs.WalkDir(root, dir, func(name string, entry fs.DirEntry, err error) error {
-			if err != nil || entry.IsDir() {
-				return err
+		for _, file := range files {
+			if name, inside := strings.CutPrefix(file.Name, dir+"/"); inside {
+				capture.Files = append(capture.Files, txtar.File{Name: name, Data: file.Data})
 			}
-			data, err := fs.ReadFile(root, name)
-			capture.Files = append(capture.Files, txtar.File{Name: strings.TrimPrefix(name, dir+"/"), Data: data})
-			return err
-		})
+		}
 		paths = append(paths, filepath.Join(out, FlatName(dir)+".txtar"))
-		return errors.Join(err, os.WriteFile(paths[len(paths)-1], txtar.Format(&capture), 0o600))
-	})
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("found %d captures in %s: %v", len(paths), archive, err)
+		if err := os.WriteFile(paths[len(paths)-1], txtar.Format(&capture), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(paths) == 0 {
+		t.Fatalf("%s has no captures", archive)
 	}
 	return paths
 }
