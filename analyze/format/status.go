@@ -170,7 +170,7 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 		row.Detail = "provided the " + wording.Plural(n, "disk of ", "disks of ") + wording.JoinAnd(assumed) +
 			wording.Plural(n, " is intact", " are intact")
 	} else if len(c.LostDisks) > 0 {
-		row.Detail = "the logs no longer need the data of " + wording.JoinOr(c.LostDisks)
+		row.Detail = wording.JoinAnd(c.LostDisks) + " held no records that the logs still need"
 	}
 	return row
 }
@@ -218,6 +218,8 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *
 		if len(g.Unknown) > 0 && len(g.Unknown)+len(g.Unavailable) == g.Total {
 			// "0 of 4 available" would claim too much
 			f.State = fmt.Sprintf("%d of %d %s", len(g.Unavailable), g.Total, unavailable)
+		} else if len(g.Unknown) > 0 {
+			f.State = "at least " + f.State
 		}
 		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
 			part("no redundancy", g.NoRedundancy), part("unknown", g.Unknown))

@@ -130,7 +130,11 @@ func (st *Status) describeDataRisks() {
 	describe("The {log|logs} of {partition} {has|have} lost records.", RecordsMissing, ReplicaAheadOfLog)
 	describe("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.", SnapshotAheadOfLog)
 	describe("{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.", RecordsTrimmed)
-	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}: {its|their} partition stores may hold data that exists nowhere else.")
+	reason := message.Template("may hold data that exists nowhere else.")
+	if slices.ContainsFunc(st.DataRisks, hasLostRecords) {
+		reason = "may still have data that the logs have lost."
+	}
+	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}: {its|their} partition stores "+reason)
 }
 
 // worsenData sets Data to the given value, unless it is already worse.

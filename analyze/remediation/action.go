@@ -145,6 +145,10 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 		if node := nodes.Get(args.Nodes[0]); len(args.Nodes) == 1 && node != nil && isOtherRelease(node.Release, s.ExitError(node.ID)) {
 			a.do, args.Text = startKnownReleaseInstruction, node.Release.String()
 		}
+	case fixClusterName:
+		if nodes != nil && nodes.ClusterName != "" {
+			args.Text = ", " + nodes.ClusterName.Quoted()
+		}
 	case RecreateLostNode:
 		if len(args.OtherNodes) > 0 {
 			a.do += recreateOthersInstruction

@@ -245,7 +245,7 @@ var catalog = []action{
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "{nodes} may be {other nodes}, restarted with a different node-name. " +
-			"If its base-dir still has the data directory of {other nodes}, set node-name = {} again and restart the server.",
+			"If the data directory of {other nodes} is still in base-dir, undo the change: set node-name = {} and restart the server.",
 		warning:      "Do not change node-name if that data directory is missing: the server would no longer start.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
@@ -483,7 +483,7 @@ var catalog = []action{
 	},
 	{
 		id: fixClusterName, phase: phaseStartNodes,
-		do:      "The cluster-name setting of {nodes} differs from the name of this cluster. Correct the setting, then start the {node|nodes}.",
+		do:      "The cluster-name setting of {nodes} differs from the name of this cluster{}. Correct the setting, then start the {node|nodes}.",
 		warning: neverEmptyWarning,
 	},
 	{
