@@ -223,7 +223,7 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 
 // FuzzFormats checks that every format escapes hostile text correctly for its own syntax.
 func FuzzFormats(f *testing.F) {
-	for _, hostile := range exhaustive.Sample(hostileTexts, 4) {
+	for _, hostile := range exhaustive.Sample(hostileTexts, 8) {
 		f.Add(hostile)
 	}
 	f.Fuzz(func(t *testing.T, hostile string) {

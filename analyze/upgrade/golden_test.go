@@ -56,6 +56,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 	places, known := make(map[string]string), compat.KnownReleases()
 	for _, s := range all {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
+		diagnosis := remediation.Diagnose(s)
 		for i, release := range known {
 			for _, request := range []upgrade.Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
 				report, err := upgrade.Evaluate("test", s, rules.All(), request)
@@ -73,7 +74,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 						title = fmt.Sprintf("%s back to %s", report.From, report.RollbackTo)
 					}
 					fmt.Fprintf(&text, "%s: %s", title, report.Verdict)
-					if answer := summarizeReport(report, remediation.Diagnose(s)); places[answer] != "" {
+					if answer := summarizeReport(report, diagnosis); places[answer] != "" {
 						fmt.Fprintf(&text, ", as %s\n", places[answer])
 					} else {
 						places[answer] = string(s.Name) + " from " + title

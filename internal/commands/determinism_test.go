@@ -134,7 +134,8 @@ func TestRender_MatchesCheckOutput(t *testing.T) {
 	for _, chosen := range exhaustive.Sample([][]string{nil, {"--fail-on", "note", "--show", "warning", "--all"}}, 2) {
 		checked, rendered := t.TempDir(), t.TempDir()
 		saved := filepath.Join(checked, "json")
-		check := append([]string{"check", filepath.Join(captures, "..."), "nowhere", "--root", captures}, chosen...)
+		input := filepath.Join(captures, exhaustive.Choose("patched-faults-1.7.12", ""), "...")
+		check := append([]string{"check", input, "nowhere", "--root", captures}, chosen...)
 		render := append([]string{"render", saved}, chosen...)
 		for _, f := range format.Formats() {
 			check = append(check, "--format", f.Name+"="+filepath.Join(checked, f.Name))

@@ -1,9 +1,9 @@
-//go:build unix
+//go:build bench && unix
 
 // Package benchmarks measures the CPU time and peak memory of whole restate-lint processes. Every
 // result is a ratio to another process of the same run, so it holds on slow and busy machines too.
 //
-//	go test -run '^$' -bench . -benchtime 1x ./internal/testing/benchmarks
+//	go test -tags bench -run '^$' -bench . -benchtime 1x ./internal/testing/benchmarks
 //
 // To compare with an older commit as well, set RESTATE_LINT_BASELINE to the absolute path of a
 // binary that was built from it.

@@ -13,11 +13,11 @@ import (
 	"testing"
 )
 
-// The expensive tests allocate much and keep little. Fewer garbage collections save a tenth of
+// The expensive tests allocate much and keep little. Fewer garbage collections save a sixth of
 // their time.
 func init() {
 	if os.Getenv("GOGC") == "" && !Enabled() {
-		debug.SetGCPercent(400)
+		debug.SetGCPercent(800)
 	}
 }
 
