@@ -116,7 +116,7 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 	if err != nil || len(incidents) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for _, path := range append(exhaustive.Sample(incidents, 12), exhaustive.Sample(operations, 8)...) {
+	for _, path := range append(exhaustive.Sample(incidents, 24), exhaustive.Sample(operations, 16)...) {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -49,6 +49,22 @@ type testCase struct {
 	options        map[string]int64
 	files          fstest.MapFS
 	want, wantText []string
+	outcome        *caseOutcome // shared by all copies of the case; see run
+}
+
+// A caseOutcome holds the results of runRule for a test case.
+type caseOutcome struct {
+	result  *analyze.Result
+	summary []string
+}
+
+// run returns the results of runRule for the case. Only the first call runs the rule.
+func (c testCase) run(t *testing.T) (*analyze.Result, []string) {
+	t.Helper()
+	if c.outcome.result == nil {
+		c.outcome.result, c.outcome.summary = runRule(t, rules.Find(c.rule), c.files, c.target, c.options)
+	}
+	return c.outcome.result, c.outcome.summary
 }
 
 // allCases caches the result of parseCases.
@@ -81,6 +97,7 @@ func parseCases(t *testing.T) []testCase {
 			name:    strings.TrimSuffix(filepath.Base(path), ".txtar"),
 			comment: strings.TrimSpace(string(archive.Comment)),
 			files:   fstest.MapFS{},
+			outcome: new(caseOutcome),
 		}
 		for _, file := range archive.Files {
 			lines := strings.Split(strings.TrimSpace(string(file.Data)), "\n")
@@ -242,7 +259,7 @@ func TestRules_Cases(t *testing.T) {
 			if c.comment == "" {
 				t.Error("the case has no comment that says what is wrong with the capture")
 			}
-			result, got := runRule(t, rule, c.files, c.target, c.options)
+			result, got := c.run(t)
 			if flag.Lookup("update").Value.String() == "true" && os.Getenv("CI") == "" {
 				c.updateWant(t, got)
 			} else if !slices.Equal(got, c.want) {
@@ -342,7 +359,7 @@ func TestRules_HavePositiveAndNegativeCases(t *testing.T) {
 // A capture in which a rule reports a finding must leave the rule undecided once a required
 // document is removed, along with the nodes' cached copies of that document.
 func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
-	for _, c := range loadCases(t) {
+	for _, c := range exhaustive.Sample(loadCases(t), 4) {
 		rule := rules.Find(c.rule)
 		if rule == nil || !expectsFindings(c.want) {
 			continue
@@ -506,7 +523,7 @@ func TestRules_StepsMatchGolden(t *testing.T) {
 	var text strings.Builder
 	seen, numbers := make(map[string]bool), regexp.MustCompile(`[\d, -]+`)
 	for _, c := range loadCases(t) {
-		result, _ := runRule(t, rules.Find(c.rule), c.files, c.target, c.options)
+		result, _ := c.run(t)
 		for _, f := range result.Findings {
 			steps := strings.Join(remediation.FormatSteps(f.Steps, "- "), "\n  ")
 			if alike := c.rule + numbers.ReplaceAllString(steps, ""); steps != "" && !seen[alike] {

@@ -25,7 +25,7 @@ import (
 // TestReport checks properties of the reports on all real captures and all rule test cases. They
 // share one test because loading and checking the captures takes most of the time.
 func TestReport(t *testing.T) {
-	captures := testcapture.Sample(t, 12, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
+	captures := testcapture.Sample(t, 20, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
 	for _, c := range exhaustive.Sample(loadCases(t), 12) {
 		if s, _ := load.Read(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
 			captures = append(captures, s)

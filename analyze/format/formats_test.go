@@ -279,7 +279,7 @@ var workflowCommandPattern = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::|#
 // assertNoWorkflowCommand checks that out is safe to print in the log of a GitHub workflow.
 func assertNoWorkflowCommand(t *testing.T, out []byte) {
 	for line := range strings.Lines(string(out)) {
-		if workflowCommandPattern.MatchString(line) {
+		if (strings.Contains(line, "::") || strings.Contains(line, "##")) && workflowCommandPattern.MatchString(line) {
 			t.Errorf("a workflow command: %q", line)
 		}
 	}

@@ -203,6 +203,7 @@ func TestNew_MergesFilesOfOneServer(t *testing.T) {
 	})
 	t.Run("standard error alone", func(t *testing.T) { check(t, false, map[string]string{"n1.err": apart[1].String()}) })
 	t.Run("standard output alone", func(t *testing.T) { check(t, false, map[string]string{"n1.out": apart[0].String()}) })
+	exhaustive.LimitChecks(t, 10)
 	rapid.Check(t, func(r *rapid.T) {
 		cut := rapid.SampledFrom(starts).Draw(r, "cut")
 		check(t, true, map[string]string{"n1.log.1": string(content[:cut]), "n1.log": string(content[cut:])})

@@ -87,6 +87,7 @@ func TestCompletion_OffersCommandsFlagsAndValues(t *testing.T) {
 
 // Every completion candidate of an enum flag must be accepted by that flag.
 func TestCompletion_OffersOnlyValidEnumValues(t *testing.T) {
+	exhaustive.Only(t, "starts a process for each flag")
 	program := commands.CommandTree()
 	checked := 0
 	walkCommands(program.Subcommands, nil, func(path []string, command *cli.Command) {

@@ -44,7 +44,7 @@ func failingCaptures(t *testing.T) (dirs []string) {
 		}
 		all = append(all, files)
 	}
-	for _, files := range exhaustive.Sample(all, 12) {
+	for _, files := range exhaustive.Sample(all, 18) {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, files); err != nil {
 			t.Fatal(err)

@@ -3,6 +3,7 @@ package commands
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/hashicorp/go-multierror"
 
@@ -15,6 +16,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// featureNames caches the values of --uses, which are derived from the table of measurements.
+var featureNames = sync.OnceValue(upgrade.FeatureNames)
+
 func upgradeCommand() commandSpec {
 	var request upgrade.Request
 	var root string
@@ -23,7 +27,7 @@ func upgradeCommand() commandSpec {
 		parsedFlag("from", "the `RELEASE` that the cluster runs, if the capture does not show it", &request.From, compat.ParseTarget),
 		parsedFlag("rollback-to", "check a rollback to `RELEASE`: from the release of --to, or else from the running release",
 			&request.RollbackTo, compat.ParseTarget),
-		newListFlag("uses", "declare that the cluster uses the features `FEATURE,...`: "+strings.Join(upgrade.FeatureNames(), ", ")+
+		newListFlag("uses", "declare that the cluster uses the features `FEATURE,...`: "+strings.Join(featureNames(), ", ")+
 			". Add \"none\" to declare that it uses no others"),
 		boolFlag("require-complete", "report unknown if anything could not be checked"),
 		rootFlag(&root),
@@ -39,7 +43,7 @@ func upgradeCommand() commandSpec {
 // runUpgrade implements the upgrade command. root is the value of --root, and may be empty.
 func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	request.UsedFeatures, request.RequireComplete = c.StringSlice("uses"), c.Bool("require-complete")
-	known := append(upgrade.FeatureNames(), upgrade.NoFeature)
+	known := append(slices.Clone(featureNames()), upgrade.NoFeature)
 	var errs *multierror.Error
 	for _, feature := range request.UsedFeatures {
 		if !slices.Contains(known, feature) {

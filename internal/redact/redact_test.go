@@ -107,7 +107,7 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 // A minimized capture still produces the finding, is small enough to paste into a message, and is a
 // valid rule test case. It has no string that the redacted capture lacks.
 func TestMinimize_PreservesFinding(t *testing.T) {
-	for _, capture := range exhaustive.Sample(realCaptures(t), 6) {
+	for _, capture := range exhaustive.Sample(realCaptures(t), 12) {
 		t.Run(capture.Name, func(t *testing.T) {
 			redacted, err := redact.New(capture, "test")
 			if err != nil {

@@ -16,6 +16,8 @@ import (
 	"testing/fstest"
 	"testing/iotest"
 
+	"restate-lint/internal/testing/exhaustive"
+
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -304,7 +306,7 @@ func TestFS_SupportsRandomAccess(t *testing.T) {
 				newTestFS(map[string][]byte{name: makeTar(t, fileMap{"in": string(packed)})}),
 				newTestFS(map[string][]byte{name: makeGzip(t, makeTar(t, fileMap{"in": string(packed)}))}),
 			} {
-				if i > 0 && maxCacheBytes < 1<<30 {
+				if i > 0 && (maxCacheBytes < 1<<30 || !exhaustive.Enabled()) {
 					continue
 				}
 				file := name + "/capture/notes.txt"

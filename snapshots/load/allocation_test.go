@@ -290,7 +290,7 @@ func formatSources(s *snapshots.Snapshot) string {
 // deterministic, and allocations are bounded by the input size.
 func FuzzFind(f *testing.F) {
 	random := rand.New(rand.NewPCG(3, 5))
-	for _, text := range seedArchives(f) {
+	for _, text := range exhaustive.Sample(seedArchives(f), 3) {
 		f.Add(text)
 		f.Add(text[:len(text)*2/3])
 		flipped := bytes.Clone(text)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
@@ -34,7 +35,7 @@ func TestPrintDocument_MatchesRestatectl(t *testing.T) {
 		t.Fatal(len(files), err)
 	}
 	{
-		for _, file := range files {
+		for _, file := range exhaustive.Sample(files, 5) {
 			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)

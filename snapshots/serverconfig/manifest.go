@@ -121,6 +121,9 @@ func ParseEnvironment(source *text.Source, content []byte, mounted bool) []*Serv
 	}
 	w := workload{Container: Container{Replicas: 1, HasExternalSettings: true}}
 	content = content[:min(len(content), maxFileSize)]
+	if !mounted && !bytes.Contains(content, []byte(envPrefix)) {
+		return nil // spares most text files the regular expression
+	}
 	for _, match := range assignmentPattern().FindAllSubmatchIndex(content, maxKeys) {
 		groups := slices.DeleteFunc(match[2:], func(at int) bool { return at < 0 })
 		name, value := string(content[groups[0]:groups[1]]), string(content[groups[2]:groups[3]])
