@@ -61,7 +61,7 @@ func timeTestsOfFreshClone(b *testing.B, revision string) float64 {
 	tests.Dir = dir
 	output, err := tests.CombinedOutput()
 	failed := failedTestPattern.FindAllString(string(output), -1)
-	// Some tests of older commits fail on a busy machine. They have done their work by then.
+	// Some tests of older commits depend on the machine. A failure can only make them cheaper.
 	if err != nil && (revision == "HEAD" || len(failed) == 0) {
 		b.Fatalf("%s: %v: %s", revision, err, output)
 	}
