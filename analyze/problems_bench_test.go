@@ -1,3 +1,5 @@
+//go:build bench
+
 package analyze_test
 
 import (

@@ -17,6 +17,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/golden"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/load"
 )
 
@@ -24,7 +25,7 @@ import (
 // input.
 func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 	dir := t.TempDir()
-	for i, capture := range findTestCaptures(t) {
+	for i, capture := range exhaustive.Sample(findTestCaptures(t), 3) {
 		want := goldenOf(t, capture)
 		again := simulateRecapture(t, capture, rand.New(rand.NewPCG(7, uint64(i))))
 		var archive bytes.Buffer

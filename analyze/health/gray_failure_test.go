@@ -123,6 +123,7 @@ func (s *sample) checkText(t *testing.T, c *remediation.Diagnosis) {
 // A "never" pattern that no longer fits the wording would pass without checking anything. Each
 // alternative of each pattern must match the diagnosis of some capture, with any node ids.
 func TestSamples_NeverPatternsCanMatch(t *testing.T) {
+	exhaustive.Only(t, "searches all diagnoses for each pattern")
 	var printed strings.Builder
 	for _, name := range []string{"captures", "gray", "network", "trials"} {
 		// TestDiagnosis_Golden keeps these current

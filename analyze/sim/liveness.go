@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"net"
+	"net/netip"
 	"net/url"
 	"slices"
 	"time"
@@ -356,7 +356,11 @@ func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, kno
 // isLoopback reports whether the host of the URL address is localhost or a loopback IP address.
 func isLoopback(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+	if err != nil {
+		return false
+	}
+	ip, _ := netip.ParseAddr(u.Hostname()) // the zero address is not a loopback address
+	return u.Hostname() == "localhost" || ip.IsLoopback()
 }
 
 // buildConnectivity computes the connectivity matrix and aliveByGossipOnly from the links.

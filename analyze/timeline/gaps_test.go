@@ -16,7 +16,7 @@ import (
 
 var (
 	gapSeed  = flag.Uint64("gap-seed", 1, "seed of TestNew_RandomLogGaps, which must pass with any value")
-	gapDraws = flag.Int("gap-draws", exhaustive.Choose(10, 100), "number of gaps per incident in TestNew_RandomLogGaps")
+	gapDraws = flag.Int("gap-draws", exhaustive.Choose(5, 100), "number of gaps per incident in TestNew_RandomLogGaps")
 )
 
 // A gapClass groups the random gaps for which a timeline gives the same guarantees.

@@ -140,7 +140,7 @@ var lineWrappers = map[string]func(i int, line string) string{
 }
 
 func TestRead_IgnoresCollectorWrapping(t *testing.T) {
-	for _, incident := range []string{"orders", "orders-1.7.12"} {
+	for _, incident := range exhaustive.Sample([]string{"orders", "orders-1.7.12"}, 2) {
 		for name, content := range readIncidentLogs(t, incident) {
 			want := readMerged(t, content)
 			if len(want) != 1 || len(want[0].Messages) < 40 {
