@@ -82,16 +82,14 @@ func (p *page) addResult(r *analyze.Result) {
 	}
 }
 
-// withPrerequisite returns the remediation plan of c. A step of one of problems comes first
-// if it may make the plan unnecessary, unless the plan is empty or urgent: ruling out an outdated
-// nodes configuration, or making a disabled log server readable again.
+// withPrerequisite returns the remediation plan of c. A step of one of problems comes first if it
+// may make the plan unnecessary, unless the plan is empty or urgent.
 func withPrerequisite(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
 	if len(c.Steps) == 0 || c.Service == health.Outage || c.Steps[0].Risk == remediation.RiskRestart {
 		return c.Steps
 	}
-	prerequisites := []remediation.ActionID{remediation.RecaptureNodes, remediation.EnableLogServerReads}
 	for _, problem := range problems {
-		if steps := problem.Causes[0].Steps; len(steps) > 0 && slices.Contains(prerequisites, steps[0].Action) {
+		if steps := problem.Causes[0].Steps; len(steps) > 0 && steps[0].Action.MayReplacePlan() {
 			return slices.Concat(steps[:1], c.Steps)
 		}
 	}

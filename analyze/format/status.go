@@ -217,7 +217,7 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *
 		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Unavailable)-len(g.Unknown), g.Total, available)
 		if len(g.Unknown) > 0 && len(g.Unknown)+len(g.Unavailable) == g.Total {
 			// "0 of 4 available" would claim too much
-			f.State = fmt.Sprintf("%d of %d %s", len(g.Unavailable), g.Total, unavailable)
+			f.State = fmt.Sprintf("at most %d of %d %s", len(g.Unknown), g.Total, available)
 		} else if len(g.Unknown) > 0 {
 			f.State = "at least " + f.State
 		}

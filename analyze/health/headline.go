@@ -308,7 +308,7 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
 		a.status.Topic = TopicMissingDataDirs
-		return "The input lacks the log data of {nodes}. The logs cannot be fully checked without it.", message.Nodes(a.missingDataDirs()...)
+		return "The input has only data directories. It lacks the log data of {nodes}, without which the logs cannot be fully checked.", message.Nodes(a.missingDataDirs()...)
 	case a.mayLackServices():
 		template = "A node that restarted recently may have no services."
 	case a.status.Service == ServiceUnknown && a.status.PartitionsUnobserved && len(logs.Unknown)+len(partitions.Unknown) == 0:

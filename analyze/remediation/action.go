@@ -56,6 +56,14 @@ type action struct {
 	// warnKeepRunning appends the nodes that must keep running to the warning.
 	warnKeepRunning bool
 	takesDown       downtimeKind
+	mayReplacePlan  bool // see ActionID.MayReplacePlan
+}
+
+// MayReplacePlan reports whether the action may make all steps of a plan unnecessary, so that the
+// operator should try it first. It returns false for an id that is not in the catalog.
+func (id ActionID) MayReplacePlan() bool {
+	i, listed := catalogIndex[id]
+	return listed && catalog[i].mayReplacePlan
 }
 
 // A downtimeKind identifies the running nodes that an action takes down, if any.

@@ -43,7 +43,7 @@ const (
 	probeCommand                  = "restatectl --address {} status"
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	configureSnapshotsInstruction = "Configure a snapshot repository, so that the logs can be trimmed. " +
+	configureSnapshotsInstruction = "Configure a snapshot repository. It is needed to trim the logs, which gets rid of the old log segments. " +
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
 	trimInstruction          = "Create snapshots and trim the logs, which drops the old log segments."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
@@ -197,6 +197,8 @@ var catalog = []action{
 			"in place of the old one. If the findings change, follow the new report.",
 		command:    "restatectl metadata get -k nodes_config",
 		outputFile: "nodes_config.json",
+
+		mayReplacePlan: true,
 	},
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
@@ -263,7 +265,7 @@ var catalog = []action{
 	},
 	{
 		id: CheckSnapshotDestination, phase: phaseFixConfiguration,
-		do: "Check that the snapshot repository (worker.snapshots.destination) is reachable. " +
+		do: "One possible cause is the snapshot repository (worker.snapshots.destination). Check that it is reachable. " +
 			"If it holds snapshots of another cluster, give this cluster its own empty destination, then restart the nodes.",
 		warning:      "Do not delete any snapshot: another cluster may need it.",
 		verification: verifyAllHaveLeaders,
@@ -294,6 +296,8 @@ var catalog = []action{
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
+
+		mayReplacePlan: true,
 	},
 	{
 		id: FixClock, phase: phaseFixConfiguration,
@@ -435,7 +439,7 @@ var catalog = []action{
 
 	{
 		id: KillHungProcess, phase: phaseStartNodes,
-		do: "Check whether {any} is hung: query {it|them} from another node. " +
+		do: "Check whether {any} is hung: query {it|them} from a machine on which another node runs. " +
 			"If a restate-server process is running but does not respond, kill it.",
 		command: probeCommand,
 	},
@@ -591,7 +595,7 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Reset the metadata store membership of {nodes}. The command removes the node, which then rejoins automatically as a voting member.",
+		do:           "Reset the metadata store membership of {nodes}. The node stays in the cluster, and rejoins the store automatically as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member first: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
@@ -791,7 +795,7 @@ var catalog = []action{
 
 	{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do: "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk. " +
+		do: "Allow {nodes} to start with an empty disk, but only if the old {disk is|disks are} permanently lost. " +
 			"A later step trims the logs, and needs the {node|nodes} to be running.",
 		command: allowEmptyDiskCommand,
 		warning: keepLogServersWarning,
@@ -858,7 +862,7 @@ var catalog = []action{
 	},
 	{
 		id: RepeatTrim, phase: phaseTrim,
-		do:      "Trim a second time. After a restart, the first trim often reports success but has no effect.",
+		do:      "Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.",
 		command: trimCommand,
 	},
 	{
@@ -877,7 +881,7 @@ var catalog = []action{
 	},
 	{
 		id: allowEmptyDiskAfterTrim, phase: phaseRejoinAfterTrim,
-		do:      "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk.",
+		do:      "Allow {nodes} to start with an empty disk, but only if the old {disk is|disks are} permanently lost.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only after the logs are trimmed. Running it earlier can lose records.",
 		risk:    RiskCommand,

@@ -15,7 +15,8 @@ import (
 const baselineCommitEnv = "RESTATE_LINT_BASELINE_COMMIT"
 
 // BenchmarkTestCommand measures `go test ./...` on fresh clones. It takes about seven minutes. The
-// runs are long, so the order baseline, HEAD, HEAD, baseline cancels a drift of the machine's speed.
+// runs are long, so the order baseline, HEAD, HEAD, baseline cancels a drift of the machine's
+// speed.
 func BenchmarkTestCommand(b *testing.B) {
 	const maxRatio = 0.5
 	commit := os.Getenv(baselineCommitEnv)

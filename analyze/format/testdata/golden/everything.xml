@@ -106,7 +106,7 @@ error: N4 was removed too early: 6 log segments still need it
   fix        Run: restatectl snapshots create 0-3 --trim-log
   fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
   fix        If restatectl reports that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.
-  fix        Trim a second time. After a restart, the first trim often reports success but has no effect.
+  fix        Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.
   fix        Run: restatectl snapshots create 0-3 --trim-log
   fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
   fix        Run: restatectl logs describe 0-3
