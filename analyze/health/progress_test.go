@@ -90,6 +90,9 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 	}
 }
 
+// statusTimeOfN2Pattern matches a status of N2 up to the minute of its timestamp.
+var statusTimeOfN2Pattern = regexp.MustCompile(`("gen_node_id":"N2:2"[^}]*"updated_at":"2026-12-26T14:)20`)
+
 // A node that considers its peers dead for a moment raises no alarm, but only if the reads prove
 // that they did not die at that moment.
 func TestAssess_TransientDeadVerdicts(t *testing.T) {
@@ -107,16 +110,24 @@ func TestAssess_TransientDeadVerdicts(t *testing.T) {
 	for name, test := range map[string]struct {
 		states    map[string]string
 		reads     []string
+		clockStep bool // the clock of N2 is ahead by the time of its statuses
 		available bool
 	}{
-		"all peers dead at the end":       {available: true},
-		"all peers dead, and no reads":    {reads: []string{`N. \d`, "skipped"}},
-		"all peers dead at the start":     {states: map[string]string{firstOfN2: "daddd", lastOfN1: "aaaaa"}, available: true},
-		"one peer dead at the end":        {states: map[string]string{lastOfN1: "adaaa"}, available: true},
-		"one peer dead, and without read": {states: map[string]string{lastOfN1: "adaaa"}, reads: []string{`N2 \d`, "skipped"}},
-		"one peer dead at both ends":      {states: map[string]string{firstOfN1: "adaaa", lastOfN1: "adaaa"}},
+		"all peers dead, and one died":     {reads: []string{`N2 \d`, "not-connected"}},
+		"all peers dead at both ends":      {states: map[string]string{firstOfN1: "adddd"}},
+		"all peers dead, and one skewed":   {states: map[string]string{firstOfN1: "aaada", firstOfN2: "aaada"}},
+		"one peer dead after a clock step": {states: map[string]string{lastOfN1: "adaaa"}, clockStep: true},
+		"all peers dead at the end":        {available: true},
+		"all peers dead, and no reads":     {reads: []string{`N. \d`, "skipped"}},
+		"all peers dead at the start":      {states: map[string]string{firstOfN2: "daddd", lastOfN1: "aaaaa"}, available: true},
+		"one peer dead at the end":         {states: map[string]string{lastOfN1: "adaaa"}, available: true},
+		"one peer dead, and without read":  {states: map[string]string{lastOfN1: "adaaa"}, reads: []string{`N2 \d`, "skipped"}},
+		"one peer dead at both ends":       {states: map[string]string{firstOfN1: "adaaa", lastOfN1: "adaaa"}},
 	} {
 		st := health.Assess(readProgressCapture(t, "paused-observer", func(file string, data []byte) []byte {
+			if test.clockStep {
+				data = statusTimeOfN2Pattern.ReplaceAll(data, []byte("${1}21"))
+			}
 			return withReads(test.reads...)(file, withStates(test.states)(file, data))
 		}))
 		if (st.Service == health.ServiceAvailable) != test.available {

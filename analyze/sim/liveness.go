@@ -173,33 +173,33 @@ func (e *Evidence) inferUnobservedLinks() {
 	}
 }
 
-// dropTransientVerdicts discards the "dead" verdicts that a short pause of a process explains. It
-// only considers peers to which no request failed. Such a peer may still have died just before the
-// verdict, so a read, which comes after all verdicts, must show otherwise. A verdict is dropped if
-//   - the observer considered the peer alive at the other end of the capture, and the peer served a
-//     read, or
-//   - the observer considered all its peers dead, although one of them considered it alive and one
-//     served a read. Clock skew looks different: the skewed node considers all its peers alive.
+// dropTransientVerdicts discards the "dead" verdicts that a short pause of a process explains.
+// Nothing else may be wrong with the peer: no request to it failed, its clock shows no offset, and
+// it served a read, which comes after all verdicts. Another view must also contradict the verdict:
+//   - the observer considered the peer alive at the other end of the capture, or
+//   - the observer considered all its peers dead, and the last view has both nodes as alive. Clock
+//     skew looks different: the skewed node considers all its peers alive.
 func (e *Evidence) dropTransientVerdicts() {
 	servedRead := e.nodesThatServedReads()
-	hasServedRead := func(i int) bool { return servedRead[e.NodeStates[i].ID] }
+	isAliveAtEnd := func(i int) bool {
+		last := e.Snapshot.Live.Node(e.NodeStates[i].ID)
+		return last != nil && last.State.IsRunning()
+	}
 	for observer, outgoing := range e.links {
-		var suspects []int // the peers that the observer reached, but considers dead
-		seesLivePeer, isSeenAlive := false, false
+		var suspects []int // the healthy-looking peers that the observer considers dead
+		seesLivePeer := false
 		for peer, forward := range outgoing {
-			if peer == observer {
-				continue
-			}
-			seesLivePeer = seesLivePeer || forward.considersAlive == Yes
-			isSeenAlive = isSeenAlive || e.observed.links[peer][observer].considersAlive == Yes
-			if forward == (link{canConnect: Yes, considersAlive: No}) && e.NodeStates[peer].FailureReason == "" {
+			node := &e.NodeStates[peer]
+			seesLivePeer = seesLivePeer || peer != observer && forward.considersAlive == Yes
+			if forward == (link{canConnect: Yes, considersAlive: No}) && node.FailureReason == "" && servedRead[node.ID] &&
+				!e.showsClockOffset(node.ID) {
 				suspects = append(suspects, peer)
 			}
 		}
 		// with a single suspect, the fault may as well be in that node
-		wasPaused := !seesLivePeer && isSeenAlive && len(suspects) > 1 && slices.ContainsFunc(suspects, hasServedRead)
+		wasPaused := !seesLivePeer && len(suspects) > 1 && isAliveAtEnd(observer)
 		for _, peer := range suspects {
-			if wasPaused || e.observed.seenAlive[[2]int{observer, peer}] && hasServedRead(peer) {
+			if e.observed.seenAlive[[2]int{observer, peer}] || wasPaused && isAliveAtEnd(peer) {
 				outgoing[peer].considersAlive = Yes
 			}
 		}
@@ -259,7 +259,7 @@ func (e *Evidence) detectClockSkew() {
 		if known && ahead >= time.Second {
 			e.NodeStates[i].ClockLead = ahead
 		}
-		e.NodeStates[i].ClockOffsetSeen = known && ahead.Abs() >= time.Second || e.hasLoggedClockOffset(e.NodeStates[i].ID)
+		e.NodeStates[i].ClockOffsetSeen = e.showsClockOffset(e.NodeStates[i].ID)
 		if ahead > maxTolerableClockLead {
 			continue
 		}
@@ -320,6 +320,13 @@ func (e *Evidence) showsClockSkew(i int) bool {
 			(reverse.considersAlive == Yes || reverse.canConnect == Yes || cannotReportPeers)
 	}
 	return dead
+}
+
+// showsClockOffset reports whether timestamps or a server log show that the clock of a node differs
+// from those of its peers.
+func (e *Evidence) showsClockOffset(id cluster.NodeID) bool {
+	lead, known := e.estimateClockLead(id)
+	return known && lead.Abs() >= time.Second || e.hasLoggedClockOffset(id)
 }
 
 // estimateClockLead returns how far the clock of a node is ahead of its peers. It compares the
