@@ -43,7 +43,7 @@ var _ = register(lint.Rule{
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
 				report("had its storage state reset to `provisioning`, but nodesets still list it", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("Restart {} to make its log server read-write. If its disk was replaced, trim the logs before the restart."))
+					restart("First trim the logs, if the node's disk was replaced. In either case, restart {} to make its log server read-write."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)

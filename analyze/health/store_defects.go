@@ -26,11 +26,12 @@ var storeDefectHeadlines = map[snapshots.StoreDefectKind]message.Template{
 	snapshots.StoreOutdated: "The metadata store is older than the metadata that the nodes use: it was restored or replaced.",
 	snapshots.StoreForeign: "The metadata store belongs to another cluster than the running nodes, " +
 		"unless files of this capture were replaced.",
-	snapshots.StoreFull:                "etcd is full and rejects all writes (alarm NOSPACE).",
-	snapshots.StoreLostEncoding:        "Objects in the metadata bucket have lost their Content-Encoding header.",
-	snapshots.StoreLacksDocument:       "The {document} is missing from the metadata store.",
-	snapshots.StoreDocumentTooLarge:    "The {document} in the metadata store is too large for the nodes to read.",
-	snapshots.StoreDocumentUndecodable: "The {document} in the metadata store is unreadable. Its last valid version exists only in the memory of running servers.",
+	snapshots.StoreFull:             "etcd is full and rejects all writes (alarm NOSPACE).",
+	snapshots.StoreLostEncoding:     "Objects in the metadata bucket have lost their Content-Encoding header.",
+	snapshots.StoreLacksDocument:    "The {document} is missing from the metadata store.",
+	snapshots.StoreDocumentTooLarge: "The {document} in the metadata store is too large for the nodes to read.",
+	snapshots.StoreDocumentUndecodable: "Restate cannot load the {document} from the metadata store. " +
+		"Its last valid version exists only in the memory of any servers that are still running.",
 }
 
 // describeStoreDefects adds the defects of the metadata store to the headline.

@@ -439,7 +439,7 @@ var catalog = []action{
 
 	{
 		id: KillHungProcess, phase: phaseStartNodes,
-		do: "Check whether {any} is hung: query {it|them} from a machine on which another node runs. " +
+		do: "Check whether {any} is hung: query {it|them} from another node. " +
 			"If a restate-server process is running but does not respond, kill it.",
 		command: probeCommand,
 	},
