@@ -255,6 +255,8 @@ func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
 		return op.verify(verification)
 	case remediation.AwaitActiveReplicas:
 		return op.expect(step.Command.String(), showsAllActive)
+	case remediation.RepeatRequest:
+		return op.expect(step.Command.String(), func(output string) bool { return !strings.Contains(output, "WARNING (partial results)") })
 	case remediation.DiagnoseUnreadyReplicas:
 		holds = showsAllActive
 	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder:

@@ -272,6 +272,16 @@ var stories = []struct {
 		}
 		op.provision("--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
 		op.replaced = true
+		// At first, the replicas look as if they were merely slow to start.
+		op.Eventually("see the snapshot repository suspected", func() error {
+			status := op.check().Health
+			if !slices.ContainsFunc(status.Steps, func(step remediation.Step) bool {
+				return step.Action == remediation.CheckSnapshotDestination || step.Action == remediation.ChangeSnapshotDestination
+			}) {
+				return errors.New(status.Headline.String())
+			}
+			return nil
+		})
 	}},
 	{"a cluster of one node grows to three", "", 1, func(op *operator) {
 		op.Add(op.repository, op.repository)
