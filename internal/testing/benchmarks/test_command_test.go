@@ -14,7 +14,7 @@ import (
 // baselineCommitEnv names the commit with whose tests BenchmarkTestCommand compares those of HEAD.
 const baselineCommitEnv = "RESTATE_LINT_BASELINE_COMMIT"
 
-// BenchmarkTestCommand measures `go test ./...` on fresh clones. It takes about seven minutes. The
+// BenchmarkTestCommand measures `go test ./...` on fresh clones. It takes about nine minutes. The
 // runs are long, so the order baseline, HEAD, HEAD, baseline cancels a drift of the machine's
 // speed.
 func BenchmarkTestCommand(b *testing.B) {
