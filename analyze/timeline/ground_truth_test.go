@@ -97,6 +97,23 @@ func TestNew_FindsOutagesWithoutLeaderMessages(t *testing.T) {
 // timestampPattern matches the timestamp of a message. Timestamps sort chronologically as strings.
 var timestampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\dT[0-9:.]+Z`)
 
+// Restate 1.7.2 does not log leaders. In these logs, n2 hands over partition 0 and shuts down just
+// afterwards, and nothing shows the next leader.
+func TestNew_InventsNoOutageAfterUnloggedHandover(t *testing.T) {
+	const incident, until = "second-move-1.7.2", "2026-12-26T06:30:25.75"
+	var logs []*serverlog.Log
+	for _, f := range testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz") {
+		lines := slices.Collect(strings.Lines(string(f.Content)))
+		if end := slices.IndexFunc(lines, func(line string) bool { return timestampPattern.FindString(line) > until }); end >= 0 {
+			f.Content = []byte(strings.Join(lines[:end], ""))
+		}
+		logs = append(logs, f.Parse(t)...)
+	}
+	if diff := readGroundTruth(t, incident).Diff(timeline.New(logs), false, minDetectableOutage(incident)); len(diff.Invented) > 0 {
+		t.Error(diff.Invented)
+	}
+}
+
 // Operators truncate each log at some line, or all logs at the same time.
 func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
 	exhaustive.LimitChecks(t, 5)

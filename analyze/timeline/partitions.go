@@ -81,7 +81,7 @@ func (b *builder) analyzePartition(id uint32) Partition {
 			add(Interval{From: l.From, To: until, Explanation: l.displayName + " leads it with worker.disable-scheduler"}, true)
 		}
 		for _, s := range b.leaderlessIntervals(l, messages) {
-			add(s, !(s.To == l.To && next.indirect) &&
+			add(s, !(s.To == l.To && next.indirect) && !(s.To == 0 && l.mayHaveEndedBefore(s.From, messages)) &&
 				(next.directlyFollows(l) ||
 					s.From < known && !b.mayHideLeader(s, l.nodeHistory) && b.isOutageExplained(s, l, next, messages)))
 		}
@@ -101,6 +101,20 @@ func (b *builder) analyzePartition(id uint32) Partition {
 	p.Outages = slices.DeleteFunc(mergeOverlapping(p.Outages), func(s Interval) bool { return s.length() < minOutage })
 	p.Unknown = mergeOverlapping(p.Unknown)
 	return p
+}
+
+// mayHaveEndedBefore reports whether l is inferred, and its node stopped running the partition
+// shortly before the given time. Another node may then have taken over without logging it.
+func (l leadership) mayHaveEndedBefore(at Time, messages []message) bool {
+	if l.epoch != 0 {
+		return false
+	}
+	for _, m := range slices.Backward(startingBetween(messages, at-briefDowntime, at)) {
+		if m.Process.Node.ID == l.ID && (m.Kind == serverlog.ProcessorStopped || m.Kind == serverlog.ProcessorStarted) {
+			return m.Kind == serverlog.ProcessorStopped
+		}
+	}
+	return false
 }
 
 // hasDisabledScheduler reports whether the leader logged a disabled scheduler when it took over.
