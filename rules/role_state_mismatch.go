@@ -51,7 +51,7 @@ var _ = register(lint.Rule{
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
 				phrase := "cannot restart: its log server is disabled"
 				if pass.Health.IsUnresponsive(node.ID) {
-					phrase = "cannot start again, because its storage state is disabled"
+					phrase = "cannot start again, because its log server is disabled"
 				}
 				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",

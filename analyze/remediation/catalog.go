@@ -43,7 +43,7 @@ const (
 	probeCommand                  = "restatectl --address {} status"
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	configureSnapshotsInstruction = "Configure a snapshot repository. It is needed to trim the logs, which gets rid of the old log segments. " +
+	configureSnapshotsInstruction = "Configure a snapshot repository. It is needed to trim the logs, which drops the old log segments. " +
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
 	trimInstruction          = "Create snapshots and trim the logs, which drops the old log segments."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
@@ -283,7 +283,7 @@ var catalog = []action{
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
 		do: "If you still have the old {disk|disks} of {nodes}, reattach {it|them}, run this command, and start the {node|nodes}. " +
-			"This restores the data, and you are done. The remaining steps are only for a lost disk.",
+			"This restores the data. In that case, capture again instead of following the remaining steps.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,

@@ -186,19 +186,19 @@ func (e *Evidence) dropTransientVerdicts() {
 		return last != nil && last.State.IsRunning()
 	}
 	for observer, outgoing := range e.links {
-		var suspects []int // the healthy-looking peers that the observer considers dead
+		var responsive []int // the peers without a symptom that the observer considers dead
 		seesLivePeer := false
 		for peer, forward := range outgoing {
 			node := &e.NodeStates[peer]
 			seesLivePeer = seesLivePeer || peer != observer && forward.considersAlive == Yes
 			if forward == (link{canConnect: Yes, considersAlive: No}) && node.FailureReason == "" && servedRead[node.ID] &&
 				!e.showsClockOffset(node.ID) {
-				suspects = append(suspects, peer)
+				responsive = append(responsive, peer)
 			}
 		}
-		// with a single suspect, the fault may as well be in that node
-		wasPaused := !seesLivePeer && len(suspects) > 1 && isAliveAtEnd(observer)
-		for _, peer := range suspects {
+		// with a single such peer, the fault may as well be in that node
+		wasPaused := !seesLivePeer && len(responsive) > 1 && isAliveAtEnd(observer)
+		for _, peer := range responsive {
 			if e.observed.seenAlive[[2]int{observer, peer}] || wasPaused && isAliveAtEnd(peer) {
 				outgoing[peer].considersAlive = Yes
 			}
