@@ -184,7 +184,7 @@ const benchmarkTaskEnv, benchmarkDirEnv = "RESTATE_LINT_BENCHMARK", "RESTATE_LIN
 func measureSubprocess(b *testing.B, task, dir string, cores int) (took time.Duration, peak float64) {
 	b.Helper()
 	process := exec.Command(os.Args[0])
-	process.Env = append(os.Environ(), benchmarkTaskEnv+"="+task, benchmarkDirEnv+"="+dir, "GOMAXPROCS="+fmt.Sprint(cores))
+	process.Env = append(os.Environ(), benchmarkTaskEnv+"="+task, benchmarkDirEnv+"="+dir, "GOGC=100", "GOMAXPROCS="+fmt.Sprint(cores))
 	start := time.Now()
 	output, err := process.CombinedOutput()
 	if took = time.Since(start); err != nil {

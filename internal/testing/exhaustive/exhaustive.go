@@ -9,14 +9,17 @@ import (
 	"flag"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
 // The expensive tests allocate much and keep little. Fewer garbage collections save a sixth of
-// their time.
+// their time. Benchmarks keep the default, because they measure what users get.
 func init() {
-	if os.Getenv("GOGC") == "" && !Enabled() {
+	isBenchFlag := func(argument string) bool { return strings.HasPrefix(argument, "-test.bench") }
+	if os.Getenv("GOGC") == "" && !Enabled() && !slices.ContainsFunc(os.Args, isBenchFlag) {
 		debug.SetGCPercent(800)
 	}
 }
