@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -52,8 +54,8 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 		return
 	}
 	rapid.Check(t, func(rt *rapid.T) {
-		i := rapid.IntRange(0, len(all)-1).Draw(rt, "capture")
-		seed := rapid.Uint64().Draw(rt, "seed")
+		i := draw.Int(rt, 0, len(all)-1, "capture")
+		seed := draw.Uint64(rt, 0, math.MaxUint64, "seed")
 		if got := encodeState(simulateRecapture(t, all[i], rand.New(rand.NewPCG(seed, 0)))); !bytes.Equal(got, want[i]) {
 			rt.Fatalf("%s: the golden differs:\n%s", all[i].Name, diffEncoded(t, want[i], got))
 		}

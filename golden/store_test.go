@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/golden"
+	"restate-lint/internal/testing/draw"
 )
 
 // listFiles returns the slash-separated relative paths of all files below dir.
@@ -67,7 +68,7 @@ func TestRelativePath_IsLocalAndUnique(t *testing.T) {
 			rapid.String(),
 			rapid.StringMatching(`[./\\%2FEa ]{0,8}`),
 			rapid.StringMatching(`(%43|c|C)?(%4F|o)(n|n\.a)?/?`),
-			rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) }),
+			rapid.Custom(func(t *rapid.T) string { return string(draw.Bytes(t, 0, -1, "bytes")) }),
 		)
 		a, b := names.Draw(t, "a"), names.Draw(t, "b")
 		if !filepath.IsLocal(golden.RelativePath(a)) {

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
@@ -31,10 +32,10 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var owners [keyBlocks]int
 		var entries []string
-		count := rapid.IntRange(1, 5).Draw(t, "partitions")
+		count := draw.Int(t, 1, 5, "partitions")
 		for id := range count {
-			first := rapid.IntRange(0, keyBlocks-1).Draw(t, "first")
-			last := rapid.IntRange(first, min(keyBlocks-1, first+6)).Draw(t, "last")
+			first := draw.Int(t, 0, keyBlocks-1, "first")
+			last := draw.Int(t, first, min(keyBlocks-1, first+6), "last")
 			for i := first; i <= last; i++ {
 				owners[i]++
 			}

@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -55,25 +56,27 @@ type modelSegment struct {
 func drawModelCluster(t *rapid.T) modelCluster {
 	var w modelCluster
 	const highest = 9
-	for _, id := range rapid.SliceOfNDistinct(rapid.Uint32Range(0, highest), 1, 7, rapid.ID).Draw(t, "ids") {
+	for _, id := range draw.DistinctIDs(t, 0, highest, 1, 7, "ids") {
 		w.nodes = append(w.nodes, modelNode{
 			id:      id,
-			removed: rapid.IntRange(0, 3).Draw(t, "removed") == 0,
-			state: rapid.SampledFrom([]string{"read-write", "read-write", "disabled", "read-only", "gone",
-				"data-loss", "provisioning", "hibernating"}).Draw(t, "state"),
-			location:   rapid.SampledFrom([]string{"", "eu", "eu.", "eu.a", "eu.b", "us.a"}).Draw(t, "location"),
-			generation: rapid.Uint32Range(1, 3).Draw(t, "generation"),
+			removed: draw.Int(t, 0, 3, "removed") == 0,
+			state: draw.From(
+				t, []string{"read-write", "read-write", "disabled", "read-only", "gone",
+					"data-loss", "provisioning", "hibernating"}, "state"),
+
+			location:   draw.From(t, []string{"", "eu", "eu.", "eu.a", "eu.b", "us.a"}, "location"),
+			generation: draw.Uint32(t, 1, 3, "generation"),
 		})
 	}
-	for _, id := range rapid.SliceOfNDistinct(rapid.Uint32Range(0, 12), 0, 5, rapid.ID).Draw(t, "logs") {
+	for _, id := range draw.DistinctIDs(t, 0, 12, 0, 5, "logs") {
 		log := modelLog{id: id}
-		base, index := uint64(1), rapid.Uint32Range(0, 12).Draw(t, "first index")
-		for range rapid.IntRange(1, 4).Draw(t, "segments") {
+		base, index := uint64(1), draw.Uint32(t, 0, 12, "first index")
+		for range draw.Int(t, 1, 4, "segments") {
 			log.segments = append(log.segments, drawSegment(t, base, index, highest+3))
-			base += rapid.Uint64Range(1, 1000).Draw(t, "records")
-			index += rapid.Uint32Range(1, 3).Draw(t, "hole")
+			base += draw.Uint64(t, 1, 1000, "records")
+			index += draw.Uint32(t, 1, 3, "hole")
 		}
-		if rapid.IntRange(0, 4).Draw(t, "sealed") == 0 {
+		if draw.Int(t, 0, 4, "sealed") == 0 {
 			log.segments = append(log.segments, modelSegment{base: base, index: log.segments[len(log.segments)-1].index, kind: "sealed"})
 		}
 		w.logs = append(w.logs, log)
@@ -83,16 +86,16 @@ func drawModelCluster(t *rapid.T) modelCluster {
 
 func drawSegment(t *rapid.T, base uint64, index, highest uint32) modelSegment {
 	s := modelSegment{base: base, index: index, kind: "replicated"}
-	if rapid.IntRange(0, 9).Draw(t, "local") == 0 {
+	if draw.Int(t, 0, 9, "local") == 0 {
 		s.kind = "local"
 		return s
 	}
 	// may contain duplicates
-	s.nodeset = rapid.SliceOfN(rapid.Uint32Range(0, highest), 0, 6).Draw(t, "nodeset")
-	s.sequencer = fmt.Sprintf("N%d:%d", rapid.Uint32Range(0, highest).Draw(t, "sequencer"), rapid.Uint32Range(1, 4).Draw(t, "run"))
+	s.nodeset = draw.IDs(t, 0, highest, 0, 6, "nodeset")
+	s.sequencer = fmt.Sprintf("N%d:%d", draw.Uint32(t, 0, highest, "sequencer"), draw.Uint32(t, 1, 4, "run"))
 	// The factor of a wider scope may exceed that of a narrower one, because Restate uses the
 	// factors as given.
-	s.node, s.zone, s.region = rapid.IntRange(0, 4).Draw(t, "node"), rapid.IntRange(0, 3).Draw(t, "zone"), rapid.IntRange(0, 2).Draw(t, "region")
+	s.node, s.zone, s.region = draw.Int(t, 0, 4, "node"), draw.Int(t, 0, 3, "zone"), draw.Int(t, 0, 2, "region")
 	if s.node+s.zone+s.region == 0 {
 		s.node = 1
 	}
@@ -171,10 +174,10 @@ type renderStyle struct {
 
 func drawRenderStyle(t *rapid.T, w modelCluster) renderStyle {
 	return renderStyle{
-		indent: rapid.SampledFrom([]string{"  ", "\t", ""}).Draw(t, "indent"),
-		nodes:  rapid.Permutation(indexes(len(w.nodes))).Draw(t, "order of nodes"),
-		logs:   rapid.Permutation(indexes(len(w.logs))).Draw(t, "order of logs"),
-		params: rapid.SampledFrom([]string{"", "", " "}).Draw(t, "indent of parameters"),
+		indent: draw.From(t, []string{"  ", "\t", ""}, "indent"),
+		nodes:  draw.Permutation(t, indexes(len(w.nodes)), "order of nodes"),
+		logs:   draw.Permutation(t, indexes(len(w.logs)), "order of logs"),
+		params: draw.From(t, []string{"", "", " "}, "indent of parameters"),
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -188,7 +189,7 @@ func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
 func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 	exhaustive.LimitChecks(t, 20)
 	rapid.Check(t, func(r *rapid.T) {
-		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(r, name) }
+		number := func(limit int, name string) int { return draw.Int(r, 0, limit, name) }
 		generated := testcluster.Cluster{
 			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), RemovedNodes: number(2, "removed"),
 			Zones:       number(3, "zones"),
@@ -200,7 +201,7 @@ func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 		}
 		var assumedDown []cluster.NodeID
 		before := remediation.Diagnose(snapshot)
-		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(r, "silent") {
+		for _, i := range draw.Permutation(r, []int{1, 2, 3, 4, 5, 6, 7, 8}, "silent") {
 			assumedDown = append(assumedDown, cluster.NodeID(i))
 			after := remediation.Diagnose(snapshot, assumedDown...)
 			checkMonotonic(t, before, after)
@@ -226,20 +227,20 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 		t.Fatal(err)
 	}
 	rapid.Check(t, func(r *rapid.T) {
-		archive, err := txtar.ParseFile(rapid.SampledFrom(paths).Draw(r, "capture"))
+		archive, err := txtar.ParseFile(draw.From(r, paths, "capture"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		damaged := fstest.MapFS{}
 		for _, file := range archive.Files {
-			switch rapid.IntRange(0, 3).Draw(r, "damage") {
+			switch draw.Int(r, 0, 3, "damage") {
 			case 0:
 				continue
 			case 1:
-				file.Data = file.Data[:rapid.IntRange(0, len(file.Data)).Draw(r, "length")]
+				file.Data = file.Data[:draw.Int(r, 0, len(file.Data), "length")]
 			case 2:
-				word := rapid.SampledFrom([]string{"N1", "N2", "replicated", "read-write", "leader", "member", "node", "1"}).Draw(r, "word")
-				other := rapid.SampledFrom([]string{"N3", "", "sealed", "data-loss", "null", "4294967295", "[]"}).Draw(r, "other")
+				word := draw.From(r, []string{"N1", "N2", "replicated", "read-write", "leader", "member", "node", "1"}, "word")
+				other := draw.From(r, []string{"N3", "", "sealed", "data-loss", "null", "4294967295", "[]"}, "other")
 				file.Data = bytes.ReplaceAll(file.Data, []byte(word), []byte(other))
 			}
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}

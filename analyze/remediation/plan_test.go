@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -78,11 +79,11 @@ func TestPlan_RestoresService(t *testing.T) {
 func TestPlan_RestoresServiceAfterMultipleFailures(t *testing.T) {
 	all := findSamples(t, "captures", "trials", "gray")
 	rapid.Check(t, func(r *rapid.T) {
-		s := rapid.SampledFrom(all).Draw(r, "cluster")
+		s := draw.From(r, all, "cluster")
 		snapshot := s.read(t)
 		var assumedDown []cluster.NodeID
 		for _, node := range snapshot.EffectiveMetadata().Nodes.Registered(func(*snapshots.Node) bool { return true }) {
-			if rapid.Bool().Draw(r, node.ID.String()) {
+			if draw.Bool(r, node.ID.String()) {
 				assumedDown = append(assumedDown, node.ID)
 			}
 		}
@@ -92,7 +93,7 @@ func TestPlan_RestoresServiceAfterMultipleFailures(t *testing.T) {
 
 func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(r, name) }
+		number := func(limit int, name string) int { return draw.Int(r, 0, limit, name) }
 		generated := testcluster.Cluster{
 			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), RemovedNodes: number(2, "removed"),
 			Zones:       number(3, "zones"),
@@ -103,7 +104,7 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 			t.Fatal(err)
 		}
 		var assumedDown []cluster.NodeID
-		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(r, "silent")[:number(8, "dead")] {
+		for _, i := range draw.Permutation(r, []int{1, 2, 3, 4, 5, 6, 7, 8}, "silent")[:number(8, "dead")] {
 			assumedDown = append(assumedDown, cluster.NodeID(i))
 		}
 		simulatePlan(t, snapshot, assumedDown...)

@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/archives"
@@ -125,18 +126,18 @@ func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
 		}
 		rapid.Check(t, func(r *rapid.T) {
 			since := ""
-			if rapid.Bool().Draw(r, "by time") {
-				since = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "since"))
+			if draw.Bool(r, "by time") {
+				since = timestampPattern.FindString(draw.From(r, slices.Concat(lines...), "since"))
 			}
 			until := "" // when the logs were collected
-			if rapid.Bool().Draw(r, "early") {
-				until = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "until"))
+			if draw.Bool(r, "early") {
+				until = timestampPattern.FindString(draw.From(r, slices.Concat(lines...), "until"))
 			}
 			var logs []*serverlog.Log
 			for i, f := range files {
 				first, end := 0, len(lines[i])
 				if since == "" {
-					first = rapid.IntRange(0, len(lines[i])-1).Draw(r, f.Name)
+					first = draw.Int(r, 0, len(lines[i])-1, f.Name)
 				}
 				for last := ""; until != "" && end > first+1 && (last == "" || last > until); end-- {
 					last = timestampPattern.FindString(lines[i][end-1])
@@ -222,7 +223,7 @@ func TestNew_MergesFilesOfOneServer(t *testing.T) {
 	t.Run("standard output alone", func(t *testing.T) { check(t, false, map[string]string{"n1.out": apart[0].String()}) })
 	exhaustive.LimitChecks(t, 10)
 	rapid.Check(t, func(r *rapid.T) {
-		cut := rapid.SampledFrom(starts).Draw(r, "cut")
+		cut := draw.From(r, starts, "cut")
 		check(t, true, map[string]string{"n1.log.1": string(content[:cut]), "n1.log": string(content[cut:])})
 	})
 }

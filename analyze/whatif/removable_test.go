@@ -20,6 +20,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -441,8 +442,10 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 	warned, spared := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
-		m.logReplication = rapid.SampledFrom([]string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}",
-			"{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
+		m.logReplication = draw.From(
+			t, []string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}",
+				"{node: 3, zone: 2, region: 2}"}, "provider")
+
 		s := m.snapshot(t)
 		replication := s.Logs.DefaultProvider.Replication
 		chosen := func(words ...string) whatif.NodeSelection {

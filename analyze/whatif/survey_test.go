@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
@@ -43,7 +44,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 	outages, fine := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
-		if rapid.Bool().Draw(t, "healthy") {
+		if draw.Bool(t, "healthy") {
 			m.makeHealthy()
 		}
 		s := m.snapshotWithLiveness(t)

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -240,15 +241,15 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 - {rule: "*", entity: "**/segment/1/**", capture: "s*", reason: b}
 - {rule: trim-gap, entity: "**", reason: c}
 `)
-	states := rapid.SampledFrom([]analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
+	states := []analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable}
 	rapid.Check(t, func(t *rapid.T) {
-		n := rapid.IntRange(1, 4).Draw(t, "snapshots")
+		n := draw.Int(t, 1, 4, "snapshots")
 		var checked []func() *analyze.Result
 		for i := range n {
-			state := states.Draw(t, "state")
-			segments := rapid.SliceOfN(rapid.Uint32Range(0, 2), 0, 3).Draw(t, "segments")
-			node := rapid.SampledFrom([]string{"N4", "N5"}).Draw(t, "node")
-			name := rapid.SampledFrom([]string{"s", "t"}).Draw(t, "name") + fmt.Sprint(i)
+			state := draw.From(t, states, "state")
+			segments := draw.IDs(t, 0, 2, 0, 3, "segments")
+			node := draw.From(t, []string{"N4", "N5"}, "node")
+			name := draw.From(t, []string{"s", "t"}, "name") + fmt.Sprint(i)
 			checked = append(checked, func() *analyze.Result {
 				var list []lint.Finding
 				for _, segment := range segments {
@@ -257,7 +258,7 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 				return newResult(name, state, list...)
 			})
 		}
-		today := rapid.SampledFrom([]string{"2027-01-31", "2027-02-01"}).Draw(t, "today")
+		today := draw.From(t, []string{"2027-01-31", "2027-02-01"}, "today")
 		run := func(order []int) string {
 			var results []*analyze.Result
 			for _, i := range order {
@@ -269,7 +270,7 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 		}
 		order := indices(n)
 		first := run(order)
-		if again := run(rapid.Permutation(order).Draw(t, "order")); again != first {
+		if again := run(draw.Permutation(t, order, "order")); again != first {
 			t.Fatalf("got\n%s\nand in another order\n%s", first, again)
 		}
 	})

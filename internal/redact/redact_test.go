@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/redact"
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -73,19 +74,19 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 	inString := regexp.MustCompile(`"[^"\\]*"`)
 	all := realCaptures(t)
 	rapid.Check(t, func(t *rapid.T) {
-		texts, _, err := rapid.SampledFrom(all).Draw(t, "capture").Extract()
+		texts, _, err := draw.From(t, all, "capture").Extract()
 		if err != nil {
 			t.Fatal(err)
 		}
-		marker := rapid.StringMatching(`[a-z]{2}[0-9][A-Z][a-z0-9]{6,20}`).Draw(t, "marker")
-		file := rapid.IntRange(0, len(texts)-1).Draw(t, "file")
+		marker := draw.Matching(t, `[a-z]{2}[0-9][A-Z][a-z0-9]{6,20}`, "marker")
+		file := draw.Int(t, 0, len(texts)-1, "file")
 		content := texts[file].Content
 		if places := inString.FindAllIndex(content, -1); len(places) > 0 {
-			at := rapid.SampledFrom(places).Draw(t, "place")
+			at := draw.From(t, places, "place")
 			text := marker
-			if rapid.Bool().Draw(t, "within") {
+			if draw.Bool(t, "within") {
 				text = string(content[at[0]+1:at[1]-1]) +
-					rapid.SampledFrom([]string{"", " ", "-", "_", "/", ".", "@", "://", "\\n"}).Draw(t, "behind") + marker
+					draw.From(t, []string{"", " ", "-", "_", "/", ".", "@", "://", "\\n"}, "behind") + marker
 			}
 			texts[file].Content = slices.Concat(content[:at[0]+1], []byte(text), content[at[1]-1:])
 		}

@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"restate-lint/internal/testing/draw"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -16,16 +17,15 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		labels := []cluster.Location{{Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r1", Zone: "c"},
 			{Region: "r2", Zone: "a"}, {Region: "r3", Zone: "a"}, {}}
-		if rapid.IntRange(0, 3).Draw(r, "unlocated") > 0 {
+		if draw.Int(r, 0, 3, "unlocated") > 0 {
 			labels = labels[:5]
 		}
 		var members []cluster.Member
-		for i, location := range rapid.SliceOfN(rapid.SampledFrom(labels), 1, 9).Draw(r, "locations") {
+		for i := range draw.Int(r, 1, 9, "nodes") {
 			members = append(members, cluster.Member{Node: cluster.NodeID(i + 1), Class: cluster.Registered,
-				State: cluster.StorageReadWrite, Location: location})
+				State: cluster.StorageReadWrite, Location: draw.From(r, labels, "location")})
 		}
-		factor := rapid.Uint8Range(0, 12)
-		asked := cluster.Replication{Node: factor.Draw(r, "node"), Zone: factor.Draw(r, "zone"), Region: factor.Draw(r, "region")}
+		asked := cluster.Replication{Node: draw.Uint8(r, 0, 12, "node"), Zone: draw.Uint8(r, 0, 12, "zone"), Region: draw.Uint8(r, 0, 12, "region")}
 		if asked.Validate() != nil {
 			r.Skip("not a property")
 		}

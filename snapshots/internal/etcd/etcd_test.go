@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"pgregory.net/rapid"
 
+	"restate-lint/internal/testing/draw"
 	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/stores"
 )
@@ -193,8 +194,8 @@ func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		buckets := rapid.MapOfN(rapid.StringMatching(`[a-z]{1,5}`),
 			rapid.MapOfN(rapid.StringN(1, 30, 60), rapid.SliceOfN(rapid.Byte(), 0, 40), 0, 60), 0, 4).Draw(t, "buckets")
-		longest := rapid.IntRange(0, 9000).Draw(t, "longest")
-		text := writeBoltFile(t, dir, rapid.SampledFrom([]int{1024, 4096}).Draw(t, "page size"), func(tx *bbolt.Tx) error {
+		longest := draw.Int(t, 0, 9000, "longest")
+		text := writeBoltFile(t, dir, draw.From(t, []int{1024, 4096}, "page size"), func(tx *bbolt.Tx) error {
 			for name, entries := range buckets {
 				b, err := tx.CreateBucket([]byte(name))
 				if err != nil {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/internal/testing/draw"
+
 	"pgregory.net/rapid"
 )
 
@@ -79,7 +81,7 @@ func valueGenerator() *rapid.Generator[any] {
 
 func TestRoot_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		value, width := valueGenerator().Draw(t, "value"), rapid.SampledFrom([]int{1, 2, 4, 8}).Draw(t, "width")
+		value, width := valueGenerator().Draw(t, "value"), draw.From(t, []int{1, 2, 4, 8}, "width")
 		v, err := Root(encode(value, width))
 		if err != nil {
 			t.Fatal(err)

@@ -3,6 +3,7 @@ package objectstore_test
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"restate-lint/internal/testing/draw"
 	"restate-lint/snapshots/internal/objectstore"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
@@ -117,9 +119,9 @@ func TestRead_RealObjects(t *testing.T) {
 
 func TestRead_CBORRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		version := rapid.Uint32().Draw(t, "version")
-		payload := rapid.SliceOf(rapid.Byte()).Draw(t, "payload")
-		v, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(encodeCBORObject("V1", uint64(version), payload, rapid.Uint64().Draw(t, "salt"))))
+		version := draw.Uint32(t, 0, math.MaxUint32, "version")
+		payload := draw.Bytes(t, 0, -1, "payload")
+		v, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(encodeCBORObject("V1", uint64(version), payload, draw.Uint64(t, 0, math.MaxUint64, "salt"))))
 		if err != nil || v.Version != version || !bytes.Equal(v.Payload, payload) {
 			t.Fatalf("%+v, %v", v, err)
 		}

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"testing"
 
+	"restate-lint/internal/testing/draw"
+
 	"github.com/pierrec/lz4/v4"
 	"pgregory.net/rapid"
 )
@@ -14,8 +16,9 @@ import (
 func TestDecompressBlock_LZ4RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var content []byte
-		for _, part := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 20).Draw(t, "parts") {
-			content = append(content, bytes.Repeat(part, rapid.IntRange(1, 30).Draw(t, "times"))...)
+		for range draw.Int(t, 1, 20, "parts") {
+			part := draw.Bytes(t, 1, 40, "part")
+			content = append(content, bytes.Repeat(part, draw.Int(t, 1, 30, "times"))...)
 		}
 		block := make([]byte, lz4.CompressBlockBound(len(content)))
 		n, err := lz4.CompressBlock(content, block, nil)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/internal/testing/draw"
+
 	"pgregory.net/rapid"
 )
 
@@ -25,7 +27,7 @@ func appendVarint(out []byte, n uint64) []byte {
 
 func TestBilrostVarint_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		n := rapid.Uint64().Draw(t, "n")
+		n := draw.Uint64(t, 0, math.MaxUint64, "n")
 		if got, rest, err := BilrostVarint(appendVarint(nil, n)); err != nil || got != n || len(rest) > 0 {
 			t.Fatalf("%d, %v, rest %x", got, err, rest)
 		}
@@ -59,23 +61,23 @@ func TestBilrost_RoundTrip(t *testing.T) {
 		var message []byte
 		var fields []field
 		tag := uint64(0)
-		for range rapid.IntRange(0, 6).Draw(t, "fields") {
-			delta, wireType := rapid.Uint64Range(0, 1<<28).Draw(t, "delta"), rapid.Uint64Range(0, 3).Draw(t, "stored")
+		for range draw.Int(t, 0, 6, "fields") {
+			delta, wireType := draw.Uint64(t, 0, 1<<28, "delta"), draw.Uint64(t, 0, 3, "stored")
 			tag += delta
 			f := field{tag: tag}
 			message = appendVarint(message, delta<<2|wireType)
 			switch wireType {
 			case 0:
-				f.number = rapid.Uint64().Draw(t, "number")
+				f.number = draw.Uint64(t, 0, math.MaxUint64, "number")
 				message = appendVarint(message, f.number)
 			case 1:
-				f.content = rapid.SliceOf(rapid.Byte()).Draw(t, "bytes")
+				f.content = draw.Bytes(t, 0, -1, "bytes")
 				message = append(appendVarint(message, uint64(len(f.content))), f.content...)
 			case 2:
-				f.number = uint64(rapid.Uint32().Draw(t, "number"))
+				f.number = uint64(draw.Uint32(t, 0, math.MaxUint32, "number"))
 				message = binary.LittleEndian.AppendUint32(message, uint32(f.number))
 			case 3:
-				f.number = rapid.Uint64().Draw(t, "number")
+				f.number = draw.Uint64(t, 0, math.MaxUint64, "number")
 				message = binary.LittleEndian.AppendUint64(message, f.number)
 			}
 			fields = append(fields, f)
