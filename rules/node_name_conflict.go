@@ -96,7 +96,7 @@ func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapsh
 		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart "+node.String())},
 	}
 	if entry != nil {
-		f.Title = fmt.Sprintf("The name %q maps to %v instead of %v", node.Name, entry.Node, node.ID)
+		f.Title = fmt.Sprintf("The nodes configuration maps the name %q to the wrong node: to %v instead of %v", node.Name, entry.Node, node.ID)
 		f.Observed = fmt.Sprintf("%q maps to %v", node.Name, entry.Node)
 		f.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)
 		f.Pos = entry.Pos

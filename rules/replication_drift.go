@@ -93,7 +93,7 @@ func checkLogDrift(pass *lint.Pass) {
 	}
 	pass.Report(lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
-		Title:    wording.CountWithVerb(len(observed), "log", "is", "are") + " below the configured replication",
+		Title:    weakerThanConfiguredTitle("log", logIDs(behind)),
 		Observed: wording.JoinAnd(observed),
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
@@ -120,7 +120,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 		first, ids := epochs[0], mapSlice(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := lint.Finding{
 			Subject: lint.DocumentSubject(documents.PartitionTable, ""),
-			Title:   wording.CountWithVerb(len(ids), "partition", "is", "are") + " below the configured replication",
+			Title:   weakerThanConfiguredTitle("partition", ids),
 			Observed: wording.JoinAnd(mapSlice(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
 			})),
@@ -143,4 +143,10 @@ func checkPartitionDrift(pass *lint.Pass) {
 		}
 		pass.Report(f)
 	}
+}
+
+// weakerThanConfiguredTitle returns the title for the logs or partitions ids, which noun names.
+func weakerThanConfiguredTitle[ID ~uint32](noun string, ids []ID) string {
+	return wording.Capitalize(wording.NounWithIDs(noun, ids)) + wording.Plural(len(ids), " has", " have") +
+		" less replication than configured"
 }

@@ -41,11 +41,11 @@ var _ = register(lint.Rule{
 			}
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
-				report("had its storage state reset to `provisioning`, but nodesets still list it", "storage state provisioning",
+				report("takes no new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("First trim the logs, if the node's disk was replaced. In either case, restart {} to make its log server read-write."))
+					restart("If the disk of the node was replaced, trim the logs first. Then restart {} to make its log server read-write."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
-				report("never started as a log server", "storage state provisioning",
+				report("has not started its log-server role yet", "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
 			case logServer && node.StorageState == cluster.StorageDisabled &&
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
@@ -62,7 +62,7 @@ var _ = register(lint.Rule{
 					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
 			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
-				report("never started as a worker", "worker state provisioning",
+				report("has not started its worker role yet", "worker state provisioning",
 					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 			}
 		}

@@ -36,7 +36,7 @@ var _ = register(lint.Rule{
 		})
 		f := lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "releases"),
-			Title:    strings.Join(runs, "; "),
+			Title:    "The nodes run different releases: " + strings.Join(runs, "; "),
 			Observed: wording.Count(len(releases), "release"),
 			Expected: "one release on all nodes",
 			Pos:      first.ReleasePos,

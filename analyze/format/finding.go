@@ -185,15 +185,19 @@ func effectLines(problem *analyze.Problem) (lines []string) {
 // combinedTitle returns one title for a non-empty list of findings of one rule: a plural sentence
 // ("N3 and N5 are dead"), a few titles joined, or the first title and a count.
 func combinedTitle(findings []*lint.Finding) string {
-	first := findings[0]
+	first, groups := findings[0], groupByPluralPhrase(findings)
 	numbered := func(f *lint.Finding) bool { return f.Subject.Log != nil || f.Subject.Partition != nil }
 	switch {
 	case len(findings) == 1:
 		return first.Title
-	case first.PluralPhrase != "" && !slices.ContainsFunc(findings, func(f *lint.Finding) bool {
-		return f.PluralPhrase != first.PluralPhrase
-	}):
+	case first.PluralPhrase != "" && len(groups) == 1:
 		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
+	case first.Subject.Partition != nil && len(groups) > 1 && len(groups) <= maxFindingsPerGroup:
+		titles := make([]string, len(groups))
+		for i, group := range groups {
+			titles[i] = combinedTitle(group)
+		}
+		return strings.Join(titles, ". ")
 	case first.Subject.Segment != nil:
 		return first.Title + ". " + wording.CountWithVerb(len(findings)-1, "more segment", "is", "are") +
 			" affected too, in " + formatSubjects(findings[1:])
@@ -211,6 +215,20 @@ func combinedTitle(findings []*lint.Finding) string {
 		titles = append(titles, f.Title)
 	}
 	return strings.Join(titles, ". ")
+}
+
+// groupByPluralPhrase groups the findings that say the same about different subjects, in order of
+// their first occurrence.
+func groupByPluralPhrase(findings []*lint.Finding) (groups [][]*lint.Finding) {
+	index := make(map[string]int)
+	for _, f := range findings {
+		i, seen := index[f.PluralPhrase]
+		if !seen {
+			i, index[f.PluralPhrase], groups = len(groups), len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], f)
+	}
+	return groups
 }
 
 // formatSubjects lists the subjects of findings compactly: "logs 0-2, 7", "partition 3" or "N4

@@ -79,7 +79,7 @@ func (p *page) addProblem(problem *analyze.Problem) {
 		p.addNodesets(problemIndent+2, effects)
 	}
 	if !p.isPlannedFor(problem) {
-		p.addFirstStep(first)
+		p.addFirstStep(first, p.fixLabel(problem))
 	}
 }
 
@@ -126,10 +126,22 @@ func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
 		}
 		seen[name] = true
 	}
-	for _, f := range shown {
+	rows := shown
+	if len(shown) > 0 && len(findings) <= maxNodesetsShown {
+		// The rows look like a complete list, so a sealed log, which has no nodeset, needs one too.
+		rows = slices.DeleteFunc(slices.Clone(findings), func(f *lint.Finding) bool {
+			return !slices.Contains(shown, f) && (f.HasNodeset() || f.Subject.Log == nil)
+		})
+	}
+	for _, f := range rows {
 		name := f.Subject.DisplayName()
-		p.addItem(indent, 0, "", name, columnGap(":", nameWidth-displayWidth(name)), markMembers(f.Nodeset),
-			columnGap("", nodesetWidth-displayWidth(f.Nodeset)), faintStyle.span(formatPos(&f.Pos)))
+		gap := columnGap(":", max(0, nameWidth-displayWidth(name)))
+		if f.HasNodeset() {
+			p.addItem(indent, 0, "", name, gap, markMembers(f.Nodeset),
+				columnGap("", nodesetWidth-displayWidth(f.Nodeset)), faintStyle.span(formatPos(&f.Pos)))
+		} else {
+			p.addItem(indent, 0, "", name, gap, f.Observed)
+		}
 	}
 	if len(omitted) > 0 {
 		p.addItem(indent, 0, "", "… and ", wording.Count(len(omitted), "more nodeset"), ", of ", formatSubjects(omitted))
@@ -168,9 +180,19 @@ func (p *page) isPlannedFor(problem *analyze.Problem) bool {
 		f.Urgency.InHeadline && (problem.Outage || f.Subject.Document == "")
 }
 
-// addFirstStep adds the first remediation step of f, and any warning against restarting nodes. It
-// omits the steps and warnings that the page already has, and the verification of a harmless step.
-func (p *page) addFirstStep(f *lint.Finding) {
+// fixLabel returns the label of a problem's own step. The step for a warning must not compete with
+// the first step of a remediation plan.
+func (p *page) fixLabel(problem *analyze.Problem) string {
+	if problem.Severity < lint.Error && p.status != nil && len(p.status.Steps) > 0 {
+		return "Later:"
+	}
+	return "Fix:"
+}
+
+// addFirstStep adds the first remediation step of f under label, and any warning against restarting
+// nodes. It omits the steps and warnings that the page already has, and the verification of a
+// harmless step.
+func (p *page) addFirstStep(f *lint.Finding, label string) {
 	if len(f.Steps) == 0 {
 		return
 	}
@@ -194,7 +216,7 @@ func (p *page) addFirstStep(f *lint.Finding) {
 	}
 	if step.Do != nil || step.Command != nil || step.Warning != nil {
 		p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: []remediation.Step{step},
-			InstructionLabel: textIf(step.Do != nil, "Fix:")})
+			InstructionLabel: textIf(step.Do != nil, label)})
 	}
 }
 

@@ -27,6 +27,15 @@ func (t TextOptions) visibleProblems(r *analyze.Result) []*analyze.Problem {
 	return problems
 }
 
+// notesInVerdict returns the notes of r whose title is a sentence of the verdict. A reader looks for
+// them among the findings.
+func notesInVerdict(r *analyze.Result) []*analyze.Problem {
+	return slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool {
+		return p.Severity != lint.Note || !p.Causes[0].Urgency.InHeadline ||
+			!strings.Contains(r.Health.Headline.String(), p.Causes[0].Title+".")
+	})
+}
+
 // visibleSuppressed returns the suppressed findings of at least MinSeverity, or nil unless
 // ShowSuppressed is set.
 func (t TextOptions) visibleSuppressed(r *analyze.Result) (list []*lint.Finding) {
@@ -48,6 +57,9 @@ func (p *page) addResult(r *analyze.Result) {
 		p.addBlankLine()
 	}
 	p.addVerdict(r)
+	if hasFindings && p.MinSeverity == lint.Warning {
+		problems = append(problems, notesInVerdict(r)...)
+	}
 	plan := r.Health.Steps
 	if !p.ShowAll {
 		plan = withPrerequisite(r.Health, problems)
@@ -246,7 +258,7 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 	capture := message.Verbatim("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh")
 	command := codeStyle.span(capture.RedirectTo(newCaptureFile(r)).String())
 	if unknown := r.Health.SnapshotCoverage.Unknown; statusRank(r.Health) == 0 && len(unknown) > 0 {
-		p.addLine("Not checked: whether a usable snapshot exists for "+wording.NounWithIDs("partition", unknown)+". To be sure, run: ",
+		p.addLine("Not checked: whether a usable snapshot exists for "+wording.NounWithIDs("partition", unknown)+". To create new snapshots, run: ",
 			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown))).noWrap = p.Width == 0
 	}
 	switch {

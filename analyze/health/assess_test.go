@@ -377,7 +377,7 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
 		if c := remediation.Diagnose(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
-			strings.Contains(c.Headline.String(), "lacks the log data of") == whole {
+			strings.Contains(c.Headline.String(), "because the log data of") == whole {
 			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
 		}
 	}

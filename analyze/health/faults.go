@@ -62,13 +62,13 @@ type faultText struct {
 // faultTexts lists the wording of all faults, in the order in which the headline mentions them.
 var faultTexts = []faultText{
 	{FaultCrashLoop, "{is|are} crash-looping", "crash loop"},
-	{FaultGenerationReused, "{is|are} reusing {its|their} old node id and generation, which {its|their} peers reject", "reused node id"},
+	{FaultGenerationReused, "{is|are} rejected by {its|their} peers for reusing an old node id", "reused node id"},
 	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew", "clock skew"},
 	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead", "considered dead"},
 	{FaultPartitioned, "{is|are} running, but affected by a network partition", "network partition"},
 	{FaultUnreachable, "{is|are} running, but unreachable from other nodes", "unreachable"},
 	{FaultWritesRejected, "{rejects|reject} log writes because {its disk|their disks} filled up or failed", "disk full"},
-	{FaultNoLogServerRole, "{lacks|lack} the log-server role, but {is|are} still in the nodesets of logs", "no log server"},
+	{FaultNoLogServerRole, "{lacks|lack} the log-server role, but nodesets still reference {it|them}", "no log server"},
 	{FaultMetadataStandby, "{is|are} on standby and {does|do} not vote in the metadata store", "metadata standby"},
 	{FaultStoreUnreachable, "cannot reach the metadata store, although other nodes can", "no metadata access"},
 	{FaultHanging, "{accepts|accept} connections, but requests to {it|them} time out", "timing out"},

@@ -308,7 +308,8 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
 		a.status.Topic = TopicMissingDataDirs
-		return "The input has only data directories. It lacks the log data of {nodes}, without which the logs cannot be fully checked.", message.Nodes(a.missingDataDirs()...)
+		return "The input has only data directories. The logs cannot be fully checked, because the log data of {nodes} is missing.",
+			message.Nodes(a.missingDataDirs()...)
 	case a.mayLackServices():
 		template = "A node that restarted recently may have no services."
 	case a.status.Service == ServiceUnknown && a.status.PartitionsUnobserved && len(logs.Unknown)+len(partitions.Unknown) == 0:
@@ -361,10 +362,10 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions {is|are} unavailable, unless nodes that did not respond still serve {it|them}.",
+		return "{count} of {total} partitions {is|are} unavailable on the nodes that responded.",
 			message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs {is|are} not writable, except possibly on nodes that did not respond.",
+		return "{count} of {total} logs {is|are} not writable on the nodes that responded.",
 			message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
 	return "The responsive nodes have no metadata quorum.", message.Args{}

@@ -14,7 +14,7 @@ import (
 
 // LostEvidence is a request of the capture that failed, and without which some claims are unknown.
 type LostEvidence struct {
-	// Request names the request, such as "`restatectl status`" or "the log server status query".
+	// Request names the request, such as "`restatectl status`" or "the query for log server status".
 	Request string `json:"request"`
 	// Error is the beginning of the error output. It is empty if rows are missing without a
 	// warning.
@@ -37,7 +37,7 @@ type LostEvidence struct {
 // Describe returns a clause that names the request and how it failed.
 func (l *LostEvidence) Describe() string {
 	if len(l.MissingNodes) > 0 {
-		return l.Request + " got no response from " + wording.JoinAnd(l.MissingNodes)
+		return wording.JoinAnd(l.MissingNodes) + " did not respond to " + l.Request
 	} else if l.OutputLost {
 		return l.Request + " has no readable output"
 	}
@@ -162,8 +162,8 @@ func (st *Status) firstLoss(failures []snapshots.FailedRequest, kind documents.K
 
 // queryNames describe the queries of the tables whose names do not say what they contain.
 var queryNames = map[documents.Kind]string{
-	documents.LiveLoglets:    "the log server status query",
-	documents.LiveProcessors: "the partition status query",
+	documents.LiveLoglets:    "the query for log server status",
+	documents.LiveProcessors: "the query for partition status",
 }
 
 // newLostEvidence describes a failed request. The command is built from constants and checked
@@ -182,7 +182,7 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 	}
 	switch table, isTable := failed.Kind.Table(); {
 	case failed.Kind == documents.LiveConfig: // the values may be secrets
-		lost.Request, lost.Command = "the query for the running settings", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
+		lost.Request, lost.Command = "the query for node settings", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
 	case isTable:
 		lost.Request = cmp.Or(queryNames[failed.Kind], "the query of the "+table+" table")
 		lost.Command = "restatectl sql 'SELECT * FROM " + table + "'"
@@ -367,7 +367,7 @@ func (a *assessor) describeUnknownClaims() {
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", describe(ClaimDataSafe))
 	case toleranceUnknown && hasCriticalNodes:
-		st.addHeadline("Losing another node might have the same effect, but the capture cannot show it: {}.", describe(ClaimFaultTolerant))
+		st.addHeadline("The same may be true of other nodes. That could not be checked, because {}.", describe(ClaimFaultTolerant))
 	case toleranceUnknown:
 		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
 	}

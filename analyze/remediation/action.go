@@ -155,7 +155,7 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 		}
 	case fixClusterName:
 		if nodes != nil && nodes.ClusterName != "" {
-			args.Text = ", " + nodes.ClusterName.Quoted()
+			args.Text = " to " + nodes.ClusterName.Quoted()
 		}
 	case RecreateLostNode:
 		if len(args.OtherNodes) > 0 {

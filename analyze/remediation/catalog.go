@@ -18,8 +18,8 @@ const (
 	emptyDiskUnneededInstruction = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
 	brokenLinkInstruction        = "Find out why the connection between {other nodes} fails. " +
 		"Check for a broken network link and for a wrong advertised-address."
-	noRedirectInstruction = "Until connectivity is restored, requests hang if they go through {link start} to a partition led by {link end}, " +
-		"or through {link end} to one led by {link start}."
+	noRedirectInstruction = "Until connectivity is restored, expect some client requests to hang: " +
+		"{link start} and {link end} cannot forward requests to each other."
 	startKnownReleaseInstruction = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
 	recreateOthersInstruction    = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
 	startInOrderInstruction      = "Start {nodes} first, then {other nodes}, with their existing data directories."
@@ -43,9 +43,9 @@ const (
 	probeCommand                  = "restatectl --address {} status"
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	configureSnapshotsInstruction = "Configure a snapshot repository. It is needed to trim the logs, which drops the old log segments. " +
+	configureSnapshotsInstruction = "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
-	trimInstruction          = "Create snapshots and trim the logs, which drops the old log segments."
+	trimInstruction          = "Create snapshots and trim the logs. This drops the affected log segments."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
 	startEmptyInstruction    = "Then delete the data {directory|directories} of {nodes}, and start the {node|nodes}."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
@@ -185,9 +185,9 @@ var catalog = []action{
 	},
 	{
 		id: joinCluster, phase: phaseReachCluster,
-		do: "If a cluster already exists, add the addresses of all its metadata servers to metadata-client.addresses on {}. " +
-			"Restart each server that you changed.",
-		warning: "An error message may suggest `restatectl provision`. Never run it for an existing cluster: " +
+		do: "To join an existing cluster, add the addresses of all its metadata servers to metadata-client.addresses on {}. " +
+			"Restart each server that you changed. Only if there is no cluster yet, create one with `restatectl provision`.",
+		warning: "Never run `restatectl provision` for an existing cluster, even if an error message suggests it: " +
 			"it creates a new, empty cluster.",
 	},
 
@@ -202,8 +202,8 @@ var catalog = []action{
 	},
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
-		do: "Check whether {nodes} {is|are} running: query {it|them} from your own machine and from another node. " +
-			"If {it|a node} responds, it is running behind a network partition: restore connectivity first.",
+		do: "Check whether {nodes} {is|are} still running: query {it|them} from your own machine and from another node. " +
+			"Any response points to a network partition. In that case, restore connectivity first.",
 		command: probeCommand,
 		warning: noRestartWarning,
 	},
@@ -246,8 +246,8 @@ var catalog = []action{
 	},
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
-		do: "{nodes} may be {other nodes}, restarted with a different node-name. " +
-			"If the data directory of {other nodes} is still in base-dir, undo the change: set node-name = {} and restart the server.",
+		do: "The server of {other nodes} seems to have been renamed, which made it register as {nodes}. " +
+			"If the data directory of {other nodes} is still in base-dir, set node-name = {} again and restart the server.",
 		warning:      "Do not change node-name if that data directory is missing: the server would no longer start.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
@@ -255,17 +255,17 @@ var catalog = []action{
 	},
 	{
 		id: RemoveReplacedNode, phase: phaseFixConfiguration,
-		do:      "If the data directory of {nodes} is gone, keep the new node-name, and get the steps to remove {nodes}.",
+		do:      "If the data directory of {nodes} is gone, keep the new node-name and remove {nodes}. This command prints the steps.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
 		id: RemoveLeftoverNode, phase: phaseFixConfiguration,
-		do:      "Get the steps to remove {nodes}, which {was|were} registered while a server ran under the wrong node-name.",
+		do:      "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. This command prints the steps.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
 		id: CheckSnapshotDestination, phase: phaseFixConfiguration,
-		do: "One possible cause is the snapshot repository (worker.snapshots.destination). Check that it is reachable. " +
+		do: "Check that the nodes can reach the snapshot repository (worker.snapshots.destination): partitions need it to start. " +
 			"If it holds snapshots of another cluster, give this cluster its own empty destination, then restart the nodes.",
 		warning:      "Do not delete any snapshot: another cluster may need it.",
 		verification: verifyAllHaveLeaders,
@@ -283,16 +283,16 @@ var catalog = []action{
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
 		do: "If you still have the old {disk|disks} of {nodes}, reattach {it|them}, run this command, and start the {node|nodes}. " +
-			"This restores the data. In that case, capture again instead of following the remaining steps.",
+			"Then capture again, and follow the new report. If the old {disk is|disks are} lost, go to the next step.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
 	},
 	{
 		id: EnableLogServerReads, phase: phaseFixConfiguration,
-		do: "If the data of {nodes} is intact, run this command to change the storage state from disabled to read-only. " +
-			"Then start the {node with its|nodes with their} existing data {directory|directories}. " +
-			"You can remove the {node|nodes} after the logs are trimmed.",
+		do: "If the data of {nodes} is intact, make it readable again: run this command, " +
+			"then start the {node with its|nodes with their} existing data {directory|directories}. " +
+			"Keep the {node|nodes} until the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
@@ -381,7 +381,7 @@ var catalog = []action{
 	{
 		id: captureOnNode, phase: phaseFixReachability,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
-			"the fault is not in the cluster, but in the connection from the machine that took this capture.",
+			"the fault is only in the connection from your machine to the cluster.",
 		command:    "restate-lint capture | ssh NODE sh",
 		outputFile: "capture.tar",
 	},
@@ -399,7 +399,7 @@ var catalog = []action{
 	{
 		id: RedirectRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
-			"Requests hang if they go through {link start} to a partition led by {link end}, or through {link end} to one led by {link start}.",
+			"{link start} and {link end} cannot forward requests to each other, so requests to them may hang.",
 	},
 	{
 		id: UseWorkingIngresses, phase: phaseMitigate,
@@ -413,7 +413,7 @@ var catalog = []action{
 	},
 	{
 		id: RestoreWritable, phase: phaseMitigate,
-		do:      "The logs have too few writable log servers, partly because {nodes} {is|are} read-only. Make {it|them} writable again.",
+		do:      "Make {nodes} writable again. While {it is|they are} read-only, the logs have too few writable log servers.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
 	},
 	{
@@ -445,8 +445,8 @@ var catalog = []action{
 	},
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
-		do: "A server is running at the shared address of {nodes}, but has not joined the cluster. Stop it. " +
-			"Check which node's data directory is on that machine, and set node-name to the name of that node.",
+		do: "{nodes} count as down, but a server is running at their address and cannot join the cluster. Stop that server. " +
+			"Find out which of these nodes has its data directory on that machine. Set node-name to the name of that node.",
 		warning: "Do not run `restatectl provision`, even if the server asks for it. Only one node can run at this address.",
 	},
 	{
@@ -487,7 +487,7 @@ var catalog = []action{
 	},
 	{
 		id: fixClusterName, phase: phaseStartNodes,
-		do:      "The cluster-name setting of {nodes} differs from the name of this cluster{}. Correct the setting, then start the {node|nodes}.",
+		do:      "Correct the cluster-name setting of {nodes}{}, then start the {node|nodes}.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -508,8 +508,8 @@ var catalog = []action{
 	},
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
-		do: "If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}. " +
-			"With a single address in that setting, a node cannot join while the server at that address is down.",
+		do: "{other nodes} may be configured to join the cluster only through {nodes}. " +
+			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}.",
 	},
 	{
 		id: VerifyNodesOnline, phase: phaseStartNodes,
@@ -525,7 +525,8 @@ var catalog = []action{
 	},
 	{
 		id: RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
-		do:           "{nodes} {is|are} drained, but probably still {has its|have their} partition data. Make {it|them} active again, so that the partitions resume.",
+		do: "Reactivate {nodes} as {a worker|workers}, so that the partitions resume. " +
+			"{nodes} {was|were} drained, but probably still {has|have} the partition data.",
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 		verification: verifyAllHaveLeaders,
 	},
@@ -538,7 +539,7 @@ var catalog = []action{
 	},
 	{
 		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
-		do: "Stop using the existing snapshots of {partition}: they contain changes that the restored logs lack. " +
+		do: "Stop using the existing snapshots of {partition}: the logs seem to have been restored from an older backup. " +
 			"On all workers, set worker.snapshots.destination to a new, empty location. Restart the workers one at a time, then create snapshots.",
 		command:      "restatectl snapshots create",
 		warning:      "Do not add a worker or delete a partition store before this step is done: a new replica would start from the wrong snapshot.",
@@ -571,9 +572,9 @@ var catalog = []action{
 	},
 	{
 		id: RenewGeneration, phase: phaseRepairNodes,
-		do: "{nodes} {seems|seem} to have rejoined under {its old id|their old ids} after being removed. " +
-			"To keep the {node|nodes}, restart {it|them}. A restart gives {it|each} a new generation, which peers accept. " +
-			"If the removal was intended, remove {it|them} again.",
+		do: "Restart {nodes}, so that the other nodes accept {it|them} again. " +
+			"The {node seems|nodes seem} to have been removed, and then started with {its|their} old data. " +
+			"If you do not want {it|them} in the cluster, remove {it|them} again instead.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
@@ -595,9 +596,10 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Reset the metadata store membership of {nodes}. The node stays in the cluster, and rejoins the store automatically as a voting member.",
+		do: "Make {nodes} a voting member again. This command removes the node from the metadata store, " +
+			"and the node then rejoins the store automatically.",
 		command:      "restatectl metadata-server remove-node {ids}",
-		warning:      "Do not remove any other member first: the metadata store could lose its quorum.",
+		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
 	},
 
@@ -622,8 +624,8 @@ var catalog = []action{
 	},
 	{
 		id: RemoveDisabledNode, phase: phaseHandlePermanentLoss,
-		do: "Get the steps to remove {nodes}, " +
-			"which cannot start again because {its log server is|their log servers are} disabled.",
+		do: "Remove {nodes}: {it|they} cannot start again, because {its log server is|their log servers are} disabled. " +
+			"This command prints the steps.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{
@@ -637,8 +639,8 @@ var catalog = []action{
 		do: "If the disk of {nodes} is permanently lost, recreate the node: " +
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
-		warning: "Run this command only if the disk is permanently lost, " +
-			"and only after starting every other node that can start. Records stored only on nodes that cannot start will be lost.",
+		warning: "Run this command only if the disk is permanently lost. " +
+			"Start all other nodes first if you can: records that no running node holds will be lost.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
@@ -796,7 +798,7 @@ var catalog = []action{
 	{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
 		do: "Allow {nodes} to start with an empty disk, but only if the old {disk is|disks are} permanently lost. " +
-			"A later step trims the logs, and needs the {node|nodes} to be running.",
+			"The {node|nodes} must be running before the logs can be trimmed.",
 		command: allowEmptyDiskCommand,
 		warning: keepLogServersWarning,
 	},
@@ -909,7 +911,7 @@ var catalog = []action{
 
 	{
 		id: ContinueRemoval, phase: phaseRemove,
-		do:      "{nodes} {was|were} drained, so a removal seems to be in progress. This command prints the remaining steps.",
+		do:      "{nodes} {was|were} drained. To finish removing {it|them}, run this command, which prints the remaining steps.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{

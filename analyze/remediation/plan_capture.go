@@ -83,7 +83,7 @@ func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Ste
 		}
 		description := request.Request + ", which failed"
 		if request.MissingNodes != nil {
-			description = request.Request + ", which got no response from " + wording.JoinAnd(request.MissingNodes)
+			description = request.Request + ", to which " + wording.JoinAnd(request.MissingNodes) + " did not respond"
 		} else if request.OutputLost {
 			description = request.Request + ", whose output is missing or damaged"
 		}

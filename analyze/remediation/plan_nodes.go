@@ -246,7 +246,8 @@ func (p *planner) startNodes() []task {
 	if store := p.status.Metadata.State; store == health.Unavailable || store == health.Unknown || len(p.status.Logs.Unavailable) > 0 {
 		tasks = append(tasks, task{id: CopyDataDirs})
 	}
-	if sufficient := filter(exited, p.endsOutageAlone); len(sufficient) > 0 {
+	// startOrder.OtherNodes may be unable to join alone.
+	if sufficient := filter(startOrder.Nodes, p.endsOutageAlone); len(sufficient) > 0 {
 		tasks = append(tasks, task{StartAnyNode, message.Nodes(sufficient...)})
 		// of the nodes that share an address, only one can run
 		if slices.ContainsFunc(startable, func(id cluster.NodeID) bool { return !p.evidence.Node(id).AddressHeldByUnjoinedServer }) {

@@ -561,7 +561,7 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 // Trimming requires snapshots, which require a repository. The setup step appears only if a node
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
-	const step = "# Configure a snapshot repository. It is needed to trim the logs, which drops the old log segments. " +
+	const step = "# Configure a snapshot repository, so that the affected log segments can be trimmed. " +
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)

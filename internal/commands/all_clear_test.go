@@ -56,7 +56,7 @@ var allClearChecks = []allClearCheck{
 	// advertised host names.
 	{
 		command: "check captured-through-one-port/capture.tar.gz",
-		exit:    []int{0, 3}, says: []string{`the machine that took this capture`},
+		exit:    []int{0, 3}, says: []string{`the connection from your machine`},
 		never: []string{outagePattern, `Restore the metadata store`},
 	},
 	{
@@ -113,7 +113,7 @@ var allClearChecks = []allClearCheck{
 	// A proven no-go outranks what is unknown.
 	{
 		command: "removable N1 lost-evidence/2a-loglet_workers-timed-out.tar.gz",
-		exit:    []int{1}, says: []string{`blocked`, `the log server status query failed`},
+		exit:    []int{1}, says: []string{`blocked`, `the query for log server status failed`},
 	},
 	{
 		command: "whatif --without N1,N2,N3 lost-evidence/2a-loglet_workers-timed-out.tar.gz",
@@ -122,7 +122,7 @@ var allClearChecks = []allClearCheck{
 	// The missing rows of N4 would have shown an outage.
 	{
 		command: "check lost-evidence/2b-loglet_workers-lacks-one-node.tar.gz",
-		exit:    []int{3}, says: []string{`(?m)^UNKNOWN`, `log server status query got no response from N4`}, never: []string{allClearPattern},
+		exit:    []int{3}, says: []string{`(?m)^UNKNOWN`, `N4 did not respond to the query for log server status`}, never: []string{allClearPattern},
 	},
 	// All logs were writable.
 	{command: "check lost-evidence/2c-loglet_workers-false-outage.tar.gz", exit: []int{1, 3}, never: []string{outagePattern}},
