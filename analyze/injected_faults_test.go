@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -21,6 +22,9 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 		{Seed: 3, Nodes: 9, RemovedNodes: 2, Logs: 50, Segments: 20, NodesetSize: 4, SealedEvery: 3, UnknownNodeSegments: 40},
 	} {
 		t.Run(fmt.Sprintf("seed %d", c.Seed), func(t *testing.T) {
+			if c.Logs > 50 {
+				exhaustive.Only(t, "checks thousands of segments")
+			}
 			snapshot, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
 			if err != nil {
 				t.Fatal(err)

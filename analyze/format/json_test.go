@@ -109,7 +109,7 @@ func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, capture := range exhaustive.Sample(found, 4) {
+	for _, capture := range exhaustive.Sample(found, 7) {
 		t.Run(capture.Name, func(t *testing.T) {
 			s, err := capture.Read()
 			if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -20,7 +21,7 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 		t.Fatal(err)
 	}
 	var all []*analyze.Result
-	for _, capture := range found {
+	for _, capture := range exhaustive.Sample(found, 4) {
 		s, err := capture.Read()
 		if err != nil {
 			t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -25,6 +26,7 @@ import (
 // The golden file records the report for every real capture and every release that it can upgrade
 // or roll back to. Run with -update to regenerate it.
 func TestEvaluate_RealCaptures(t *testing.T) {
+	exhaustive.OnlyOrUpdating(t, "evaluates every capture for every release")
 	var all []*snapshots.Snapshot
 	for _, pattern := range []string{"../health/testdata/captures/*.txtar", "testdata/*.txtar"} {
 		paths, err := filepath.Glob(pattern)

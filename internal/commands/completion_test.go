@@ -48,6 +48,7 @@ func completionsFor(t *testing.T, words ...string) []string {
 }
 
 func TestCompletion_OffersCommandsFlagsAndValues(t *testing.T) {
+	exhaustive.Only(t, "starts a process for each completion")
 	has := func(want string, words ...string) {
 		t.Helper()
 		if got := completionsFor(t, words...); !slices.Contains(got, want) {

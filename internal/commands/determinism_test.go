@@ -48,7 +48,9 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 		filepath.Join(captures, "removed-node-1.7.12", "..."),
 		filepath.Join(captures, "unknown-node-1.7.12", "b-tail-segment"),
 		filepath.Join(captures, "healthy-3node-1.7.12"),
-		filepath.Join(captures, "patched-faults-1.7.12", "..."),
+	}
+	if exhaustive.Enabled() {
+		inputs = append(inputs, filepath.Join(captures, "patched-faults-1.7.12", "..."))
 	}
 	run := func(command []string, inputs []string) (string, int) {
 		var out bytes.Buffer

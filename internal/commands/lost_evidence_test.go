@@ -38,7 +38,7 @@ func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 		t.Fatalf("found %d captures: %v", len(paths), err)
 	}
 	paths = append(paths, testcapture.ExtractAsTxtar(t, "testdata/operations/captures.tar.zst")...)
-	for i, file := range exhaustive.Sample(paths, 72) {
+	for i, file := range exhaustive.Sample(paths, 150) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
 			capture := readRecordedCapture(t, file)

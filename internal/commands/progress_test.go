@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/exhaustive"
+
 	"golang.org/x/tools/txtar"
 )
 
@@ -58,6 +60,7 @@ func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
 
 // redact writes nothing unless the copy gives the same report.
 func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
+	exhaustive.Only(t, "checks large captures many times")
 	for name, part := range map[string]string{
 		"large-packets-short-backlog": "observed for partitions 2, 4",
 		"only-admin-dead":             "observed for partition 0",

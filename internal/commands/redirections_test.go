@@ -29,9 +29,9 @@ func TestSuggestedCommands_DoNotOverwriteInputs(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Few captures get a step that saves cached metadata.
-	samples = append(exhaustive.Sample(samples, 40), "../../analyze/health/testdata/captures/patched-faults-1.7.12-10-bifrost-params-not-json.txtar")
+	samples = append(exhaustive.Sample(samples, 100), "../../analyze/health/testdata/captures/patched-faults-1.7.12-10-bifrost-params-not-json.txtar")
 	targets := make(map[string]bool)
-	for _, sample := range append(samples, ruleCases...) {
+	for _, sample := range append(samples, exhaustive.Sample(ruleCases, 4)...) {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
 			t.Fatal(err)

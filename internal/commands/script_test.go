@@ -3,6 +3,7 @@ package commands_test
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -72,7 +73,8 @@ func runInProcess(ts *testscript.TestScript, arguments []string) int {
 //
 // $CAPTURES and $INCIDENTS are the directories of test captures, $REPOSITORY is the repository
 // root, $PROGRAM is the path of the program, and $LF and $CR are line terminators. With -update,
-// the files that cmp compares with are rewritten.
+// the files that cmp compares with are rewritten. The condition [exhaustive] is
+// exhaustive.EnabledOrUpdating.
 func TestScripts(t *testing.T) {
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
@@ -113,6 +115,12 @@ func TestScripts(t *testing.T) {
 			e.Vars = slices.Concat(e.Vars, []string{runAsProgramEnv + "=1", "CAPTURES=" + captures,
 				"INCIDENTS=" + filepath.Join(captures, "../incidents"), "REPOSITORY=" + repository, "PROGRAM=" + program, "LF=\n", "CR=\r"})
 			return nil
+		},
+		Condition: func(name string) (bool, error) {
+			if name != "exhaustive" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return exhaustive.EnabledOrUpdating(), nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"restate-lint": func(ts *testscript.TestScript, not bool, arguments []string) {

@@ -318,7 +318,7 @@ func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 		change  = regexp.MustCompile(`metadata-server (remove|add)-node (N[\dN,]+)`)
 	)
 	asked := 0
-	for _, sample := range exhaustive.Sample(samples, 10) {
+	for _, sample := range exhaustive.Sample(samples, 20) {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
 			t.Fatal(err)

@@ -476,6 +476,7 @@ func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
 
 // Reading thousands of small members takes one pass per cache eviction, not one pass per member.
 func TestCache_ReadsSmallMembersInOnePass(t *testing.T) {
+	exhaustive.Only(t, "reads thousands of files")
 	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
 	content := make(fileMap)
 	for i := range 3000 {
@@ -511,6 +512,7 @@ func TestCache_ReadsSmallMembersInOnePass(t *testing.T) {
 // The archive of a fleet does not fit into the cache. Reading its captures in name order takes few
 // passes, whatever their order in the archive.
 func TestCache_PrefetchesInNameOrder(t *testing.T) {
+	exhaustive.Only(t, "reads thousands of files")
 	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
 	maxCacheBytes = 10_000
 	content := make(fileMap)

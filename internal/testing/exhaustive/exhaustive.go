@@ -27,6 +27,21 @@ func init() {
 // Enabled reports whether all tests run on all of their inputs.
 func Enabled() bool { return os.Getenv("EXHAUSTIVE") == "1" }
 
+// EnabledOrUpdating reports whether Enabled is true or the test binary was given -update. A test
+// with a golden file must run in both cases, or -update would leave its file outdated.
+func EnabledOrUpdating() bool {
+	update := flag.Lookup("update")
+	return Enabled() || update != nil && update.Value.String() == "true"
+}
+
+// OnlyOrUpdating is like Only, for a test with a golden file. See EnabledOrUpdating.
+func OnlyOrUpdating(t testing.TB, cost string) {
+	t.Helper()
+	if !EnabledOrUpdating() {
+		Only(t, cost)
+	}
+}
+
 // Only skips the test unless Enabled. cost says what the test does that makes it slow, as in
 // "builds the program".
 func Only(t testing.TB, cost string) {
