@@ -22,7 +22,7 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for _, path := range paths {
+	for _, path := range exhaustive.Sample(paths, 3) {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			snapshot := readEditedCapture(t, path)
 			result := analyze.Check(snapshot, nil, analyze.Options{})

@@ -75,7 +75,7 @@ func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 	} {
 		t.Run(variant.name, func(t *testing.T) {
 			changed := 0
-			for _, capture := range exhaustive.Sample(findTestCaptures(t), 6) {
+			for _, capture := range exhaustive.Sample(findTestCaptures(t), 12) {
 				want := goldenOf(t, capture).Encode()
 				files := fstest.MapFS{}
 				for _, name := range capture.Files {

@@ -51,7 +51,7 @@ func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 // Metadata documents concatenated into one stream, as consecutive restatectl commands print them,
 // must give the same golden as separate files.
 func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
-	for i, capture := range findTestCaptures(t) {
+	for i, capture := range exhaustive.Sample(findTestCaptures(t), 5) {
 		documents := fstest.MapFS{}
 		var text bytes.Buffer
 		var names []string

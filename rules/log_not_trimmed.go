@@ -71,7 +71,7 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 			Why:          "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
 			Pos:          leader.Pos(),
 			Steps: []lint.Step{
-				{Do: message.New("Check that {}, the leader that creates the snapshots, can write to worker.snapshots.destination. "+
+				{Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
 					"Look for the error in its server log.",
 					leader.Node.ID)},
 				{Command: createSnapshotCommand(partition.ID)},

@@ -83,7 +83,7 @@ var _ = register(lint.Rule{
 			})
 		}
 		if len(writers) > 1 {
-			f := lint.Finding{Title: "Every record is stored on only one node", Why: "If that node's disk fails, the records are lost."}
+			f := lint.Finding{Title: "Each record has only one copy", Why: "If that node's disk fails, the records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
 				f.Steps = []lint.Step{{
@@ -92,8 +92,8 @@ var _ = register(lint.Rule{
 					Verification: message.New("restatectl logs list shows {node: 2} for each log, after a while."),
 				}}
 				if len(writers) == 2 {
-					f.Steps[0].Warning = message.New("Start a third node first. " +
-						"With two copies on two nodes, every write needs both nodes.")
+					f.Steps[0].Do = message.New("Start a third node, then raise the replication to two copies.")
+					f.Steps[0].Warning = message.New("Without a third node, every write would need both nodes.")
 				}
 			}
 			report("", single, byDefault, f)

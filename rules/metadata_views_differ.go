@@ -89,7 +89,7 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedV
 	f := lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.Subject{Document: key},
-		Title:    fmt.Sprintf("The nodes use an older %s than the metadata store holds: %v, not %v", key, view.Version, document.Version),
+		Title:    fmt.Sprintf("The nodes still use %s %v, but the metadata store holds %v", key, view.Version, document.Version),
 		Observed: fmt.Sprintf("the node is %s behind the store", wording.Count(int(document.Version-view.Version), "version")),
 		Expected: "the same version when no change is in progress",
 		Why:      "The metadata changed during the capture, or the nodes cannot decode the newer version.",
@@ -175,7 +175,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"
 		f.Why = "The directories come from two clusters. This report ignores the other cluster."
-		f.Steps = []lint.Step{{Do: message.New("Do not start the servers of these data directories together.")},
+		f.Steps = []lint.Step{{Do: message.New("Do not use these data directories in the same cluster.")},
 			{Do: message.New("Check the directories of each cluster separately.")}}
 	}
 	return f

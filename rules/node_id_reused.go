@@ -105,7 +105,7 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: nodeSubject(node),
-		Phrase: fmt.Sprintf("is referenced with generation %d, but the nodes configuration has only generation %d",
+		Phrase: fmt.Sprintf("is referenced with generation %d, but is registered with generation %d",
 			generation.Generation, node.Generation.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),

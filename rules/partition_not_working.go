@@ -91,7 +91,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 			reasons = append(reasons, p.BrokenReason)
 		}
 	}
-	f.Phrase, f.PluralPhrase = "has no working leader", "have no working leader"
+	f.Phrase, f.PluralPhrase = "is unavailable: it has no working leader", "are unavailable: they have no working leader"
 	f.Observed, f.Why = "replicas: "+formatNodeIDs(processorNodeIDs(processors)), "All requests to the partition hang."
 	epoch := pass.Snapshot.Epoch(partition.ID)
 	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
@@ -99,7 +99,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	}
 	switch {
 	case slices.ContainsFunc(processors, isAheadOfLog):
-		f.Phrase, f.PluralPhrase = "is unavailable: its log has lost records", "are unavailable: their logs have lost records"
+		f.Phrase, f.PluralPhrase = "is unavailable: records are missing from its log", "are unavailable: records are missing from their logs"
 		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
 			partition.Log)
 		f.Steps = append([]lint.Step{

@@ -43,9 +43,9 @@ var _ = register(lint.Rule{
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
 				report("takes no new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("If the disk of the node was replaced, trim the logs first. Then restart {} to make its log server read-write."))
+					restart("Restart {} to make its log server read-write. If its disk was replaced, trim the logs before the restart."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
-				report("has not started its log-server role yet", "storage state provisioning",
+				report("has not yet run as a log server", "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
 			case logServer && node.StorageState == cluster.StorageDisabled &&
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
@@ -57,12 +57,12 @@ var _ = register(lint.Rule{
 					"A disabled log server refuses to start, and the whole process exits.",
 					node.StorageStatePos, manualStep("Remove log-server from the roles of {} before its next restart.", node))
 			case !logServer && node.StorageState == cluster.StorageReadWrite:
-				report("lacks the log-server role, but can be selected for nodesets", "storage state read-write",
+				report("lacks the log-server role, but Restate still selects it for nodesets", "storage state read-write",
 					"The node never responds to log server requests.",
 					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
 			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
-				report("has not started its worker role yet", "worker state provisioning",
+				report("has not yet run as a worker", "worker state provisioning",
 					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 			}
 		}

@@ -484,6 +484,7 @@ func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list
 // Findings beyond the limit per rule are dropped but counted. The limit grows with the size of the
 // capture.
 func TestReport_CountsFindingsBeyondRuleLimit(t *testing.T) {
+	exhaustive.Only(t, "reports thousands of findings")
 	const each = lint.MaxFindingsPerLog / 2
 	var logs []string
 	for id := range 2 * lint.MaxFindingsPerRule / each {

@@ -27,7 +27,7 @@ var _ = register(lint.Rule{
 			f.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, regardless of snapshots."
 			switch {
 			case model.Destinations != durability.NoDestination:
-				f.Steps = slices.Concat(manualStep("Set worker.durability-mode to balanced, so that the snapshots alone can restore the partitions."), f.Steps)
+				f.Steps = slices.Concat(manualStep("Set worker.durability-mode to balanced, so that the logs are trimmed only after a snapshot covers them."), f.Steps)
 			case len(model.Workers) == 1:
 				f.Severity, f.Steps = lint.Note, manualStep("Back up the data directory regularly. Create snapshots before you add a worker.")
 			}

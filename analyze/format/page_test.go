@@ -187,7 +187,7 @@ var (
 
 // Hostile text must produce the same Markdown and HTML structure as a plain word.
 func TestAnswer_HostileTextAddsNoMarkup(t *testing.T) {
-	for _, q := range exhaustive.Sample(answerCases(), 3) {
+	for _, q := range exhaustive.Sample(answerCases(), 6) {
 		overwriteStrings(reflect.ValueOf(q.value), "word")
 		want := markupStructure(t, renderInAllFormats(t, q.answer()))
 		for _, hostile := range exhaustive.Sample(hostileTexts, 6) {

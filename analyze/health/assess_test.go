@@ -151,7 +151,7 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 		!slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
-	want := "Start N3 or N5 (whose node-name is n2) with its existing data directory. Starting one node is enough to end the outage."
+	want := "Start N3 or N5 (whose node-name is n2) with its existing data directory. Starting any one of them is enough to end the outage."
 	if len(c.Steps) == 0 || c.Steps[0].Do.String() != want || c.Steps[0].Warning.String() == "" {
 		t.Errorf("got steps %+v", c.Steps)
 	}
@@ -377,7 +377,7 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
 		if c := remediation.Diagnose(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
-			strings.Contains(c.Headline.String(), "because the log data of") == whole {
+			strings.Contains(c.Headline.String(), "lacks the log data of") == whole {
 			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
 		}
 	}

@@ -106,7 +106,7 @@ func (st *Status) describeDataRisks() {
 	hasLostRecords := func(risk DataRisk) bool { return risk.Cause == RecordsMissing || risk.Cause == ReplicaAheadOfLog }
 	if st.Data != Lost && !slices.ContainsFunc(st.DataRisks, hasLostRecords) {
 		// the headline has already said what is wrong with a node that is absent or down
-		template, nodes := message.Template("Without the data of {nodes}, some records are under-replicated."), st.details.DataLoss.Nodes
+		template, nodes := message.Template("Some records are under-replicated, because their copies on {nodes} are missing."), st.details.DataLoss.Nodes
 		if !slices.ContainsFunc(nodes, func(id cluster.NodeID) bool {
 			node := st.evidence.Node(id)
 			return node == nil || node.Running != sim.Yes || node.StorageState == cluster.StorageDisabled

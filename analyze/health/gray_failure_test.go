@@ -24,7 +24,7 @@ import (
 // replica that never started. The facts were measured by sending requests to every partition.
 // Renumbering nodes and partitions must not change the result.
 func TestAssess_MatchesMeasuredGrayFailures(t *testing.T) {
-	for _, folder := range []string{"gray", "network"} {
+	for _, folder := range exhaustive.Sample([]string{"gray", "network"}, 2) {
 		for i, s := range loadSamples(t, folder) {
 			t.Run(s.name, s.checkFacts)
 			if exhaustive.Enabled() {

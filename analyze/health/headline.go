@@ -209,7 +209,9 @@ func (a *assessor) describeFaultTolerance() {
 		return
 	}
 	template := message.Template("The cluster tolerates the loss of any one node")
-	if a.status.Service == Degraded {
+	if len(a.status.Unresponsive) > 0 {
+		template = "The cluster still tolerates the loss of one more node"
+	} else if a.status.Service == Degraded {
 		template = "The cluster still tolerates the loss of any one node"
 	}
 	zone := a.criticalZone()
@@ -308,7 +310,7 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		template = "The capture does not show whether the metadata store has a quorum."
 	case len(a.missingDataDirs()) > 0:
 		a.status.Topic = TopicMissingDataDirs
-		return "The input has only data directories. The logs cannot be fully checked, because the log data of {nodes} is missing.",
+		return "The input has only data directories. The logs cannot be fully checked, because the input lacks the log data of {nodes}.",
 			message.Nodes(a.missingDataDirs()...)
 	case a.mayLackServices():
 		template = "A node that restarted recently may have no services."
@@ -362,10 +364,10 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions {is|are} unavailable on the nodes that responded.",
+		return "{count} of {total} partitions {is|are} unavailable there, but may still work on other nodes.",
 			message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs {is|are} not writable on the nodes that responded.",
+		return "{count} of {total} logs {is|are} not writable there, but may still be writable on other nodes.",
 			message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
 	return "The responsive nodes have no metadata quorum.", message.Args{}
@@ -382,7 +384,7 @@ func (a *assessor) describeStoppedLogs() {
 	if a.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(a.missingNodes()) == 0 {
 		servers, copies := a.upNodes((*snapshots.Node).IsNodesetCandidate), a.snapshot.Logs.DefaultProvider.Replication.Copies()
 		if copies > len(servers) {
-			a.status.addHeadline("The log replication requires {total} log servers, but the cluster has {count}.",
+			a.status.addHeadline("The configured log replication needs {total} log servers, but the cluster has only {count}.",
 				message.Args{Count: len(servers), Total: copies})
 		}
 	}

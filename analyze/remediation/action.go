@@ -142,7 +142,7 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 		if len(args.OtherNodes) > 0 {
 			a.do = brokenLinkInstruction
 		} else if len(args.Nodes) == 1 && safeAddress(nodes, args.Nodes[0]) != "" {
-			args.Text = " (" + safeAddress(nodes, args.Nodes[0]) + ")"
+			args.Text = " (currently " + safeAddress(nodes, args.Nodes[0]) + ")"
 		}
 	case StartNodes:
 		if len(args.OtherNodes) > 0 {
@@ -161,6 +161,10 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 		if len(args.OtherNodes) > 0 {
 			a.do += recreateOthersInstruction
 		}
+	case ReplaceLostNode:
+		if len(args.Nodes) > 1 {
+			a.do += onlyLostNodesInstruction
+		}
 	case MoveLogWrites:
 		if len(args.Logs) > 0 {
 			a.do = moveNamedLogsInstruction
@@ -172,6 +176,8 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 	case ProbeNodes, KillHungProcess:
 		if args.Text = probeAddresses(nodes, args.Nodes); args.Text == "" {
 			a.command = ""
+		} else if a.id == KillHungProcess && strings.Contains(args.Text, "://127.") { // all nodes are on one machine
+			a.do = probeLocalInstruction
 		}
 	case UnpinLeader, UnfreezeLeadership:
 		args.Text = "leadership"

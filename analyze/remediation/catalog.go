@@ -2,27 +2,29 @@ package remediation
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning     = "Never start a node with an empty data directory: its records would be lost."
-	onlyWithDataWarning   = "Run this command only if the old data directory is in place. Otherwise records will be lost."
+	neverEmptyWarning     = "Never start an existing node with an empty data directory: its records would be lost."
+	onlyWithDataWarning   = "The old data directory must be in place first. Without it, this command loses records."
 	keepRunningWarning    = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning   = "Restart each node gracefully, never with SIGKILL: a crash loses the records that a replica has not flushed."
-	keepLogServersWarning = "Do not remove another log server until the logs are trimmed: some records may have only one copy left."
+	gracefulStopWarning   = "Restart each node gracefully, never with SIGKILL. After a crash, a partition may need log records that were already trimmed."
+	keepLogServersWarning = "Do not remove any log server until the logs are trimmed: some records may have only one copy left."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
 // Instructions that replace those in the catalog for some arguments. See action.instantiate.
 const (
-	repeatAfterRepairInstruction = "After the repair, repeat {}. Once it returns complete results, take a new capture."
+	repeatAfterRepairInstruction = "After the repair, run {}. When it returns full results, take a new capture."
 	emptyDiskUnneededInstruction = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
 	brokenLinkInstruction        = "Find out why the connection between {other nodes} fails. " +
-		"Check for a broken network link and for a wrong advertised-address."
+		"Check the network link and the advertised-address of both nodes."
 	noRedirectInstruction = "Until connectivity is restored, expect some client requests to hang: " +
 		"{link start} and {link end} cannot forward requests to each other."
 	startKnownReleaseInstruction = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
 	recreateOthersInstruction    = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
+	onlyLostNodesInstruction     = " If only some of the nodes are lost, delete the others from the command."
 	startInOrderInstruction      = "Start {nodes} first, then {other nodes}, with their existing data directories."
+	probeLocalInstruction        = "Check whether {any} is hung: the other nodes get no response from {it|them}. " + killHungInstruction
 	thirdMemberInstruction       = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
 	moveNamedLogsInstruction     = "Reconfigure {log names}, so that new records go only to writable log servers."
 )
@@ -41,13 +43,15 @@ const (
 // phases.
 const (
 	probeCommand                  = "restatectl --address {} status"
+	killHungInstruction           = "If {any} does not respond although its process is running, kill that process."
+	emptyDiskInstruction          = "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk."
 	killInvocationCommand         = "restate invocations kill "
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	configureSnapshotsInstruction = "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
-	trimInstruction          = "Create snapshots and trim the logs. This drops the affected log segments."
+	trimInstruction          = "Create snapshots and trim the logs. The snapshots replace the affected log segments."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
-	startEmptyInstruction    = "Then delete the data {directory|directories} of {nodes}, and start the {node|nodes}."
+	startEmptyInstruction    = "If you allowed the empty start, delete the data {directory|directories} of {nodes}, and start the {node|nodes}."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
 	awaitWritableCommand     = "restatectl nodes list --extra"
 	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
@@ -67,7 +71,7 @@ var catalog = []action{
 		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
 		command:    "restatectl sql --json 'SELECT * FROM {table}'",
 		outputFile: "{table}.json",
-		warning:    "Do not restart any server before this is done: a restart discards its valid copy.",
+		warning:    "Do not restart any server until the metadata store is repaired: a restart discards the server's valid copy.",
 		risk:       RiskRestart,
 	},
 	{
@@ -185,8 +189,8 @@ var catalog = []action{
 	},
 	{
 		id: joinCluster, phase: phaseReachCluster,
-		do: "To join an existing cluster, add the addresses of all its metadata servers to metadata-client.addresses on {}. " +
-			"Restart each server that you changed. Only if there is no cluster yet, create one with `restatectl provision`.",
+		do: "To join an existing cluster, list all its metadata servers in metadata-client.addresses, and restart {}. " +
+			"Only if there is no cluster yet, create one with `restatectl provision`.",
 		warning: "Never run `restatectl provision` for an existing cluster, even if an error message suggests it: " +
 			"it creates a new, empty cluster.",
 	},
@@ -203,7 +207,7 @@ var catalog = []action{
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
 		do: "Check whether {nodes} {is|are} still running: query {it|them} from your own machine and from another node. " +
-			"Any response points to a network partition. In that case, restore connectivity first.",
+			"If {it|one of them} returns a status, it is running but cut off from its peers: restore connectivity first.",
 		command: probeCommand,
 		warning: noRestartWarning,
 	},
@@ -266,7 +270,7 @@ var catalog = []action{
 	{
 		id: CheckSnapshotDestination, phase: phaseFixConfiguration,
 		do: "Check that the nodes can reach the snapshot repository (worker.snapshots.destination): partitions need it to start. " +
-			"If it holds snapshots of another cluster, give this cluster its own empty destination, then restart the nodes.",
+			"Also check whether the repository holds snapshots of another cluster. If so, give this cluster its own repository, and restart the nodes.",
 		warning:      "Do not delete any snapshot: another cluster may need it.",
 		verification: verifyAllHaveLeaders,
 
@@ -274,7 +278,7 @@ var catalog = []action{
 	},
 	{
 		id: ChangeSnapshotDestination, phase: phaseFixConfiguration,
-		do:           "Set worker.snapshots.destination to an empty location that only this cluster uses. Then restart the nodes.",
+		do:           "Point worker.snapshots.destination to a new bucket or prefix that only this cluster uses. Then restart the nodes.",
 		warning:      "Do not delete any snapshot: the other cluster needs it.",
 		verification: verifyAllHaveLeaders,
 
@@ -282,8 +286,9 @@ var catalog = []action{
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "If you still have the old {disk|disks} of {nodes}, reattach {it|them}, run this command, and start the {node|nodes}. " +
-			"Then capture again, and follow the new report. If the old {disk is|disks are} lost, go to the next step.",
+		do: "If you still have the old {disk|disks} of {nodes}, the data can be restored: " +
+			"reattach the {disk|disks}, run this command, start the {node|nodes}, and check a new capture. " +
+			"Go on to the next step only if the {disk is|disks are} gone.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
@@ -346,7 +351,7 @@ var catalog = []action{
 	{
 		id: FixNodeReachability, phase: phaseFixReachability,
 		do: "Find out why other nodes cannot connect to {nodes}. " +
-			"Check for a wrong advertised-address{} and for a broken network link.",
+			"Check the advertised-address{} and the network link.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true,
@@ -413,7 +418,7 @@ var catalog = []action{
 	},
 	{
 		id: RestoreWritable, phase: phaseMitigate,
-		do:      "Make {nodes} writable again. While {it is|they are} read-only, the logs have too few writable log servers.",
+		do:      "{nodes} {is|are} read-only, which now leaves too few writable log servers. Make {nodes} writable again.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
 	},
 	{
@@ -440,7 +445,7 @@ var catalog = []action{
 	{
 		id: KillHungProcess, phase: phaseStartNodes,
 		do: "Check whether {any} is hung: query {it|them} from another node. " +
-			"If a restate-server process is running but does not respond, kill it.",
+			killHungInstruction,
 		command: probeCommand,
 	},
 	{
@@ -451,7 +456,7 @@ var catalog = []action{
 	},
 	{
 		id: StartAnyNode, phase: phaseStartNodes,
-		do:      "Start {any} with its existing data directory. Starting one node is enough to end the outage.",
+		do:      "Start {any} with its existing data directory. Starting {this node|any one of them} is enough to end the outage.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -551,7 +556,7 @@ var catalog = []action{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
 		command:      "restatectl snapshots create{partition args}",
-		warning:      "While this command runs, do not stop the nodes that host {partition}: they hold the only copies of the data.",
+		warning:      "From now until this command succeeds, do not stop the nodes that host {partition}: they hold the only copies of the data.",
 		verification: verifySnapshotted,
 	},
 
@@ -572,9 +577,8 @@ var catalog = []action{
 	},
 	{
 		id: RenewGeneration, phase: phaseRepairNodes,
-		do: "Restart {nodes}, so that the other nodes accept {it|them} again. " +
-			"The {node seems|nodes seem} to have been removed, and then started with {its|their} old data. " +
-			"If you do not want {it|them} in the cluster, remove {it|them} again instead.",
+		do: "{nodes} {seems|seem} to have been removed, and then started with {its|their} old data. " +
+			"To keep the {node|nodes}, restart {it|them}. Otherwise, remove {it|them} again.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
@@ -596,8 +600,7 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do: "Make {nodes} a voting member again. This command removes the node from the metadata store, " +
-			"and the node then rejoins the store automatically.",
+		do:           "Remove {nodes} from the metadata store. The node then rejoins automatically, as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
@@ -630,7 +633,7 @@ var catalog = []action{
 	},
 	{
 		id: ReplaceLostNode, phase: phaseHandlePermanentLoss,
-		do: "If {any} is permanently lost or its data is corrupt, start a new node to replace it. " +
+		do: "If {any} is permanently lost or its data is corrupt, add a new node to replace it. " +
 			"Then run this command, which prints the steps to remove the old node.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
@@ -640,7 +643,7 @@ var catalog = []action{
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost. " +
-			"Start all other nodes first if you can: records that no running node holds will be lost.",
+			"The command loses every record that is not on a running node, so start all other nodes first.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
@@ -663,14 +666,14 @@ var catalog = []action{
 	},
 	{
 		id: ReopenLogs, phase: phaseReopenLogs,
-		do:           "To open a new segment now, reconfigure {log names}.",
+		do:           "Optionally, reconfigure {log names} to open a new segment now.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 	},
 
 	{
 		id: StartNewerRelease, phase: phaseRecoverPartitions,
-		do: "Restart all nodes on Restate 1.8.1 or later, with their existing data directories.",
+		do: "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data directories.",
 
 		takesDown: restartsAnyNode,
 	},
@@ -753,8 +756,8 @@ var catalog = []action{
 		id: RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
-		warning: "First check that `restatectl status` lists the remaining metadata servers as Member. " +
-			"A majority of them must be online, or this command breaks the metadata quorum.",
+		warning: "First check that `restatectl status` lists the remaining metadata servers as Member and online. " +
+			"If they are not, the removal can break the metadata quorum.",
 	},
 	{
 		id: RemoveMetadataMemberLater, phase: phaseDrain,
@@ -797,8 +800,7 @@ var catalog = []action{
 
 	{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do: "Allow {nodes} to start with an empty disk, but only if the old {disk is|disks are} permanently lost. " +
-			"The {node|nodes} must be running before the logs can be trimmed.",
+		do:      emptyDiskInstruction,
 		command: allowEmptyDiskCommand,
 		warning: keepLogServersWarning,
 	},
@@ -883,7 +885,7 @@ var catalog = []action{
 	},
 	{
 		id: allowEmptyDiskAfterTrim, phase: phaseRejoinAfterTrim,
-		do:      "Allow {nodes} to start with an empty disk, but only if the old {disk is|disks are} permanently lost.",
+		do:      emptyDiskInstruction,
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only after the logs are trimmed. Running it earlier can lose records.",
 		risk:    RiskCommand,
@@ -911,7 +913,7 @@ var catalog = []action{
 
 	{
 		id: ContinueRemoval, phase: phaseRemove,
-		do:      "{nodes} {was|were} drained. To finish removing {it|them}, run this command, which prints the remaining steps.",
+		do:      "{nodes} {was|were} drained. This command prints the remaining steps to remove {it|them}. Keep the {disk|disks} until those steps are done.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{

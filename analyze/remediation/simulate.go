@@ -428,6 +428,9 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 	if len(groups) > maxLossSentences {
 		groups, partitionsLost, quorumLost = []group{union}, "some of {partition} are unavailable", "the metadata store may have no quorum"
 	}
+	if len(groups) > 0 && !permanent {
+		sentences = message.New("This step causes downtime.")
+	}
 	for _, g := range groups {
 		effect := g.effect(partitionsLost, quorumLost)
 		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.partitions}.Expand(when+effect+".", names))

@@ -119,8 +119,8 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", upgrade.VerdictGo, "", ""},
 		{"compact-schema", "", "1.7", upgrade.VerdictNoGo, "schema-in-bilrost", ""},
 		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", upgrade.VerdictNoGo, "health", "Search the server log of N4 for the error"},
-		{"faults-1.8.1-20-rollback-outage", "1.8", "", upgrade.VerdictGo, "", "Restart all nodes on Restate 1.8.1"},
-		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", upgrade.VerdictNoGo, "health", "Restart all nodes on Restate 1.8.1"},
+		{"faults-1.8.1-20-rollback-outage", "1.8", "", upgrade.VerdictGo, "", "Upgrade all nodes to Restate 1.8.1"},
+		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", upgrade.VerdictNoGo, "health", "Upgrade all nodes to Restate 1.8.1"},
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
 		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)

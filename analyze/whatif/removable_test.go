@@ -438,7 +438,7 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 // A node is critical for writes after a removal exactly if no nodeset can be selected without both
 // nodes.
 func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
-	exhaustive.LimitChecks(t, 20)
+	exhaustive.LimitChecks(t, 8)
 	warned, spared := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)

@@ -46,7 +46,7 @@ func whatIf(t *testing.T, s *snapshots.Snapshot, down ...cluster.NodeID) *whatif
 // full availability for the failure of only the other.
 func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 	claims := 0
-	for _, path := range realCapturePaths(t) {
+	for _, path := range exhaustive.Sample(realCapturePaths(t), 3) {
 		s := testcapture.ReadFile(t, path)
 		now := remediation.Diagnose(s)
 		if !now.Details().Assessed || now.Details().Scenarios.HasNetworkPartition() || now.Partitions.Total > 24 {

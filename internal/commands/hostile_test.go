@@ -116,7 +116,7 @@ func runBuffered(arguments []string) (code int, out, errOut string) {
 
 // Every command must escape hostile text from a capture.
 func TestRun_EscapesHostileCaptureText(t *testing.T) {
-	for _, text := range exhaustive.Sample(hostileTexts, 8) {
+	for _, text := range exhaustive.Sample(hostileTexts, 16) {
 		dir := writeHostileCapture(t, text)
 		to := t.TempDir()
 		for _, command := range [][]string{
@@ -163,7 +163,7 @@ func TestRun_EscapesHostileArguments(t *testing.T) {
 		assertSafeOutput(t, arguments, out)
 		assertSafeOutput(t, arguments, stderr)
 	}
-	for _, text := range exhaustive.Sample(hostileTexts, 8) {
+	for _, text := range exhaustive.Sample(hostileTexts, 16) {
 		try(text)
 		try("--" + text)
 		walkCommands(commands.CommandTree().Subcommands, nil, func(path []string, command *cli.Command) {

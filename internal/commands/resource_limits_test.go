@@ -94,6 +94,7 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 
 // A small capture must not produce an arbitrarily large report.
 func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
+	exhaustive.Only(t, "checks thousands of nodesets")
 	const nodes = `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"a"}}]]}`
 	var rows []string
 	for log := range 88 { // all members of these nodesets are unknown nodes

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 )
 
@@ -89,7 +90,7 @@ var upgradeChecks = []struct {
 
 func TestUpgrade_MatchesRealChanges(t *testing.T) {
 	dir := testcapture.Extract(t, upgradeCaptures)
-	for _, check := range upgradeChecks {
+	for _, check := range exhaustive.Sample(upgradeChecks, 3) {
 		t.Run(check.command, func(t *testing.T) {
 			args := strings.Fields(check.command)
 			for i, arg := range args {

@@ -174,7 +174,7 @@ func (op *operator) settledCheck() (result *analyze.Result) {
 }
 
 func promisesFaultTolerance(result *analyze.Result) bool {
-	return strings.Contains(result.Health.Headline.String(), "tolerates the loss of any one node")
+	return strings.Contains(result.Health.Headline.String(), "tolerates the loss of")
 }
 
 func actionsOf(steps []remediation.Step) (ids []remediation.ActionID) {

@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Without the data of N4, some records are under-replicated. Create snapshots and trim the logs. This drops the affected log segments. Warning: Do not remove another log server until the logs are trimmed: some records may have only one copy left. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Create snapshots and trim the logs. The snapshots replace the affected log segments. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -101,8 +101,8 @@ error: N4 was removed too early: 6 log segments still need it
   expected   no references to a node when it is removed
   related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
   why        The node's copies are lost, so the affected records have fewer copies than configured.
-  fix        Create snapshots and trim the logs. This drops the affected log segments.
-  fix        Warning: Do not remove another log server until the logs are trimmed: some records may have only one copy left.
+  fix        Create snapshots and trim the logs. The snapshots replace the affected log segments.
+  fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
   fix        Run: restatectl snapshots create 0-3 --trim-log
   fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
   fix        If restatectl reports that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.
@@ -125,7 +125,7 @@ effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was re
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Reconfigure log 0, so that new records go only to writable log servers. Warning: Do not remove another log server until the logs are trimmed: some records may have only one copy left. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
+      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Reconfigure log 0, so that new records go only to writable log servers. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>
