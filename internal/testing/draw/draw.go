@@ -22,6 +22,18 @@ func Int(t *rapid.T, low, high int, label string) int {
 	return rapid.IntRange(low, high).Draw(t, label)
 }
 
+// Int64 returns any int64.
+func Int64(t *rapid.T, label string) int64 {
+	t.Helper()
+	return rapid.Int64().Draw(t, label)
+}
+
+// Float64 returns any finite float64.
+func Float64(t *rapid.T, label string) float64 {
+	t.Helper()
+	return rapid.Float64().Draw(t, label)
+}
+
 // Uint8 returns a number from low to high, both included.
 func Uint8(t *rapid.T, low, high uint8, label string) uint8 {
 	t.Helper()

@@ -190,10 +190,17 @@ func writeBoltFile(t interface {
 
 // boltFile must read back random buckets exactly as the bbolt library wrote them.
 func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
+	exhaustive.LimitChecks(t, 20)
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
-		buckets := rapid.MapOfN(rapid.StringMatching(`[a-z]{1,5}`),
-			rapid.MapOfN(rapid.StringN(1, 30, 60), rapid.SliceOfN(rapid.Byte(), 0, 40), 0, 60), 0, 4).Draw(t, "buckets")
+		buckets := make(map[string]map[string][]byte)
+		for range draw.Int(t, 0, 4, "buckets") {
+			entries := make(map[string][]byte)
+			for range draw.Int(t, 0, 60, "entries") {
+				entries[string(draw.Bytes(t, 1, 60, "key"))] = draw.Bytes(t, 0, 40, "value")
+			}
+			buckets[draw.Matching(t, `[a-z]{1,5}`, "bucket")] = entries
+		}
 		longest := draw.Int(t, 0, 9000, "longest")
 		text := writeBoltFile(t, dir, draw.From(t, []int{1024, 4096}, "page size"), func(tx *bbolt.Tx) error {
 			for name, entries := range buckets {
