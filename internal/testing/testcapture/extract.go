@@ -57,7 +57,7 @@ func Extract(t testing.TB, archive string, dirs ...string) string {
 			continue
 		}
 		to := filepath.Join(root, file.Name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o777), os.WriteFile(to, file.Data, 0o666)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, file.Data, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
