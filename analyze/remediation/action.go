@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 // An ActionID identifies an entry in the catalog of actions. Its value appears in JSON reports.
@@ -122,9 +123,14 @@ func buildSteps(s *snapshots.Snapshot, tasks []task, mustKeepRunning []cluster.N
 		return cmp.Or(cmp.Compare(catalog[i].phase, catalog[j].phase), cmp.Compare(i, j))
 	})
 	for i, t := range tasks {
-		if superseded := i+1 < len(tasks) && tasks[i+1].id == t.id; !superseded {
-			steps = append(steps, catalog[catalogIndex[t.id]].instantiate(s, t.args, mustKeepRunning))
+		if superseded := i+1 < len(tasks) && tasks[i+1].id == t.id; superseded {
+			continue
 		}
+		a := catalog[catalogIndex[t.id]]
+		if a.id == CreateMissingSnapshots && i > 0 && catalog[catalogIndex[tasks[i-1].id]].takesDown != 0 {
+			a.warning = keepHostsAfterRestartsWarning // or it would seem to forbid the previous step
+		}
+		steps = append(steps, a.instantiate(s, t.args, mustKeepRunning))
 	}
 	return steps
 }
@@ -156,6 +162,16 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 	case fixClusterName:
 		if nodes != nil && nodes.ClusterName != "" {
 			args.Text = " to " + nodes.ClusterName.Quoted()
+		}
+	case stopUnjoinedServer:
+		var names []string
+		for _, id := range args.Nodes {
+			if node := nodes.Get(id); node != nil && node.Name != "" {
+				names = append(names, node.Name.Quoted())
+			}
+		}
+		if args.Text = wording.JoinOr(names); len(names) < len(args.Nodes) {
+			args.Text = "the name of one of these nodes"
 		}
 	case RecreateLostNode:
 		if len(args.OtherNodes) > 0 {

@@ -12,7 +12,7 @@ const (
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
-// Instructions that replace those in the catalog for some arguments. See action.instantiate.
+// Instructions and warnings that replace those in the catalog for some arguments. See action.instantiate.
 const (
 	repeatAfterRepairInstruction = "After the repair, run {}. When it returns full results, take a new capture."
 	emptyDiskUnneededInstruction = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
@@ -20,13 +20,15 @@ const (
 		"Check the network link and the advertised-address of both nodes."
 	noRedirectInstruction = "Until connectivity is restored, expect some client requests to hang: " +
 		"{link start} and {link end} cannot forward requests to each other."
-	startKnownReleaseInstruction = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
-	recreateOthersInstruction    = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
-	onlyLostNodesInstruction     = " If only some of the nodes are lost, delete the others from the command."
-	startInOrderInstruction      = "Start {nodes} first, then {other nodes}, with their existing data directories."
-	probeLocalInstruction        = "Check whether {any} is hung: the other nodes get no response from {it|them}. " + killHungInstruction
-	thirdMemberInstruction       = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
-	moveNamedLogsInstruction     = "Reconfigure {log names}, so that new records go only to writable log servers."
+	startKnownReleaseInstruction  = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
+	recreateOthersInstruction     = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
+	onlyLostNodesInstruction      = " In the command, list only the nodes that are lost."
+	keepHostsAfterRestartsWarning = "After the restarts, keep the nodes that host {partition} running until this command succeeds: " +
+		"they hold the only copies of the data."
+	startInOrderInstruction  = "Start {nodes} first, then {other nodes}, with their existing data directories."
+	probeLocalInstruction    = "Check whether {any} is hung: the other nodes get no response from {it|them}. " + killHungInstruction
+	thirdMemberInstruction   = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
+	moveNamedLogsInstruction = "Reconfigure {log names}, so that new records go only to writable log servers."
 )
 
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
@@ -451,7 +453,7 @@ var catalog = []action{
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
 		do: "{nodes} count as down, but a server is running at their address and cannot join the cluster. Stop that server. " +
-			"Find out which of these nodes has its data directory on that machine. Set node-name to the name of that node.",
+			"Then set its node-name to {}, depending on which node's data directory the server has.",
 		warning: "Do not run `restatectl provision`, even if the server asks for it. Only one node can run at this address.",
 	},
 	{
@@ -556,7 +558,7 @@ var catalog = []action{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
 		command:      "restatectl snapshots create{partition args}",
-		warning:      "From now until this command succeeds, do not stop the nodes that host {partition}: they hold the only copies of the data.",
+		warning:      "Keep the nodes that host {partition} running until this command succeeds: they hold the only copies of the data.",
 		verification: verifySnapshotted,
 	},
 
