@@ -83,7 +83,7 @@ var _ = register(lint.Rule{
 			})
 		}
 		if len(writers) > 1 {
-			f := lint.Finding{Title: "Each record has only one copy", Why: "If that node's disk fails, the records are lost."}
+			f := lint.Finding{Title: "Each record has only one copy", Why: "If a log server's disk fails, its records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
 				f.Steps = []lint.Step{{

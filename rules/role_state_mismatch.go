@@ -43,7 +43,8 @@ var _ = register(lint.Rule{
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
 				report("takes no new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("Restart {} to make its log server read-write. If its disk was replaced, trim the logs before the restart."))
+					restart("If the node's disk was replaced, do not restart it until the logs are trimmed. "+
+						"Otherwise restart {} now, to make its log server read-write."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report("has not yet run as a log server", "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)

@@ -162,11 +162,17 @@ func cutExcerpt(line text.Line) (text string, caret int) {
 const maxFindingsPerGroup = 3
 
 // groupByRule groups findings by rule, in the order of each rule's first finding.
-func groupByRule(findings []*lint.Finding) (groups [][]*lint.Finding) {
+func groupByRule(findings []*lint.Finding) [][]*lint.Finding {
+	return groupFindings(findings, func(f *lint.Finding) string { return f.Rule })
+}
+
+// groupFindings groups the findings with the same key, in order of their first occurrence.
+func groupFindings(findings []*lint.Finding, key func(*lint.Finding) string) (groups [][]*lint.Finding) {
+	index := make(map[string]int)
 	for _, f := range findings {
-		i := slices.IndexFunc(groups, func(group []*lint.Finding) bool { return group[0].Rule == f.Rule })
-		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
+		i, seen := index[key(f)]
+		if !seen {
+			i, index[key(f)], groups = len(groups), len(groups), append(groups, nil)
 		}
 		groups[i] = append(groups[i], f)
 	}
@@ -185,7 +191,7 @@ func effectLines(problem *analyze.Problem) (lines []string) {
 // combinedTitle returns one title for a non-empty list of findings of one rule: a plural sentence
 // ("N3 and N5 are dead"), a few titles joined, or the first title and a count.
 func combinedTitle(findings []*lint.Finding) string {
-	first, groups := findings[0], groupByPluralPhrase(findings)
+	first, groups := findings[0], groupFindings(findings, func(f *lint.Finding) string { return f.PluralPhrase })
 	numbered := func(f *lint.Finding) bool { return f.Subject.Log != nil || f.Subject.Partition != nil }
 	switch {
 	case len(findings) == 1:
@@ -215,20 +221,6 @@ func combinedTitle(findings []*lint.Finding) string {
 		titles = append(titles, f.Title)
 	}
 	return strings.Join(titles, ". ")
-}
-
-// groupByPluralPhrase groups the findings that say the same about different subjects, in order of
-// their first occurrence.
-func groupByPluralPhrase(findings []*lint.Finding) (groups [][]*lint.Finding) {
-	index := make(map[string]int)
-	for _, f := range findings {
-		i, seen := index[f.PluralPhrase]
-		if !seen {
-			i, index[f.PluralPhrase], groups = len(groups), len(groups), append(groups, nil)
-		}
-		groups[i] = append(groups[i], f)
-	}
-	return groups
 }
 
 // formatSubjects lists the subjects of findings compactly: "logs 0-2, 7", "partition 3" or "N4

@@ -62,7 +62,7 @@ type faultText struct {
 // faultTexts lists the wording of all faults, in the order in which the headline mentions them.
 var faultTexts = []faultText{
 	{FaultCrashLoop, "{is|are} crash-looping", "crash loop"},
-	{FaultGenerationReused, "{is|are} running, but rejected by {its|their} peers for using an outdated identity", "reused node id"},
+	{FaultGenerationReused, "{is|are} running, but rejected by {its|their} peers for using a stale generation", "reused node id"},
 	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew", "clock skew"},
 	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead", "considered dead"},
 	{FaultPartitioned, "{is|are} running, but affected by a network partition", "network partition"},

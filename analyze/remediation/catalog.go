@@ -12,7 +12,8 @@ const (
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
-// Instructions and warnings that replace those in the catalog for some arguments. See action.instantiate.
+// Instructions and warnings that replace those in the catalog for some arguments. See
+// action.instantiate and buildSteps.
 const (
 	repeatAfterRepairInstruction = "After the repair, run {}. When it returns full results, take a new capture."
 	emptyDiskUnneededInstruction = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
@@ -53,7 +54,7 @@ const (
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
 	trimInstruction          = "Create snapshots and trim the logs. The snapshots replace the affected log segments."
 	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
-	startEmptyInstruction    = "If you allowed the empty start, delete the data {directory|directories} of {nodes}, and start the {node|nodes}."
+	startEmptyInstruction    = "If the old {disk is|disks are} permanently lost, delete the data {directory|directories} of {nodes}, and start the {node|nodes}."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
 	awaitWritableCommand     = "restatectl nodes list --extra"
 	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
@@ -209,7 +210,7 @@ var catalog = []action{
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
 		do: "Check whether {nodes} {is|are} still running: query {it|them} from your own machine and from another node. " +
-			"If {it|one of them} returns a status, it is running but cut off from its peers: restore connectivity first.",
+			"If {it|one of them} returns a status, it is running but isolated from its peers: restore connectivity first.",
 		command: probeCommand,
 		warning: noRestartWarning,
 	},

@@ -111,7 +111,7 @@ func TestRollbackWithUnreadableSchema(t *testing.T) {
 	if failed := c.Load(8); len(failed) < 8 {
 		t.Errorf("only %v are not answered", failed)
 	}
-	assertGate(t, c, "on 1.7.12", "--to", "1.8", "go", "1. Restart all nodes on Restate 1.8.1 or later")
+	assertGate(t, c, "on 1.7.12", "--to", "1.8", "go", "1. Upgrade all nodes to Restate 1.8.1 or later")
 	all("1.8.1")
 	c.WaitHealthy()
 	assertAvailable(t, c, "on 1.8.1 again")
