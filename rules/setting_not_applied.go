@@ -30,12 +30,13 @@ var _ = register(lint.Rule{
 				continue // the container definition may not be deployed yet
 			}
 			differing, equal := make(map[cluster.NodeID][]string), make(map[string]bool)
+			appliesTo := configScope(live, config)
 			for setting, value := range config.All() {
 				if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Snapshot, setting) {
 					continue
 				}
 				for _, running := range live.SettingsOf(setting) {
-					if !configAppliesTo(live, config, running.Node) {
+					if !appliesTo(running.Node) {
 						continue
 					}
 					if follows, known := matchesConfiguredValue(running, value); follows {
@@ -148,12 +149,14 @@ var perNodeSettings = []string{"node-name", "cluster-name", "force-node-id", "lo
 	"base-dir", "listen-mode", "bind-address", "bind-ip", "bind-port",
 	"advertised-address", "advertised-host", "log-filter", "log-format", "log-disable-ansi-codes"}
 
-// configAppliesTo reports whether config belongs to the node id. A configuration without a node
-// name applies to all nodes.
-func configAppliesTo(live *snapshots.LiveState, config *serverconfig.Server, id cluster.NodeID) bool {
-	return config.NodeName == "" || slices.ContainsFunc(live.SettingsOf("node-name"), func(s *snapshots.Setting) bool {
-		return s.Node == id && s.HasValue(string(config.NodeName))
-	})
+// configScope returns a function that reports whether config belongs to a node. A configuration
+// without a node name applies to all nodes.
+func configScope(live *snapshots.LiveState, config *serverconfig.Server) func(cluster.NodeID) bool {
+	named := make(map[cluster.NodeID]bool)
+	for _, name := range live.SettingsOf("node-name") {
+		named[name.Node] = name.HasValue(string(config.NodeName))
+	}
+	return func(id cluster.NodeID) bool { return config.NodeName == "" || named[id] }
 }
 
 // isOverridden reports whether an environment variable, a compose file or a Kubernetes manifest in

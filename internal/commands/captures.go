@@ -209,7 +209,7 @@ func ProcessCaptures[T any](
 		// memory, so checking a fleet would spend a third of its time in garbage collection. The
 		// ballast counts toward the heap size, but uses no physical memory because it is never
 		// touched.
-		ballast := make([]byte, min(len(captures)/2, 10)<<20)
+		ballast := make([]byte, min(len(captures)/2, 20)<<20)
 		defer runtime.KeepAlive(ballast)
 		work := make(chan func())
 		defer close(work)

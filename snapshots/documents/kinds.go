@@ -103,8 +103,11 @@ func KindOf(key string) Kind {
 // other key.
 func ParseEpochKey(key string) (id cluster.PartitionID, ok bool) {
 	digits, ok := strings.CutPrefix(key, "pp_epoch_")
+	if !ok {
+		return 0, false
+	}
 	n, err := strconv.ParseUint(digits, 10, 16)
-	return cluster.PartitionID(n), ok && err == nil
+	return cluster.PartitionID(n), err == nil
 }
 
 // KeyFromFileName returns the base name of a file without its extension, which for exported

@@ -30,7 +30,7 @@ func (u Untrusted) String() string {
 		return u.Quoted()
 	}
 	for _, r := range u {
-		if (r < 'a' || r > 'z') && r != '-' && needsQuoting(r) { // most characters need no call
+		if (r < 'a' || r > 'z') && r != '-' && r != '.' && needsQuoting(r) { // most characters need no call
 			return u.Quoted()
 		}
 	}
