@@ -222,6 +222,10 @@ func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
 	case isAssumedAvailable(status),
 		status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst.Severity == lint.Error:
 		v = newVerdict(count, append(sentences, headline)...)
+	// The count covers only the warning, so the headline must not read as a part of it.
+	case available && statusOnly.Severity == 0 && worst.Severity == lint.Warning && len(sentences) > 0 && headline != "" &&
+		status.Topic == health.TopicOther:
+		v = newVerdict(statusOnly.Label+", "+count, append(sentences, "Also, "+wording.Uncapitalize(headline))...)
 	// With liveness data, it gives both: "AVAILABLE, 1 ERROR: …"
 	case available && status.Topic != health.TopicDataDirs:
 		v = newVerdict(statusOnly.Label+", "+count, append(sentences, headline)...)

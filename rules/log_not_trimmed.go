@@ -29,7 +29,6 @@ var _ = register(lint.Rule{
 			Doc:     "How many days a partition's latest snapshot may be older than the median of all partitions.",
 		},
 	},
-	Explains: []lint.Explanation{delaysReplica},
 	Run: func(pass *lint.Pass) {
 		reportOverdueSnapshots(pass)
 		reportStaleSnapshots(pass)

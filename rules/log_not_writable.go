@@ -84,7 +84,8 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		f.Why, f.Steps = "The log can never get another segment, so its partition stays unavailable.", nil
 	case !stopped:
 		f.Severity = lint.Warning
-		f.Phrase, f.PluralPhrase = "is sealed, but still writable: the next write opens a new segment", "are sealed, but still writable: the next write opens a new segment"
+		f.Phrase = "is sealed until the next write, which opens a new segment"
+		f.PluralPhrase = "are sealed until the next write, which opens a new segment"
 		f.Why = "The next write opens a new segment."
 		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: message.New("Wait a minute. Continue only if the log is still sealed.")})
 	case status.Metadata.State == health.Unavailable:

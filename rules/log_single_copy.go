@@ -93,7 +93,7 @@ var _ = register(lint.Rule{
 				}}
 				if len(writers) == 2 {
 					f.Steps[0].Do = message.New("Start a third node, then raise the replication to two copies.")
-					f.Steps[0].Warning = message.New("Without a third node, every write would need both nodes.")
+					f.Steps[0].Warning = message.New("Do not raise the replication with only two nodes: every write would need both of them.")
 				}
 			}
 			report("", single, byDefault, f)

@@ -170,12 +170,12 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 	}
 	if conflict.OtherCluster {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = fmt.Sprintf("One of the data directories is from %s of another cluster", memberDisplayName(member))
+		f.Title = fmt.Sprintf("The input mixes two clusters: this data directory belongs to %s of the other one", memberDisplayName(member))
 		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"
 		f.Why = "The directories come from two clusters. This report ignores the other cluster."
-		f.Steps = []lint.Step{{Do: message.New("Do not use these data directories in the same cluster.")},
+		f.Steps = []lint.Step{{Do: message.New("Do not start any node of this cluster with that data directory.")},
 			{Do: message.New("Check the directories of each cluster separately.")}}
 	}
 	return f

@@ -105,8 +105,8 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: nodeSubject(node),
-		Phrase: fmt.Sprintf("is referenced with generation %d, but is registered with generation %d",
-			generation.Generation, node.Generation.Generation),
+		Phrase: fmt.Sprintf("has a start count (generation) of %d in the nodes configuration, but of %d in other metadata",
+			node.Generation.Generation, generation.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why: "Either the node restarted during the capture, " +

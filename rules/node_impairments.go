@@ -94,8 +94,12 @@ func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected s
 	if impairment.Fault == health.FaultUnreachable {
 		f.Observed = "address " + node.Address.String()
 		f.AddRelated(node.AddressPos, "the advertised address of %v", node.ID)
-		if pass.Health.HasSingleBrokenLink() {
-			f.Phrase = "is running, but unreachable from one of its peers"
+		if ends := pass.Health.Details().BrokenLink; len(ends) > 0 {
+			peer := ends[0]
+			if peer == node.ID {
+				peer = ends[1]
+			}
+			f.Phrase = "is running, but unreachable from " + peer.String()
 			f.PluralPhrase = "are running, but cannot connect to each other"
 		}
 	}

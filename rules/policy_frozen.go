@@ -28,7 +28,8 @@ var _ = register(lint.Rule{
 			id := epoch.Partition
 			if freeze := epoch.PlacementFreeze; freeze != nil {
 				f := freezeFinding(pass, id, freeze, "placement-freeze", remediation.UnfreezePlacement)
-				f.Phrase, f.PluralPhrase = "has a frozen placement", "have a frozen placement"
+				f.Phrase = "is pinned to its current nodes, because its placement is frozen"
+				f.PluralPhrase = "are pinned to their current nodes, because their placement is frozen"
 				f.Why = "Lost replicas are not replaced."
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
 					f.Phrase, f.PluralPhrase = "was stopped on purpose", "were stopped on purpose"

@@ -39,14 +39,15 @@ var _ = register(lint.Rule{
 			restart := func(sentence message.Template) []lint.Step {
 				return manualRestart([]*snapshots.Node{node}, sentence, node)
 			}
+			const notJoined = "has not finished joining the cluster, so not all of its roles are in use"
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
 				report("takes no new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("If the node's disk was replaced, do not restart it until the logs are trimmed. "+
-						"Otherwise restart {} now, to make its log server read-write."))
+					restart("Unless its disk was replaced, restart {} now to make its log server read-write. "+
+						"If the disk was replaced, do not restart the node until the logs are trimmed."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
-				report("has not yet run as a log server", "storage state provisioning",
+				report(notJoined, "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
 			case logServer && node.StorageState == cluster.StorageDisabled &&
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
@@ -63,7 +64,7 @@ var _ = register(lint.Rule{
 					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
 			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
-				report("has not yet run as a worker", "worker state provisioning",
+				report(notJoined, "worker state provisioning",
 					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 			}
 		}

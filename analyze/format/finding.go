@@ -220,10 +220,10 @@ func combinedTitle(findings []*lint.Finding) string {
 	for _, f := range findings {
 		titles = append(titles, f.Title)
 	}
-	return strings.Join(titles, ". ")
+	return strings.Join(slices.Compact(titles), ". ")
 }
 
-// formatSubjects lists the subjects of findings compactly: "logs 0-2, 7", "partition 3" or "N4
+// formatSubjects lists the subjects of findings compactly: "logs 0-2 and 7", "partition 3" or "N4
 // (restate-3) and N5".
 func formatSubjects(findings []*lint.Finding) string {
 	var logs []cluster.LogID

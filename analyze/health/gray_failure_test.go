@@ -138,37 +138,21 @@ func TestSamples_NeverPatternsCanMatch(t *testing.T) {
 	for _, s := range append(others, refused) {
 		fmt.Fprintln(&printed, renderDiagnosis(remediation.Diagnose(s)))
 	}
-	// a list of nodes in a pattern stands for any list of two or more
-	nodeID, commaList, checked := regexp.MustCompile(`N\d+`), regexp.MustCompile(`N\d+, `), 0
+	checked := 0
 	for _, s := range slices.Concat(loadSamples(t, "gray"), loadSamples(t, "network")) {
 		for fact, pattern := range s.facts {
 			if !strings.HasPrefix(fact, "never") {
 				continue
 			}
-			for _, alternative := range splitAlternatives(nodeID.ReplaceAllLiteralString(commaList.ReplaceAllString(pattern, ""), `N\d+`)) {
-				checked++
-				if !regexp.MustCompile("(?i)" + alternative).MatchString(printed.String()) {
-					t.Errorf("%s: %s: no diagnosis matches %q", s.name, fact, alternative)
-				}
+			checked++
+			for _, alternative := range testcapture.UnmatchedAlternatives(pattern, printed.String()) {
+				t.Errorf("%s: %s: no diagnosis matches %q", s.name, fact, alternative)
 			}
 		}
 	}
 	if checked == 0 {
 		t.Error(`no sample has a "never" pattern`)
 	}
-}
-
-// splitAlternatives splits a regular expression at each "|" outside parentheses.
-func splitAlternatives(pattern string) (alternatives []string) {
-	pending := ""
-	for part := range strings.SplitSeq(pattern, "|") {
-		if pending += part; strings.Count(pending, "(") == strings.Count(pending, ")") {
-			alternatives, pending = append(alternatives, pending), ""
-		} else {
-			pending += "|"
-		}
-	}
-	return alternatives
 }
 
 // These patterns match the node, partition and loglet ids in the files of a sample. A log has the

@@ -39,7 +39,7 @@ func (a *assessor) writeHeadline() {
 	a.status.describeStoreDefects()
 	a.describeUnresponsiveNodes()
 	if nodes, partitions := a.unreadyReplicas(); len(nodes) > 0 {
-		a.status.addHeadline("Some replicas on {nodes} are not ready ({partition}).", message.Args{Nodes: nodes, Partitions: partitions})
+		a.status.addHeadline("Some replicas of {partition} on {nodes} are not ready.", message.Args{Nodes: nodes, Partitions: partitions})
 	}
 	a.describeImpairedNodes()
 	a.describeHangingIngresses()
@@ -331,9 +331,8 @@ func (a *assessor) mainProblem() (template message.Template, args message.Args) 
 		return "{} {is|are} sealed. Restate opens a new segment automatically at the next write.", logArgs(a.status.SealedLogs)
 	case a.hasOnlyDataDirs():
 		a.status.Topic = TopicDataDirs
-		template = "The capture contains only data directories."
-		if len(a.status.StoreDefects) == 0 {
-			template += " If the cluster is down, start all its nodes."
+		if len(a.status.StoreDefects) == 0 { // otherwise, a restart may lose the last valid metadata
+			template = "The capture contains only data directories. If the cluster is down, start all its nodes."
 		}
 	}
 	return template, message.Args{}
@@ -364,10 +363,10 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions {is|are} unavailable there, but may still work on other nodes.",
+		return "{count} of {total} partitions {is|are} unavailable through that node, but may still work on other nodes.",
 			message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs {is|are} not writable there, but may still be writable on other nodes.",
+		return "{count} of {total} logs {is|are} not writable through that node, but may still be writable on other nodes.",
 			message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
 	return "The responsive nodes have no metadata quorum.", message.Args{}

@@ -367,7 +367,7 @@ func (a *assessor) describeUnknownClaims() {
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", describe(ClaimDataSafe))
 	case toleranceUnknown && hasCriticalNodes:
-		st.addHeadline("The same may be true of other nodes. That could not be checked, because {}.", describe(ClaimFaultTolerant))
+		st.addHeadline("The effect of losing any other node is unknown, because {}.", describe(ClaimFaultTolerant))
 	case toleranceUnknown:
 		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
 	}

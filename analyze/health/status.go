@@ -209,10 +209,6 @@ func (st *Status) IsImpaired(id cluster.NodeID) bool {
 	return slices.ContainsFunc(st.Impaired, func(w Impairment) bool { return w.Node == id })
 }
 
-// HasSingleBrokenLink reports whether two nodes cannot connect to each other, and no other node is
-// unreachable.
-func (st *Status) HasSingleBrokenLink() bool { return len(st.details.BrokenLink) > 0 }
-
 // ToleratesNodeFailure reports whether the cluster stays available if any single node fails. The
 // headline then states that too.
 func (st *Status) ToleratesNodeFailure() bool { return st.toleratesFailure }

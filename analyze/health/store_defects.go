@@ -31,7 +31,7 @@ var storeDefectHeadlines = map[snapshots.StoreDefectKind]message.Template{
 	snapshots.StoreLacksDocument:    "The {document} is missing from the metadata store.",
 	snapshots.StoreDocumentTooLarge: "The {document} in the metadata store is too large for the nodes to read.",
 	snapshots.StoreDocumentUndecodable: "Restate cannot load the {document} from the metadata store. " +
-		"A running server may hold the last valid copy, in memory.",
+		"The last valid {document} may exist only in the memory of a running server.",
 }
 
 // describeStoreDefects adds the defects of the metadata store to the headline.

@@ -57,10 +57,10 @@ func Partitions(ids ...cluster.PartitionID) Args { return Args{Partitions: ids} 
 //	{link start}            the first of OtherNodes
 //	{link end}              the second of OtherNodes
 //	{network partition}     a sentence that names the components in Groups
-//	{log names}             "logs 1, 3"
+//	{log names}             "logs 1 and 3"
 //	{logs}                  Logs as --log-id options (see RangeArgs)
 //	{log args}              Logs as positional arguments (see RangeArgs)
-//	{partition}             "partitions 1, 3"; {Partition} is the capitalized form
+//	{partition}             "partitions 1 and 3"; {Partition} is the capitalized form
 //	{partition args}        Partitions as positional arguments (see RangeArgs)
 //	{exact partition args}  the same, but a long list is truncated instead of widened
 //	{count}                 Count

@@ -24,10 +24,10 @@ func TestFormat_ExpandsNamedPlaceholders(t *testing.T) {
 		"{other nodes}":            "N3 and N4",
 		"{link start}, {link end}": "N3, N4",
 		"{network partition}":      "A network partition separates N3 from N1 and N2.",
-		"{log names}":              "logs 0-2, 7",
+		"{log names}":              "logs 0-2 and 7",
 		"{logs}":                   " --log-id 0-2 --log-id 7",
 		"{log args}":               " 0-2 7",
-		"{partition}, {Partition}": "partitions 1, 3, Partitions 1, 3",
+		"{partition}, {Partition}": "partitions 1 and 3, Partitions 1 and 3",
 		"{partition args}":         " 1 3",
 		"{exact partition args}":   " 1 3",
 		"{count} of {total}":       "2 of 5",
@@ -52,7 +52,7 @@ func TestFormat_ListsAllComponents(t *testing.T) {
 func TestFormat_NamesNodes(t *testing.T) {
 	nodes := testcapture.ReadFile(t, "../health/testdata/captures/faults-1.8.1-9-n3-n5-dead.txtar").EffectiveMetadata().Nodes
 	got := message.Nodes(3, 5, 99).Format(nodes, "{nodes}: {ids}").String()
-	if want := "N3, N5 (whose node-name is n2) and N99: N3,N5,N99"; got != want {
+	if want := "N3, N5 (the server named n2) and N99: N3,N5,N99"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

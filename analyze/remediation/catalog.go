@@ -15,9 +15,10 @@ const (
 // Instructions and warnings that replace those in the catalog for some arguments. See
 // action.instantiate and buildSteps.
 const (
-	repeatAfterRepairInstruction = "After the repair, run {}. When it returns full results, take a new capture."
-	emptyDiskUnneededInstruction = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
-	brokenLinkInstruction        = "Find out why the connection between {other nodes} fails. " +
+	repeatAfterRepairInstruction  = "After the repair, run {}. When it returns full results, take a new capture."
+	emptyDiskUnneededInstruction  = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
+	startEmptyUnneededInstruction = "Empty the data {directory|directories} of {nodes}, and start the {node|nodes}."
+	brokenLinkInstruction         = "Find out why the connection between {other nodes} fails. " +
 		"Check the network link and the advertised-address of both nodes."
 	noRedirectInstruction = "Until connectivity is restored, expect some client requests to hang: " +
 		"{link start} and {link end} cannot forward requests to each other."
@@ -52,9 +53,10 @@ const (
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	configureSnapshotsInstruction = "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
-	trimInstruction          = "Create snapshots and trim the logs. The snapshots replace the affected log segments."
-	trimCommand              = "restatectl snapshots create{partition args} --trim-log"
-	startEmptyInstruction    = "If the old {disk is|disks are} permanently lost, delete the data {directory|directories} of {nodes}, and start the {node|nodes}."
+	trimInstruction       = "Create snapshots and trim the logs. The snapshots replace the affected log segments."
+	trimCommand           = "restatectl snapshots create{partition args} --trim-log"
+	startEmptyInstruction = "If the old {disk is|disks are} permanently lost, " +
+		"empty the data {directory|directories} on the current {disk|disks} of {nodes}, and start the {node|nodes}."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
 	awaitWritableCommand     = "restatectl nodes list --extra"
 	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
@@ -253,9 +255,9 @@ var catalog = []action{
 	},
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
-		do: "The server of {other nodes} seems to have been renamed, which made it register as {nodes}. " +
+		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
 			"If the data directory of {other nodes} is still in base-dir, set node-name = {} again and restart the server.",
-		warning:      "Do not change node-name if that data directory is missing: the server would no longer start.",
+		warning:      "Restore the old name only if that data directory exists. Without it, the server will not start.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
 		takesDown: restartsNodes,
@@ -289,8 +291,8 @@ var catalog = []action{
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "If you still have the old {disk|disks} of {nodes}, the data can be restored: " +
-			"reattach the {disk|disks}, run this command, start the {node|nodes}, and check a new capture. " +
+		do: "If you still have the old {disk|disks} of {nodes}, reattach {it|them} to restore the data. " +
+			"Then run the command below, start the {node|nodes}, and check a new capture. " +
 			"Go on to the next step only if the {disk is|disks are} gone.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
@@ -389,7 +391,7 @@ var catalog = []action{
 	{
 		id: captureOnNode, phase: phaseFixReachability,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
-			"the fault is only in the connection from your machine to the cluster.",
+			"then only your own machine cannot reach {it|them}.",
 		command:    "restate-lint capture | ssh NODE sh",
 		outputFile: "capture.tar",
 	},
@@ -454,8 +456,9 @@ var catalog = []action{
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
 		do: "{nodes} count as down, but a server is running at their address and cannot join the cluster. Stop that server. " +
-			"Then set its node-name to {}, depending on which node's data directory the server has.",
-		warning: "Do not run `restatectl provision`, even if the server asks for it. Only one node can run at this address.",
+			"Then set its node-name to {}, depending on which node's data directory the server has. " +
+			"Only one of these nodes can run at that address.",
+		warning: "Do not run `restatectl provision`, even if the server asks for it: it would create a new, empty cluster.",
 	},
 	{
 		id: StartAnyNode, phase: phaseStartNodes,
@@ -516,7 +519,7 @@ var catalog = []action{
 	},
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
-		do: "{other nodes} may be configured to join the cluster only through {nodes}. " +
+		do: "It is possible that {other nodes} can join the cluster only through {nodes}. " +
 			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}.",
 	},
 	{
@@ -580,8 +583,8 @@ var catalog = []action{
 	},
 	{
 		id: RenewGeneration, phase: phaseRepairNodes,
-		do: "{nodes} {seems|seem} to have been removed, and then started with {its|their} old data. " +
-			"To keep the {node|nodes}, restart {it|them}. Otherwise, remove {it|them} again.",
+		do: "Restart {nodes} if you want to keep {it|them}, or else remove {it|them} again. " +
+			"{It seems|They seem} to have been removed earlier, and then started with {its|their} old data.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
@@ -603,7 +606,7 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Remove {nodes} from the metadata store. The node then rejoins automatically, as a voting member.",
+		do:           "Make {nodes} rejoin the metadata store: after this command removes the node, it rejoins automatically as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
@@ -646,7 +649,7 @@ var catalog = []action{
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost. " +
-			"The command loses every record that is not on a running node, so start all other nodes first.",
+			"Start all other nodes first: any record that has no copy on a running node is lost for good.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
@@ -916,7 +919,8 @@ var catalog = []action{
 
 	{
 		id: ContinueRemoval, phase: phaseRemove,
-		do:      "{nodes} {was|were} drained. This command prints the remaining steps to remove {it|them}. Keep the {disk|disks} until those steps are done.",
+		do: "Finish the removal of {nodes}, which was begun earlier. This command prints the remaining steps. " +
+			"Keep the {disk|disks} until those steps are done.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{

@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -90,7 +91,8 @@ func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Ste
 		step := ActionSet{RepeatRequest: {Text: description}}.Steps(s)[0]
 		if request.IsExplainedByFault() {
 			step.Do = message.New(repeatAfterRepairInstruction, request.Request)
-		} else if request.MissingNodes == nil && request.Error != "" {
+		} else if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
+			// A truncated error lacks its cause, which restatectl prints last.
 			step.Do = step.Do.Append(message.New(`The error was: "{}"`, request.Error))
 		}
 		step.Command = message.Verbatim(request.Command)

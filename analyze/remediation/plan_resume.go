@@ -49,10 +49,13 @@ func (p *planner) rewordResumedSteps(steps []Step) {
 	isPlanned := func(id ActionID) bool {
 		return slices.ContainsFunc(steps, func(step Step) bool { return step.Action == id })
 	}
+	oldDiskUnneeded := isPlanned(allowEmptyDiskAfterTrim) && !isPlanned(RepeatTrim) && p.status.IsDataIntact()
 	for i := range steps {
 		switch step := &steps[i]; {
-		case step.Action == allowEmptyDiskAfterTrim && !isPlanned(RepeatTrim) && p.status.IsDataIntact():
+		case step.Action == allowEmptyDiskAfterTrim && oldDiskUnneeded:
 			step.Do, step.Warning, step.Risk = step.Args.Expand(emptyDiskUnneededInstruction, p.evidence.EffectiveNodes), nil, ""
+		case step.Action == StartEmptyAfterTrim && oldDiskUnneeded:
+			step.Do = step.Args.Expand(startEmptyUnneededInstruction, p.evidence.EffectiveNodes)
 		case step.Action == JoinMetadataAfterTrim && !isPlanned(StartEmptyAfterTrim):
 			step.Do = step.Args.Expand(thirdMemberInstruction, p.evidence.EffectiveNodes)
 		}

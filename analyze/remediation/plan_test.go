@@ -210,7 +210,7 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 	for _, step := range remediation.Diagnose(snapshot).Steps {
 		order = append(order, strings.Fields(step.Do.String())[0])
 		if step.Action == remediation.FreeDiskSpace &&
-			!strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1, 3 are unavailable.") {
+			!strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1 and 3 are unavailable.") {
 			t.Errorf("no warning states what stops while N1 restarts: %q", step.Warning)
 		}
 	}

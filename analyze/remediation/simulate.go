@@ -321,7 +321,7 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 		if m.status.Service == health.Outage {
 			return nil // nothing is left to become unavailable
 		}
-		return message.New("This step causes downtime, because the cluster has only one node.")
+		return message.New("The cluster has only one node, so this step causes downtime.")
 	}
 	if downtime.Together {
 		return m.describeJointLoss(state, nodes)
@@ -429,7 +429,7 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 		groups, partitionsLost, quorumLost = []group{union}, "some of {partition} are unavailable", "the metadata store may have no quorum"
 	}
 	if len(groups) > 0 && !permanent {
-		sentences = message.New("This step causes downtime.")
+		sentences = message.New("Even if all goes well, this step causes downtime.")
 	}
 	for _, g := range groups {
 		effect := g.effect(partitionsLost, quorumLost)

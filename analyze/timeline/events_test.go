@@ -53,7 +53,7 @@ func TestCondensedEvents_NamesEachNodeOnce(t *testing.T) {
 
 // Merging events must not truncate text at a comma, whether in a node name or in a list of logs.
 func TestCondensedEvents_KeepsTextAfterCommas(t *testing.T) {
-	const what = "logs 0, 2 reconfigured manually"
+	const what = "logs 0 and 2 reconfigured manually"
 	got := timeline.Timeline{Events: []timeline.Event{
 		{Time: 1, LastTime: 1, Count: 1, Kind: "log-reconfigured", Description: what},
 		{Time: 2, LastTime: 2, Count: 1, Kind: "isolated", Name: "east, 1", Description: "was isolated by a network partition"},

@@ -267,7 +267,7 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 		{read("network/etcd-cut-off-from-n1"), "N2", whatif.Decision{Answer: whatif.Yes},
 			"as far as the capture shows.\nNot checked: whether the other nodes can reach the external metadata store."},
 		{read("gray/gap-and-restart-2-all-restarted"), "N1", whatif.Decision{Answer: whatif.Yes},
-			"as far as the capture shows.\nNot checked: the snapshots of partitions 1, 3."},
+			"as far as the capture shows.\nNot checked: the snapshots of partitions 1 and 3."},
 		{read("network/renamed"), "N1", whatif.Decision{Answer: whatif.No, Obstacle: whatif.PredictedOutage}, "Complete the steps above"},
 		{read("network/two-against-three-three-copies"), "N1", whatif.Decision{Answer: whatif.No, Obstacle: whatif.RestartForbidden},
 			"Complete the steps above"},

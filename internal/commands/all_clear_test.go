@@ -56,7 +56,7 @@ var allClearChecks = []allClearCheck{
 	// advertised host names.
 	{
 		command: "check captured-through-one-port/capture.tar.gz",
-		exit:    []int{0, 3}, says: []string{`the connection from your machine`},
+		exit:    []int{0, 3}, says: []string{`only your own machine cannot reach`},
 		never: []string{outagePattern, `Restore the metadata store`},
 	},
 	{
@@ -85,7 +85,7 @@ var allClearChecks = []allClearCheck{
 	{
 		command: "check healthy-1.3/capture.tar.gz",
 		exit:    []int{0}, says: []string{`3 nodes`},
-		never: []string{`failed to respond`, `node-query-failed`, `2 of 3`, `Missing:[^.]*bifrost_config`},
+		never: []string{`failed to respond`, `node-query-failed`, `2 of 3`, `(Not checked|not be read):[^.]*bifrost_config`},
 	},
 	{
 		command: "whatif --without N1 healthy-1.3/capture.tar.gz",

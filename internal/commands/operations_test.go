@@ -60,6 +60,46 @@ func TestOperations_MatchGroundTruth(t *testing.T) {
 	}
 }
 
+// A "never" pattern that no longer fits the wording would pass without checking anything. Each
+// alternative of each pattern must match a report on one of the captures, or the expected output of
+// another test.
+func TestOperations_NeverPatternsCanMatch(t *testing.T) {
+	exhaustive.Only(t, "searches all reports for each pattern")
+	statements := readStatementLines(t, "testdata/operations/truth.txt")
+	root := testcapture.Extract(t, "testdata/operations/captures.tar.zst")
+	var outputs []string
+	for _, statement := range statements {
+		if name, ok := strings.CutPrefix(statement, "== "); ok {
+			for _, command := range []string{"check", "whatif"} {
+				_, stdout, _ := runCLI(t, nil, command, filepath.Join(root, name))
+				outputs = append(outputs, strings.Fields(stdout)...)
+			}
+		}
+	}
+	for _, glob := range []string{"../../analyze/*/testdata/golden/*.txt", "../../rules/testdata/golden/*.txt", "testdata/script/*.txtar"} {
+		paths, _ := filepath.Glob(glob) // the patterns are valid
+		for _, path := range paths {
+			content, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for line := range strings.Lines(string(content)) {
+				if !strings.HasPrefix(line, "! ") { // a script forbids that text too
+					outputs = append(outputs, strings.Fields(line)...)
+				}
+			}
+		}
+	}
+	printed := strings.Join(outputs, " ")
+	for _, statement := range statements {
+		if pattern, ok := strings.CutPrefix(statement, "never: "); ok {
+			for _, alternative := range testcapture.UnmatchedAlternatives(pattern, printed) {
+				t.Errorf("no expected output matches %q", alternative)
+			}
+		}
+	}
+}
+
 // readStatementLines returns the lines of a file, without blank lines and comments.
 func readStatementLines(t *testing.T, path string) []string {
 	t.Helper()

@@ -55,14 +55,14 @@ func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
 	assertPrints(t, []string{"check", "--format", "html", healthy}, basis)
 	assertPrints(t, []string{"describe", "--documents", healthy}, "progress_sample - 1,164 restatectl/sample-2", "ingress_reads")
 	assertPrints(t, []string{"check", extractProgressCapture(t, "large-packets-short-backlog", bytes.Clone)},
-		"observed for partitions 2, 4, otherwise inferred", "Partitions 2, 4 have stalled leaders")
+		"observed for partitions 2 and 4, otherwise inferred", "Partitions 2 and 4 have stalled leaders")
 }
 
 // redact writes nothing unless the copy gives the same report.
 func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
 	exhaustive.Only(t, "checks large captures many times")
 	for name, part := range map[string]string{
-		"large-packets-short-backlog": "observed for partitions 2, 4",
+		"large-packets-short-backlog": "observed for partitions 2 and 4",
 		"only-admin-dead":             "observed for partition 0",
 		"broken-link-1.6.2":           "send client requests only to N1",
 	} {
@@ -102,5 +102,5 @@ func TestProgress_ReportsFailedAndHangingReads(t *testing.T) {
 	}
 	assertPrints(t, []string{"check", "--all", withResult(`N\d`, "failed")}, "--ingress-port")
 	assertPrints(t, []string{"check", withResult("N1", "timed-out")}, "All test requests through the ingress of N1", "[node-hanging]")
-	assertPrints(t, []string{"check", withResult(`N\d`, "skipped")}, "unknown: partitions 0, 4-5; known states are observed")
+	assertPrints(t, []string{"check", withResult(`N\d`, "skipped")}, "unknown: partitions 0 and 4-5; known states are observed")
 }

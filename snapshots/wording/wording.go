@@ -83,14 +83,14 @@ func ListWithVerb[T any](items []T, singular, plural string) string {
 }
 
 // NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
-// or has 64 bytes or more. A name that looks like a node id is marked as a name: "N5 (whose
-// node-name is n2)".
+// or has 64 bytes or more. A name that looks like a node id is marked as a name, as in
+// N5 (the server named n2).
 func NodeLabel[Name ~string](id cluster.NodeID, name Name) string {
 	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
 		return id.String()
 	}
 	if looksLikeNodeID(string(name)) {
-		return fmt.Sprintf("%v (whose node-name is %v)", id, name)
+		return fmt.Sprintf("%v (the server named %v)", id, name)
 	}
 	return fmt.Sprintf("%v (%v)", id, name)
 }
@@ -113,8 +113,8 @@ func IDRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) string {
 	return strings.Join(all, ", ")
 }
 
-// NounWithIDs formats a regular noun and sorted ids: "log 4" or "logs 0-2, 7". It returns "" if ids
-// is empty.
+// NounWithIDs formats a regular noun and sorted ids: "log 4" or "logs 0-2, 5 and 7". It returns ""
+// if ids is empty.
 func NounWithIDs[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 	if len(ids) == 0 {
 		return ""
@@ -122,7 +122,11 @@ func NounWithIDs[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 	if ids[0] != ids[len(ids)-1] {
 		noun += "s"
 	}
-	return noun + " " + IDRanges(ids)
+	ranges := IDRanges(ids)
+	if last := strings.LastIndex(ranges, ", "); last >= 0 && !strings.HasSuffix(ranges, "…") {
+		ranges = ranges[:last] + " and " + ranges[last+len(", "):]
+	}
+	return noun + " " + ranges
 }
 
 // Uncapitalize converts the first letter of text, which must be ASCII, to lower case.
