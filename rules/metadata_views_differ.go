@@ -170,7 +170,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 	}
 	if conflict.OtherCluster {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = fmt.Sprintf("The input mixes two clusters: this data directory belongs to %s of the other one", memberDisplayName(member))
+		f.Title = fmt.Sprintf("The input mixes two clusters: the data directory below belongs to %s of a different cluster", memberDisplayName(member))
 		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"

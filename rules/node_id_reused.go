@@ -11,6 +11,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{
@@ -105,8 +106,8 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: nodeSubject(node),
-		Phrase: fmt.Sprintf("has a start count (generation) of %d in the nodes configuration, but of %d in other metadata",
-			node.Generation.Generation, generation.Generation),
+		Phrase: fmt.Sprintf("has been started %s according to the nodes configuration, but %s according to other metadata",
+			wording.Count(int(node.Generation.Generation), "time"), wording.Count(int(generation.Generation), "time")),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why: "Either the node restarted during the capture, " +

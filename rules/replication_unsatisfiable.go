@@ -128,7 +128,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
-		Title:    "No partition can get new replicas: the configured partition replication " + formatShortage(selection.Shortfalls),
+		Title:    "The partition replication " + formatShortage(selection.Shortfalls) + ", so no partition can get new replicas",
 		Observed: "workers in state active: " + wording.JoinAnd(candidates),
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",

@@ -219,7 +219,7 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *
 			// "0 of 4 available" would claim too much
 			f.State = fmt.Sprintf("at most %d of %d %s", len(g.Unknown), g.Total, available)
 		} else if len(g.Unknown) > 0 {
-			f.State = "at least " + f.State
+			f.State += fmt.Sprintf(", %d unknown", len(g.Unknown))
 		}
 		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
 			part("no redundancy", g.NoRedundancy), part("unknown", g.Unknown))

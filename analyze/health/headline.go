@@ -38,8 +38,10 @@ func (a *assessor) writeHeadline() {
 	a.describeDisabledSchedulers()
 	a.status.describeStoreDefects()
 	a.describeUnresponsiveNodes()
-	if nodes, partitions := a.unreadyReplicas(); len(nodes) > 0 {
-		a.status.addHeadline("Some replicas of {partition} on {nodes} are not ready.", message.Args{Nodes: nodes, Partitions: partitions})
+	if nodes, partitions := a.unreadyReplicas(); len(nodes) == 1 && len(partitions) == 1 {
+		a.status.addHeadline("The replica of {partition} on {nodes} is not ready.", message.Args{Nodes: nodes, Partitions: partitions})
+	} else {
+		a.status.addNodesHeadline(nodes, "Some partition replicas on {nodes} are not ready.")
 	}
 	a.describeImpairedNodes()
 	a.describeHangingIngresses()

@@ -367,7 +367,7 @@ func (a *assessor) describeUnknownClaims() {
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", describe(ClaimDataSafe))
 	case toleranceUnknown && hasCriticalNodes:
-		st.addHeadline("The effect of losing any other node is unknown, because {}.", describe(ClaimFaultTolerant))
+		st.addHeadline("The cluster may depend on more nodes: the check is incomplete, because {}.", describe(ClaimFaultTolerant))
 	case toleranceUnknown:
 		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
 	}

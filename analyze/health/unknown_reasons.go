@@ -31,7 +31,7 @@ type UnknownReason struct {
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
-	Doubt:  "The partition may be working now, but it will stop if {nodes} becomes its leader, because {ids} cannot reach enough log servers.",
+	Doubt:  "The state of the partition depends on which node leads it. {nodes} may become its leader, and cannot reach enough log servers.",
 }
 
 var ruleReleaseTooOld = &sim.Rule{

@@ -3,7 +3,7 @@ package remediation
 // Warnings that several actions share.
 const (
 	neverEmptyWarning     = "Never start an existing node with an empty data directory: its records would be lost."
-	onlyWithDataWarning   = "The old data directory must be in place first. Without it, this command loses records."
+	onlyWithDataWarning   = "Run this command only if the node has its original data directory. Otherwise records are lost."
 	keepRunningWarning    = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
 	gracefulStopWarning   = "Restart each node gracefully, never with SIGKILL. After a crash, a partition may need log records that were already trimmed."
@@ -56,7 +56,7 @@ const (
 	trimInstruction       = "Create snapshots and trim the logs. The snapshots replace the affected log segments."
 	trimCommand           = "restatectl snapshots create{partition args} --trim-log"
 	startEmptyInstruction = "If the old {disk is|disks are} permanently lost, " +
-		"empty the data {directory|directories} on the current {disk|disks} of {nodes}, and start the {node|nodes}."
+		"start {nodes} with {an empty data directory|empty data directories}. Delete any leftover files from {it|them} first."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
 	awaitWritableCommand     = "restatectl nodes list --extra"
 	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
@@ -391,7 +391,7 @@ var catalog = []action{
 	{
 		id: captureOnNode, phase: phaseFixReachability,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
-			"then only your own machine cannot reach {it|them}.",
+			"then the problem is the connection from your machine to {it|them}.",
 		command:    "restate-lint capture | ssh NODE sh",
 		outputFile: "capture.tar",
 	},
@@ -455,7 +455,7 @@ var catalog = []action{
 	},
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
-		do: "{nodes} count as down, but a server is running at their address and cannot join the cluster. Stop that server. " +
+		do: "A server is running at the address that {nodes} share, but it cannot join the cluster. Stop that server. " +
 			"Then set its node-name to {}, depending on which node's data directory the server has. " +
 			"Only one of these nodes can run at that address.",
 		warning: "Do not run `restatectl provision`, even if the server asks for it: it would create a new, empty cluster.",
@@ -489,7 +489,7 @@ var catalog = []action{
 	},
 	{
 		id: StartOtherNodes, phase: phaseStartNodes,
-		do: "Start the other nodes too, if they are not running.",
+		do: "Start any node that is still down.",
 	},
 	{
 		id: freeDiskAndStart, phase: phaseStartNodes,
@@ -519,7 +519,7 @@ var catalog = []action{
 	},
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
-		do: "It is possible that {other nodes} can join the cluster only through {nodes}. " +
+		do: "{other nodes} might need {nodes} in order to join the cluster. " +
 			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}.",
 	},
 	{
@@ -583,8 +583,8 @@ var catalog = []action{
 	},
 	{
 		id: RenewGeneration, phase: phaseRepairNodes,
-		do: "Restart {nodes} if you want to keep {it|them}, or else remove {it|them} again. " +
-			"{It seems|They seem} to have been removed earlier, and then started with {its|their} old data.",
+		do: "{nodes} {seems|seem} to have been removed earlier, and then started with {its|their} old data. " +
+			"To keep the {node|nodes}, restart {it|them}. Otherwise, remove {it|them} again.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
@@ -606,7 +606,7 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Make {nodes} rejoin the metadata store: after this command removes the node, it rejoins automatically as a voting member.",
+		do:           "Remove {nodes} from the metadata store with this command. {ids} then rejoins automatically, as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
@@ -919,8 +919,8 @@ var catalog = []action{
 
 	{
 		id: ContinueRemoval, phase: phaseRemove,
-		do: "Finish the removal of {nodes}, which was begun earlier. This command prints the remaining steps. " +
-			"Keep the {disk|disks} until those steps are done.",
+		do: "Finish removing {nodes} from the cluster: {it has|they have} already been drained. " +
+			"This command prints the remaining steps. Keep the {disk|disks} until those steps are done.",
 		command: "restate-lint capture | sh | restate-lint removable {ids} -",
 	},
 	{

@@ -56,7 +56,7 @@ var allClearChecks = []allClearCheck{
 	// advertised host names.
 	{
 		command: "check captured-through-one-port/capture.tar.gz",
-		exit:    []int{0, 3}, says: []string{`only your own machine cannot reach`},
+		exit:    []int{0, 3}, says: []string{`the connection from your machine`},
 		never: []string{outagePattern, `Restore the metadata store`},
 	},
 	{
