@@ -84,8 +84,8 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		f.Why, f.Steps = "The log can never get another segment, so its partition stays unavailable.", nil
 	case !stopped:
 		f.Severity = lint.Warning
-		f.Phrase = "is sealed until the next write, which opens a new segment"
-		f.PluralPhrase = "are sealed until the next write, which opens a new segment"
+		f.Phrase = "is sealed. Restate opens a new segment automatically at the next write"
+		f.PluralPhrase = "are sealed. Restate opens new segments automatically at the next write"
 		f.Why = "The next write opens a new segment."
 		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: message.New("Wait a minute. Continue only if the log is still sealed.")})
 	case status.Metadata.State == health.Unavailable:

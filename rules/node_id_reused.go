@@ -11,7 +11,6 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{
@@ -106,8 +105,8 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: nodeSubject(node),
-		Phrase: fmt.Sprintf("has been started %s according to the nodes configuration, but %s according to other metadata",
-			wording.Count(int(node.Generation.Generation), "time"), wording.Count(int(generation.Generation), "time")),
+		Phrase: fmt.Sprintf("has conflicting generations (restart counters): %d in the nodes configuration, and %d in other metadata",
+			node.Generation.Generation, generation.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why: "Either the node restarted during the capture, " +

@@ -99,7 +99,8 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	}
 	switch {
 	case slices.ContainsFunc(processors, isAheadOfLog):
-		f.Phrase, f.PluralPhrase = "is unavailable: records are missing from its log", "are unavailable: records are missing from their logs"
+		f.Phrase = "is unavailable: some records of its log can no longer be read"
+		f.PluralPhrase = "are unavailable: some records of their logs can no longer be read"
 		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
 			partition.Log)
 		f.Steps = append([]lint.Step{

@@ -44,8 +44,8 @@ var _ = register(lint.Rule{
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
 				report("takes no new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("Restart {} now to make its log server read-write, but only if the node still has its original disk. "+
-						"If the disk was replaced, wait until the logs are trimmed."))
+					restart("If {} still has its original disk, restart the node now to make its log server read-write. "+
+						"If the disk was replaced, do not restart the node until you have trimmed the logs."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
 				report(notJoined, "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)

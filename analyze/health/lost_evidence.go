@@ -367,7 +367,7 @@ func (a *assessor) describeUnknownClaims() {
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", describe(ClaimDataSafe))
 	case toleranceUnknown && hasCriticalNodes:
-		st.addHeadline("The cluster may depend on more nodes: the check is incomplete, because {}.", describe(ClaimFaultTolerant))
+		st.addHeadline("Losing another node might also cause an outage. This could not be checked, because {}.", describe(ClaimFaultTolerant))
 	case toleranceUnknown:
 		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
 	}

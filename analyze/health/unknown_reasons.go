@@ -31,7 +31,7 @@ type UnknownReason struct {
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
-	Doubt:  "The state of the partition depends on which node leads it. {nodes} may become its leader, and cannot reach enough log servers.",
+	Doubt:  "{nodes} cannot reach enough log servers. It may become the leader of the partition at any time, and the partition then stops.",
 }
 
 var ruleReleaseTooOld = &sim.Rule{

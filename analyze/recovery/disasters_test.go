@@ -189,7 +189,7 @@ func TestNewPlan_Disasters(t *testing.T) {
 		},
 		{
 			disaster: "all-data-nodes-lost", variant: "a backup has nothing new", lost: "N2,N3,N4",
-			wantText: "was stored on N3 (the server named n4) and N4 (the server named n5).", survivors: "[N1 N5]", reusesStore: true, wantAction: AddMetadataMembers,
+			wantText: "was stored on N3 (N3 is the server named n4) and N4 (N4 is the server named n5).", survivors: "[N1 N5]", reusesStore: true, wantAction: AddMetadataMembers,
 		},
 		{disaster: "all-data-nodes-lost", variant: "most metadata servers are gone, too", lost: "N1,N2,N3,N4", survivors: "[N5]"},
 		{

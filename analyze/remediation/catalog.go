@@ -6,7 +6,7 @@ const (
 	onlyWithDataWarning   = "Run this command only if the node has its original data directory. Otherwise records are lost."
 	keepRunningWarning    = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning   = "Restart each node gracefully, never with SIGKILL. After a crash, a partition may need log records that were already trimmed."
+	gracefulStopWarning   = "Restart each node gracefully: a node that is stopped with SIGKILL may need log records that were already trimmed."
 	keepLogServersWarning = "Do not remove any log server until the logs are trimmed: some records may have only one copy left."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
@@ -56,7 +56,7 @@ const (
 	trimInstruction       = "Create snapshots and trim the logs. The snapshots replace the affected log segments."
 	trimCommand           = "restatectl snapshots create{partition args} --trim-log"
 	startEmptyInstruction = "If the old {disk is|disks are} permanently lost, " +
-		"start {nodes} with {an empty data directory|empty data directories}. Delete any leftover files from {it|them} first."
+		"make sure that the data {directory|directories} of {nodes} {is|are} empty, and start the {node|nodes}."
 	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
 	awaitWritableCommand     = "restatectl nodes list --extra"
 	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
@@ -257,7 +257,7 @@ var catalog = []action{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
 			"If the data directory of {other nodes} is still in base-dir, set node-name = {} again and restart the server.",
-		warning:      "Restore the old name only if that data directory exists. Without it, the server will not start.",
+		warning:      "If that data directory is gone, keep the new name: the server would not start under the old name.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
 		takesDown: restartsNodes,
@@ -291,9 +291,9 @@ var catalog = []action{
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "If you still have the old {disk|disks} of {nodes}, reattach {it|them} to restore the data. " +
-			"Then run the command below, start the {node|nodes}, and check a new capture. " +
-			"Go on to the next step only if the {disk is|disks are} gone.",
+		do: "If you still have the old {disk|disks} of {nodes}, this step alone restores the data: " +
+			"reattach the {disk|disks}, run the command below, start the {node|nodes}, and check a new capture. " +
+			"If the {disk is|disks are} gone, skip this step and follow the others.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
@@ -455,8 +455,9 @@ var catalog = []action{
 	},
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
-		do: "A server is running at the address that {nodes} share, but it cannot join the cluster. Stop that server. " +
-			"Then set its node-name to {}, depending on which node's data directory the server has. " +
+		do: "{nodes} count as down, but a Restate process is running at their shared address and cannot join the cluster. " +
+			"Stop that process. " +
+			"Then set its node-name to {}, depending on which node's data directory it uses. " +
 			"Only one of these nodes can run at that address.",
 		warning: "Do not run `restatectl provision`, even if the server asks for it: it would create a new, empty cluster.",
 	},
@@ -498,7 +499,7 @@ var catalog = []action{
 	},
 	{
 		id: fixClusterName, phase: phaseStartNodes,
-		do:      "Correct the cluster-name setting of {nodes}{}, then start the {node|nodes}.",
+		do:      "{nodes} {has|have} the wrong cluster name. Change the setting cluster-name{}, then start the {node|nodes}.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -606,7 +607,8 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do:           "Remove {nodes} from the metadata store with this command. {ids} then rejoins automatically, as a voting member.",
+		do: "{nodes} is still listed as a member of the metadata store, but does not vote. " +
+			"Remove that stale membership with this command. {ids} then rejoins automatically, as a voting member.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",

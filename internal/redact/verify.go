@@ -106,7 +106,7 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 		// a step quotes an error message, like errorTextPaths
 		content, _, _ = strings.Cut(content, "the error was:")
 		// a pseudonym does not look like a node id
-		content = strings.ReplaceAll(content, "(the server named ", "(")
+		content = strings.ReplaceAll(content, " is the server named ", " ")
 		// this suffix joins names to other text
 		content, _, _ = strings.Cut(content, "/part/")
 		words := strings.FieldsFunc(content, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })

@@ -83,14 +83,14 @@ func ListWithVerb[T any](items []T, singular, plural string) string {
 }
 
 // NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
-// or has 64 bytes or more. A name that looks like a node id is marked as a name, as in
-// N5 (the server named n2).
+// or has 64 bytes or more. A name that looks like a node id is spelled out, so that in a list it
+// reads neither as another node nor as the name of all: "N5 (N5 is the server named n2)".
 func NodeLabel[Name ~string](id cluster.NodeID, name Name) string {
 	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
 		return id.String()
 	}
 	if looksLikeNodeID(string(name)) {
-		return fmt.Sprintf("%v (the server named %v)", id, name)
+		return fmt.Sprintf("%v (%[1]v is the server named %v)", id, name)
 	}
 	return fmt.Sprintf("%v (%v)", id, name)
 }

@@ -26,7 +26,7 @@ func TestFormatting(t *testing.T) {
 		{wording.ListWithVerb(nodes[:3], "is dead", "are dead"), "N1, N2 and N3 are dead"},
 		{wording.NodeLabel(3, "restate-2"), "N3 (restate-2)"},
 		{wording.NodeLabel(3, "n3"), "N3"},
-		{wording.NodeLabel(5, "n2"), "N5 (the server named n2)"},
+		{wording.NodeLabel(5, "n2"), "N5 (N5 is the server named n2)"},
 		{wording.NodeLabel(5, "n2-new"), "N5 (n2-new)"},
 		{wording.NodeLabel(3, strings.Repeat("x", 64)), "N3"},
 		{wording.NounWithIDs("log", many[:0]), ""},
