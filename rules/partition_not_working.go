@@ -117,7 +117,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	case len(reasons) > 0:
 		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
-		f.Phrase, f.PluralPhrase = "is unavailable", "are unavailable"
+		f.Phrase, f.PluralPhrase = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
 		f.Steps = []lint.Step{{Command: describeLogCommand(partition.Log)}}
 	case len(processors) == 0:

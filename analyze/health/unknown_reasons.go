@@ -31,7 +31,7 @@ type UnknownReason struct {
 var ruleIsolatedReplica = &sim.Rule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
-	Doubt:  "{nodes} cannot reach enough log servers. It may become the leader of the partition at any time, and the partition then stops.",
+	Doubt:  "The partition may be working now, but it will stop if {nodes} becomes its leader, which can happen at any time.",
 }
 
 var ruleReleaseTooOld = &sim.Rule{

@@ -2,11 +2,12 @@ package remediation
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning     = "Never start an existing node with an empty data directory: its records would be lost."
-	onlyWithDataWarning   = "Run this command only if the node has its original data directory. Otherwise records are lost."
-	keepRunningWarning    = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
-	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning   = "Restart each node gracefully: a node that is stopped with SIGKILL may need log records that were already trimmed."
+	neverEmptyWarning   = "Never start an existing node with an empty data directory: its records would be lost."
+	onlyWithDataWarning = "Run this command only if the node has its original data directory. Otherwise records are lost."
+	keepRunningWarning  = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
+	keepDataDirsWarning = "Do not delete any data directory: it may hold the only copy of the data."
+	gracefulStopWarning = "Restart each node gracefully, never with SIGKILL. " +
+		"A killed node may have to replay the log, which fails if those records were already trimmed."
 	keepLogServersWarning = "Do not remove any log server until the logs are trimmed: some records may have only one copy left."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
@@ -53,7 +54,7 @@ const (
 	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	configureSnapshotsInstruction = "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
 		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
-	trimInstruction       = "Create snapshots and trim the logs. The snapshots replace the affected log segments."
+	trimInstruction       = "Create snapshots and trim the logs, so that the cluster no longer needs the old log segments."
 	trimCommand           = "restatectl snapshots create{partition args} --trim-log"
 	startEmptyInstruction = "If the old {disk is|disks are} permanently lost, " +
 		"make sure that the data {directory|directories} of {nodes} {is|are} empty, and start the {node|nodes}."
@@ -810,7 +811,8 @@ var catalog = []action{
 		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
 		do:      emptyDiskInstruction,
 		command: allowEmptyDiskCommand,
-		warning: keepLogServersWarning,
+		warning: "Keep the other log servers and their disks until a later step has trimmed the logs: " +
+			"they may hold the only copy of some records.",
 	},
 	{
 		id: StartEmptyBeforeTrim, phase: phaseRejoinBeforeTrim,

@@ -84,7 +84,10 @@ func quoteServerLogs(s *snapshots.Snapshot, id ActionID, args message.Args) (quo
 
 // QuoteServerLog returns a sentence that quotes the logged error m, which must have a Quote.
 func QuoteServerLog(s *snapshots.Snapshot, m *serverlog.Message) message.Message {
-	if writer := s.WriterOf(m); writer != 0 {
+	switch writer := s.WriterOf(m); {
+	case writer != 0 && m.Reason == serverlog.ReasonClusterName: // Restate does not quote the names
+		return message.New(`The server log of {} shows the right name and the wrong one: "{}".`, writer, m.Quote)
+	case writer != 0:
 		return message.New(`The server log of {} reports "{}".`, writer, m.Quote)
 	}
 	return message.New(`A server log reports "{}".`, m.Quote)

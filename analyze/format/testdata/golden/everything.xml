@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Create snapshots and trim the logs. The snapshots replace the affected log segments. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Create snapshots and trim the logs, so that the cluster no longer needs the old log segments. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -101,7 +101,7 @@ error: N4 was removed too early: 6 log segments still need it
   expected   no references to a node when it is removed
   related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
   why        The node's copies are lost, so the affected records have fewer copies than configured.
-  fix        Create snapshots and trim the logs. The snapshots replace the affected log segments.
+  fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
   fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
   fix        Run: restatectl snapshots create 0-3 --trim-log
   fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
