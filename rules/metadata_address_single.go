@@ -41,8 +41,8 @@ var _ = register(lint.Rule{
 			others := filter(members, func(n *snapshots.Node) bool { return n != only })
 			f := lint.Finding{
 				Subject:      nodeSubject(node),
-				Phrase:       "can rejoin after a restart only while " + only.String() + " is up",
-				PluralPhrase: "can rejoin after a restart only while " + only.String() + " is up",
+				Phrase:       "cannot rejoin the cluster after a restart if " + only.String() + " is down",
+				PluralPhrase: "cannot rejoin the cluster after a restart if " + only.String() + " is down",
 				Observed:     "metadata-client.addresses lists only one metadata server",
 				Expected:     "the addresses of all metadata servers",
 				Why:          "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",

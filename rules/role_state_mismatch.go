@@ -39,10 +39,13 @@ var _ = register(lint.Rule{
 			restart := func(sentence message.Template) []lint.Step {
 				return manualRestart([]*snapshots.Node{node}, sentence, node)
 			}
-			const notJoined = "has not finished joining the cluster, so not all of its roles are in use"
+			notJoined := "has not finished joining the cluster, so not all of its roles are in use"
+			if pass.Health.IsUnresponsive(node.ID) {
+				notJoined = "went down before it finished joining the cluster, so not all of its roles are set up"
+			}
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
-				report("takes no new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
+				report("is not used for new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
 					restart("If {} still has its original disk, restart the node now to make its log server read-write. "+
 						"If the disk was replaced, do not restart the node until you have trimmed the logs."))
@@ -53,7 +56,7 @@ var _ = register(lint.Rule{
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
 				phrase := "cannot restart: its log server is disabled"
 				if pass.Health.IsUnresponsive(node.ID) {
-					phrase = "cannot start again, because its log server is disabled"
+					phrase = "will stay down: it cannot start while its log server is disabled"
 				}
 				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",

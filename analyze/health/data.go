@@ -132,7 +132,7 @@ func (st *Status) describeDataRisks() {
 	describe("{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.", RecordsTrimmed)
 	reason := message.Template("may hold data that exists nowhere else.")
 	if slices.ContainsFunc(st.DataRisks, hasLostRecords) {
-		reason = "may still have data that the logs have lost."
+		reason = "are separate from the logs, and may still hold the lost data."
 	}
 	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}: {its|their} partition stores "+reason)
 }

@@ -367,7 +367,10 @@ func (a *assessor) describeUnknownClaims() {
 	case dataUnknown:
 		st.addHeadline("Data safety is unknown: {}.", describe(ClaimDataSafe))
 	case toleranceUnknown && hasCriticalNodes:
-		st.addHeadline("Losing another node might also cause an outage. This could not be checked, because {}.", describe(ClaimFaultTolerant))
+		args := describe(ClaimFaultTolerant)
+		if args.Nodes = slices.DeleteFunc(a.upNodes(anyNode), st.IsCritical); len(args.Nodes) > 0 {
+			st.addHeadline("Whether the cluster would survive losing {any} is unknown, because {}.", args)
+		}
 	case toleranceUnknown:
 		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
 	}

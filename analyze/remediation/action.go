@@ -161,7 +161,7 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 		}
 	case fixClusterName:
 		if nodes != nil && nodes.ClusterName != "" {
-			args.Text = " to " + nodes.ClusterName.Quoted()
+			args.Text = ", " + nodes.ClusterName.Quoted()
 		}
 	case stopUnjoinedServer:
 		var names []string

@@ -7,7 +7,7 @@ const (
 	keepRunningWarning  = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
 	keepDataDirsWarning = "Do not delete any data directory: it may hold the only copy of the data."
 	gracefulStopWarning = "Restart each node gracefully, never with SIGKILL. " +
-		"A killed node may have to replay the log, which fails if those records were already trimmed."
+		"A killed node may have to replay the log, which fails if the records that it needs were already trimmed."
 	keepLogServersWarning = "Do not remove any log server until the logs are trimmed: some records may have only one copy left."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
@@ -257,8 +257,8 @@ var catalog = []action{
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
-			"If the data directory of {other nodes} is still in base-dir, set node-name = {} again and restart the server.",
-		warning:      "If that data directory is gone, keep the new name: the server would not start under the old name.",
+			"If the data directory of {other nodes} is still in base-dir, set node-name = {} again and restart the server. " +
+			"If the directory is gone, skip this step: the server would not start under the old name.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
 		takesDown: restartsNodes,
@@ -292,7 +292,7 @@ var catalog = []action{
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "If you still have the old {disk|disks} of {nodes}, this step alone restores the data: " +
+		do: "If you still have the old {disk|disks} of {nodes}, you need only this step to restore the data: " +
 			"reattach the {disk|disks}, run the command below, start the {node|nodes}, and check a new capture. " +
 			"If the {disk is|disks are} gone, skip this step and follow the others.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
@@ -500,7 +500,7 @@ var catalog = []action{
 	},
 	{
 		id: fixClusterName, phase: phaseStartNodes,
-		do:      "{nodes} {has|have} the wrong cluster name. Change the setting cluster-name{}, then start the {node|nodes}.",
+		do:      "{nodes} {has|have} the wrong cluster name. Set cluster-name to the name of this cluster{}, and start the {node|nodes}.",
 		warning: neverEmptyWarning,
 	},
 	{
@@ -652,7 +652,7 @@ var catalog = []action{
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost. " +
-			"Start all other nodes first: any record that has no copy on a running node is lost for good.",
+			"Start all other nodes first: after this command, any record without a copy on a running node is lost for good.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
