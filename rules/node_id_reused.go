@@ -105,7 +105,7 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: nodeSubject(node),
-		Phrase: fmt.Sprintf("has conflicting generations (restart counters): %d in the nodes configuration, and %d in other metadata",
+		Phrase: fmt.Sprintf("has a generation (restart counter) of %d in the nodes configuration, but other metadata says %d",
 			node.Generation.Generation, generation.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),

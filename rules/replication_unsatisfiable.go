@@ -42,12 +42,19 @@ var _ = register(lint.Rule{
 	},
 })
 
+// isLogReplicationUnsatisfiable reports whether the writable log servers cannot satisfy the default
+// log replication. The log metadata must be present.
+func isLogReplicationUnsatisfiable(pass *lint.Pass) bool {
+	replication := defaultReplication(pass)
+	return replication.Copies() > 0 && !selectNodeset(pass, replication).Possible()
+}
+
 func checkLogReplication(pass *lint.Pass) {
-	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)
-	selection := selectNodeset(pass, replication)
-	if replication.Copies() == 0 || selection.Possible() {
+	if !isLogReplicationUnsatisfiable(pass) {
 		return
 	}
+	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)
+	selection := selectNodeset(pass, replication)
 	candidates := nodesetCandidates(pass)
 	remedies := replicationRemedies(pass, cluster.RoleLogServer, replication, candidates)
 	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); len(servers) > 0 {
@@ -133,6 +140,9 @@ func checkPartitionReplication(pass *lint.Pass) {
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",
 		Pos:      table.ReplicationPos,
+	}
+	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
+		f.Title = "A second setting cannot be satisfied either: the partition replication " + formatShortage(selection.Shortfalls)
 	}
 	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
 	alternatives := replicationRemedies(pass, cluster.RoleWorker, table.Replication, candidates)

@@ -161,8 +161,8 @@ func (a *assessor) withdrawRefutedLogOutage() {
 		st.Logs.keepUnavailable(filter(st.Logs.Unavailable, func(log cluster.LogID) bool { return !isRefuted(log) }))
 		st.UnknownReasons = append(st.UnknownReasons, UnknownReason{
 			Rule: "progress-contradicts-log", Logs: refuted,
-			Reason: message.New("The evidence is contradictory: too few log servers seem reachable for any write to succeed, " +
-				"yet new records were still being applied."),
+			Reason: message.New("The evidence is contradictory. Too few log servers seem reachable, so writes should be failing. " +
+				"But new records were still being applied."),
 		})
 	}
 }

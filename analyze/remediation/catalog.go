@@ -257,7 +257,8 @@ var catalog = []action{
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
-			"If the data directory of {other nodes} is still in base-dir, set node-name = {} again and restart the server. " +
+			"If the data directory of {other nodes} is still in base-dir, set node-name = {} on {nodes} and restart it, " +
+			"so that it becomes {other nodes} again. " +
 			"If the directory is gone, skip this step: the server would not start under the old name.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
@@ -652,7 +653,7 @@ var catalog = []action{
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost. " +
-			"Start all other nodes first: after this command, any record without a copy on a running node is lost for good.",
+			"Before you run it, start all other nodes. The command permanently gives up every record that no running node holds.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
