@@ -369,7 +369,7 @@ func (a *assessor) describeUnknownClaims() {
 	case toleranceUnknown && hasCriticalNodes:
 		args := describe(ClaimFaultTolerant)
 		if args.Nodes = slices.DeleteFunc(a.upNodes(anyNode), st.IsCritical); len(args.Nodes) > 0 {
-			st.addHeadline("Whether the cluster would survive losing {any} is unknown, because {}.", args)
+			st.addHeadline("This report cannot tell whether losing {any} would cause an outage too, because {}.", args)
 		}
 	case toleranceUnknown:
 		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
