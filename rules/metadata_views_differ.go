@@ -170,12 +170,12 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 	}
 	if conflict.OtherCluster {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = fmt.Sprintf("The input mixes two clusters: the data directory below belongs to %s of a different cluster", memberDisplayName(member))
+		f.Title = fmt.Sprintf("The input mixes two clusters: one data directory belongs to %s of a cluster that this report ignores", memberDisplayName(member))
 		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"
 		f.Why = "The directories come from two clusters. This report ignores the other cluster."
-		f.Steps = []lint.Step{{Do: message.New("Do not start any node of this cluster with that data directory.")},
+		f.Steps = []lint.Step{{Do: message.New("When you start nodes, do not mix the data directories of the two clusters.")},
 			{Do: message.New("Check the directories of each cluster separately.")}}
 	}
 	return f

@@ -142,7 +142,8 @@ func checkPartitionReplication(pass *lint.Pass) {
 		Pos:      table.ReplicationPos,
 	}
 	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
-		f.Title = "A second setting cannot be satisfied either: the partition replication " + formatShortage(selection.Shortfalls)
+		f.Title = "Partition replication is a separate setting, and cannot be satisfied: it " + formatShortage(selection.Shortfalls) +
+			", so no partition can get new replicas"
 	}
 	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
 	alternatives := replicationRemedies(pass, cluster.RoleWorker, table.Replication, candidates)

@@ -39,9 +39,9 @@ var _ = register(lint.Rule{
 			restart := func(sentence message.Template) []lint.Step {
 				return manualRestart([]*snapshots.Node{node}, sentence, node)
 			}
-			notJoined := "has not finished joining the cluster, so not all of its roles are in use"
+			provisioning := "is still in the provisioning state, so not all of its roles are in use"
 			if pass.Health.IsUnresponsive(node.ID) {
-				notJoined = "went down before it finished joining the cluster, so not all of its roles are set up"
+				provisioning = "cannot leave the provisioning state, so not all of its roles are in use"
 			}
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
@@ -50,13 +50,13 @@ var _ = register(lint.Rule{
 					restart("If {} still has its original disk, restart the node now to make its log server read-write. "+
 						"If the disk was replaced, do not restart the node until you have trimmed the logs."))
 			case logServer && node.StorageState == cluster.StorageProvisioning:
-				report(notJoined, "storage state provisioning",
+				report(provisioning, "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
 			case logServer && node.StorageState == cluster.StorageDisabled &&
 				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
 				phrase := "cannot restart: its log server is disabled"
 				if pass.Health.IsUnresponsive(node.ID) {
-					phrase = "will stay down: it cannot start while its log server is disabled"
+					phrase = "cannot be brought back by a restart, because its log server is disabled"
 				}
 				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",
@@ -67,7 +67,7 @@ var _ = register(lint.Rule{
 					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
 			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
-				report(notJoined, "worker state provisioning",
+				report(provisioning, "worker state provisioning",
 					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 			}
 		}

@@ -180,10 +180,10 @@ func (p *page) isPlannedFor(problem *analyze.Problem) bool {
 		f.Urgency.InHeadline && (problem.Outage || f.Subject.Document == "")
 }
 
-// fixLabel returns the label of a problem's own step. Beside a remediation plan, the step for a
-// warning can wait, and so can a step that withPrerequisite leaves out of an urgent plan.
+// fixLabel returns the label of a problem's own step. The step for a warning must not compete with
+// the first step of a remediation plan.
 func (p *page) fixLabel(problem *analyze.Problem) string {
-	if p.status != nil && len(p.status.Steps) > 0 && (problem.Severity < lint.Error || isUrgent(p.status) && mayReplacePlan(problem)) {
+	if problem.Severity < lint.Error && p.status != nil && len(p.status.Steps) > 0 {
 		return "Later:"
 	}
 	return "Fix:"

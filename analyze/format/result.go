@@ -97,26 +97,15 @@ func (p *page) addResult(r *analyze.Result) {
 // withPrerequisite returns the remediation plan of c. A step of one of problems comes first if it
 // may make the plan unnecessary, unless the plan is empty or urgent.
 func withPrerequisite(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
-	if len(c.Steps) == 0 || isUrgent(c) {
+	if len(c.Steps) == 0 || c.Service == health.Outage || c.Steps[0].Risk == remediation.RiskRestart {
 		return c.Steps
 	}
 	for _, problem := range problems {
-		if mayReplacePlan(problem) {
-			return slices.Concat(problem.Causes[0].Steps[:1], c.Steps)
+		if steps := problem.Causes[0].Steps; len(steps) > 0 && steps[0].Action.MayReplacePlan() {
+			return slices.Concat(steps[:1], c.Steps)
 		}
 	}
 	return c.Steps
-}
-
-// isUrgent reports whether the plan of c, which must not be empty, comes before any other step.
-func isUrgent(c *remediation.Diagnosis) bool {
-	return c.Service == health.Outage || c.Steps[0].Risk == remediation.RiskRestart
-}
-
-// mayReplacePlan reports whether the first step of problem may make the plan unnecessary.
-func mayReplacePlan(problem *analyze.Problem) bool {
-	steps := problem.Causes[0].Steps
-	return len(steps) > 0 && steps[0].Action.MayReplacePlan()
 }
 
 // addFindings adds every finding in full if ShowAll is set, and otherwise a section with the

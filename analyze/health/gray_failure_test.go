@@ -145,7 +145,7 @@ func TestSamples_NeverPatternsCanMatch(t *testing.T) {
 				continue
 			}
 			checked++
-			for _, alternative := range testcapture.UnmatchedAlternatives(pattern, printed.String()) {
+			for _, alternative := range testcapture.UnmatchedAlternatives("(?i)"+pattern, printed.String()) {
 				t.Errorf("%s: %s: no diagnosis matches %q", s.name, fact, alternative)
 			}
 		}

@@ -18,7 +18,7 @@ const (
 const (
 	repeatAfterRepairInstruction  = "After the repair, run {}. When it returns full results, take a new capture."
 	emptyDiskUnneededInstruction  = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
-	startEmptyUnneededInstruction = "Empty the data {directory|directories} of {nodes}, and start the {node|nodes}."
+	startEmptyUnneededInstruction = "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}."
 	brokenLinkInstruction         = "Find out why the connection between {other nodes} fails. " +
 		"Check the network link and the advertised-address of both nodes."
 	noRedirectInstruction = "Until connectivity is restored, expect some client requests to hang: " +
@@ -293,7 +293,7 @@ var catalog = []action{
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "If you still have the old {disk|disks} of {nodes}, you need only this step to restore the data: " +
+		do: "If you still have the old {disk|disks} of {nodes}, restore {its|their} data: " +
 			"reattach the {disk|disks}, run the command below, start the {node|nodes}, and check a new capture. " +
 			"If the {disk is|disks are} gone, skip this step and follow the others.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
@@ -609,8 +609,8 @@ var catalog = []action{
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
-		do: "{nodes} is still listed as a member of the metadata store, but does not vote. " +
-			"Remove that stale membership with this command. {ids} then rejoins automatically, as a voting member.",
+		do: "{nodes} {is|are} still listed as {a member|members} of the metadata store, but {does|do} not vote. " +
+			"Remove that stale membership with this command. {nodes} then {rejoins|rejoin} automatically, as {a voting member|voting members}.",
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",

@@ -6,14 +6,16 @@ import (
 )
 
 // UnmatchedAlternatives returns the alternatives of the regular expression pattern that match
-// nothing in reports. It ignores case. A node id in pattern stands for any node id, and a list of
-// ids for any list of two or more. Tests use it to find forbidden phrases that no longer fit the
-// wording of the program, and would pass without checking anything.
+// nothing in reports. A leading (?i) applies to all of them. A node id in pattern stands for any
+// node id, and a list of ids for any list of two or more. Tests use it to find forbidden phrases
+// that no longer fit the wording of the program, and would pass without checking anything.
 func UnmatchedAlternatives(pattern, reports string) (unmatched []string) {
 	pattern = regexp.MustCompile(`N\d+, `).ReplaceAllString(pattern, "")
 	pattern = regexp.MustCompile(`N\d+`).ReplaceAllLiteralString(pattern, `N\d+`)
-	for _, alternative := range splitAlternatives(pattern) {
-		if !regexp.MustCompile("(?i)" + alternative).MatchString(reports) {
+	body := strings.TrimPrefix(pattern, "(?i)")
+	flags := strings.TrimSuffix(pattern, body)
+	for _, alternative := range splitAlternatives(body) {
+		if !regexp.MustCompile(flags + alternative).MatchString(reports) {
 			unmatched = append(unmatched, alternative)
 		}
 	}
