@@ -170,7 +170,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 	}
 	if conflict.OtherCluster {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = fmt.Sprintf("The input mixes two clusters: one data directory belongs to %s of a cluster that this report ignores", memberDisplayName(member))
+		f.Title = "The input contains data directories from two different clusters"
 		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"

@@ -94,7 +94,7 @@ func checkLogReplication(pass *lint.Pass) {
 		})
 	}
 	if len(selection.Shortfalls) > 0 {
-		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls)
+		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls, "is eligible", "are eligible")
 	} else {
 		f.Title += "the default replication needs zones, but there is no zone for " + formatNodeIDs(selection.Unlocated)
 		f.Steps = eitherOrSteps(
@@ -111,14 +111,14 @@ func checkLogReplication(pass *lint.Pass) {
 	pass.Report(f)
 }
 
-// formatShortage returns a phrase such as "needs 5 nodes, but only 3 are
-// eligible". missing must not be empty.
-func formatShortage(missing []cluster.Shortfall) string {
+// formatShortage returns a phrase such as "needs 5 nodes, but only 3 are eligible", which ends with
+// singular or plural. missing must not be empty.
+func formatShortage(missing []cluster.Shortfall, singular, plural string) string {
 	have, want := formatShortfalls(missing)
 	if len(missing) == 1 {
 		have = strconv.Itoa(missing[0].Have)
 	}
-	return "needs " + want + ", but only " + have + wording.Plural(missing[0].Have, " is", " are") + " eligible"
+	return "needs " + want + ", but only " + have + " " + wording.Plural(missing[0].Have, singular, plural)
 }
 
 func checkPartitionReplication(pass *lint.Pass) {
@@ -133,17 +133,17 @@ func checkPartitionReplication(pass *lint.Pass) {
 	})
 	left := pass.Snapshot.Nodes.Registered(isWorkerLeaving)
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
+	shortage := formatShortage(selection.Shortfalls, "has an active worker", "have an active worker")
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
-		Title:    "The partition replication " + formatShortage(selection.Shortfalls) + ", so no partition can get new replicas",
+		Title:    "No partition can get new replicas: the configured partition replication " + shortage,
 		Observed: "workers in state active: " + wording.JoinAnd(candidates),
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",
 		Pos:      table.ReplicationPos,
 	}
 	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
-		f.Title = "Partition replication is a separate setting, and cannot be satisfied: it " + formatShortage(selection.Shortfalls) +
-			", so no partition can get new replicas"
+		f.Title = "Independently of the logs, " + wording.Uncapitalize(f.Title)
 	}
 	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
 	alternatives := replicationRemedies(pass, cluster.RoleWorker, table.Replication, candidates)

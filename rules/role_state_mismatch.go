@@ -39,17 +39,16 @@ var _ = register(lint.Rule{
 			restart := func(sentence message.Template) []lint.Step {
 				return manualRestart([]*snapshots.Node{node}, sentence, node)
 			}
-			provisioning := "is still in the provisioning state, so not all of its roles are in use"
-			if pass.Health.IsUnresponsive(node.ID) {
-				provisioning = "cannot leave the provisioning state, so not all of its roles are in use"
-			}
+			// A node leaves the provisioning state when it starts, so node-dead covers one that is down.
+			const provisioning = "is still in the provisioning state, so not all of its roles are in use"
+			mayBeUp := !pass.Health.IsUnresponsive(node.ID)
 			switch {
 			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
 				report("is not used for new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
 					restart("If {} still has its original disk, restart the node now to make its log server read-write. "+
 						"If the disk was replaced, do not restart the node until you have trimmed the logs."))
-			case logServer && node.StorageState == cluster.StorageProvisioning:
+			case logServer && node.StorageState == cluster.StorageProvisioning && mayBeUp:
 				report(provisioning, "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
 			case logServer && node.StorageState == cluster.StorageDisabled &&
@@ -66,7 +65,7 @@ var _ = register(lint.Rule{
 					"The node never responds to log server requests.",
 					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
-			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers {
+			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers && mayBeUp {
 				report(provisioning, "worker state provisioning",
 					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 			}

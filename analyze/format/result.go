@@ -48,7 +48,7 @@ func (t TextOptions) visibleSuppressed(r *analyze.Result) (list []*lint.Finding)
 }
 
 // addResult adds the report on one capture: the verdict, the findings, the remediation plan, and
-// what could not be checked. During an outage, the plan precedes the findings.
+// what could not be checked. An urgent plan precedes the findings.
 func (p *page) addResult(r *analyze.Result) {
 	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
@@ -65,7 +65,7 @@ func (p *page) addResult(r *analyze.Result) {
 		plan = withPrerequisite(r.Health, problems)
 	}
 	p.status, p.shownSteps = r.Health, slices.Clone(plan)
-	if r.Health.Service == health.Outage {
+	if isUrgent(r.Health) {
 		p.addStepsSection("Remediation", plan)
 		p.addFindings(problems, suppressed)
 	} else {
@@ -94,10 +94,16 @@ func (p *page) addResult(r *analyze.Result) {
 	}
 }
 
+// isUrgent reports whether the plan of c comes before anything else: there is an outage, or a
+// restart would cause harm until its first step is done.
+func isUrgent(c *remediation.Diagnosis) bool {
+	return c.Service == health.Outage || len(c.Steps) > 0 && c.Steps[0].Risk == remediation.RiskRestart
+}
+
 // withPrerequisite returns the remediation plan of c. A step of one of problems comes first if it
 // may make the plan unnecessary, unless the plan is empty or urgent.
 func withPrerequisite(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
-	if len(c.Steps) == 0 || c.Service == health.Outage || c.Steps[0].Risk == remediation.RiskRestart {
+	if len(c.Steps) == 0 || isUrgent(c) {
 		return c.Steps
 	}
 	for _, problem := range problems {

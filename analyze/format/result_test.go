@@ -32,8 +32,9 @@ func TestText_LongReportRepeatsVerdictOnTerminal(t *testing.T) {
 	}
 }
 
-func TestText_RemediationComesFirstOnlyDuringOutage(t *testing.T) {
-	for capture, want := range map[string]bool{outageCapture: true, removedNodeCapture: false} {
+func TestText_RemediationComesFirstOnlyIfUrgent(t *testing.T) {
+	const restartIsHarmful = "patched-faults-1.7.12/02-partition_table-overlap"
+	for capture, want := range map[string]bool{outageCapture: true, restartIsHarmful: true, removedNodeCapture: false} {
 		report := textReportOn(t, capture, format.TextOptions{})
 		steps, findings := strings.Index(report, "\nRemediation\n"), strings.Index(report, "\nFindings\n")
 		if steps < 0 || findings < 0 || steps < findings != want {

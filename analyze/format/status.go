@@ -214,12 +214,15 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *
 		part := func(state string, ids []ID) string {
 			return textIf(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
 		}
-		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Unavailable)-len(g.Unknown), g.Total, available)
-		if len(g.Unknown) > 0 && len(g.Unknown)+len(g.Unavailable) == g.Total {
+		working := g.Total - len(g.Unavailable) - len(g.Unknown)
+		f.State = fmt.Sprintf("%d of %d %s", working, g.Total, available)
+		if len(g.Unknown) > 0 && working == 0 {
 			// "0 of 4 available" would claim too much
 			f.State = fmt.Sprintf("at most %d of %d %s", len(g.Unknown), g.Total, available)
+		} else if len(g.Unknown) > 0 && len(g.Unavailable) > 0 {
+			f.State = fmt.Sprintf("%d %s, %d %s, %d unknown", working, available, len(g.Unavailable), unavailable, len(g.Unknown))
 		} else if len(g.Unknown) > 0 {
-			f.State += fmt.Sprintf(", %d unknown", len(g.Unknown))
+			f.State += fmt.Sprintf(" (%d unknown)", len(g.Unknown))
 		}
 		f.Detail = joinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
 			part("no redundancy", g.NoRedundancy), part("unknown", g.Unknown))

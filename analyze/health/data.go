@@ -130,11 +130,11 @@ func (st *Status) describeDataRisks() {
 	describe("The {log|logs} of {partition} {has|have} lost records.", RecordsMissing, ReplicaAheadOfLog)
 	describe("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.", SnapshotAheadOfLog)
 	describe("{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.", RecordsTrimmed)
-	reason := message.Template("may hold data that exists nowhere else.")
+	advice := message.Template("Keep the {disk|disks} of {nodes}: {its|their} partition stores may hold data that exists nowhere else.")
 	if slices.ContainsFunc(st.DataRisks, hasLostRecords) {
-		reason = "are separate from the logs, and may still hold the lost data."
+		advice = "The lost data may still be in the partition stores on {nodes}, so keep {that disk|those disks}."
 	}
-	st.addNodesHeadline(sortedUnique(keep), "Keep the {disk|disks} of {nodes}: {its|their} partition stores "+reason)
+	st.addNodesHeadline(sortedUnique(keep), advice)
 }
 
 // worsenData sets Data to the given value, unless it is already worse.

@@ -365,10 +365,10 @@ func (a *assessor) observedOutage() (message.Template, message.Args) {
 	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions {is|are} unavailable on the nodes that responded, but may still work on the others.",
+		return "{count} of {total} partitions {is|are} unavailable on the nodes that responded, but may still work on the other nodes.",
 			message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs {is|are} not writable on the nodes that responded, but may still be writable on the others.",
+		return "{count} of {total} logs {is|are} not writable on the nodes that responded, but may still be writable on the other nodes.",
 			message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
 	return "The responsive nodes have no metadata quorum.", message.Args{}

@@ -295,7 +295,7 @@ var catalog = []action{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
 		do: "If you still have the old {disk|disks} of {nodes}, restore {its|their} data: " +
 			"reattach the {disk|disks}, run the command below, start the {node|nodes}, and check a new capture. " +
-			"If the {disk is|disks are} gone, skip this step and follow the others.",
+			"If the {disk is|disks are} gone, start at the next step instead.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
@@ -653,7 +653,7 @@ var catalog = []action{
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost. " +
-			"Before you run it, start all other nodes. The command permanently gives up every record that no running node holds.",
+			"Before you run it, start all other nodes. A record is lost for good unless a running node has a copy.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
