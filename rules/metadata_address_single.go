@@ -41,8 +41,8 @@ var _ = register(lint.Rule{
 			others := filter(members, func(n *snapshots.Node) bool { return n != only })
 			f := lint.Finding{
 				Subject:      nodeSubject(node),
-				Phrase:       "cannot rejoin the cluster after a restart if " + only.String() + " is down",
-				PluralPhrase: "cannot rejoin the cluster after a restart if " + only.String() + " is down",
+				Phrase:       "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+				PluralPhrase: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
 				Observed:     "metadata-client.addresses lists only one metadata server",
 				Expected:     "the addresses of all metadata servers",
 				Why:          "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
