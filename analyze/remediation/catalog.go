@@ -653,7 +653,7 @@ var catalog = []action{
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost. " +
-			"Before you run it, start all other nodes. After the command, a record is lost for good unless a running node has a copy.",
+			"Before you run it, start all other nodes. After the command, a record is permanently lost unless a running node has a copy.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
 	},
