@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -23,7 +22,9 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("seed %d", c.Seed), func(t *testing.T) {
 			if c.Logs > 50 {
-				exhaustive.Only(t, "checks thousands of segments")
+				if testing.Short() {
+					t.Skip("checks thousands of segments")
+				}
 			}
 			snapshot, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
 			if err != nil {

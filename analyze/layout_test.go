@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -22,7 +21,7 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for _, path := range exhaustive.Sample(paths, 3) {
+	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			snapshot := readEditedCapture(t, path)
 			result := analyze.Check(snapshot, nil, analyze.Options{})
@@ -82,7 +81,9 @@ func TestFillLayout_OmitsForecastsForVeryLargeClusters(t *testing.T) {
 	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 9, Logs: 64}); forecasts == 0 {
 		t.Error("a small cluster has no forecasts")
 	}
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 30, NodesetSize: 30, Segments: 1, Logs: 4000}); forecasts > 0 {
 		t.Errorf("a very large cluster has %d forecasts", forecasts)
 	}

@@ -13,7 +13,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -111,12 +110,15 @@ func usesOrderAsAge(r *analyze.Result) bool {
 
 // Reversing the order of the node ids changes nothing but the ids, so no tie is broken by them.
 func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	operations := testcapture.ExtractAsTxtar(t, "../internal/commands/testdata/operations/captures.tar.zst")
 	incidents, err := filepath.Glob("health/testdata/*/*.txtar")
 	if err != nil || len(incidents) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for _, path := range append(exhaustive.Sample(incidents, 24), exhaustive.Sample(operations, 16)...) {
+	for _, path := range append(incidents, operations...) {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)

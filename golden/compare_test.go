@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -150,11 +150,11 @@ func TestEncode_UsesNaturalOrder(t *testing.T) {
 
 // drawGolden generates a golden from a small value space, so that two generated goldens overlap.
 func drawGolden(t *rapid.T, label string) *golden.Golden {
-	one := func(what string, of ...string) string { return draw.From(t, of, label+" "+what) }
+	one := func(what string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label+" "+what) }
 	g := &golden.Golden{Capture: "a", State: &statediff.State{Facts: map[analyze.Entity]analyze.Facts{}}}
 	nodes := 0
 	for id := range 3 {
-		if draw.Bool(t, fmt.Sprintf("%s node %d", label, id)) {
+		if rapid.Bool().Draw(t, fmt.Sprintf("%s node %d", label, id)) {
 			g.Facts[parseEntity(fmt.Sprint("node N", 5*id))] = newFacts(factTexts{
 				"name":    one("name", "n", "\x1b\"\\\n\u2028"),
 				"storage": one("storage", "read-write", "gone"),
@@ -165,11 +165,11 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 	g.Facts[parseEntity("health")] = newFacts(factTexts{"service": one("service", "available", "outage")})
 	g.Facts[parseEntity("cluster")] = newFacts(factTexts{"name": one("cluster", "c", "d"), "nodes": fmt.Sprint(nodes)})
 	for i := range 6 {
-		if draw.Bool(t, fmt.Sprintf("%s finding %d", label, i)) {
+		if rapid.Bool().Draw(t, fmt.Sprintf("%s finding %d", label, i)) {
 			g.Findings = append(g.Findings, lint.Finding{
 				Rule: "r", Fingerprint: fmt.Sprintf("r@log/%d", i*4),
-				Severity: lint.Severity(draw.Int(t, 1, 2, label+" severity")), Title: "t",
-				Suppressed: draw.From(t, []*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}}, label+" suppressed"),
+				Severity: lint.Severity(rapid.IntRange(1, 2).Draw(t, label+" severity")), Title: "t",
+				Suppressed: rapid.SampledFrom([]*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}}).Draw(t, label+" suppressed"),
 			})
 		}
 	}
@@ -189,14 +189,14 @@ func changeKeys(d *golden.Difference) (list []string) {
 // After accepting any subset of changes, exactly the other changes must remain, also after encoding
 // and decoding the new golden.
 func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		accepted, current := drawGolden(t, "accepted"), drawGolden(t, "current")
 		d := golden.Compare(accepted, current)
 		all := changeKeys(d)
-		d.ApplyFilter(draw.From(t, []golden.ChangeFilter{"", golden.OnlyNew, golden.OnlyGone}, "part"))
+		d.ApplyFilter(rapid.SampledFrom([]golden.ChangeFilter{"", golden.OnlyNew, golden.OnlyGone}).Draw(t, "part"))
 		var taken []string
 		for _, key := range changeKeys(d) {
-			if draw.Bool(t, "take "+key) {
+			if rapid.Bool().Draw(t, "take "+key) {
 				taken = append(taken, key)
 			}
 		}

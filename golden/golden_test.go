@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/golden"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -75,7 +74,7 @@ func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 	} {
 		t.Run(variant.name, func(t *testing.T) {
 			changed := 0
-			for _, capture := range exhaustive.Sample(findTestCaptures(t), 12) {
+			for _, capture := range findTestCaptures(t) {
 				want := goldenOf(t, capture).Encode()
 				files := fstest.MapFS{}
 				for _, name := range capture.Files {

@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +16,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/golden"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/load"
 )
 
@@ -25,9 +24,9 @@ import (
 // input.
 func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 	dir := t.TempDir()
-	for i, capture := range exhaustive.Sample(findTestCaptures(t), 3) {
+	for i, capture := range findTestCaptures(t) {
 		want := goldenOf(t, capture)
-		again := simulateRecapture(t, capture, rand.New(rand.NewPCG(7, uint64(i))))
+		again := simulateRecapture(t, capture, property.Rand(uint64(i)))
 		var archive bytes.Buffer
 		find := func() ([]load.Capture, error) { return load.FindWithStdin(bytes.NewReader(archive.Bytes()), "-") }
 		extension := ".zip"
@@ -51,7 +50,7 @@ func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 // Metadata documents concatenated into one stream, as consecutive restatectl commands print them,
 // must give the same golden as separate files.
 func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
-	for i, capture := range exhaustive.Sample(findTestCaptures(t), 5) {
+	for i, capture := range findTestCaptures(t) {
 		documents := fstest.MapFS{}
 		var text bytes.Buffer
 		var names []string
@@ -70,7 +69,7 @@ func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
 			documents[name] = &fstest.MapFile{Data: document}
 			names = append(names, name)
 		}
-		random := rand.New(rand.NewPCG(9, uint64(i)))
+		random := property.Rand(uint64(i))
 		random.Shuffle(len(names), func(i, k int) { names[i], names[k] = names[k], names[i] })
 		for _, name := range names {
 			text.Write(shuffleJSON(documents[name].Data, random))

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -16,8 +15,7 @@ import (
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
@@ -25,8 +23,7 @@ import (
 // Capturing an unchanged cluster again can reorder files, lists and keys, and change whitespace.
 // None of that may change the golden.
 func TestFromResult_StableAcrossRecaptures(t *testing.T) {
-	exhaustive.LimitChecks(t, 10)
-	all := exhaustive.Sample(findTestCaptures(t), 4)
+	all := findTestCaptures(t)
 	// the golden plus volatile facts and nodesets
 	encodeState := func(capture load.Capture) []byte {
 		result := checkCapture(t, capture)
@@ -53,9 +50,9 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	rapid.Check(t, func(rt *rapid.T) {
-		i := draw.Int(rt, 0, len(all)-1, "capture")
-		seed := draw.Uint64(rt, 0, math.MaxUint64, "seed")
+	property.Check(t, func(rt *rapid.T) {
+		i := rapid.IntRange(0, len(all)-1).Draw(rt, "capture")
+		seed := rapid.Uint64().Draw(rt, "seed")
 		if got := encodeState(simulateRecapture(t, all[i], rand.New(rand.NewPCG(seed, 0)))); !bytes.Equal(got, want[i]) {
 			rt.Fatalf("%s: the golden differs:\n%s", all[i].Name, diffEncoded(t, want[i], got))
 		}

@@ -17,7 +17,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 )
 
 // mustDecodeRedactions formats list as a redactions file and decodes it.
@@ -188,14 +188,12 @@ func TestDecodeRedactions_KeepsNumbersVerbatim(t *testing.T) {
 
 // Redaction must be idempotent, because a pending report is redacted again when it is accepted.
 func TestRedactions_ApplyIsIdempotent(t *testing.T) {
-	matches := []string{"n", "e+", `\d`, "[a-z]+", `\w+`, ".+", "na", "g/4", `"`}
-	placeholders := []string{"[name]", "[node name]", "[n]", "[entry 1]"}
-	rapid.Check(t, func(t *rapid.T) {
-		redactions := make([]golden.Redaction, draw.Int(t, 0, 3, "redactions"))
-		for i := range redactions {
-			redactions[i] = golden.Redaction{Match: draw.From(t, matches, "match"), Placeholder: draw.From(t, placeholders, "placeholder")}
-		}
-		r := mustDecodeRedactions(t, redactions...)
+	matches := rapid.SampledFrom([]string{"n", "e+", `\d`, "[a-z]+", `\w+`, ".+", "na", "g/4", `"`})
+	placeholders := rapid.SampledFrom([]string{"[name]", "[node name]", "[n]", "[entry 1]"})
+	property.Check(t, func(t *rapid.T) {
+		r := mustDecodeRedactions(t, rapid.SliceOfN(rapid.Custom(func(t *rapid.T) golden.Redaction {
+			return golden.Redaction{Match: matches.Draw(t, "match"), Placeholder: placeholders.Draw(t, "placeholder")}
+		}), 0, 3).Draw(t, "redactions")...)
 		report := drawGolden(t, "report")
 		once := r.Apply(report)
 		if twice := r.Apply(once); !bytes.Equal(twice.Encode(), once.Encode()) {

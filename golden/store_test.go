@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/golden"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 )
 
 // listFiles returns the slash-separated relative paths of all files below dir.
@@ -63,12 +63,12 @@ func TestRelativePath_EscapesCaptureName(t *testing.T) {
 }
 
 func TestRelativePath_IsLocalAndUnique(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		names := rapid.OneOf(
 			rapid.String(),
 			rapid.StringMatching(`[./\\%2FEa ]{0,8}`),
 			rapid.StringMatching(`(%43|c|C)?(%4F|o)(n|n\.a)?/?`),
-			rapid.Custom(func(t *rapid.T) string { return string(draw.Bytes(t, 0, -1, "bytes")) }),
+			rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) }),
 		)
 		a, b := names.Draw(t, "a"), names.Draw(t, "b")
 		if !filepath.IsLocal(golden.RelativePath(a)) {

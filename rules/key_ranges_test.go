@@ -12,8 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -29,13 +28,13 @@ func blockEnd(i int) uint64   { return uint64(i)<<60 + 1<<60 - 1 }
 // The rule reports a hole or an overlap exactly when counting the owners of each block finds one.
 func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var owners [keyBlocks]int
 		var entries []string
-		count := draw.Int(t, 1, 5, "partitions")
+		count := rapid.IntRange(1, 5).Draw(t, "partitions")
 		for id := range count {
-			first := draw.Int(t, 0, keyBlocks-1, "first")
-			last := draw.Int(t, first, min(keyBlocks-1, first+6), "last")
+			first := rapid.IntRange(0, keyBlocks-1).Draw(t, "first")
+			last := rapid.IntRange(first, min(keyBlocks-1, first+6)).Draw(t, "last")
 			for i := first; i <= last; i++ {
 				owners[i]++
 			}
@@ -64,7 +63,7 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 // partitions.
 func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
-	for _, n := range []uint64{1, 2, 3, 7, 24, 100, 1000, exhaustive.Choose[uint64](4097, 65536)} {
+	for _, n := range []uint64{1, 2, 3, 7, 24, 100, 1000, uint64(65536)} {
 		var entries []string
 		boundary := func(i uint64) uint64 { // ceil(i * 2^64 / n), or 0 for 2^64
 			if i == n {

@@ -14,7 +14,7 @@ import (
 // These rules report the running nodes that the health assessment considers impaired. Each cause
 // has its own rule, so that suppressing one cause does not hide the others. role-state-mismatch
 // covers health.FaultNoLogServerRole.
-var impairmentRules = []*lint.Rule{
+var _ = []*lint.Rule{
 	registerImpairment("node-clock-skew", "a clock that agrees with those of the other nodes", health.FaultClockSkew),
 	registerImpairment("node-crash-loop", "a process that keeps running", health.FaultCrashLoop),
 	registerImpairment("node-disk-full", "a log server that accepts writes", health.FaultWritesRejected),

@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 )
 
@@ -73,7 +72,7 @@ func TestSeverityFor_OverrideDoesNotRaiseMinorFindings(t *testing.T) {
 
 // A severity override changes the severity and the order of findings, but never a fingerprint.
 func TestSeverityOverride_KeepsFingerprints(t *testing.T) {
-	for _, c := range exhaustive.Sample(loadCases(t), 6) {
+	for _, c := range loadCases(t) {
 		rule := rules.Find(c.rule)
 		plain, _ := runRule(t, rule, c.files, c.target, c.options)
 		for _, severity := range []lint.Severity{lint.Note, lint.Warning, lint.Error} {

@@ -14,8 +14,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -56,27 +55,25 @@ type modelSegment struct {
 func drawModelCluster(t *rapid.T) modelCluster {
 	var w modelCluster
 	const highest = 9
-	for _, id := range draw.DistinctIDs(t, 0, highest, 1, 7, "ids") {
+	for _, id := range rapid.SliceOfNDistinct(rapid.Uint32Range(0, highest), 1, 7, rapid.ID).Draw(t, "ids") {
 		w.nodes = append(w.nodes, modelNode{
 			id:      id,
-			removed: draw.Int(t, 0, 3, "removed") == 0,
-			state: draw.From(
-				t, []string{"read-write", "read-write", "disabled", "read-only", "gone",
-					"data-loss", "provisioning", "hibernating"}, "state"),
-
-			location:   draw.From(t, []string{"", "eu", "eu.", "eu.a", "eu.b", "us.a"}, "location"),
-			generation: draw.Uint32(t, 1, 3, "generation"),
+			removed: rapid.IntRange(0, 3).Draw(t, "removed") == 0,
+			state: rapid.SampledFrom([]string{"read-write", "read-write", "disabled", "read-only", "gone",
+				"data-loss", "provisioning", "hibernating"}).Draw(t, "state"),
+			location:   rapid.SampledFrom([]string{"", "eu", "eu.", "eu.a", "eu.b", "us.a"}).Draw(t, "location"),
+			generation: rapid.Uint32Range(1, 3).Draw(t, "generation"),
 		})
 	}
-	for _, id := range draw.DistinctIDs(t, 0, 12, 0, 5, "logs") {
+	for _, id := range rapid.SliceOfNDistinct(rapid.Uint32Range(0, 12), 0, 5, rapid.ID).Draw(t, "logs") {
 		log := modelLog{id: id}
-		base, index := uint64(1), draw.Uint32(t, 0, 12, "first index")
-		for range draw.Int(t, 1, 4, "segments") {
+		base, index := uint64(1), rapid.Uint32Range(0, 12).Draw(t, "first index")
+		for range rapid.IntRange(1, 4).Draw(t, "segments") {
 			log.segments = append(log.segments, drawSegment(t, base, index, highest+3))
-			base += draw.Uint64(t, 1, 1000, "records")
-			index += draw.Uint32(t, 1, 3, "hole")
+			base += rapid.Uint64Range(1, 1000).Draw(t, "records")
+			index += rapid.Uint32Range(1, 3).Draw(t, "hole")
 		}
-		if draw.Int(t, 0, 4, "sealed") == 0 {
+		if rapid.IntRange(0, 4).Draw(t, "sealed") == 0 {
 			log.segments = append(log.segments, modelSegment{base: base, index: log.segments[len(log.segments)-1].index, kind: "sealed"})
 		}
 		w.logs = append(w.logs, log)
@@ -86,16 +83,16 @@ func drawModelCluster(t *rapid.T) modelCluster {
 
 func drawSegment(t *rapid.T, base uint64, index, highest uint32) modelSegment {
 	s := modelSegment{base: base, index: index, kind: "replicated"}
-	if draw.Int(t, 0, 9, "local") == 0 {
+	if rapid.IntRange(0, 9).Draw(t, "local") == 0 {
 		s.kind = "local"
 		return s
 	}
 	// may contain duplicates
-	s.nodeset = draw.IDs(t, 0, highest, 0, 6, "nodeset")
-	s.sequencer = fmt.Sprintf("N%d:%d", draw.Uint32(t, 0, highest, "sequencer"), draw.Uint32(t, 1, 4, "run"))
+	s.nodeset = rapid.SliceOfN(rapid.Uint32Range(0, highest), 0, 6).Draw(t, "nodeset")
+	s.sequencer = fmt.Sprintf("N%d:%d", rapid.Uint32Range(0, highest).Draw(t, "sequencer"), rapid.Uint32Range(1, 4).Draw(t, "run"))
 	// The factor of a wider scope may exceed that of a narrower one, because Restate uses the
 	// factors as given.
-	s.node, s.zone, s.region = draw.Int(t, 0, 4, "node"), draw.Int(t, 0, 3, "zone"), draw.Int(t, 0, 2, "region")
+	s.node, s.zone, s.region = rapid.IntRange(0, 4).Draw(t, "node"), rapid.IntRange(0, 3).Draw(t, "zone"), rapid.IntRange(0, 2).Draw(t, "region")
 	if s.node+s.zone+s.region == 0 {
 		s.node = 1
 	}
@@ -174,10 +171,10 @@ type renderStyle struct {
 
 func drawRenderStyle(t *rapid.T, w modelCluster) renderStyle {
 	return renderStyle{
-		indent: draw.From(t, []string{"  ", "\t", ""}, "indent"),
-		nodes:  draw.Permutation(t, indexes(len(w.nodes)), "order of nodes"),
-		logs:   draw.Permutation(t, indexes(len(w.logs)), "order of logs"),
-		params: draw.From(t, []string{"", "", " "}, "indent of parameters"),
+		indent: rapid.SampledFrom([]string{"  ", "\t", ""}).Draw(t, "indent"),
+		nodes:  rapid.Permutation(indexes(len(w.nodes))).Draw(t, "order of nodes"),
+		logs:   rapid.Permutation(indexes(len(w.logs))).Draw(t, "order of logs"),
+		params: rapid.SampledFrom([]string{"", "", " "}).Draw(t, "indent of parameters"),
 	}
 }
 
@@ -292,7 +289,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 	for _, id := range []string{"nodeset-unknown-node", "nodeset-removed-node", "segment-under-replicated"} {
 		selected = append(selected, rules.Find(id))
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		w := drawModelCluster(t)
 		files := w.render(drawRenderStyle(t, w))
 		result := runRules(t, files, selected)
@@ -320,8 +317,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 
 // No finding depends on the formatting of documents or on the order of their nodes and logs.
 func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
-	exhaustive.LimitChecks(t, 25)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		w := drawModelCluster(t)
 		renderFindings := func(label string) []string {
 			var lines []string
@@ -360,6 +356,9 @@ func TestRules_AcceptHealthyCluster(t *testing.T) {
 // No rule may crash on documents that are null, empty, malformed or truncated. The corruptions
 // rotate over the documents of all cases, so each corruption is applied many times.
 func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	damages := []func(string) string{
 		func(string) string { return "" },
 		func(string) string { return "null\n" },
@@ -378,7 +377,7 @@ func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
 		func(text string) string { return text[len(text)/2:] },
 	}
 	next := 0
-	for _, c := range exhaustive.Sample(loadCases(t), 16) {
+	for _, c := range loadCases(t) {
 		t.Run(c.rule+"/"+c.name, func(t *testing.T) {
 			for _, name := range fileNames(c.files) {
 				if len(c.files[name].Data) > 1<<20 {

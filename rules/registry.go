@@ -17,7 +17,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/spelling"
@@ -46,16 +45,12 @@ func Find(id string) *lint.Rule {
 
 // Matching returns the rules in all whose ids match the glob pattern, in the syntax of path.Match.
 // It returns an error if the pattern is malformed or matches no rule. In the second case, the error
-// suggests a similar id if there is one, or names the successors of a rule that was split.
+// suggests a similar id if there is one.
 func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err error) {
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, fmt.Errorf("%q is not a valid pattern", pattern)
 	}
 	matching = filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
-	if len(matching) == 0 && pattern == "node-impaired" {
-		successors := mapSlice(impairmentRules, func(rule *lint.Rule) string { return rule.ID })
-		return nil, fmt.Errorf("the rule %q was split by cause: use one or more of %s", pattern, strings.Join(successors, ", "))
-	}
 	if len(matching) == 0 {
 		ids := mapSlice(all, func(rule *lint.Rule) string { return rule.ID })
 		return nil, fmt.Errorf("%q is not a rule%s", pattern, spelling.DidYouMean(pattern, ids))

@@ -21,7 +21,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -250,6 +249,8 @@ func fileNames(files fstest.MapFS) (names []string) {
 }
 
 func TestRules_Cases(t *testing.T) {
+	var allOutput strings.Builder
+	var forbidden []string
 	for _, c := range loadCases(t) {
 		t.Run(c.rule+"/"+c.name, func(t *testing.T) {
 			rule := rules.Find(c.rule)
@@ -271,13 +272,34 @@ func TestRules_Cases(t *testing.T) {
 				checkRestartsDeclared(t, f)
 				output += findingText(f)
 			}
+			allOutput.WriteString(output)
 			for _, line := range c.wantText {
-				if unwanted, not := strings.CutPrefix(line, "not "); not == strings.Contains(output, unwanted) {
+				phrase, isForbidden := strings.CutPrefix(line, "not ")
+				if isForbidden == strings.Contains(output, phrase) {
 					t.Errorf("the findings should contain: %s\ngot:\n%s", line, output)
+				}
+				if isForbidden && !c.inputContains(phrase) {
+					forbidden = append(forbidden, phrase)
 				}
 			}
 		})
 	}
+	// A phrase that neither the program nor the case's input contains would pass without checking
+	// anything.
+	for _, phrase := range forbidden {
+		if !strings.Contains(flag.Lookup("test.run").Value.String(), "/") && !strings.Contains(allOutput.String(), phrase) {
+			t.Errorf("a case forbids %q, which no case prints", phrase)
+		}
+	}
+}
+
+func (c testCase) inputContains(phrase string) bool {
+	for _, file := range c.files {
+		if bytes.Contains(file.Data, []byte(phrase)) {
+			return true
+		}
+	}
+	return false
 }
 
 var restartInstruction = regexp.MustCompile(`(^|\. )(Restart|Stop) |(,|and|[Tt]hen) (restart|stop) `)
@@ -293,9 +315,13 @@ func checkRestartsDeclared(t *testing.T, f lint.Finding) {
 	}
 }
 
-// findingText returns all user-visible text of a finding.
+// findingText returns all user-visible text of a finding, and the id of each of its actions in
+// brackets.
 func findingText(f lint.Finding) string {
 	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
+	for _, step := range f.Steps {
+		lines = append(lines, "["+string(step.Action)+"]")
+	}
 	for _, related := range f.Related {
 		lines = append(lines, "see: "+related.Message)
 	}
@@ -359,7 +385,7 @@ func TestRules_HavePositiveAndNegativeCases(t *testing.T) {
 // A capture in which a rule reports a finding must leave the rule undecided once a required
 // document is removed, along with the nodes' cached copies of that document.
 func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
-	for _, c := range exhaustive.Sample(loadCases(t), 4) {
+	for _, c := range loadCases(t) {
 		rule := rules.Find(c.rule)
 		if rule == nil || !expectsFindings(c.want) {
 			continue
@@ -438,6 +464,9 @@ func TestTestdata_EveryDirectoryHasARule(t *testing.T) {
 // add findings. Rules about damaged captures are exempt. So is location-inconsistent, which yields
 // to replication-unsatisfiable only when the default replication is readable.
 func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	var selected []*lint.Rule
 	for _, rule := range rules.All() {
 		if rule.Category != lint.Capture && rule.ID != "metadata-corrupt" && rule.ID != "location-inconsistent" {
@@ -445,7 +474,7 @@ func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
 		}
 	}
 	next := 0 // rotate the corruptions over the cases
-	for _, c := range exhaustive.Sample(loadCases(t), 16) {
+	for _, c := range loadCases(t) {
 		for _, name := range fileNames(c.files) {
 			if !containsDocument(t, name, c.files[name], documents.BifrostConfig) {
 				continue
@@ -484,7 +513,9 @@ func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list
 // Findings beyond the limit per rule are dropped but counted. The limit grows with the size of the
 // capture.
 func TestReport_CountsFindingsBeyondRuleLimit(t *testing.T) {
-	exhaustive.Only(t, "reports thousands of findings")
+	if testing.Short() {
+		t.Skip("reports thousands of findings")
+	}
 	const each = lint.MaxFindingsPerLog / 2
 	var logs []string
 	for id := range 2 * lint.MaxFindingsPerRule / each {

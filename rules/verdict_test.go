@@ -14,7 +14,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -25,8 +24,11 @@ import (
 // TestReport checks properties of the reports on all real captures and all rule test cases. They
 // share one test because loading and checking the captures takes most of the time.
 func TestReport(t *testing.T) {
-	captures := testcapture.Sample(t, 20, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
-	for _, c := range exhaustive.Sample(loadCases(t), 12) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	captures := testcapture.FindAll(t, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
+	for _, c := range loadCases(t) {
 		if s, _ := load.Read(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
 			captures = append(captures, s)
 		}
@@ -59,7 +61,7 @@ func TestReport(t *testing.T) {
 					applied++
 				}
 			}
-			if applied < exhaustive.Choose(1, property.minResults) {
+			if applied < property.minResults {
 				t.Errorf("the property applies to only %d captures", applied)
 			}
 		})

@@ -14,8 +14,7 @@ import (
 )
 
 // maxRows limits the rows kept from all SQL tables together. Restate has at most 65,536 partitions.
-// It is a variable so that tests can lower it.
-var maxRows = 1 << 18
+const maxRows = 1 << 18
 
 // maxRowErrors limits how many damaged rows of a table are reported individually.
 const maxRowErrors = 10

@@ -3,14 +3,13 @@ package snapshots_test
 import (
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
@@ -63,7 +62,7 @@ func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 			t.Errorf("%s: the fast path gives\n%.2000s\nand the general parser\n%.2000s", change, short, general)
 		}
 	}
-	random := rand.New(rand.NewPCG(13, 13))
+	random := property.Rand(13)
 	for i, file := range files {
 		document, err := os.ReadFile(file)
 		if err != nil {
@@ -96,7 +95,7 @@ func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 		} {
 			compare(bytes.ReplaceAll(document, []byte(change[0]), []byte(change[1])), file+": "+change[1])
 		}
-		for range exhaustive.Choose(6, 60) {
+		for range 60 {
 			at, with := bytes.Index(document, []byte(`"chain"`)), `0123456789"\,:[]{} eN-.`[random.IntN(23)]
 			at += random.IntN(len(document) - at)
 			damaged := bytes.Clone(document)

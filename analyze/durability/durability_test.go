@@ -11,7 +11,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -75,10 +75,9 @@ func (truth *groundTruth) destroyCopy(random *rand.Rand) string {
 }
 
 func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T) {
-	seeds := exhaustive.Choose(75, 400)
 	bySeverity := []health.Data{health.Safe, health.DataUnknown, health.AtRisk, health.Lost}
 	seen := make(map[durability.Verdict]int)
-	for seed := range uint64(seeds) {
+	for seed := range property.Seeds(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		truth := randomGroundTruth(random)
 		var history []string

@@ -30,9 +30,6 @@ var (
 	on181        = []string{"1.8.1"}
 )
 
-// AllInferences returns every inference of the model, with its source.
-func AllInferences() []*Inference { return slices.Clone(inferences) }
-
 // inferences lists the conclusions about the log, then about snapshots, then about replicas.
 var inferences = []*Inference{
 	{

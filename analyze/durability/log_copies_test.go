@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/durability"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -34,15 +34,12 @@ func (s logStore) copyOf(node cluster.NodeID, isCurrent bool) *durability.LogCop
 // For a random segment chain with random lost records, Replay advances up to the first missing
 // record, and counts all later records as lost.
 func TestReplay_StopsAtFirstMissingRecord(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		const log = cluster.LogID(2)
 		var chain []snapshots.Segment
 		l := logStore{tails: make(map[cluster.LogletID]uint64), records: make(map[cluster.LogletID][]datadir.Record)}
-		start := cluster.LSN(draw.Int(t, 0, 30, "start"))
-		next, until, broken, sizes := cluster.OldestLSN, start, false, make([]int, draw.Int(t, 1, 4, "segments"))
-		for i := range sizes {
-			sizes[i] = draw.Int(t, 0, 12, "size")
-		}
+		start := cluster.LSN(rapid.IntRange(0, 30).Draw(t, "start"))
+		next, until, broken, sizes := cluster.OldestLSN, start, false, rapid.SliceOfN(rapid.IntRange(0, 12), 1, 4).Draw(t, "sizes")
 		for i, size := range sizes {
 			id := cluster.NewLogletID(log, cluster.SegmentIndex(i))
 			chain = append(chain, snapshots.Segment{
@@ -54,7 +51,7 @@ func TestReplay_StopsAtFirstMissingRecord(t *testing.T) {
 			})
 			for offset := 1; offset <= size; offset, next = offset+1, next+1 {
 				// always keep the last record, which marks the end of the log
-				if last := offset == size && i == len(sizes)-1; last || draw.Int(t, 0, 19, "kept") > 0 {
+				if last := offset == size && i == len(sizes)-1; last || rapid.IntRange(0, 19).Draw(t, "kept") > 0 {
 					l.records[id] = append(l.records[id], datadir.Record{Offset: uint64(offset), CreatedAtNanos: uint64(next)})
 					l.tails[id] = uint64(offset) + 1
 					if !broken && next == until+1 {

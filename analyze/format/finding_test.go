@@ -1,42 +1,15 @@
-package format_test
+package format
 
 import (
-	"encoding/xml"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
-	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
 )
 
-// problemTitle reports findings as errors of one rule, and returns the title of the resulting
-// problem. It reads the JUnit report, which does not wrap titles.
-func problemTitle(t *testing.T, findings []lint.Finding) string {
-	t.Helper()
-	for i := range findings {
-		findings[i].Rule, findings[i].Severity = "r", lint.Error
-	}
-	r := smallResult(t)
-	addFindings(r, findings...)
-	formats := format.Formats()
-	junit := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "junit" })]
-	out := renderReport(t, junit, &analyze.Report{Captures: []*analyze.Result{r}})
-	var report struct {
-		Failures []struct {
-			Message string `xml:"message,attr"`
-		} `xml:"testsuite>testcase>failure"`
-	}
-	if err := xml.Unmarshal(out, &report); err != nil || len(report.Failures) != 1 {
-		t.Fatalf("want one failure (%v):\n%s", err, out)
-	}
-	return report.Failures[0].Message
-}
-
-func TestProblemTitle_CombinesFindings(t *testing.T) {
+func TestCombinedTitle(t *testing.T) {
 	for _, test := range []struct{ subjects, titles, together, want string }{
 		{"N3", "N3 (a) is dead", "are dead", "N3 (a) is dead"},
 		{"N3 N5", "N3 is dead|N5 is dead", "are dead", "N3 and N5 are dead"},
@@ -51,12 +24,12 @@ func TestProblemTitle_CombinesFindings(t *testing.T) {
 			"Log 0, segment 1 has no copy. 1 more segment is affected too, in log 0"},
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead. Also affected: N1"},
 	} {
-		var findings []lint.Finding
+		var findings []*lint.Finding
 		titles, forms := strings.Split(test.titles, "|"), strings.Split(test.together, "|")
 		for i, subject := range parseSubjects(t, test.subjects) {
-			findings = append(findings, lint.Finding{Title: titles[i], PluralPhrase: forms[i%len(forms)], Subject: subject})
+			findings = append(findings, &lint.Finding{Title: titles[i], PluralPhrase: forms[i%len(forms)], Subject: subject})
 		}
-		if got := problemTitle(t, findings); got != test.want {
+		if got := combinedTitle(findings); got != test.want {
 			t.Errorf("%.60s: got %q, want %q", test.titles, got, test.want)
 		}
 	}
@@ -94,7 +67,7 @@ func scanMatches(text, format string, into ...any) bool {
 	return err == nil && n == len(into)
 }
 
-func TestProblemTitle_ListsSubjectsAsRanges(t *testing.T) {
+func TestFormatSubjects_UsesRanges(t *testing.T) {
 	tests := []struct{ subjects, want string }{
 		{"0/3 0/4 0/5 0/9", "log 0"},
 		{"0/1 1/1 2/1 5/1", "logs 0-2 and 5"},
@@ -108,12 +81,11 @@ func TestProblemTitle_ListsSubjectsAsRanges(t *testing.T) {
 		{"0 2 4 6 8 10 12 14 16 18 20 22 24", "logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, …"},
 	}
 	for _, test := range tests {
-		// After a first finding about a segment, the title lists the subjects of all the others.
-		var findings []lint.Finding
-		for _, s := range parseSubjects(t, "99/0 "+test.subjects) {
-			findings = append(findings, lint.Finding{Subject: s})
+		var findings []*lint.Finding
+		for _, s := range parseSubjects(t, test.subjects) {
+			findings = append(findings, &lint.Finding{Subject: s})
 		}
-		if _, got, _ := strings.Cut(problemTitle(t, findings), " affected too, in "); got != test.want {
+		if got := formatSubjects(findings); got != test.want {
 			t.Errorf("%s: got %q, want %q", test.subjects, got, test.want)
 		}
 	}

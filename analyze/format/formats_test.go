@@ -26,7 +26,6 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -223,7 +222,7 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 
 // FuzzFormats checks that every format escapes hostile text correctly for its own syntax.
 func FuzzFormats(f *testing.F) {
-	for _, hostile := range exhaustive.Sample(hostileTexts, 8) {
+	for _, hostile := range hostileTexts {
 		f.Add(hostile)
 	}
 	f.Fuzz(func(t *testing.T, hostile string) {

@@ -16,7 +16,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -109,7 +108,7 @@ func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, capture := range exhaustive.Sample(found, 7) {
+	for _, capture := range found {
 		t.Run(capture.Name, func(t *testing.T) {
 			s, err := capture.Read()
 			if err != nil {

@@ -20,7 +20,6 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -187,10 +186,13 @@ var (
 
 // Hostile text must produce the same Markdown and HTML structure as a plain word.
 func TestAnswer_HostileTextAddsNoMarkup(t *testing.T) {
-	for _, q := range exhaustive.Sample(answerCases(), 6) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	for _, q := range answerCases() {
 		overwriteStrings(reflect.ValueOf(q.value), "word")
 		want := markupStructure(t, renderInAllFormats(t, q.answer()))
-		for _, hostile := range exhaustive.Sample(hostileTexts, 6) {
+		for _, hostile := range hostileTexts {
 			if strings.Trim(hostile, " ") == "" || len(hostile) > 1000 {
 				continue // blank text is omitted from the output, and long text makes the test slow
 			}
@@ -209,7 +211,9 @@ func TestAnswer_HostileTextAddsNoMarkup(t *testing.T) {
 
 // GitHub limits a comment to 65,536 characters.
 func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	var fleet []*analyze.Result
 	for i := range 150 {
 		r := smallResult(t)

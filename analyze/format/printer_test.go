@@ -9,7 +9,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -21,7 +20,7 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 		t.Fatal(err)
 	}
 	var all []*analyze.Result
-	for _, capture := range exhaustive.Sample(found, 4) {
+	for _, capture := range found {
 		s, err := capture.Read()
 		if err != nil {
 			t.Fatal(err)

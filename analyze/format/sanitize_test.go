@@ -1,16 +1,11 @@
-package format_test
+package format
 
 import (
 	"strings"
 	"testing"
 	"unicode"
 	"unicode/utf8"
-
-	"restate-lint/analyze/format"
 )
-
-// maxTextBytes is the documented length above which Sanitize truncates a string.
-const maxTextBytes = 8 << 10
 
 func TestSanitize_EscapesUnsafeCharacters(t *testing.T) {
 	tests := map[string]string{
@@ -36,7 +31,7 @@ func TestSanitize_EscapesUnsafeCharacters(t *testing.T) {
 		"x##[error]y":               `x#\x23[error]y`,
 	}
 	for text, want := range tests {
-		if got := format.Sanitize(text); got != want {
+		if got := Sanitize(text); got != want {
 			t.Errorf("Clean(%q) = %q, want %q", text, got, want)
 		}
 	}
@@ -44,7 +39,7 @@ func TestSanitize_EscapesUnsafeCharacters(t *testing.T) {
 
 func TestSanitize_LimitsLength(t *testing.T) {
 	for _, text := range []string{strings.Repeat("a", 1<<20), strings.Repeat("\x1b", 1<<20), strings.Repeat("ä", 1<<20)} {
-		if got := format.Sanitize(text); len(got) > 4*maxTextBytes+16 || !strings.Contains(got, "…") {
+		if got := Sanitize(text); len(got) > 4*maxTextBytes+16 || !strings.Contains(got, "…") {
 			t.Errorf("Clean of %d bytes has %d", len(text), len(got))
 		}
 	}
@@ -55,7 +50,7 @@ func FuzzSanitize(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		got := format.Sanitize(text)
+		got := Sanitize(text)
 		if !utf8.ValidString(got) {
 			t.Errorf("%q is not UTF-8", got)
 		}
@@ -64,7 +59,7 @@ func FuzzSanitize(f *testing.F) {
 				t.Errorf("%q has %U", got, r)
 			}
 		}
-		if again := format.Sanitize(got); again != got && len(got) <= maxTextBytes {
+		if again := Sanitize(got); again != got && len(got) <= maxTextBytes {
 			t.Errorf("cleaned twice, %q becomes %q", got, again)
 		}
 	})

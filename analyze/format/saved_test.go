@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -74,7 +73,7 @@ func TestSavedReport_DoesNotRepeatPlannedSteps(t *testing.T) {
 	if len(paths) == 0 {
 		t.Fatal("there are no captures")
 	}
-	for _, path := range exhaustive.Sample(paths, 6) {
+	for _, path := range paths {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)

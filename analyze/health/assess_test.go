@@ -17,8 +17,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -158,7 +157,7 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 }
 
 func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
-	for _, s := range exhaustive.Sample(slices.Concat(loadSamples(t, "captures"), loadSamples(t, "trials")), 4) {
+	for _, s := range slices.Concat(loadSamples(t, "captures"), loadSamples(t, "trials")) {
 		t.Run(s.name, func(t *testing.T) {
 			snapshot := s.read(t, false)
 			var nodes []cluster.NodeID
@@ -187,9 +186,8 @@ func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
 }
 
 func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
-	exhaustive.LimitChecks(t, 20)
-	rapid.Check(t, func(r *rapid.T) {
-		number := func(limit int, name string) int { return draw.Int(r, 0, limit, name) }
+	property.Check(t, func(t *rapid.T) {
+		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(t, name) }
 		generated := testcluster.Cluster{
 			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), RemovedNodes: number(2, "removed"),
 			Zones:       number(3, "zones"),
@@ -201,7 +199,7 @@ func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 		}
 		var assumedDown []cluster.NodeID
 		before := remediation.Diagnose(snapshot)
-		for _, i := range draw.Permutation(r, []int{1, 2, 3, 4, 5, 6, 7, 8}, "silent") {
+		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(t, "silent") {
 			assumedDown = append(assumedDown, cluster.NodeID(i))
 			after := remediation.Diagnose(snapshot, assumedDown...)
 			checkMonotonic(t, before, after)
@@ -226,28 +224,28 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rapid.Check(t, func(r *rapid.T) {
-		archive, err := txtar.ParseFile(draw.From(r, paths, "capture"))
+	property.Check(t, func(t *rapid.T) {
+		archive, err := txtar.ParseFile(rapid.SampledFrom(paths).Draw(t, "capture"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		damaged := fstest.MapFS{}
 		for _, file := range archive.Files {
-			switch draw.Int(r, 0, 3, "damage") {
+			switch rapid.IntRange(0, 3).Draw(t, "damage") {
 			case 0:
 				continue
 			case 1:
-				file.Data = file.Data[:draw.Int(r, 0, len(file.Data), "length")]
+				file.Data = file.Data[:rapid.IntRange(0, len(file.Data)).Draw(t, "length")]
 			case 2:
-				word := draw.From(r, []string{"N1", "N2", "replicated", "read-write", "leader", "member", "node", "1"}, "word")
-				other := draw.From(r, []string{"N3", "", "sealed", "data-loss", "null", "4294967295", "[]"}, "other")
+				word := rapid.SampledFrom([]string{"N1", "N2", "replicated", "read-write", "leader", "member", "node", "1"}).Draw(t, "word")
+				other := rapid.SampledFrom([]string{"N3", "", "sealed", "data-loss", "null", "4294967295", "[]"}).Draw(t, "other")
 				file.Data = bytes.ReplaceAll(file.Data, []byte(word), []byte(other))
 			}
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
 		if snapshot, err := load.Read("damaged", damaged, listFiles(damaged)...); err == nil {
 			if c := remediation.Diagnose(snapshot, 1); c.Headline.String() == "" {
-				r.Error("no headline")
+				t.Error("no headline")
 			}
 		}
 	})
@@ -315,7 +313,7 @@ func BenchmarkDiagnose(b *testing.B) {
 
 // checkMonotonic fails the test if anything is better in more, which has more unresponsive nodes,
 // than in fewer.
-func checkMonotonic(t *testing.T, fewer, more *remediation.Diagnosis) {
+func checkMonotonic(t rapid.TB, fewer, more *remediation.Diagnosis) {
 	t.Helper()
 	worse := []string{"available", "degraded", "unknown", "outage"}
 	states := []health.State{health.Available, health.NoRedundancy, health.Unknown, health.Unavailable}

@@ -14,7 +14,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -46,7 +45,7 @@ func archiveFS(t *testing.T, path string) fs.FS {
 
 // A status dump and a capture with the same documents and tables result in the same diagnosis.
 func TestAssess_DumpMatchesCapture(t *testing.T) {
-	for _, s := range exhaustive.Sample(slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray")), 4) {
+	for _, s := range slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray")) {
 		capture := archiveFS(t, s.path)
 		var files []string
 		for _, name := range []string{

@@ -16,7 +16,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 )
@@ -29,7 +28,7 @@ var (
 // Another release of Restate may word its connection errors differently. An unrecognized error must
 // not make the cluster look healthy, or cause a running node to be started or killed.
 func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
-	for _, s := range exhaustive.Sample(loadSamples(t, "network"), 4) {
+	for _, s := range loadSamples(t, "network") {
 		known := remediation.Diagnose(s.read(t, false))
 		changed := false
 		c := remediation.Diagnose(networkSample(t, s.name, func(files fstest.MapFS) {

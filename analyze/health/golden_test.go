@@ -12,7 +12,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -29,9 +28,6 @@ func TestDiagnosis_Golden(t *testing.T) {
 		"network":  {"testdata/network/*.txtar"},
 		"progress": {"testdata/progress/*.txtar"},
 	} {
-		if (golden == "captures" || golden == "network") && !exhaustive.EnabledOrUpdating() {
-			continue // the two largest sets
-		}
 		var text strings.Builder
 		written, fullText := make(map[string][]renderedDiagnosis), make(map[string]string)
 		for _, s := range testcapture.FindAll(t, patterns...) {

@@ -14,7 +14,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -24,12 +23,10 @@ import (
 // replica that never started. The facts were measured by sending requests to every partition.
 // Renumbering nodes and partitions must not change the result.
 func TestAssess_MatchesMeasuredGrayFailures(t *testing.T) {
-	for _, folder := range exhaustive.Sample([]string{"gray", "network"}, 2) {
+	for _, folder := range []string{"gray", "network"} {
 		for i, s := range loadSamples(t, folder) {
 			t.Run(s.name, s.checkFacts)
-			if exhaustive.Enabled() {
-				t.Run(s.name+"/renumbered", func(t *testing.T) { renumberedSample(t, s.path, 1+i%2).checkFacts(t) })
-			}
+			t.Run(s.name+"/renumbered", func(t *testing.T) { renumberedSample(t, s.path, 1+i%2).checkFacts(t) })
 		}
 	}
 }
@@ -123,7 +120,9 @@ func (s *sample) checkText(t *testing.T, c *remediation.Diagnosis) {
 // A "never" pattern that no longer fits the wording would pass without checking anything. Each
 // alternative of each pattern must match the diagnosis of some capture, with any node ids.
 func TestSamples_NeverPatternsCanMatch(t *testing.T) {
-	exhaustive.Only(t, "searches all diagnoses for each pattern")
+	if testing.Short() {
+		t.Skip("searches all diagnoses for each pattern")
+	}
 	var printed strings.Builder
 	for _, name := range []string{"captures", "gray", "network", "trials"} {
 		// TestDiagnosis_Golden keeps these current

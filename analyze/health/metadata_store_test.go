@@ -14,7 +14,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -100,7 +99,9 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 // With many broken links in a large cluster, the assessment must not simulate every link for every
 // partition.
 func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	const nodes = 200
 	made := testcluster.Cluster{Nodes: nodes, Logs: 64}.FS().(fstest.MapFS)
 	var rows, asked []string

@@ -11,7 +11,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -76,7 +75,9 @@ func TestAssess_CriticalNodesAgreeWithExhaustiveSearch(t *testing.T) {
 }
 
 func TestAssess_StatesThatTheSearchWasBounded(t *testing.T) {
-	exhaustive.Only(t, "assesses a cluster of 3,000 nodes")
+	if testing.Short() {
+		t.Skip("assesses a cluster of 3,000 nodes")
+	}
 	for _, nodes := range []int{30, 3000} {
 		st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: nodes, Partitions: 400}.FS()))
 		bounded := nodes > 30

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -33,7 +32,7 @@ var killOrStartActions = []remediation.ActionID{
 // no step kills or starts it.
 func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 	samples := slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray"), loadSamples(t, "trials"), loadSamples(t, "network"))
-	for _, s := range exhaustive.Sample(samples, 4) {
+	for _, s := range samples {
 		t.Run(s.name, func(t *testing.T) {
 			capture, c := archiveFS(t, s.path), remediation.Diagnose(s.read(t, false))
 			answered := make(map[string]bool)

@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // fakeRestatectl is a shell script that imitates restatectl, with the directory $STORE as its
@@ -35,7 +33,9 @@ esac`
 // put.sh never prompts, resumes after a failure, reports when it has already completed, and writes
 // only to a new store.
 func TestPutScript_NewStore(t *testing.T) {
-	exhaustive.Only(t, "runs the script in a shell")
+	if testing.Short() {
+		t.Skip("runs the script in a shell")
+	}
 	const nodes = `"cluster_fingerprint": 42, "current_generation": [1, 7]`
 	for _, test := range []struct {
 		name, fail  string
@@ -72,7 +72,9 @@ func TestPutScript_NewStore(t *testing.T) {
 // put.sh writes the logs configuration to a reused store only once, and only if that configuration
 // is unchanged since it was copied and no partition processor is running.
 func TestPutScript_ReusedStore(t *testing.T) {
-	exhaustive.Only(t, "runs the script in a shell")
+	if testing.Short() {
+		t.Skip("runs the script in a shell")
+	}
 	const again = "already filled. Continue with the next step.\ndone\n"
 	for _, test := range []struct {
 		name, fail, file, text string

@@ -2,7 +2,6 @@ package remediation
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 	"strings"
 
@@ -76,18 +75,6 @@ const (
 	restartsAnyNode
 	stopsNodes // stops Args.Nodes permanently
 )
-
-// Actions returns an iterator over the ids of all actions in the catalog, in the order in which
-// [ActionSet.Steps] returns their steps.
-func Actions() iter.Seq[ActionID] {
-	return func(yield func(ActionID) bool) {
-		for i := range catalog {
-			if !yield(catalog[i].id) {
-				return
-			}
-		}
-	}
-}
 
 // catalogIndex maps each action to its index in catalog.
 var catalogIndex = func() map[ActionID]int {
@@ -215,7 +202,10 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile, nil).String()).SparingInputs(s)
 	}
 	if a.warnKeepRunning && len(mustKeepRunning) > 0 {
+		step.KeepRunning = mustKeepRunning
 		step.Warning = step.Warning.Append(message.Nodes(mustKeepRunning...).Expand(keepRunningWarning, nodes))
+	} else if a.id == VerifyNodesOnline {
+		step.KeepRunning = args.Nodes
 	}
 	switch a.takesDown {
 	case restartsNodes:

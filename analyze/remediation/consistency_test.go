@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcapture"
@@ -32,7 +34,10 @@ var (
 
 // Every node, log and partition that a step names exists, and no step contradicts another one.
 func TestPlan_StepsAreConsistent(t *testing.T) {
-	for _, s := range testcapture.Sample(t, 16, "../../snapshots/testdata/captures",
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	for _, s := range testcapture.FindAll(t, "../../snapshots/testdata/captures",
 		"../../snapshots/testdata/series/*.txtar", "../health/testdata/*/*.txtar", "../../rules/testdata/*/*.txtar") {
 		diagnosis := remediation.Diagnose(s)
 		checkStepsConsistent(t, s, diagnosis)
@@ -59,7 +64,7 @@ func TestActionSet_ConnectivityPrecedesRestarts(t *testing.T) {
 
 // checkStepsConsistent fails the test if a step names something that does not exist, or contradicts
 // another step.
-func checkStepsConsistent(t *testing.T, s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) {
+func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) {
 	t.Helper()
 	fail := func(step *remediation.Step, why string) {
 		t.Errorf("%s without %v: %s: %q\n%s", s.Name, diagnosis.Unresponsive, why, step.Do,
@@ -77,7 +82,7 @@ func checkStepsConsistent(t *testing.T, s *snapshots.Snapshot, diagnosis *remedi
 				haveCommonNode(step.Args.Nodes, other.Args.Nodes):
 				fail(step, "a node starts that must not")
 			case slices.Contains(restartActions, step.Action) && i < k &&
-				haveCommonNode(step.Args.Nodes, nodesKeptRunning(t, other)) && !strings.Contains(step.Warning.String(), "While "):
+				other.Action != remediation.VerifyNodesOnline && haveCommonNode(step.Args.Nodes, other.KeepRunning) && len(step.Interruption.Nodes) == 0:
 				fail(step, "a node restarts that must keep running")
 			case strings.HasPrefix(step.Command.String(), "restatectl provision") &&
 				(other.Action == remediation.PreserveRemainingData ||
@@ -92,18 +97,9 @@ func haveCommonNode(a, b []cluster.NodeID) bool {
 	return slices.ContainsFunc(a, func(id cluster.NodeID) bool { return slices.Contains(b, id) })
 }
 
-// nodesKeptRunning returns the nodes that, according to the step's warning, must keep running until
-// the step is done.
-func nodesKeptRunning(t *testing.T, step *remediation.Step) []cluster.NodeID {
-	t.Helper()
-	_, kept, _ := strings.Cut(step.Warning.String(), "Keep ")
-	kept, _, _ = strings.Cut(kept, " running until")
-	return parseNodeIDs(t, kept)
-}
-
 // findUnknownReference returns a node, log or partition that the step names and the capture does
 // not have, or "" if there is none.
-func findUnknownReference(t *testing.T, s *snapshots.Snapshot, step *remediation.Step) string {
+func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *remediation.Step) string {
 	t.Helper()
 	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes,
 		parseNodeIDs(t, step.Do.String()+step.Warning.String()+step.Command.String())) {

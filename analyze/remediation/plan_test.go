@@ -15,8 +15,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -46,9 +45,12 @@ var openEndedActions = []remediation.ActionID{
 // repairsWithRestart are the repairs that restart a running node.
 var repairsWithRestart = []remediation.ActionID{remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName}
 
+// reconfigureActions give logs a new segment.
+var reconfigureActions = []remediation.ActionID{remediation.ReopenLogs, remediation.EndSequencerBackoff, remediation.MoveLogWrites}
+
 var nodeIDPattern = regexp.MustCompile(`\bN(\d+)\b`)
 
-func parseNodeIDs(t testing.TB, text string) (ids []cluster.NodeID) {
+func parseNodeIDs(t rapid.TB, text string) (ids []cluster.NodeID) {
 	t.Helper()
 	for _, name := range nodeIDPattern.FindAllString(text, -1) {
 		id, err := cluster.ParseNodeID(name)
@@ -63,7 +65,7 @@ func parseNodeIDs(t testing.TB, text string) (ids []cluster.NodeID) {
 // Following the plan results in a working cluster, unless the plan asks the operator to
 // investigate.
 func TestPlan_RestoresService(t *testing.T) {
-	for _, s := range exhaustive.Sample(findSamples(t, "captures", "trials", "gray"), 4) {
+	for _, s := range findSamples(t, "captures", "trials", "gray") {
 		t.Run(s.name, func(t *testing.T) {
 			snapshot := s.read(t)
 			simulatePlan(t, snapshot)
@@ -77,23 +79,26 @@ func TestPlan_RestoresService(t *testing.T) {
 // Plans also restore service if several nodes fail at once in clusters with other faults: full
 // disks, broken links, unready replicas, or lost data.
 func TestPlan_RestoresServiceAfterMultipleFailures(t *testing.T) {
-	all := findSamples(t, "captures", "trials", "gray")
-	rapid.Check(t, func(r *rapid.T) {
-		s := draw.From(r, all, "cluster")
-		snapshot := s.read(t)
+	var all []*snapshots.Snapshot
+	for _, s := range findSamples(t, "captures", "trials", "gray") {
+		all = append(all, s.read(t))
+	}
+	property.Check(t, func(t *rapid.T) {
+		snapshot := all[rapid.IntRange(0, len(all)-1).Draw(t, "capture")]
+		t.Log(snapshot.Name)
 		var assumedDown []cluster.NodeID
 		for _, node := range snapshot.EffectiveMetadata().Nodes.Registered(func(*snapshots.Node) bool { return true }) {
-			if draw.Bool(r, node.ID.String()) {
+			if rapid.Bool().Draw(t, node.ID.String()) {
 				assumedDown = append(assumedDown, node.ID)
 			}
 		}
-		t.Run(s.name, func(t *testing.T) { simulatePlan(t, snapshot, assumedDown...) })
+		simulatePlan(t, snapshot, assumedDown...)
 	})
 }
 
 func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
-		number := func(limit int, name string) int { return draw.Int(r, 0, limit, name) }
+	property.Check(t, func(t *rapid.T) {
+		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(t, name) }
 		generated := testcluster.Cluster{
 			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), RemovedNodes: number(2, "removed"),
 			Zones:       number(3, "zones"),
@@ -104,7 +109,7 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 			t.Fatal(err)
 		}
 		var assumedDown []cluster.NodeID
-		for _, i := range draw.Permutation(r, []int{1, 2, 3, 4, 5, 6, 7, 8}, "silent")[:number(8, "dead")] {
+		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(t, "silent")[:number(8, "dead")] {
 			assumedDown = append(assumedDown, cluster.NodeID(i))
 		}
 		simulatePlan(t, snapshot, assumedDown...)
@@ -113,13 +118,13 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 
 // simulatePlan simulates the plan for a cluster in which the nodes assumedDown failed. It checks
 // the warnings of the steps, and that service is restored at the end.
-func simulatePlan(t *testing.T, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) {
+func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) {
 	t.Helper()
 	diagnosis := remediation.Diagnose(s, assumedDown...)
 	checkStepsConsistent(t, s, diagnosis)
 	repair, isConclusive := sim.Repair{}, true
 	for _, step := range diagnosis.Steps {
-		nodes := parseNodeIDs(t, step.Do.String())
+		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
 		if step.Action == remediation.StartAnyNode {
 			for _, id := range nodes {
 				if repairedState := applyRepair(sim.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...); !isFullyAvailable(s, repairedState) {
@@ -127,21 +132,21 @@ func simulatePlan(t *testing.T, s *snapshots.Snapshot, assumedDown ...cluster.No
 				}
 			}
 		}
-		if _, needed, found := strings.Cut(step.Warning.String(), "Do not stop "); found &&
-			strings.Contains(needed, "until all nodes are back online") {
+		if step.Action == remediation.VerifyNodesOnline && len(step.KeepRunning) > 0 {
 			for _, id := range responsiveNodes(s, diagnosis) {
-				if !slices.Contains(parseNodeIDs(t, needed), id) &&
+				if !slices.Contains(step.KeepRunning, id) &&
 					remediation.Diagnose(s, append(slices.Clone(assumedDown), id)...).Service == health.Outage {
 					t.Errorf("without %v, no warning states that %v must keep running: %s", assumedDown, id, step.Warning)
 				}
 			}
 		}
-		if slices.Contains(repairsWithRestart, step.Action) && !strings.Contains(step.Warning.String(), "While ") {
+		if slices.Contains(repairsWithRestart, step.Action) {
 			before := applyRepair(repair, s, assumedDown...)
 			for _, id := range nodes {
 				meanwhile := applyRepair(repair, s, append(slices.Clone(assumedDown), id)...)
 				for partition := range s.EffectiveMetadata().Partitions.All() {
-					if before.isPartitionAvailable(partition.ID) && !meanwhile.isPartitionAvailable(partition.ID) {
+					if before.isPartitionAvailable(partition.ID) && !meanwhile.isPartitionAvailable(partition.ID) &&
+						!step.Interruption.Uncertain && !slices.Contains(step.Interruption.Partitions, partition.ID) {
 						t.Errorf("without %v, no warning states that partition %d stops while %v restarts", assumedDown, partition.ID, id)
 					}
 				}
@@ -152,7 +157,7 @@ func simulatePlan(t *testing.T, s *snapshots.Snapshot, assumedDown ...cluster.No
 			isConclusive = false
 		case slices.Contains(repairActions, step.Action):
 			repair.Nodes = append(repair.Nodes, nodes...)
-		case strings.HasPrefix(step.Command.String(), "restatectl logs reconfigure"):
+		case slices.Contains(reconfigureActions, step.Action):
 			repair.Logs = diagnosis.Logs.Unavailable
 		case step.Action == remediation.StartOtherNodes:
 			repair.Nodes = append(repair.Nodes, diagnosis.Unresponsive...)
@@ -206,16 +211,12 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 	full := regexp.MustCompile(`("plain_node_id":"N1".*"accepting_writes":)true`).ReplaceAll(data, []byte("${1}false"))
 	snapshot := testcapture.ReadArchive(t, path, txtar.Parse(full))
 	simulatePlan(t, snapshot)
-	var order []string
-	for _, step := range remediation.Diagnose(snapshot).Steps {
-		order = append(order, strings.Fields(step.Do.String())[0])
-		if step.Action == remediation.FreeDiskSpace &&
-			!strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1 and 3 are unavailable.") {
-			t.Errorf("no warning states what stops while N1 restarts: %q", step.Warning)
-		}
+	steps := remediation.Diagnose(snapshot).Steps
+	if len(steps) != 2 || steps[0].Action != remediation.CreateMissingSnapshots || steps[1].Action != remediation.FreeDiskSpace {
+		t.Fatalf("the steps are %q", remediation.FormatSteps(steps, ""))
 	}
-	if !slices.Equal(order, []string{"Create", "Free"}) {
-		t.Errorf("the steps are %q", order)
+	if got := steps[1].Interruption.Partitions; !slices.Equal(got, []cluster.PartitionID{1, 3}) {
+		t.Errorf("the restart of N1 interrupts the partitions %v", got)
 	}
 }
 
@@ -229,9 +230,7 @@ func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
 	older := regexp.MustCompile(`("gen_node_id":"N2:3".*"local_tail":)4(\d\d,.*"sequencer":"N2:2")`).ReplaceAll(data, []byte("${1}1${2}"))
 	for text, want := range map[string]bool{string(data): false, string(older): true} {
 		steps := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse([]byte(text)))).Steps
-		if got := slices.ContainsFunc(steps, func(s remediation.Step) bool {
-			return strings.Contains(s.Do.String(), "If the disk of N2 was restored")
-		}); got != want {
+		if got := findStep(&remediation.Diagnosis{Steps: steps}, remediation.ReplaceRestoredNode).Do != nil; got != want {
 			t.Errorf("a step to replace N2: %t, want %t: %+v", got, want, steps)
 		}
 	}
@@ -276,10 +275,9 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	if step := findStep(diagnosis, remediation.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
 	}
-	alone := diagnosis.Simulate(remediation.ActionSet{remediation.ConfigureSnapshots: {}}.Steps(s))[0].Warning.String()
-	if advice, losses, _ := strings.Cut(alone, "While "); !strings.Contains(advice, "N1") ||
-		!slices.Equal(parseNodeIDs(t, losses), critical) {
-		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone)
+	alone := diagnosis.Simulate(remediation.ActionSet{remediation.ConfigureSnapshots: {}}.Steps(s))[0]
+	if !slices.Equal(alone.Interruption.Nodes, critical) {
+		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone.Warning)
 	}
 }
 
@@ -342,7 +340,7 @@ func TestSimulate_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	steps := diagnosis.Simulate([]remediation.Step{
 		{Downtime: remediation.Restart(members...)}, {Downtime: remediation.Downtime{Nodes: members, Together: true}},
 	})
-	if steps[0].Warning != nil || !regexp.MustCompile(`partitions? 0\b`).MatchString(steps[1].Warning.String()) {
+	if steps[0].Warning != nil || !slices.Contains(steps[1].Interruption.Partitions, 0) {
 		t.Errorf("the warning is %q for one node at a time, and %q for three of five together", steps[0].Warning, steps[1].Warning)
 	}
 }

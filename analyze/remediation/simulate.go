@@ -28,6 +28,26 @@ func Restart(ids ...cluster.NodeID) Downtime { return Downtime{Nodes: ids, AnyNo
 // IsZero reports whether no node is taken down.
 func (d Downtime) IsZero() bool { return !d.AnyNode && len(d.Nodes) == 0 }
 
+// An Interruption is what becomes unavailable during a Downtime. The zero value means nothing.
+type Interruption struct {
+	// Nodes are the nodes whose downtime interrupts something, or may, in ascending order.
+	Nodes []cluster.NodeID
+	// Quorum is true if the metadata store loses its quorum.
+	Quorum bool
+	// Partitions become unavailable, in ascending order.
+	Partitions []cluster.PartitionID
+	// Uncertain is true if more may become unavailable, or if the downtime could not be simulated.
+	Uncertain bool
+}
+
+// add records what is lost while the given nodes are down.
+func (i *Interruption) add(lost loss, nodes ...cluster.NodeID) {
+	if lost.isCertain() || lost.uncertain {
+		i.Nodes, i.Partitions = append(i.Nodes, nodes...), sortedUnique(append(i.Partitions, lost.partitions...))
+		i.Quorum, i.Uncertain = i.Quorum || lost.quorum, i.Uncertain || lost.uncertain
+	}
+}
+
 // Simulate returns a copy of steps in which each step that takes a running node down warns of what
 // becomes unavailable meanwhile. The steps before it are assumed to have succeeded. A step that was
 // already simulated is not changed.
@@ -300,16 +320,42 @@ func (m *simulator) annotate(steps []Step) []Step {
 	for i := range steps {
 		step := &steps[i]
 		if !step.Downtime.IsZero() && !step.simulated {
-			step.Warning, step.simulated = step.Warning.Append(m.warning(m.stateAfter(done), step.Downtime)), true
+			state := m.stateAfter(done)
+			step.Interruption = m.interruption(state, step.Downtime)
+			step.Warning, step.simulated = step.Warning.Append(m.warning(state, step)), true
 		}
 		done = done.after(step, m.status)
 	}
 	return steps
 }
 
-// warning describes the effect of downtime in state, or returns nil if there is none. If the
-// repair of other nodes would reduce the effect, the warning begins with that advice.
-func (m *simulator) warning(state *clusterState, downtime Downtime) (warning message.Message) {
+// interruption returns the effect of downtime in state.
+func (m *simulator) interruption(state *clusterState, downtime Downtime) (all Interruption) {
+	nodes := m.nodesTakenDown(state, downtime)
+	if downtime.Together && len(nodes) > 0 {
+		all.add(m.jointLoss(state, nodes), nodes...)
+		return all
+	}
+	for _, id := range nodes {
+		all.add(m.lossWithout(state, id), id)
+	}
+	return all
+}
+
+// jointLoss returns what becomes unavailable in state while all of nodes are down.
+func (m *simulator) jointLoss(state *clusterState, nodes []cluster.NodeID) loss {
+	if !m.spendWork(m.status.Logs.Total) {
+		return loss{uncertain: true}
+	}
+	// a log that survives any one failure may not survive several
+	logs := m.logsWithoutTable(func(cluster.LogID) bool { return true })
+	return m.lossIn(state, state.scenarios.Without(nodes...), logs, func(scenarioQuery) sim.Tristate { return sim.No })
+}
+
+// warning describes the effect of the step's downtime in state, or returns nil if there is none. If
+// the repair of other nodes would reduce the effect, the warning begins with that advice.
+func (m *simulator) warning(state *clusterState, step *Step) (warning message.Message) {
+	downtime := step.Downtime
 	e, nodes := m.status.Evidence(), m.nodesTakenDown(state, downtime)
 	if len(nodes) == 0 {
 		return nil
@@ -324,7 +370,7 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 		return message.New("The cluster has only one node, so this step causes downtime.")
 	}
 	if downtime.Together {
-		return m.describeJointLoss(state, nodes)
+		return step.Interruption.describeJointly()
 	}
 	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {
 		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
@@ -335,15 +381,10 @@ func (m *simulator) warning(state *clusterState, downtime Downtime) (warning mes
 	return warning.Append(m.describeLosses(state, nodes, downtime.Permanent))
 }
 
-// describeJointLoss returns a sentence about what becomes unavailable while all of nodes are down,
-// or nil if nothing does.
-func (m *simulator) describeJointLoss(state *clusterState, nodes []cluster.NodeID) message.Message {
-	lost := loss{uncertain: true}
-	if m.spendWork(m.status.Logs.Total) {
-		// a log that survives any one failure may not survive several
-		logs := m.logsWithoutTable(func(cluster.LogID) bool { return true })
-		lost = m.lossIn(state, state.scenarios.Without(nodes...), logs, func(scenarioQuery) sim.Tristate { return sim.No })
-	}
+// describeJointly returns a sentence about the effect of nodes that are down together, or nil if
+// there is none.
+func (i Interruption) describeJointly() message.Message {
+	lost := loss{quorum: i.Quorum, partitions: i.Partitions, uncertain: i.Uncertain}
 	effect := message.Template("part of the cluster may be unavailable")
 	if lost.isCertain() {
 		effect = lost.effect("{partition} {is|are} unavailable", "the metadata store has no quorum")

@@ -27,6 +27,10 @@ type Step struct {
 	Args message.Args `json:"-"`
 	// Downtime lists the nodes that the step stops or restarts, for Diagnosis.Simulate.
 	Downtime Downtime `json:"-"`
+	// Interruption is the simulated effect of Downtime, which Warning describes.
+	Interruption Interruption `json:"-"`
+	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
+	KeepRunning []cluster.NodeID `json:"-"`
 
 	simulated bool // Warning already describes the effect of Downtime
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -37,7 +36,7 @@ func forEachCapture(t *testing.T, check func(name string, e *Evidence)) {
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for _, path := range exhaustive.Sample(paths, 4) {
+	for _, path := range paths {
 		name := strings.TrimSuffix(strings.TrimPrefix(filepath.ToSlash(path), captureDir), ".txtar")
 		if e := NewEvidence(readCapture(t, name)); len(e.NodeStates) > 0 {
 			check(name, e)

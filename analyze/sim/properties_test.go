@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -93,7 +94,7 @@ func TestScenarios_ExtremesBoundAllBetween(t *testing.T) {
 	const samples = 60
 	checked := 0
 	forEachCapture(t, func(name string, e *Evidence) {
-		extremes, random := e.Scenarios(), rand.New(rand.NewPCG(1, 2))
+		extremes, random := e.Scenarios(), property.Rand(2)
 		if len(extremes) == 1 {
 			return
 		}

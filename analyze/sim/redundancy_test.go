@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -45,8 +45,8 @@ func randomLogCluster(t *testing.T, random *rand.Rand) *Evidence {
 }
 
 func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
-	random, proven, unproven := rand.New(rand.NewPCG(1, 2)), 0, 0
-	for round := range exhaustive.Choose(80, 200) {
+	random, proven, unproven := property.Rand(2), 0, 0
+	for round := range property.Cases(200) {
 		e := randomLogCluster(t, random)
 		// The reference predicts each new nodeset, and traces its queries, so it takes no shortcut.
 		reference, selector := *e, *e.selector

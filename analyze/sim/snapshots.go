@@ -14,14 +14,10 @@ import (
 // tristateOfAnswer converts the answers of package durability.
 var tristateOfAnswer = [...]Tristate{durability.No: No, durability.Unknown: Unknown, durability.Yes: Yes}
 
-// CanStartReplica reports whether a replica of partition can start or catch up on a node: the
-// records that it needs exist, and the snapshot repository and the log servers can supply them. The
-// result is No if the node is down. NoNode stands for any worker without a partition store.
-func (s *Scenario) CanStartReplica(partition *snapshots.Partition, node cluster.NodeID) Tristate {
-	return s.bestComponentResult(func(c *component) Tristate { return s.canStartReplicaIn(c, partition, node) })
-}
-
-// canStartReplicaIn is CanStartReplica for a node in component c.
+// canStartReplicaIn reports whether a replica of partition can start or catch up on a node in
+// component c: the records that it needs exist, and the snapshot repository and the log servers can
+// supply them. The result is No if the node is down. NoNode stands for any worker without a
+// partition store.
 func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partition, node cluster.NodeID) Tristate {
 	if node != NoNode && !c.contains(s.evidence.nodeIndex(node)) {
 		return No

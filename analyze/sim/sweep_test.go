@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -68,7 +68,7 @@ func compareWithExhaustiveSearch(t *testing.T, seed uint64, sweep *Sweep, failed
 
 func TestSweep_AgreesWithExhaustiveSearch(t *testing.T) {
 	harmful, classes, nodes := 0, 0, 0
-	for seed := range exhaustive.Choose[uint64](12, 400) {
+	for seed := range property.Seeds(80) {
 		e, random := randomEvidence(t, seed), rand.New(rand.NewPCG(seed, 1))
 		ids, sweep := nodeIDs(e), e.Sweep()
 		if seed%4 == 0 {
@@ -175,7 +175,7 @@ func holdsNodeID(typ reflect.Type, depth int) bool {
 
 func TestCandidatePool_SampleDecidesLikeAllCandidates(t *testing.T) {
 	locations := []cluster.Location{{}, {Region: "r"}, {Region: "r", Zone: "a"}, {Region: "r", Zone: "b"}, {Region: "s", Zone: "a"}}
-	random, possible := rand.New(rand.NewPCG(1, 2)), 0
+	random, possible := property.Rand(2), 0
 	const rounds = 2000
 	for range rounds {
 		var pool candidatePool

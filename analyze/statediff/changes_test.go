@@ -17,7 +17,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -169,20 +169,20 @@ func TestCompare_IsSymmetric(t *testing.T) {
 
 // drawState generates the state of a small, completely captured cluster.
 func drawState(t *rapid.T, label string) *statediff.State {
-	all := map[string]factTexts{"cluster": {"log replication": draw.From(t, []string{"{node: 1}", "{node: 2}"}, label)}}
+	all := map[string]factTexts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}
 	for kind, values := range map[string]map[string][]string{
 		"node":      {"storage": {"read-write", "gone"}, "generation": {"1", "2", "10"}, "liveness": {"alive", "dead"}},
 		"partition": {"replicas": {"N1 N2", "N2 N3", "N1 N2 N3"}, "leader": {"N1", "N2"}},
 	} {
 		count := 0
 		for id := range 12 {
-			if !draw.Bool(t, label) {
+			if !rapid.Bool().Draw(t, label) {
 				continue
 			}
 			count++
 			facts := make(factTexts)
 			for fact, of := range values {
-				facts[fact] = draw.From(t, of, label)
+				facts[fact] = rapid.SampledFrom(of).Draw(t, label)
 			}
 			all[fmt.Sprint(kind, " ", id)] = facts
 		}
@@ -193,7 +193,7 @@ func drawState(t *rapid.T, label string) *statediff.State {
 
 // The changes from A to B followed by those from B to C must equal the changes from A to C.
 func TestCompare_DifferencesCompose(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		a, b, c := drawState(t, "a"), drawState(t, "b"), drawState(t, "c")
 		type key struct{ kind, fact, entity string }
 		sum, away := make(map[key]entityChange), make(map[string]bool)

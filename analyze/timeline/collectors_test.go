@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"restate-lint/analyze/timeline"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/load"
 )
@@ -26,12 +25,12 @@ func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, how := range exhaustive.Sample([]string{
+	for _, how := range []string{
 		"journalctl-export/pretty", "journalctl-one-host/compact", "logrotate/json", "otel-file/json",
 		"podman-logs-names/pretty", "rsyslog/pretty",
 		"rsyslog-imfile/json", "pm2-json/pretty", "stern-json/pretty", "svlogd/compact", "victorialogs-jsonline/json",
 		"victorialogs-syslog/pretty",
-	}, 4) {
+	} {
 		t.Run(how, func(t *testing.T) {
 			logs, _, err := load.ReadAll(nil, saved+"logs.tar.zst/"+how)
 			if err != nil {

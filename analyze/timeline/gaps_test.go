@@ -1,22 +1,15 @@
 package timeline_test
 
 import (
-	"flag"
 	"hash/crc32"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testincident"
-)
-
-var (
-	gapSeed  = flag.Uint64("gap-seed", 1, "seed of TestNew_RandomLogGaps, which must pass with any value")
-	gapDraws = flag.Int("gap-draws", exhaustive.Choose(5, 100), "number of gaps per incident in TestNew_RandomLogGaps")
 )
 
 // A gapClass groups the random gaps for which a timeline gives the same guarantees.
@@ -40,7 +33,7 @@ var gapErrorRates = map[gapClass]float64{
 //
 // Nothing more holds for every gap, which can remove all traces of an outage or the line that ends
 // it. Such errors are counted, and their rate is compared with gapErrorRates. These shares of gaps
-// led to a missed, an overstated or an invented outage with -gap-seed 77 -gap-draws 3000:
+// led to a missed, an overstated or an invented outage with -rapid.seed 77 -rapid.checks 6000:
 //
 //	release   gap in     gaps   missed  overstated  invented  any
 //	>= 1.7.4  one log    7500    0.2 %      0.04 %      none   0.24 %
@@ -55,11 +48,11 @@ func TestNew_RandomLogGaps(t *testing.T) {
 	tallies := make(map[gapClass]gapTally)
 	forEachIncident(t, func(t *testing.T, incident string) {
 		// Each incident has its own generator, so its gaps do not depend on the other incidents.
-		random := rand.New(rand.NewPCG(*gapSeed, uint64(crc32.ChecksumIEEE([]byte(incident)))))
+		random := property.Rand(uint64(crc32.ChecksumIEEE([]byte(incident))))
 		messages, truth := readMessages(t, incident), readGroundTruth(t, incident)
 		first, _ := time.Parse(time.RFC3339, messages[0].at)
 		last, _ := time.Parse(time.RFC3339, messages[len(messages)-1].at)
-		for i := range *gapDraws {
+		for i := range property.Cases(50) {
 			class := gapClass{namesLeaders: minDetectableOutage(incident) == minDetectableOutage("orders"), inAllLogs: i%2 == 0}
 			length := 5*time.Second + time.Duration(random.Int64N(int64(90*time.Second)))
 			from := first.Add(time.Duration(random.Int64N(int64(last.Sub(first) - length))))

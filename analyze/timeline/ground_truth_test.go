@@ -16,8 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/timeline"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/serverlog"
@@ -117,27 +116,26 @@ func TestNew_InventsNoOutageAfterUnloggedHandover(t *testing.T) {
 
 // Operators truncate each log at some line, or all logs at the same time.
 func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
-	exhaustive.LimitChecks(t, 5)
 	forEachIncident(t, func(t *testing.T, incident string) {
 		truth, files := readGroundTruth(t, incident), testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz")
 		var lines [][]string
 		for _, f := range files {
 			lines = append(lines, slices.Collect(strings.Lines(string(f.Content))))
 		}
-		rapid.Check(t, func(r *rapid.T) {
+		property.Check(t, func(r *rapid.T) {
 			since := ""
-			if draw.Bool(r, "by time") {
-				since = timestampPattern.FindString(draw.From(r, slices.Concat(lines...), "since"))
+			if rapid.Bool().Draw(r, "by time") {
+				since = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "since"))
 			}
 			until := "" // when the logs were collected
-			if draw.Bool(r, "early") {
-				until = timestampPattern.FindString(draw.From(r, slices.Concat(lines...), "until"))
+			if rapid.Bool().Draw(r, "early") {
+				until = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "until"))
 			}
 			var logs []*serverlog.Log
 			for i, f := range files {
 				first, end := 0, len(lines[i])
 				if since == "" {
-					first = draw.Int(r, 0, len(lines[i])-1, f.Name)
+					first = rapid.IntRange(0, len(lines[i])-1).Draw(r, f.Name)
 				}
 				for last := ""; until != "" && end > first+1 && (last == "" || last > until); end-- {
 					last = timestampPattern.FindString(lines[i][end-1])
@@ -205,7 +203,8 @@ func TestNew_MergesFilesOfOneServer(t *testing.T) {
 		at += len(line)
 	}
 	others := slices.Concat(parseIncidentLogs(t, "orders")[1:]...)
-	check := func(t *testing.T, complete bool, parts map[string]string) {
+	truth := readGroundTruth(t, "orders")
+	check := func(t rapid.TB, complete bool, parts map[string]string) {
 		logs := slices.Clone(others)
 		for _, name := range slices.Sorted(maps.Keys(parts)) {
 			read, err := serverlog.Read(text.FromBytes(name, []byte(parts[name])))
@@ -214,17 +213,16 @@ func TestNew_MergesFilesOfOneServer(t *testing.T) {
 			}
 			logs = append(logs, read...)
 		}
-		readGroundTruth(t, "orders").Check(t, timeline.New(logs), complete, minDetectableOutage("orders"))
+		truth.Check(t, timeline.New(logs), complete, minDetectableOutage("orders"))
 	}
 	t.Run("both streams", func(t *testing.T) {
 		check(t, true, map[string]string{"n1.out": apart[0].String(), "n1.err": apart[1].String()})
 	})
 	t.Run("standard error alone", func(t *testing.T) { check(t, false, map[string]string{"n1.err": apart[1].String()}) })
 	t.Run("standard output alone", func(t *testing.T) { check(t, false, map[string]string{"n1.out": apart[0].String()}) })
-	exhaustive.LimitChecks(t, 10)
-	rapid.Check(t, func(r *rapid.T) {
-		cut := draw.From(r, starts, "cut")
-		check(t, true, map[string]string{"n1.log.1": string(content[:cut]), "n1.log": string(content[cut:])})
+	property.Check(t, func(r *rapid.T) {
+		cut := rapid.SampledFrom(starts).Draw(r, "cut")
+		check(r, true, map[string]string{"n1.log.1": string(content[:cut]), "n1.log": string(content[cut:])})
 	})
 }
 

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"restate-lint/analyze/timeline"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
@@ -78,7 +77,9 @@ func renderTimeline(got *timeline.Timeline) string {
 }
 
 func TestNew_IndependentOfLogFormatAndOrder(t *testing.T) {
-	exhaustive.Only(t, "parses the same logs in dozens of formats")
+	if testing.Short() {
+		t.Skip("parses the same logs in dozens of formats")
+	}
 	messages := readMessages(t, "orders")
 	messages = append(messages, rawMessage{"2026-12-22T07:24:18.0Z", "n1",
 		"2026-12-22T07:24:18.0Z INFO restate_worker\n  Something else\n"})

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/timeline"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
@@ -18,44 +18,42 @@ import (
 // headline.
 func TestNewPerCluster_AcceptsArbitraryMessages(t *testing.T) {
 	start := time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC).UnixNano()
-	at := func(r *rapid.T, label string) timeline.Time {
-		return timeline.Time(start + int64(draw.Int(r, 0, 100_000, label))*1e6)
-	}
-	node := func(r *rapid.T, label string) cluster.GenerationalNodeID {
+	at := rapid.Map(rapid.Int64Range(0, 100_000), func(ms int64) timeline.Time { return timeline.Time(start + ms*1e6) })
+	node := rapid.Custom(func(r *rapid.T) cluster.GenerationalNodeID {
 		return cluster.GenerationalNodeID{
-			ID:         draw.From(r, []cluster.NodeID{0, 1, 2, 3, math.MaxUint32}, label),
-			Generation: draw.Uint32(r, 0, 3, "generation"),
+			ID:         rapid.SampledFrom([]cluster.NodeID{0, 1, 2, 3, math.MaxUint32}).Draw(r, "node"),
+			Generation: rapid.Uint32Range(0, 3).Draw(r, "generation"),
 		}
-	}
-	ids := []uint32{0, 1, math.MaxUint32}
-	waits := []timeline.Time{0, serverlog.Second, 30 * serverlog.Second, math.MaxInt64}
-	rapid.Check(t, func(r *rapid.T) {
+	})
+	id := rapid.SampledFrom([]uint32{0, 1, math.MaxUint32})
+	wait := rapid.SampledFrom([]timeline.Time{0, serverlog.Second, 30 * serverlog.Second, math.MaxInt64})
+	property.Check(t, func(r *rapid.T) {
 		var logs []*serverlog.Log
-		for range draw.Int(r, 1, 4, "logs") {
+		for range rapid.IntRange(1, 4).Draw(r, "logs") {
 			log := &serverlog.Log{
 				Source:   text.FromBytes("n1.log", nil),
 				LastTime: timeline.Time(start) + serverlog.Hour,
 				Lines:    100,
-				Warnings: draw.Int(r, 0, 100, "warnings"),
+				Warnings: rapid.IntRange(0, 100).Draw(r, "warnings"),
 			}
-			for range draw.Int(r, 1, 3, "processes") {
-				first := at(r, "first")
-				last := min(first+draw.From(r, waits, "length"), first+serverlog.Hour)
+			for range rapid.IntRange(1, 3).Draw(r, "processes") {
+				first := at.Draw(r, "first")
+				last := min(first+wait.Draw(r, "length"), first+serverlog.Hour)
 				p := &serverlog.Process{
-					Node:      node(r, "of"),
+					Node:      node.Draw(r, "of"),
 					FirstTime: first,
 					LastTime:  last,
-					HasStart:  draw.Bool(r, "begins"),
+					HasStart:  rapid.Bool().Draw(r, "begins"),
 				}
 				log.Processes = append(log.Processes, p)
-				for range draw.Int(r, 0, 12, "messages") {
-					written := at(r, "at")
+				for range rapid.IntRange(0, 12).Draw(r, "messages") {
+					written := at.Draw(r, "at")
 					log.Messages = append(log.Messages, serverlog.Message{
-						Kind: serverlog.Kind(draw.Uint8(r, 0, uint8(serverlog.Panicked), "kind")), Process: p,
-						Peer: node(r, "peer"), Count: 1,
-						Nodes: []cluster.NodeID{node(r, "replica").ID, node(r, "replica").ID}[:draw.Int(r, 0, 2, "replicas")],
-						Time:  written, LastTime: written, Duration: draw.From(r, waits, "wait"), ID: draw.From(r, ids, "id"),
-						Number: draw.Uint64(r, 0, 4, "number"),
+						Kind: serverlog.Kind(rapid.Uint8Range(0, uint8(serverlog.Panicked)).Draw(r, "kind")), Process: p,
+						Peer: node.Draw(r, "peer"), Count: 1,
+						Nodes: []cluster.NodeID{node.Draw(r, "replica").ID, node.Draw(r, "replica").ID}[:rapid.IntRange(0, 2).Draw(r, "replicas")],
+						Time:  written, LastTime: written, Duration: wait.Draw(r, "wait"), ID: id.Draw(r, "id"),
+						Number: rapid.Uint64Range(0, 4).Draw(r, "number"),
 					})
 				}
 			}
@@ -63,7 +61,7 @@ func TestNewPerCluster_AcceptsArbitraryMessages(t *testing.T) {
 		}
 		for _, got := range timeline.NewPerCluster(logs) {
 			got.CondensedEvents(5)
-			got.Select(timeline.Selection{Since: at(r, "since"), Partitions: []cluster.PartitionID{0}})
+			got.Select(timeline.Selection{Since: at.Draw(r, "since"), Partitions: []cluster.PartitionID{0}})
 			if got.Headline == "" {
 				r.Error("there is no headline")
 			}

@@ -1,4 +1,4 @@
-package upgrade_test
+package upgrade
 
 import (
 	"fmt"
@@ -8,9 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/upgrade/compat"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverconfig"
@@ -78,9 +76,12 @@ func changeLastProcessor(change func(*snapshots.ProcessorStatus)) func(*snapshot
 
 // No rules are run, because they could only hide a "go" that the gate itself must prevent.
 func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	paths, _ := filepath.Glob("../health/testdata/captures/*.txtar")
 	changed := make(map[string]int) // by adder
-	for _, path := range exhaustive.Sample(paths, 8) {
+	for _, path := range paths {
 		files := capturedFiles(t, strings.TrimSuffix(filepath.Base(path), ".txtar"))
 		files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
 		for place, add := range unknownNameAdders {
@@ -89,15 +90,15 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 				continue
 			}
 			for _, known := range compat.KnownReleases() {
-				for _, request := range []upgrade.Request{{To: known.LatestPatch},
-					{RollbackTo: known.LatestPatch, UsedFeatures: []string{upgrade.NoFeature}}} {
-					report, _ := upgrade.Evaluate("test", s, nil, request)
+				for _, request := range []Request{{To: known.LatestPatch},
+					{RollbackTo: known.LatestPatch, UsedFeatures: []string{NoFeature}}} {
+					report, _ := Evaluate("test", s, nil, request)
 					for ; report != nil; report = report.Alternative {
 						changed[place]++
-						isNamed := slices.ContainsFunc(report.Unknown, func(r upgrade.Reason) bool {
+						isNamed := slices.ContainsFunc(report.Unknown, func(r Reason) bool {
 							return strings.Contains(r.Message, plainName)
 						})
-						if report.Verdict == upgrade.VerdictGo || !isNamed {
+						if report.Verdict == VerdictGo || !isNamed {
 							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.Unknown)
 						}
 					}
@@ -124,44 +125,44 @@ func TestEvaluate_JudgesFeaturesOptionsAndMarkers(t *testing.T) {
 	option := func(name string) string { return "cluster-name = \"c\"\nexperimental-" + name + " = true\n" }
 	for _, c := range []struct {
 		running, to, back, file, content string
-		want                             upgrade.Verdict
+		want                             Verdict
 		reason                           string
 	}{
-		{"1.6.2", "", "1.5", toml, option("kafka-batch-ingestion"), upgrade.VerdictNoGo, "kafka-batch-ingestion"},
-		{"1.6.2", "", "1.5", toml, option("shuffler-batch-ingestion"), upgrade.VerdictUnknown, "shuffler-batch-ingestion"},
-		{"1.6.2", "1.7", "", toml, option("shuffler-batch-ingestion"), upgrade.VerdictGo, ""},
-		{"1.6.2", "1.7", "", toml, option("enable-vqueues"), upgrade.VerdictNoGo, "option-not-upgradable"},
-		{"1.7.6", "", "1.6", toml, option("enable-migrate-scoped-tables"), upgrade.VerdictNoGo, "migrate-scoped-tables"},
-		{"1.7.6", "", "1.6", processors, processorRow(`"storage_version":2`), upgrade.VerdictNoGo, "storage-features"},
-		{"1.7.6", "", "1.6", processors, processorRow(`"storage_version":1`), upgrade.VerdictGo, ""},
-		{"1.7.6", "1.8", "", processors, processorRow(`"storage_version":9`), upgrade.VerdictUnknown, "unknown-feature"},
-		{"1.7.12", "", "1.6", toml, option("enable-protocol-v7"), upgrade.VerdictNoGo, "protocol-7"},
-		{"1.7.12", "", "1.7.2", toml, option("enable-protocol-v7"), upgrade.VerdictGo, ""},
-		{"1.7.12", "", "1.6", toml, option("enable-unique-random-seeds"), upgrade.VerdictNoGo, "unique-random-seeds"},
-		{"1.7.12", "", "1.6", processors, processorRow(`"enabled_features":["vqueues"]`), upgrade.VerdictNoGo, "vqueues"},
-		{"1.7.12", "", "1.7.4", toml, option("enable-vqueues-migration-skip-completed"), upgrade.VerdictNoGo, "vqueues-skip-completed"},
-		{"1.7.12", "", "1.7.9", toml, option("enable-vqueue-obsolete-cleanup"), upgrade.VerdictNoGo, "vqueue-cleanup"},
+		{"1.6.2", "", "1.5", toml, option("kafka-batch-ingestion"), VerdictNoGo, "kafka-batch-ingestion"},
+		{"1.6.2", "", "1.5", toml, option("shuffler-batch-ingestion"), VerdictUnknown, "shuffler-batch-ingestion"},
+		{"1.6.2", "1.7", "", toml, option("shuffler-batch-ingestion"), VerdictGo, ""},
+		{"1.6.2", "1.7", "", toml, option("enable-vqueues"), VerdictNoGo, "option-not-upgradable"},
+		{"1.7.6", "", "1.6", toml, option("enable-migrate-scoped-tables"), VerdictNoGo, "migrate-scoped-tables"},
+		{"1.7.6", "", "1.6", processors, processorRow(`"storage_version":2`), VerdictNoGo, "storage-features"},
+		{"1.7.6", "", "1.6", processors, processorRow(`"storage_version":1`), VerdictGo, ""},
+		{"1.7.6", "1.8", "", processors, processorRow(`"storage_version":9`), VerdictUnknown, "unknown-feature"},
+		{"1.7.12", "", "1.6", toml, option("enable-protocol-v7"), VerdictNoGo, "protocol-7"},
+		{"1.7.12", "", "1.7.2", toml, option("enable-protocol-v7"), VerdictGo, ""},
+		{"1.7.12", "", "1.6", toml, option("enable-unique-random-seeds"), VerdictNoGo, "unique-random-seeds"},
+		{"1.7.12", "", "1.6", processors, processorRow(`"enabled_features":["vqueues"]`), VerdictNoGo, "vqueues"},
+		{"1.7.12", "", "1.7.4", toml, option("enable-vqueues-migration-skip-completed"), VerdictNoGo, "vqueues-skip-completed"},
+		{"1.7.12", "", "1.7.9", toml, option("enable-vqueue-obsolete-cleanup"), VerdictNoGo, "vqueue-cleanup"},
 		{"1.7.12", "", "1.7.9", processors, processorRow(`"enabled_storage_features":["vqueue-metadata-cleanup-v1"]`),
-			upgrade.VerdictNoGo, "storage-features"},
-		{"1.7.12", "1.8", "", toml, option("enable-vqueue-obsolete-cleanup"), upgrade.VerdictGo, ""},
-		{"1.7.12", "", "1.7.8", toml, option("enable-scoped-state-table-migration"), upgrade.VerdictNoGo, "scoped-state-table-migration"},
+			VerdictNoGo, "storage-features"},
+		{"1.7.12", "1.8", "", toml, option("enable-vqueue-obsolete-cleanup"), VerdictGo, ""},
+		{"1.7.12", "", "1.7.8", toml, option("enable-scoped-state-table-migration"), VerdictNoGo, "scoped-state-table-migration"},
 		// 1.7 ignores it
-		{"1.7.12", "", "1.7.10", toml, option("enable-preflight-signal-recording"), upgrade.VerdictGo, ""},
-		{"1.7.12", "1.8", "1.7", toml, option("enable-preflight-signal-recording"), upgrade.VerdictNoGo, "preflight-signals"},
-		{"1.8.1", "", "1.7", toml, option("enable-inconsistent-state-mutation-cleanup"), upgrade.VerdictNoGo, "state-mutation-cleanup"},
-		{"1.8.1", "", "1.8.0", toml, option("enable-preflight-signal-recording"), upgrade.VerdictNoGo, "preflight-signals"},
-		{"1.9.0", "", "1.8", toml, option("enable-invocation-creation-seq"), upgrade.VerdictNoGo, "invocation-creation-seq"},
-		{"1.7.12", "1.8", "", ".cluster-marker", markerFile("1.6.2", "1.5.0"), upgrade.VerdictNoGo, "marker-refused"},
-		{"1.7.12", "1.7.14", "", ".cluster-marker", markerFile("1.9.0", "1.8.0"), upgrade.VerdictNoGo, "marker-refused"},
-		{"1.7.12", "", "1.7.4", ".cluster-marker", markerFile("1.7.12", "1.7.9"), upgrade.VerdictNoGo, "too-far-back"},
+		{"1.7.12", "", "1.7.10", toml, option("enable-preflight-signal-recording"), VerdictGo, ""},
+		{"1.7.12", "1.8", "1.7", toml, option("enable-preflight-signal-recording"), VerdictNoGo, "preflight-signals"},
+		{"1.8.1", "", "1.7", toml, option("enable-inconsistent-state-mutation-cleanup"), VerdictNoGo, "state-mutation-cleanup"},
+		{"1.8.1", "", "1.8.0", toml, option("enable-preflight-signal-recording"), VerdictNoGo, "preflight-signals"},
+		{"1.9.0", "", "1.8", toml, option("enable-invocation-creation-seq"), VerdictNoGo, "invocation-creation-seq"},
+		{"1.7.12", "1.8", "", ".cluster-marker", markerFile("1.6.2", "1.5.0"), VerdictNoGo, "marker-refused"},
+		{"1.7.12", "1.7.14", "", ".cluster-marker", markerFile("1.9.0", "1.8.0"), VerdictNoGo, "marker-refused"},
+		{"1.7.12", "", "1.7.4", ".cluster-marker", markerFile("1.7.12", "1.7.9"), VerdictNoGo, "too-far-back"},
 		{"1.7.12", "1.8", "", "partition_table.json", `{"version":1,"num_partitions":1,"partitions":[[0,`,
-			upgrade.VerdictUnknown, "failed-evidence"},
+			VerdictUnknown, "failed-evidence"},
 	} {
 		files := singleNodeFiles(c.running)
 		without := mustEvaluate(t, files, c.to, c.back)
 		files[c.file] = c.content
 		report := mustEvaluate(t, files, c.to, c.back)
-		hasReason := func(r *upgrade.Report) bool {
+		hasReason := func(r *Report) bool {
 			return slices.Contains(reasonIDs(slices.Concat(r.Blockers, r.Unknown)), c.reason)
 		}
 		if report.Verdict != c.want || c.reason != "" && (!hasReason(report) || hasReason(without)) {
@@ -176,31 +177,31 @@ func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
 	const processors = "restatectl/sql-partition_state.json"
 	for name, c := range map[string]struct {
 		change func(files map[string]string)
-		want   upgrade.Verdict
+		want   Verdict
 	}{
-		"unchanged": {func(map[string]string) {}, upgrade.VerdictGo},
+		"unchanged": {func(map[string]string) {}, VerdictGo},
 		"parked replica": {func(files map[string]string) {
 			files[processors] = strings.Replace(files[processors], `"effective_mode":"Follower"`,
 				`"effective_mode":"Follower","broken_reason":"ahead_of_log"`, 1)
-		}, upgrade.VerdictNoGo},
+		}, VerdictNoGo},
 		"failed query": {func(files map[string]string) {
 			delete(files, processors)
 			files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","restatectl_version":"restatectl 1.7.12","asked":[
 {"command":"restatectl sql --json SELECT * FROM partition_state","seconds":3,"exit":1,"error":"Error: timed out"}]}`
-		}, upgrade.VerdictUnknown},
+		}, VerdictUnknown},
 		"replica without a row": {func(files map[string]string) {
 			rows := strings.Split(files[processors], "\n")
 			i := slices.IndexFunc(rows, func(row string) bool { return strings.Contains(row, `"effective_mode":"Follower"`) })
 			files[processors] = strings.Join(slices.Delete(rows, i, i+1), "\n")
-		}, upgrade.VerdictUnknown},
-		"no settings": {func(files map[string]string) { files["sql-config.json"] = "[]" }, upgrade.VerdictUnknown},
+		}, VerdictUnknown},
+		"no settings": {func(files map[string]string) { files["sql-config.json"] = "[]" }, VerdictUnknown},
 		"settings of one node only": {func(files map[string]string) {
 			files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
-		}, upgrade.VerdictUnknown},
+		}, VerdictUnknown},
 	} {
 		files := maps.Clone(healthy)
 		c.change(files)
-		report, err := upgrade.Evaluate("test", snapshotOf(t, files), rules.All(), upgrade.Request{To: compat.Release(8, 1)})
+		report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(8, 1)})
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%s: %v, %+v", name, err, report)
 		}
@@ -224,42 +225,42 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 	for name, c := range map[string]struct {
 		running, to, back string
 		files             files
-		want              upgrade.Verdict
+		want              Verdict
 		reason            string
 	}{
 		"later option, live": {"1.8.1", "", "1.7", files{settings: live("retire-journal-v1", "true")},
-			upgrade.VerdictNoGo, "journal-v1-retired"},
-		"later option, in a file": {"1.8.1", "", "1.7", files{toml: inFile("retire-journal-v1")}, upgrade.VerdictGo, ""},
+			VerdictNoGo, "journal-v1-retired"},
+		"later option, in a file": {"1.8.1", "", "1.7", files{toml: inFile("retire-journal-v1")}, VerdictGo, ""},
 		"later option, newer patch runs": {"1.8.2", "", "1.7", files{toml: inFile("invocation-creation-seq")},
-			upgrade.VerdictNoGo, "invocation-creation-seq"},
+			VerdictNoGo, "invocation-creation-seq"},
 		"later option, newer patch will run": {"1.7.12", "1.8.2", "1.7", files{toml: inFile("invocation-creation-seq")},
-			upgrade.VerdictNoGo, "invocation-creation-seq"},
+			VerdictNoGo, "invocation-creation-seq"},
 		"rollback stalls": {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues"), processors: with("journal_v2")},
-			upgrade.VerdictNoGo, "option-not-startable"},
+			VerdictNoGo, "option-not-startable"},
 		"upgrade stalls": {"1.7.0", "1.7.2", "", files{toml: inFile("vqueues"), processors: with("journal_v2")},
-			upgrade.VerdictNoGo, "option-not-startable"},
-		"rollback may stall": {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues")}, upgrade.VerdictUnknown, "option-not-startable"},
-		"already migrated":   {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues"), processors: with("vqueues")}, upgrade.VerdictGo, ""},
+			VerdictNoGo, "option-not-startable"},
+		"rollback may stall": {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues")}, VerdictUnknown, "option-not-startable"},
+		"already migrated":   {"1.7.12", "", "1.7.2", files{toml: inFile("vqueues"), processors: with("vqueues")}, VerdictGo, ""},
 		"partition without a row": {"1.7.12", "1.8", "", files{"partition_table.json": table, processors: with("journal_v2")},
-			upgrade.VerdictUnknown, "failed-evidence"},
+			VerdictUnknown, "failed-evidence"},
 		"no storage column": {"1.7.12", "", "1.7.6", files{processors: processorRow(`"enabled_features":["journal_v2"]`)},
-			upgrade.VerdictUnknown, "failed-evidence"},
+			VerdictUnknown, "failed-evidence"},
 		"no feature column": {"1.8.1", "", "1.7", files{processors: processorRow(`"enabled_storage_features":[]`)},
-			upgrade.VerdictUnknown, "failed-evidence"},
-		"columns not selected": {"1.8.1", "", "1.7", files{processors: processorRow(`"leader_epoch":1`)}, upgrade.VerdictGo, "partition-features"},
+			VerdictUnknown, "failed-evidence"},
+		"columns not selected": {"1.8.1", "", "1.7", files{processors: processorRow(`"leader_epoch":1`)}, VerdictGo, "partition-features"},
 		"column may be NULL": {"1.7.6", "", "1.7.4", files{processors: processorRow(`"storage_version":1`)},
-			upgrade.VerdictGo, "partition-features"},
+			VerdictGo, "partition-features"},
 		"variable without a value": {"1.6.2", "1.7", "", files{variables: "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES\n"},
-			upgrade.VerdictUnknown, "option-value-unknown"},
+			VerdictUnknown, "option-value-unknown"},
 		"variable is false": {"1.7.12", "1.8", "", files{variables: "RESTATE_EXPERIMENTAL_ENABLE_ZZ\n", settings: live("zz", "false")},
-			upgrade.VerdictGo, ""},
+			VerdictGo, ""},
 		"variable of a known option that is off": {"1.7.12", "1.8", "",
-			files{variables: "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES\n", settings: live("protocol-v7", "true")}, upgrade.VerdictGo, ""},
-		"feature of a newer patch": {"1.8.1", "1.8.2", "", files{processors: with("byte_offsets")}, upgrade.VerdictUnknown, "byte-offsets"},
-		"feature already runs":     {"1.8.2", "1.8.3", "", files{processors: with("byte_offsets")}, upgrade.VerdictGo, ""},
+			files{variables: "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES\n", settings: live("protocol-v7", "true")}, VerdictGo, ""},
+		"feature of a newer patch": {"1.8.1", "1.8.2", "", files{processors: with("byte_offsets")}, VerdictUnknown, "byte-offsets"},
+		"feature already runs":     {"1.8.2", "1.8.3", "", files{processors: with("byte_offsets")}, VerdictGo, ""},
 	} {
 		maps.Copy(c.files, singleNodeFiles(c.running))
-		report, err := upgrade.Evaluate("test", snapshotOf(t, c.files), nil, upgrade.Request{
+		report, err := Evaluate("test", snapshotOf(t, c.files), nil, Request{
 			To:         mustParseTarget(t, c.to),
 			RollbackTo: mustParseTarget(t, c.back),
 		})
@@ -267,7 +268,7 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 			t.Fatal(err)
 		}
 		reasons := reasonIDs(slices.Concat(report.Blockers, report.Unknown))
-		if report.Verdict == upgrade.VerdictGo {
+		if report.Verdict == VerdictGo {
 			reasons = reasonIDs(report.Undecided)
 		}
 		if report.Verdict != c.want || c.reason != "" && !slices.Contains(reasons, c.reason) {

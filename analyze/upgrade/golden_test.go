@@ -1,4 +1,4 @@
-package upgrade_test
+package upgrade
 
 import (
 	"bytes"
@@ -14,9 +14,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/upgrade/compat"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -26,7 +24,9 @@ import (
 // The golden file records the report for every real capture and every release that it can upgrade
 // or roll back to. Run with -update to regenerate it.
 func TestEvaluate_RealCaptures(t *testing.T) {
-	exhaustive.OnlyOrUpdating(t, "evaluates every capture for every release")
+	if testing.Short() {
+		t.Skip("evaluates every capture for every release")
+	}
 	var all []*snapshots.Snapshot
 	for _, pattern := range []string{"../health/testdata/captures/*.txtar", "testdata/*.txtar"} {
 		paths, err := filepath.Glob(pattern)
@@ -60,8 +60,8 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
 		diagnosis := remediation.Diagnose(s)
 		for i, release := range known {
-			for _, request := range []upgrade.Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
-				report, err := upgrade.Evaluate("test", s, rules.All(), request)
+			for _, request := range []Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
+				report, err := Evaluate("test", s, rules.All(), request)
 				if err != nil || report.To.IsZero() &&
 					(i+1 == len(known) ||
 						!strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", known[i+1].LatestPatch.Minor))) {
@@ -92,9 +92,9 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 
 // summarizeReport returns a compact text form of r. It abbreviates the remediation steps of the
 // cluster status, which have their own golden files.
-func summarizeReport(r *upgrade.Report, now *remediation.Diagnosis) string {
+func summarizeReport(r *Report, now *remediation.Diagnosis) string {
 	var text strings.Builder
-	for mark, items := range [][]upgrade.Reason{r.Blockers, r.Warnings, r.Unknown} {
+	for mark, items := range [][]Reason{r.Blockers, r.Warnings, r.Unknown} {
 		for _, item := range items {
 			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "health" {
 				item.Observed = item.Message // only these messages vary between captures

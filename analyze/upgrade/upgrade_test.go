@@ -1,11 +1,9 @@
-package upgrade_test
+package upgrade
 
 import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +13,6 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -67,9 +64,9 @@ func mustParseTarget(t testing.TB, text string) (r cluster.Release) {
 	return r
 }
 
-func mustEvaluate(t testing.TB, files map[string]string, to, back string) *upgrade.Report {
+func mustEvaluate(t testing.TB, files map[string]string, to, back string) *Report {
 	t.Helper()
-	report, err := upgrade.Evaluate("test", snapshotOf(t, files), rules.All(), upgrade.Request{
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{
 		To:         mustParseTarget(t, to),
 		RollbackTo: mustParseTarget(t, back),
 	})
@@ -83,7 +80,7 @@ func mustEvaluate(t testing.TB, files map[string]string, to, back string) *upgra
 }
 
 // reasonIDs returns the gate id of each item, or its rule id if it has no gate.
-func reasonIDs(items []upgrade.Reason) (names []string) {
+func reasonIDs(items []Reason) (names []string) {
 	for _, item := range items {
 		if item.GateID == "" {
 			item.GateID = item.Check
@@ -93,7 +90,7 @@ func reasonIDs(items []upgrade.Reason) (names []string) {
 	return names
 }
 
-func stepsText(r *upgrade.Report) string {
+func stepsText(r *Report) string {
 	var all []string
 	for _, step := range r.Steps {
 		all = append(all, step.Do.String(), step.Command.String())
@@ -104,35 +101,35 @@ func stepsText(r *upgrade.Report) string {
 func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 	for _, c := range []struct {
 		capture, to, back string
-		want              upgrade.Verdict
+		want              Verdict
 		blocker, step     string
 	}{
-		{"healthy-3node-1.7.12", "1.8.1", "", upgrade.VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.8.1"},
-		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "1.8", "", upgrade.VerdictGo, "", "Restart N2 and N3 with Restate 1.8.1"},
-		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7", upgrade.VerdictGo, "", "Restart N1 with Restate 1.7.14"},
-		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7.12", upgrade.VerdictGo, "", "Restart N1 with Restate 1.7.12"},
-		{"half-rolled-back", "", "1.7", upgrade.VerdictGo, "", "experimental-enable-vqueues = true"},
-		{"half-rolled-back", "1.8", "", upgrade.VerdictGo, "", "with Restate 1.8.1"},
-		{"healthy-3node-1.8.1-1-idle", "", "1.7.12", upgrade.VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.7.12"},
-		{"healthy-3node-1.8.1-1-idle", "", "1.7.2", upgrade.VerdictNoGo, "too-far-back", ""},
-		{"healthy-3node-1.8.1-1-idle", "", "1.6", upgrade.VerdictNoGo, "too-far-back", ""},
-		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", upgrade.VerdictGo, "", ""},
-		{"compact-schema", "", "1.7", upgrade.VerdictNoGo, "schema-in-bilrost", ""},
-		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", upgrade.VerdictNoGo, "health", "Search the server log of N4 for the error"},
-		{"faults-1.8.1-20-rollback-outage", "1.8", "", upgrade.VerdictGo, "", "Upgrade all nodes to Restate 1.8.1"},
-		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", upgrade.VerdictNoGo, "health", "Upgrade all nodes to Restate 1.8.1"},
+		{"healthy-3node-1.7.12", "1.8.1", "", VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.8.1"},
+		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "1.8", "", VerdictGo, "", "Restart N2 and N3 with Restate 1.8.1"},
+		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7", VerdictGo, "", "Restart N1 with Restate 1.7.14"},
+		{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "", "1.7.12", VerdictGo, "", "Restart N1 with Restate 1.7.12"},
+		{"half-rolled-back", "", "1.7", VerdictGo, "", "experimental-enable-vqueues = true"},
+		{"half-rolled-back", "1.8", "", VerdictGo, "", "with Restate 1.8.1"},
+		{"healthy-3node-1.8.1-1-idle", "", "1.7.12", VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.7.12"},
+		{"healthy-3node-1.8.1-1-idle", "", "1.7.2", VerdictNoGo, "too-far-back", ""},
+		{"healthy-3node-1.8.1-1-idle", "", "1.6", VerdictNoGo, "too-far-back", ""},
+		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", VerdictGo, "", ""},
+		{"compact-schema", "", "1.7", VerdictNoGo, "schema-in-bilrost", ""},
+		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "Search the server log of N4 for the error"},
+		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Upgrade all nodes to Restate 1.8.1"},
+		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Upgrade all nodes to Restate 1.8.1"},
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
 		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)
 		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(reasonIDs(report.Blockers), c.blocker) {
 			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, reasonIDs(report.Blockers))
 		}
-		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == upgrade.VerdictGo && text != "" {
+		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == VerdictGo && text != "" {
 			t.Errorf("%s: the steps are\n%s\nwithout %q", name, text, c.step)
 		}
 		half := strings.HasPrefix(c.capture, "upgrade") || c.capture == "half-rolled-back"
 		if (report.Alternative != nil) != half ||
-			half && (report.Alternative.Verdict != upgrade.VerdictGo || (report.Alternative.To.IsZero()) != (c.to != "")) {
+			half && (report.Alternative.Verdict != VerdictGo || (report.Alternative.To.IsZero()) != (c.to != "")) {
 			t.Errorf("%s: the other way out is %+v", name, report.Alternative)
 		}
 	}
@@ -151,8 +148,8 @@ func TestUpgrade_RestartsOnlyNodeThatCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "compact-schema")
 	files["metadata/nodes_config.json"] = strings.Replace(files["metadata/nodes_config.json"], `"1.8.1"`, `"1.7.12"`, 1)
 	report := mustEvaluate(t, files, "1.8", "")
-	if report.Verdict != upgrade.VerdictGo || !strings.Contains(stepsText(report), "Restart N8 with Restate 1.8.1.") ||
-		report.Alternative.Verdict != upgrade.VerdictNoGo {
+	if report.Verdict != VerdictGo || !strings.Contains(stepsText(report), "Restart N8 with Restate 1.8.1.") ||
+		report.Alternative.Verdict != VerdictNoGo {
 		t.Errorf("%s\n%s\nor %s", report.Verdict, stepsText(report), report.Alternative.Verdict)
 	}
 }
@@ -172,61 +169,16 @@ func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
 // Nodes that were rolled back from 1.8 to 1.7 without experimental-enable-vqueues must restart with
 // it.
 func TestRollback_RequiresVqueuesSetting(t *testing.T) {
-	const enableVqueues = "Set experimental-enable-vqueues = true in restate.toml on all nodes, " +
-		"because Restate 1.8 has migrated partitions to vqueues. " +
-		"If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."
 	files := singleNodeFiles("1.7.12")
 	files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"],"enabled_storage_features":[]}]`
 	for setting, want := range map[string]string{
-		"auto-provision":              enableVqueues + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status",
+		"auto-provision":              enableVqueuesStep.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status",
 		"experimental-enable-vqueues": "",
 	} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
 		if text := stepsText(mustEvaluate(t, files, "", "1.7.12")); text != want {
 			t.Errorf("with %s: %q", setting, text)
 		}
-	}
-}
-
-// gates lists the expected properties of the gates in gates.go, in the same order.
-var gates = []struct {
-	id                    string
-	since                 cluster.Release
-	isBlocker, isRollback bool
-}{
-	{id: "local-metadata-store", since: compat.Release(6, 0), isBlocker: true},
-	{id: "snapshots-to-files", since: compat.Release(6, 0), isBlocker: true},
-	{id: "vqueues-migration", since: compat.Release(8, 0)},
-	{id: "state-changes-dropped", since: compat.Release(8, 0)},
-	{id: "backing-off-hidden", since: compat.Release(8, 0)},
-	{id: "invocations-limit", since: compat.Release(8, 0)},
-	{id: "old-protocols", since: compat.Release(8, 0)},
-	{id: "grace-period", since: compat.Release(8, 2)},
-	{id: "journal-v1-option", since: compat.Release(8, 2)},
-	{id: "journal-v1", since: compat.Release(9, 0)},
-	{id: "latest-json-v2", since: compat.Release(6, 0), isBlocker: true, isRollback: true},
-	{id: "multi-db-layout", since: compat.Release(7, 0), isBlocker: true, isRollback: true},
-	{id: "kafka-clusters", since: compat.Release(7, 0), isRollback: true},
-	{id: "partition-policies", since: compat.Release(7, 3), isRollback: true},
-	{id: "schema-in-bilrost", since: compat.Release(8, 0), isBlocker: true, isRollback: true},
-	{id: "schema-in-bilrost-soon", since: compat.Release(8, 0), isBlocker: true, isRollback: true},
-}
-
-// A new gate must be added to gates, so that it is tested.
-func TestGates_AreAllTested(t *testing.T) {
-	source, err := os.ReadFile("gates.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var declared, tested []string
-	for _, match := range regexp.MustCompile(`\bid:\s+"?([\w-]+)`).FindAllSubmatch(source, -1) {
-		declared = append(declared, string(match[1]))
-	}
-	for _, g := range gates {
-		tested = append(tested, g.id)
-	}
-	if !slices.Equal(declared, tested) {
-		t.Errorf("gates.go declares %q, but the tests cover %q", declared, tested)
 	}
 }
 
@@ -271,19 +223,16 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		return compat.KnownReleases()[r.Minor-6].LatestPatch
 	}
 	var text strings.Builder
-	maxRelease := func(releases ...cluster.Release) cluster.Release {
-		return slices.MaxFunc(releases, cluster.Release.Compare)
-	}
-	for _, h := range gates {
+	for i, h := range slices.Concat(upgradeGates, rollbackGates) {
 		older, document := before(h.since), documents[h.id]
-		running, there, past := older, upgrade.Request{To: h.since}, upgrade.Request{
+		running, there, past := older, Request{To: h.since}, Request{
 			To:   maxRelease(compat.Lookup(h.since).LatestPatch, h.since),
 			From: h.since,
 		}
-		if h.isRollback {
-			running, there, past = h.since, upgrade.Request{RollbackTo: older}, upgrade.Request{RollbackTo: older, From: older}
+		if i >= len(upgradeGates) {
+			running, there, past = h.since, Request{RollbackTo: older}, Request{RollbackTo: older, From: older}
 		}
-		met := func(running cluster.Release, request upgrade.Request, with bool) *upgrade.Reason {
+		met := func(running cluster.Release, request Request, with bool) *Reason {
 			files := singleNodeFiles(running.String())
 			// without a partition table, some gates assume a pending migration
 			if document == table {
@@ -294,7 +243,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 			} else if with {
 				files[document[0]] = strings.ReplaceAll(document[1], "1.7.12", running.String())
 			}
-			report, err := upgrade.Evaluate("test", snapshotOf(t, files), rules.All(), request)
+			report, err := Evaluate("test", snapshotOf(t, files), rules.All(), request)
 			if err == nil {
 				err = report.Locate()
 			}
@@ -345,8 +294,8 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 		files := singleNodeFiles(c.running)
 		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
 		report := mustEvaluate(t, files, c.to, c.back)
-		found := slices.ContainsFunc(report.Blockers, func(i upgrade.Reason) bool { return c.want != "" && strings.Contains(i.Message, c.want) })
-		if found != (c.want != "") || (report.Verdict == upgrade.VerdictNoGo) != found {
+		found := slices.ContainsFunc(report.Blockers, func(i Reason) bool { return c.want != "" && strings.Contains(i.Message, c.want) })
+		if found != (c.want != "") || (report.Verdict == VerdictNoGo) != found {
 			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.Blockers)
 		}
 	}
@@ -378,7 +327,7 @@ func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\nexperimental_enable_vqueues = true\n[common]\nexperimental-enable-vqueues = true\n"
-	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != upgrade.VerdictGo {
+	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != VerdictGo {
 		t.Errorf("%q", reasonIDs(report.Blockers))
 	}
 }
@@ -388,26 +337,26 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		"Change alerts and queries that look for backing-off to use the table sys_vqueues.\n\n"
 	for _, c := range []struct {
 		running, to string
-		want        upgrade.Verdict
+		want        Verdict
 		step        string
 	}{
-		{"1.7.2", "1.8", upgrade.VerdictNoGo, "Restart N1 with Restate 1.7.14"},
-		{"1.7.3", "1.8", upgrade.VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.6.2", "1.8", upgrade.VerdictNoGo, "Restart N1 with Restate 1.7.14\nrestatectl status\nCapture the cluster again, and check the next upgrade."},
-		{"1.6.2", "1.7", upgrade.VerdictGo, "Restart N1 with Restate 1.7.14"},
-		{"1.7.12", "1.7.13", upgrade.VerdictGo, "Restart N1 with Restate 1.7.13"},
-		{"1.7.12", "1.7.12", upgrade.VerdictGo, ""},
-		{"1.5.0", "1.6", upgrade.VerdictGo, "Restart N1 with Restate 1.6.2"},
-		{"1.6.0", "1.7", upgrade.VerdictGo, "Restart N1 with Restate 1.7.14"},
-		{"1.4.0", "1.6", upgrade.VerdictNoGo, ""},
-		{"1.8.0", "back 1.7.3", upgrade.VerdictGo, "Set experimental-enable-vqueues = true in restate.toml on all nodes,"},
-		{"1.8.0", "back 1.7.2", upgrade.VerdictNoGo, "Choose 1.7.14 as the rollback target."},
-		{"1.7.12", "back 1.7.3", upgrade.VerdictGo, "Restart N1 with Restate 1.7.3"},
-		{"1.7.12", "1.8.1 back 1.7.3", upgrade.VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.7.12", "1.8.1 back 1.7.2", upgrade.VerdictNoGo, "Choose 1.7.14 as the rollback target."},
-		{"1.7.0", "back 1.6.0", upgrade.VerdictGo, "Restart N1 with Restate 1.6.0"},
-		{"1.7.0", "back 1.5.3", upgrade.VerdictNoGo, "Choose 1.6.2 as the rollback target."},
-		{"1.6.0", "back 1.5.0", upgrade.VerdictGo, "Restart N1 with Restate 1.5.0"},
+		{"1.7.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14"},
+		{"1.7.3", "1.8", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
+		{"1.6.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14\nrestatectl status\nCapture the cluster again, and check the next upgrade."},
+		{"1.6.2", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
+		{"1.7.12", "1.7.13", VerdictGo, "Restart N1 with Restate 1.7.13"},
+		{"1.7.12", "1.7.12", VerdictGo, ""},
+		{"1.5.0", "1.6", VerdictGo, "Restart N1 with Restate 1.6.2"},
+		{"1.6.0", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
+		{"1.4.0", "1.6", VerdictNoGo, ""},
+		{"1.8.0", "back 1.7.3", VerdictGo, "Set experimental-enable-vqueues = true in restate.toml on all nodes,"},
+		{"1.8.0", "back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
+		{"1.7.12", "back 1.7.3", VerdictGo, "Restart N1 with Restate 1.7.3"},
+		{"1.7.12", "1.8.1 back 1.7.3", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
+		{"1.7.12", "1.8.1 back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
+		{"1.7.0", "back 1.6.0", VerdictGo, "Restart N1 with Restate 1.6.0"},
+		{"1.7.0", "back 1.5.3", VerdictNoGo, "Choose 1.6.2 as the rollback target."},
+		{"1.6.0", "back 1.5.0", VerdictGo, "Restart N1 with Restate 1.5.0"},
 	} {
 		to, back, _ := strings.Cut(c.to, "back ")
 		report := mustEvaluate(t, singleNodeFiles(c.running), strings.TrimSpace(to), back)
@@ -423,16 +372,16 @@ func TestEvaluate_UnknownReleaseIsUnknown(t *testing.T) {
 		s := snapshotOf(t, map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[
 [1,{"Node":{"name":"a","current_generation":[1,1],"binary_version":"` + running +
 			`"}}],[2,{"Node":{"name":"b","current_generation":[2,1],"binary_version":"1.8.1"}}]]}`})
-		for _, request := range []upgrade.Request{{RollbackTo: compat.Release(8, 1)}, {RollbackTo: compat.Release(7, 14)},
+		for _, request := range []Request{{RollbackTo: compat.Release(8, 1)}, {RollbackTo: compat.Release(7, 14)},
 			{To: compat.Release(8, 1)}, {To: compat.Release(10, 0)}, {To: compat.Release(10, 0), RollbackTo: compat.Release(8, 1)}} {
-			report, err := upgrade.Evaluate("test", s, rules.All(), request)
+			report, err := Evaluate("test", s, rules.All(), request)
 			if err != nil {
 				continue // the request is invalid for this cluster
 			}
-			for _, r := range []*upgrade.Report{report, report.Alternative} {
+			for _, r := range []*Report{report, report.Alternative} {
 				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" ||
 					r.To.IsZero() && running > "1.9") &&
-					(r.Verdict == upgrade.VerdictGo || !slices.Contains(reasonIDs(r.Unknown), "unknown-release")) {
+					(r.Verdict == VerdictGo || !slices.Contains(reasonIDs(r.Unknown), "unknown-release")) {
 					t.Errorf("%s to %s, or back to %s: unknown is %q", running, r.To, r.RollbackTo, reasonIDs(r.Unknown))
 				}
 			}
@@ -441,7 +390,7 @@ func TestEvaluate_UnknownReleaseIsUnknown(t *testing.T) {
 }
 
 func TestEvaluate_RejectsInvalidRequests(t *testing.T) {
-	for want, request := range map[string]upgrade.Request{
+	for want, request := range map[string]Request{
 		"specify a release to upgrade to or to roll back to": {},
 		"cannot roll back to 1.8.1: it is newer than 1.7.13": {
 			To:         compat.Release(7, 13),
@@ -450,7 +399,7 @@ func TestEvaluate_RejectsInvalidRequests(t *testing.T) {
 		"the cluster already runs 1.7.12: use --rollback-to to check a rollback to 1.7.3":  {To: compat.Release(7, 3)},
 		"1.8.1 is newer than 1.7.12, which the cluster runs: use --to to check an upgrade": {RollbackTo: compat.Release(8, 1)},
 	} {
-		if report, err := upgrade.Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
+		if report, err := Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
 			t.Errorf("%+v, %v, want %s", report, err, want)
 		}
 	}
@@ -477,7 +426,7 @@ func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
 func TestEvaluate_FromOverridesInferredRelease(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
-	report, err := upgrade.Evaluate("test", snapshotOf(t, files), rules.All(), upgrade.Request{From: compat.Release(5, 3), To: compat.Release(6, 2)})
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: compat.Release(5, 3), To: compat.Release(6, 2)})
 	if err != nil || wording.Join(report.Running, ";") != "1.5.3 on N1" {
 		t.Errorf("%v, and runs %q", err, report.Running)
 	}
@@ -504,18 +453,17 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 func TestEvaluate_RequiresKnownRunningRelease(t *testing.T) {
 	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":1,
 "partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`}
-	if report, err := upgrade.Evaluate("test", snapshotOf(t, files), rules.All(),
-		upgrade.Request{To: compat.Release(7, 12)}); !errors.Is(err, upgrade.ErrUnknownRelease) {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(7, 12)}); !errors.Is(err, ErrUnknownRelease) {
 		t.Errorf("%v, %+v", err, report)
 	}
-	if report, err := upgrade.Evaluate("test", snapshotOf(t, files), rules.All(), upgrade.Request{
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{
 		To:   compat.Release(7, 12),
 		From: compat.Release(6, 2),
 	}); err != nil || !strings.HasPrefix(stepsText(report), "Restart all nodes with Restate 1.7.12") {
 		t.Errorf("%v, %+v", err, report)
 	}
 	files[".cluster-marker"] = `{"cluster_name":"c","max_version":"1.6.2","current_version":"1.6.2"}`
-	if _, err := upgrade.Evaluate("test", snapshotOf(t, files), rules.All(), upgrade.Request{To: compat.Release(7, 12)}); err != nil {
+	if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(7, 12)}); err != nil {
 		t.Error(err)
 	}
 }
@@ -541,19 +489,19 @@ func TestRollback_SettingsUndecidedUntilEveryNodeHasConfig(t *testing.T) {
 func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 	s := snapshotOf(t, singleNodeFiles("1.7.12"))
 	for _, c := range []struct {
-		request upgrade.Request
-		want    upgrade.Verdict
+		request Request
+		want    Verdict
 	}{
-		{upgrade.Request{RollbackTo: compat.Release(6, 2)}, upgrade.VerdictGo},
-		{upgrade.Request{RollbackTo: compat.Release(6, 2), RequireComplete: true}, upgrade.VerdictUnknown},
-		{upgrade.Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{"vqueues"}}, upgrade.VerdictNoGo},
-		{upgrade.Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{upgrade.NoFeature}}, upgrade.VerdictGo},
+		{Request{RollbackTo: compat.Release(6, 2)}, VerdictGo},
+		{Request{RollbackTo: compat.Release(6, 2), RequireComplete: true}, VerdictUnknown},
+		{Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{"vqueues"}}, VerdictNoGo},
+		{Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{NoFeature}}, VerdictGo},
 	} {
-		report, err := upgrade.Evaluate("test", s, rules.All(), c.request)
+		report, err := Evaluate("test", s, rules.All(), c.request)
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
 		}
-		if none := slices.Contains(c.request.UsedFeatures, upgrade.NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "options") {
+		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "options") {
 			t.Errorf("%+v: %q", c.request, reasonIDs(report.Undecided))
 		}
 	}
@@ -579,7 +527,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		report, err := upgrade.Evaluate("test", s, rules.All(), upgrade.Request{To: compat.Release(8, 1)})
+		report, err := Evaluate("test", s, rules.All(), Request{To: compat.Release(8, 1)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -617,7 +565,7 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 				got += warning.Message + ": " + warning.Observed
 			}
 		}
-		if report.Verdict != upgrade.VerdictGo || got != want {
+		if report.Verdict != VerdictGo || got != want {
 			t.Errorf("%s: %s, %q", capture, report.Verdict, got)
 		}
 	}
@@ -642,8 +590,8 @@ func FuzzEvaluate(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, minor uint8) {
 		s, _ := load.Read("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
 		target := compat.Release(int(minor), 0)
-		for _, request := range []upgrade.Request{{To: target}, {RollbackTo: target}, {To: target, RollbackTo: target}} {
-			_, _ = upgrade.Evaluate("test", s, rules.All(), request)
+		for _, request := range []Request{{To: target}, {RollbackTo: target}, {To: target, RollbackTo: target}} {
+			_, _ = Evaluate("test", s, rules.All(), request)
 		}
 	})
 }

@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -23,11 +22,14 @@ import (
 // All commands derive availability from the same simulation, so none may contradict the health
 // status.
 func TestCommands_AgreeWithHealthStatus(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	paths, err := filepath.Glob("../health/testdata/*/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
-	for _, path := range exhaustive.Sample(paths, 8) {
+	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
 			status := remediation.Diagnose(s)

@@ -20,8 +20,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -438,14 +437,11 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 // A node is critical for writes after a removal exactly if no nodeset can be selected without both
 // nodes.
 func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
-	exhaustive.LimitChecks(t, 8)
 	warned, spared := 0, 0
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
-		m.logReplication = draw.From(
-			t, []string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}",
-				"{node: 3, zone: 2, region: 2}"}, "provider")
-
+		m.logReplication = rapid.SampledFrom([]string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}",
+			"{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
 		s := m.snapshot(t)
 		replication := s.Logs.DefaultProvider.Replication
 		chosen := func(words ...string) whatif.NodeSelection {
@@ -680,7 +676,9 @@ func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
 // A report on all nodes lists only a few loglets for each blocker, and skips the simulation in very
 // large clusters.
 func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	answer, err := whatif.NewRemovalReport("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)

@@ -11,21 +11,19 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-// realCapturePaths returns the txtar archives of real clusters: all of them with EXHAUSTIVE=1, and
-// otherwise every fourth.
+// realCapturePaths returns the txtar archives of real clusters.
 func realCapturePaths(t *testing.T) []string {
 	t.Helper()
 	all, err := filepath.Glob("../health/testdata/*/*.txtar")
 	if err != nil || len(all) == 0 {
 		t.Fatal("no captures", err)
 	}
-	return exhaustive.Sample(all, 4)
+	return all
 }
 
 // whatIf returns the prediction of whatif for the failure of the given nodes.
@@ -46,7 +44,7 @@ func whatIf(t *testing.T, s *snapshots.Snapshot, down ...cluster.NodeID) *whatif
 // full availability for the failure of only the other.
 func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 	claims := 0
-	for _, path := range exhaustive.Sample(realCapturePaths(t), 3) {
+	for _, path := range realCapturePaths(t) {
 		s := testcapture.ReadFile(t, path)
 		now := remediation.Diagnose(s)
 		if !now.Details().Assessed || now.Details().Scenarios.HasNetworkPartition() || now.Partitions.Total > 24 {

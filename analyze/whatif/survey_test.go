@@ -15,8 +15,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -40,11 +39,10 @@ func subsets(ids []cluster.NodeID) [][]cluster.NodeID {
 // The survey, whatif, removal and upgrade reports must agree with the cluster status of check,
 // whichever nodes are dead.
 func TestReports_AgreeWithClusterStatus(t *testing.T) {
-	exhaustive.LimitChecks(t, 10)
 	outages, fine := 0, 0
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
-		if draw.Bool(t, "healthy") {
+		if rapid.Bool().Draw(t, "healthy") {
 			m.makeHealthy()
 		}
 		s := m.snapshotWithLiveness(t)
@@ -104,7 +102,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			t.Errorf("some node cannot be lost: %s", now.Headline)
 		}
 	})
-	if exhaustive.Enabled() && (outages == 0 || fine == 0) {
+	if outages == 0 || fine == 0 {
 		t.Errorf("%d clusters with an outage, %d without", outages, fine)
 	}
 }
@@ -112,7 +110,9 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 // A capture may claim an unrealistically large cluster. The reports must skip the expensive
 // simulations and state that they did.
 func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	made := testcluster.Cluster{Nodes: 1200, Zones: 5, Logs: 6, Segments: 1, NodesetSize: 1200}
 	s, err := load.Read("made up", made.FS(), made.MetadataFiles()...)
 	if err != nil {
@@ -134,7 +134,9 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 // The work budget includes nodeset sizes, because every simulated failure examines every nodeset
 // member.
 func TestSurvey_BoundsWorkForLargeNodesets(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	made := testcluster.Cluster{Nodes: 30, Logs: 4000, Segments: 1, NodesetSize: 30}
 	s, err := load.Read("made up", made.FS(), made.MetadataFiles()[:2]...)
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testing/draw"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -125,7 +124,7 @@ func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *snapshots.Snapshot 
 	for i, n := range m.nodes {
 		if !n.removed {
 			state := "alive"
-			if i > 0 && draw.Int(t, 0, 4, "dead") == 0 {
+			if i > 0 && rapid.IntRange(0, 4).Draw(t, "dead") == 0 {
 				state = "dead"
 			}
 			rows = append(rows, fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","state":%[2]q,"storage_state":%[3]q}`, n.id, state, n.storage))
@@ -143,30 +142,30 @@ func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *snapshots.Snapshot 
 // removed and unknown nodes.
 func drawCluster(t *rapid.T) *syntheticCluster {
 	m := &syntheticCluster{logReplication: "{node: 2}", partitionReplication: "{node: 2}"}
-	size := draw.Int(t, 1, 8, "nodes")
+	size := rapid.IntRange(1, 8).Draw(t, "nodes")
 	for id := range uint32(size) {
 		m.nodes = append(m.nodes, drawNode(t, id+1))
 	}
 	// the id after the last node is an unknown node
-	lastID := uint32(size + draw.Int(t, 0, 1, "unknown"))
-	for range draw.Int(t, 1, 4, "logs") {
+	member := rapid.Uint32Range(1, uint32(size)+uint32(rapid.IntRange(0, 1).Draw(t, "unknown")))
+	for range rapid.IntRange(1, 4).Draw(t, "logs") {
 		var chain []syntheticSegment
-		for range draw.Int(t, 1, 2, "segments") {
-			r := cluster.Replication{Node: uint8(draw.Int(t, 1, 4, "copies"))}
-			if draw.Bool(t, "zones") {
-				r.Zone = uint8(draw.Int(t, 1, int(r.Node), "zone"))
+		for range rapid.IntRange(1, 2).Draw(t, "segments") {
+			r := cluster.Replication{Node: uint8(rapid.IntRange(1, 4).Draw(t, "copies"))}
+			if rapid.Bool().Draw(t, "zones") {
+				r.Zone = uint8(rapid.IntRange(1, int(r.Node)).Draw(t, "zone"))
 			}
-			if draw.Int(t, 0, 3, "regions") == 0 {
-				r.Region = uint8(draw.Int(t, 1, int(max(1, min(r.Node, r.Zone))), "region"))
+			if rapid.IntRange(0, 3).Draw(t, "regions") == 0 {
+				r.Region = uint8(rapid.IntRange(1, int(max(1, min(r.Node, r.Zone)))).Draw(t, "region"))
 			}
-			nodeset := draw.DistinctIDs(t, 1, lastID, 1, size, "nodeset")
+			nodeset := rapid.SliceOfNDistinct(member, 1, size, rapid.ID[uint32]).Draw(t, "nodeset")
 			chain = append(chain, syntheticSegment{r, nodeset})
 		}
 		m.logs = append(m.logs, chain)
 	}
-	for partition := range draw.Int(t, 1, 3, "partitions") {
-		m.replicas = append(m.replicas, draw.DistinctIDs(t, 1, lastID, 1, size, "replicas"))
-		if draw.Int(t, 0, 3, "frozen") == 0 {
+	for partition := range rapid.IntRange(1, 3).Draw(t, "partitions") {
+		m.replicas = append(m.replicas, rapid.SliceOfNDistinct(member, 1, size, rapid.ID[uint32]).Draw(t, "replicas"))
+		if rapid.IntRange(0, 3).Draw(t, "frozen") == 0 {
 			m.frozenPartitions = append(m.frozenPartitions, partition)
 		}
 	}
@@ -190,16 +189,13 @@ func (m *syntheticCluster) makeHealthy() {
 func drawNode(t *rapid.T, id uint32) syntheticNode {
 	return syntheticNode{
 		id:      id,
-		removed: draw.Int(t, 0, 9, "removed") == 0,
-		storage: draw.From(
-			t, []string{"read-write", "read-write", "read-write", "read-write", "read-only",
-				"gone", "data-loss", "provisioning", "disabled"}, "storage"),
-
-		worker:   draw.From(t, []string{"active", "active", "draining", "disabled"}, "worker"),
-		metadata: draw.From(t, []string{"member", "member", "standby"}, "metadata"),
-		location: draw.From(t, []string{"r.a", "r.a", "r.b", "r.c", "s.a", "r", ""}, "location"),
-		roles: draw.From(
-			t, [][]string{{"admin", "worker", "log-server", "metadata-server"},
-				{"worker", "log-server", "metadata-server"}, {"log-server", "metadata-server"}, {"worker"}}, "roles"),
+		removed: rapid.IntRange(0, 9).Draw(t, "removed") == 0,
+		storage: rapid.SampledFrom([]string{"read-write", "read-write", "read-write", "read-write", "read-only",
+			"gone", "data-loss", "provisioning", "disabled"}).Draw(t, "storage"),
+		worker:   rapid.SampledFrom([]string{"active", "active", "draining", "disabled"}).Draw(t, "worker"),
+		metadata: rapid.SampledFrom([]string{"member", "member", "standby"}).Draw(t, "metadata"),
+		location: rapid.SampledFrom([]string{"r.a", "r.a", "r.b", "r.c", "s.a", "r", ""}).Draw(t, "location"),
+		roles: rapid.SampledFrom([][]string{{"admin", "worker", "log-server", "metadata-server"},
+			{"worker", "log-server", "metadata-server"}, {"log-server", "metadata-server"}, {"worker"}}).Draw(t, "roles"),
 	}
 }

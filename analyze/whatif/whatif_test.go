@@ -12,7 +12,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -199,21 +199,21 @@ func TestReplication_SmallCluster(t *testing.T) {
 // The computed fault tolerance of the example nodeset must match an exhaustive search with the
 // nodeset checker.
 func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m := smallCluster()
 		m.nodes = nil
-		for id := range uint32(draw.Int(t, 1, 8, "nodes")) {
+		for id := range uint32(rapid.IntRange(1, 8).Draw(t, "nodes")) {
 			m.nodes = append(m.nodes, syntheticNode{
 				id: id + 1, storage: "read-write", worker: "active", roles: []string{"worker", "log-server"},
-				location: draw.From(t, []string{"r.a", "r.b", "s.a", "s.c"}, "location"),
+				location: rapid.SampledFrom([]string{"r.a", "r.b", "s.a", "s.c"}).Draw(t, "location"),
 			})
 		}
-		r := cluster.Replication{Node: uint8(draw.Int(t, 1, 4, "copies"))}
-		if draw.Bool(t, "zones") {
-			r.Zone = uint8(draw.Int(t, 1, int(r.Node), "zone"))
+		r := cluster.Replication{Node: uint8(rapid.IntRange(1, 4).Draw(t, "copies"))}
+		if rapid.Bool().Draw(t, "zones") {
+			r.Zone = uint8(rapid.IntRange(1, int(r.Node)).Draw(t, "zone"))
 		}
-		if draw.Bool(t, "regions") {
-			r.Region = uint8(draw.Int(t, 1, int(max(1, min(r.Node, r.Zone))), "region"))
+		if rapid.Bool().Draw(t, "regions") {
+			r.Region = uint8(rapid.IntRange(1, int(max(1, min(r.Node, r.Zone)))).Draw(t, "region"))
 		}
 		s := m.snapshot(t)
 		answer, err := whatif.NewReplicationReport("", s, r, nil)

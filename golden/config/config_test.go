@@ -15,7 +15,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 )
@@ -242,7 +241,9 @@ func TestParse_ErrorWrapsProblems(t *testing.T) {
 }
 
 func TestParse_CountsProblemsBeyondTheLimit(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	_, err := config.Parse("f", []byte("version: 1\nsuppressions:\n"+strings.Repeat("- x\n", 16000)))
 	if err == nil || strings.Count(err.Error(), "\n") != 20 || !strings.HasSuffix(err.Error(), "\nf: and 15980 more") {
 		t.Errorf("got %v", err)

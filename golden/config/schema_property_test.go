@@ -9,13 +9,13 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/golden/config"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 )
 
 // A valuePool holds candidate values for a configuration field.
 type valuePool []any
 
-func (p valuePool) draw(t *rapid.T, label string) any { return draw.From(t, p, label) }
+func (p valuePool) draw(t *rapid.T, label string) any { return rapid.SampledFrom(p).Draw(t, label) }
 
 // wrongTypeValues omits numbers: in a string field the schema rejects them, but the YAML decoder
 // converts them.
@@ -24,12 +24,12 @@ var wrongTypeValues = valuePool{"text", []any{"x"}, map[string]any{"x": 1}}
 // drawObject generates a mapping from the field generators. Occasionally it omits a field,
 // misspells a key, or uses a value of the wrong type.
 func drawObject(t *rapid.T, label string, fields map[string]func() any) any {
-	if draw.Int(t, 0, 60, label+" is something else") == 60 {
+	if rapid.IntRange(0, 60).Draw(t, label+" is something else") == 60 {
 		return wrongTypeValues.draw(t, label)
 	}
 	drawn := make(map[string]any)
 	for _, name := range sortedKeys(fields) {
-		switch n := draw.Int(t, 0, 100, label+" "+name); {
+		switch n := rapid.IntRange(0, 100).Draw(t, label+" "+name); {
 		case n == 100:
 			drawn[name] = wrongTypeValues.draw(t, label+" "+name)
 		case n == 99:
@@ -53,7 +53,7 @@ func sortedKeys(fields map[string]func() any) (names []string) {
 // from wrongTypeValues.
 func mostlyValid(t *rapid.T, label string, valid, invalid valuePool) func() any {
 	return func() any {
-		switch n := draw.Int(t, 0, 60, label+" is wrong"); {
+		switch n := rapid.IntRange(0, 60).Draw(t, label+" is wrong"); {
 		case n == 60:
 			return wrongTypeValues.draw(t, label)
 		case n > 56:
@@ -66,7 +66,7 @@ func mostlyValid(t *rapid.T, label string, valid, invalid valuePool) func() any 
 func listOf(t *rapid.T, label string, one func() any) func() any {
 	return func() any {
 		list := []any{}
-		for range draw.Int(t, 0, 2, "how many "+label) {
+		for range rapid.IntRange(0, 2).Draw(t, "how many "+label) {
 			list = append(list, one())
 		}
 		return list
@@ -124,7 +124,7 @@ var semanticProblemTexts = []string{"is not a rule", "is not a valid pattern", "
 func TestSchema_AgreesWithParse(t *testing.T) {
 	schema := compileSchema(t)
 	accepted, wrong := 0, 0
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		text, err := yaml.Marshal(drawConfiguration(t))
 		if err != nil {
 			t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -75,7 +75,7 @@ func TestSuppressionMatches(t *testing.T) {
 // expression.
 func TestSuppressionMatches_AgreesWithEquivalentRegexp(t *testing.T) {
 	word := rapid.SampledFrom([]string{"log", "segment", "node", "N4", "N41", "0", "12", "part", "a b", "é"})
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		entity := strings.Join(rapid.SliceOfN(word, 1, 6).Draw(t, "entity"), "/")
 		steps := rapid.SliceOfN(rapid.OneOf(word, rapid.SampledFrom([]string{"*", "**", "N*", "*4", "?", "[0-9]*"})), 1, 6).Draw(t, "pattern")
 		for i := 1; i < len(steps); i++ {
@@ -241,15 +241,15 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 - {rule: "*", entity: "**/segment/1/**", capture: "s*", reason: b}
 - {rule: trim-gap, entity: "**", reason: c}
 `)
-	states := []analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable}
-	rapid.Check(t, func(t *rapid.T) {
-		n := draw.Int(t, 1, 4, "snapshots")
+	states := rapid.SampledFrom([]analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
+	property.Check(t, func(t *rapid.T) {
+		n := rapid.IntRange(1, 4).Draw(t, "snapshots")
 		var checked []func() *analyze.Result
 		for i := range n {
-			state := draw.From(t, states, "state")
-			segments := draw.IDs(t, 0, 2, 0, 3, "segments")
-			node := draw.From(t, []string{"N4", "N5"}, "node")
-			name := draw.From(t, []string{"s", "t"}, "name") + fmt.Sprint(i)
+			state := states.Draw(t, "state")
+			segments := rapid.SliceOfN(rapid.Uint32Range(0, 2), 0, 3).Draw(t, "segments")
+			node := rapid.SampledFrom([]string{"N4", "N5"}).Draw(t, "node")
+			name := rapid.SampledFrom([]string{"s", "t"}).Draw(t, "name") + fmt.Sprint(i)
 			checked = append(checked, func() *analyze.Result {
 				var list []lint.Finding
 				for _, segment := range segments {
@@ -258,7 +258,7 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 				return newResult(name, state, list...)
 			})
 		}
-		today := draw.From(t, []string{"2027-01-31", "2027-02-01"}, "today")
+		today := rapid.SampledFrom([]string{"2027-01-31", "2027-02-01"}).Draw(t, "today")
 		run := func(order []int) string {
 			var results []*analyze.Result
 			for _, i := range order {
@@ -270,7 +270,7 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 		}
 		order := indices(n)
 		first := run(order)
-		if again := run(draw.Permutation(t, order, "order")); again != first {
+		if again := run(rapid.Permutation(order).Draw(t, "order")); again != first {
 			t.Fatalf("got\n%s\nand in another order\n%s", first, again)
 		}
 	})

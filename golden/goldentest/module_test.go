@@ -8,16 +8,17 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
-
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"restate-lint/internal/commands"
 )
 
 // The scripts in testdata/script run the tests of a user's module, which imports this module
 // through a replace directive, and compare their outcome with that of the command line.
 func TestRun_FromSeparateModule(t *testing.T) {
-	exhaustive.Only(t, "compiles another module")
+	if testing.Short() {
+		t.Skip("compiles another module")
+	}
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/load"
 )
 
@@ -114,7 +113,7 @@ func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, found := range exhaustive.Sample(captures, 4) {
+	for i, found := range captures {
 		capture := found.Path
 		code, want, wantStderr := runCLI(t, nil, "check", capture, "--format", "json")
 		// the archives are outside any git repository

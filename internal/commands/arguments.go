@@ -22,14 +22,11 @@ var flagAliases = map[string]string{
 	"version":     "--version",
 }
 
-// ReorderArgs rewrites a command line into the order that urfave/cli requires: commands and flags,
+// reorderArgs rewrites a command line into the order that urfave/cli requires: commands and flags,
 // then "--", then positional arguments. This allows flags after positional arguments. It also
 // expands flagAliases and comma-separated lists, inserts "check" if the first argument is a
 // capture, and supplies the default argument of "check" and "golden check".
-//
-// root is the command tree, and words excludes the program name. usesDefault reports whether the
-// default argument was supplied. Every error is a usage error.
-func ReorderArgs(root *cli.Command, words []string) (arranged []string, usesDefault bool, err error) {
+func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
 	var path, commandsAndFlags, positional []string
 	var errs *multierror.Error
 	command, help := root, false
@@ -56,7 +53,7 @@ func ReorderArgs(root *cli.Command, words []string) (arranged []string, usesDefa
 			positional = append(positional, word)
 		case flag == nil && command.Subcommands != nil:
 			// The flag may take a value, so the subcommand and its flags are unknown.
-			return nil, false, unknownFlagError(command, path, word)
+			return nil, unknownFlagError(command, path, word)
 		case flag == nil:
 			errs = multierror.Append(errs, unknownFlagError(command, path, word))
 		case !flag.TakesValue():
@@ -72,15 +69,18 @@ func ReorderArgs(root *cli.Command, words []string) (arranged []string, usesDefa
 	}
 	switch {
 	case errs != nil:
-		return nil, false, errs
+		return nil, errs
 	case isCompletion: // drop all other arguments, so that completion never runs the command
-		return append(path, completionFlag), false, nil
+		return append(path, completionFlag), nil
 	case help && (positional == nil || command.Subcommands == nil):
-		return append(path, "--help"), false, nil
+		return append(path, "--help"), nil
 	case positional == nil && command.Name == "check":
-		positional, usesDefault = []string{defaultCaptures}, true
+		positional = []string{defaultCaptures}
+		if isPipe(c.Stdin) {
+			c.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
+		}
 	}
-	return slices.Concat(commandsAndFlags, []string{"--"}, positional), usesDefault, nil
+	return slices.Concat(commandsAndFlags, []string{"--"}, positional), nil
 }
 
 // defaultCaptures names every capture in the current directory and its subdirectories.
@@ -110,11 +110,10 @@ func looksLikeFlag(argument string) bool {
 	return len(argument) > 1 && argument[0] == '-' && argument[1] != '/'
 }
 
-// flagSynonyms maps the name of a flag that users may expect to the flag to suggest, for commands
+// flagSynonyms maps the name of a flag that other tools have to the flag to suggest, for commands
 // that have the latter but not the former.
 var flagSynonyms = map[string]string{
-	"target-version": "to", "release": "to", "to": "output", "out": "output", "overwrite": "force", "keep": "finding",
-	"silent": "quiet", "verbose": "all", "exclude": "skip",
+	"out": "output", "silent": "quiet", "verbose": "all", "exclude": "skip",
 }
 
 func unknownFlagError(command *cli.Command, path []string, word string) error {

@@ -19,8 +19,6 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
-
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // firstKeys are the first keys of five partitions of unequal size, and partitionLeaders the nodes
@@ -131,7 +129,9 @@ func captureWithIngresses(t *testing.T, f *fakeIngresses, flags ...string) (resu
 }
 
 func TestCaptureScript_ReadsThroughEachIngress(t *testing.T) {
-	exhaustive.Only(t, "runs the capture script in a shell")
+	if testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip(err)
 	}
@@ -165,7 +165,9 @@ func TestCapture_RejectsInvalidIngressPort(t *testing.T) {
 
 // curl never returns here, so only the time limit ends the reads.
 func TestCaptureScript_RecordsReadsThatRunOutOfTime(t *testing.T) {
-	exhaustive.Only(t, "runs the capture script in a shell")
+	if testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
 	if _, err := exec.LookPath("timeout"); err != nil {
 		t.Skip(err)
 	}

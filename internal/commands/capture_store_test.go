@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/tidwall/gjson"
-
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // forwardedRestatectl is a shell script that imitates restatectl behind a forwarded port: only
@@ -66,7 +64,9 @@ func captureThroughForwardedPort(t *testing.T, original string) string {
 }
 
 func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
-	exhaustive.Only(t, "runs the capture script in a shell")
+	if testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
 	original, err := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)

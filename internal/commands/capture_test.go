@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // fakeRestatectl is a shell script that imitates restatectl 1.8, serving the capture in the
@@ -102,7 +100,9 @@ ssl."key.pem" = "<REDACTED>"
 // Under every installed shell, the capture script must collect everything that fakeRestatectl
 // serves, and no secrets.
 func TestCaptureScript_RunsInEveryShell(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	original, err := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
@@ -281,7 +281,9 @@ func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 // When restatectl cannot connect because the server requires TLS, the capture script must fall back
 // to the server's Unix socket.
 func TestCaptureScript_FallsBackToUnixSocket(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no shell")
@@ -322,7 +324,9 @@ exit 1`
 // during that time it looks like a node with a wrong address, so the capture script must wait and
 // query again.
 func TestCaptureScript_WaitsForFailureDetection(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no shell")

@@ -137,7 +137,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*sn
 	if failures, err := c.findCaptures(arguments...); err != nil {
 		return nil, err
 	} else if len(failures) > 0 {
-		return nil, &exitError{code: ExitUnreadable}
+		return nil, &exitError{code: exitUnreadable}
 	}
 	if found := len(c.inputs) - before; found != 1 && len(arguments) > 1 {
 		return nil, usageErrorf("%s takes %s, but the arguments name %d. Only metadata documents and SQL tables are combined into one",
@@ -166,23 +166,20 @@ func analysisError(s *snapshots.Snapshot, flag string, err error) error {
 	return usageErrorf("%s", text)
 }
 
-// A CaptureOutcome is the result of processing one capture with ProcessCaptures.
-type CaptureOutcome[T any] struct {
-	// Value is the result of the callback.
-	Value T
-	// Err is the error of the callback.
-	Err error
-	// Failure is set, instead of Value and Err, if the capture was unreadable or processing
-	// panicked.
-	Failure *analyze.CaptureFailure
+// A captureOutcome is the result of processing one capture. failure is set if the capture was
+// unreadable or processing panicked; otherwise value and err are the callback's results.
+type captureOutcome[T any] struct {
+	value   T
+	err     error
+	failure *analyze.CaptureFailure
 }
 
 // processCapture reads a capture and calls process on it. It recovers from a panic and returns it
 // as a failure of this capture.
-func processCapture[T any](capture load.Capture, process func(load.Capture, *snapshots.Snapshot) (T, error)) (o CaptureOutcome[T]) {
+func processCapture[T any](capture load.Capture, process func(load.Capture, *snapshots.Snapshot) (T, error)) (o captureOutcome[T]) {
 	defer func() {
 		if problem := recover(); problem != nil {
-			o.Failure = &analyze.CaptureFailure{
+			o.failure = &analyze.CaptureFailure{
 				Capture: text.Untrusted(capture.Name),
 				Reason:  cmp.Or(fmt.Sprint(problem), "panic"),
 				Crashed: true,
@@ -192,24 +189,23 @@ func processCapture[T any](capture load.Capture, process func(load.Capture, *sna
 	s, err := capture.Read()
 	if err != nil {
 		err = s.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(s.Observations))
-		return CaptureOutcome[T]{Failure: &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
+		return captureOutcome[T]{failure: &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
 	}
-	o.Value, o.Err = process(capture, s)
+	o.value, o.err = process(capture, s)
 	return o
 }
 
-// ProcessCaptures reads captures and calls do on each, concurrently on GOMAXPROCS workers. It
-// yields the outcomes in input order. Before it yields the outcome of a capture that was unreadable
-// or caused a panic, it calls report with the exit code and the error message.
-func ProcessCaptures[T any](
-	captures []load.Capture, report func(code ExitCode, message string), do func(load.Capture, *snapshots.Snapshot) (T, error),
-) iter.Seq2[load.Capture, CaptureOutcome[T]] {
-	return func(yield func(load.Capture, CaptureOutcome[T]) bool) {
+// processCaptures runs processCapture on c.inputs concurrently, on GOMAXPROCS workers. It yields
+// the outcomes, and prints failures, in input order.
+func processCaptures[T any](
+	c *invocation, do func(load.Capture, *snapshots.Snapshot) (T, error),
+) iter.Seq2[load.Capture, captureOutcome[T]] {
+	return func(yield func(load.Capture, captureOutcome[T]) bool) {
 		// The garbage collector runs whenever the heap has doubled, and one capture retains little
 		// memory, so checking a fleet would spend a third of its time in garbage collection. The
 		// ballast counts toward the heap size, but uses no physical memory because it is never
 		// touched.
-		ballast := make([]byte, min(len(captures)/2, 20)<<20)
+		ballast := make([]byte, min(len(c.inputs)/2, 20)<<20)
 		defer runtime.KeepAlive(ballast)
 		work := make(chan func())
 		defer close(work)
@@ -220,19 +216,20 @@ func ProcessCaptures[T any](
 				}
 			}()
 		}
-		var pending []chan CaptureOutcome[T]
-		for i, capture := range captures {
-			for len(pending) < min(i+runtime.GOMAXPROCS(0), len(captures)) {
-				next, done := captures[len(pending)], make(chan CaptureOutcome[T], 1)
+		var pending []chan captureOutcome[T]
+		for i, capture := range c.inputs {
+			for len(pending) < min(i+runtime.GOMAXPROCS(0), len(c.inputs)) {
+				next, done := c.inputs[len(pending)], make(chan captureOutcome[T], 1)
 				pending = append(pending, done)
 				work <- func() { done <- processCapture(next, do) }
 			}
 			o := <-pending[i]
 			pending[i] = nil
-			if f := o.Failure; f != nil && f.Crashed {
-				report(ExitCrashed, fmt.Sprintf("%s: internal error, please report it: %s", f.Capture, format.Sanitize(f.Reason)))
+			if f := o.failure; f != nil && f.Crashed {
+				c.raiseExitCode(exitCrashed)
+				c.printError("%s: internal error, please report it: %s", f.Capture, format.Sanitize(f.Reason))
 			} else if f != nil {
-				report(ExitUnreadable, format.Sanitize(fmt.Sprintf("%s: %s", f.Capture, f.Reason)))
+				c.reportIOError(fmt.Errorf("%s: %s", f.Capture, f.Reason))
 			}
 			if !yield(capture, o) {
 				return

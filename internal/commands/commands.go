@@ -27,7 +27,7 @@ func Run(arguments []string, env Environment) (code int) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			c.printError("internal error, please report it: %s", format.Sanitize(fmt.Sprint(problem)))
-			code = int(ExitCrashed)
+			code = int(exitCrashed)
 		}
 	}()
 	return int(c.finish(c.run(arguments)))
@@ -35,12 +35,9 @@ func Run(arguments []string, env Environment) (code int) {
 
 func (c *invocation) run(words []string) error {
 	root := c.rootCommand()
-	arranged, usesDefault, err := ReorderArgs(root, words)
+	arranged, err := c.reorderArgs(root, words)
 	if err != nil {
 		return err
-	}
-	if usesDefault && isPipe(c.Stdin) {
-		c.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
 	}
 	c.commandLine = append([]string{Name}, words...)
 	app := &cli.App{
@@ -51,10 +48,6 @@ func (c *invocation) run(words []string) error {
 	}
 	return app.Run(append([]string{Name}, arranged...))
 }
-
-// CommandTree returns a new tree of all commands, with their flags and help texts. The tree is for
-// inspection only: use Run to run a command.
-func CommandTree() *cli.Command { return newInvocation(Environment{}).rootCommand() }
 
 // rootCommand builds the command tree. Subcommands are listed in the order of the help text.
 func (c *invocation) rootCommand() *cli.Command {
@@ -75,7 +68,7 @@ func (c *invocation) rootCommand() *cli.Command {
 				c.print(versionText())
 				return nil
 			}
-			c.raiseExitCode(ExitUsage)
+			c.raiseExitCode(exitUsage)
 			c.App.Writer = c.Stderr
 			return cli.ShowAppHelp(c.Context)
 		},

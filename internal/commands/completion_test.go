@@ -1,12 +1,9 @@
-package commands_test
+package commands
 
 import (
-	"crypto/sha256"
-	"flag"
-	"fmt"
+	"bytes"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,26 +11,19 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
-	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 )
 
 // completionsFor requests completion candidates as the bash script does. The last word is the one
 // at the cursor.
 func completionsFor(t *testing.T, words ...string) []string {
 	t.Helper()
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	before, prefix := slices.Clone(words[:len(words)-1]), words[len(words)-1]
 	if strings.HasPrefix(prefix, "-") {
 		before = append(before, "-")
 	}
 	// a subprocess, because urfave/cli reads os.Args
-	cmd := exec.Command(program, append(before, "--generate-bash-completion")...)
-	cmd.Env = append(os.Environ(), "RESTATE_LINT_AS_PROGRAM=1")
+	cmd := exec.Command(Name, append(before, completionFlag)...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Errorf("%q: %v: %s", words, err, out)
@@ -48,7 +38,9 @@ func completionsFor(t *testing.T, words ...string) []string {
 }
 
 func TestCompletion_OffersCommandsFlagsAndValues(t *testing.T) {
-	exhaustive.Only(t, "starts a process for each completion")
+	if testing.Short() {
+		t.Skip("starts a process for each completion")
+	}
 	has := func(want string, words ...string) {
 		t.Helper()
 		if got := completionsFor(t, words...); !slices.Contains(got, want) {
@@ -88,25 +80,25 @@ func TestCompletion_OffersCommandsFlagsAndValues(t *testing.T) {
 
 // Every completion candidate of an enum flag must be accepted by that flag.
 func TestCompletion_OffersOnlyValidEnumValues(t *testing.T) {
-	exhaustive.Only(t, "starts a process for each flag")
-	program := commands.CommandTree()
+	if testing.Short() {
+		t.Skip("starts a process for each flag")
+	}
+	program := newInvocation(Environment{}).rootCommand()
 	checked := 0
 	walkCommands(program.Subcommands, nil, func(path []string, command *cli.Command) {
-		for _, choice := range command.Flags {
-			if !isEnumFlag(choice) {
+		for _, flag := range command.Flags {
+			choice, ok := flag.(enumFlag)
+			if !ok {
 				continue
 			}
 			checked++
-			name := choice.Names()[0]
-			offered := completionsFor(t, append(path, "--"+name, "")...)
+			offered := completionsFor(t, append(path, "--"+choice.Name, "")...)
 			if len(offered) < 2 {
-				t.Errorf("%q: --%s offers %q", path, name, offered)
+				t.Errorf("%q: --%s offers %q", path, choice.Name, offered)
 			}
 			for _, word := range offered {
-				values := flag.NewFlagSet("", flag.ContinueOnError)
-				values.String(name, word, "")
-				if err := choice.(cli.ActionableFlag).RunAction(cli.NewContext(nil, values, nil)); err != nil {
-					t.Errorf("%q: --%s offers %q: %v", path, name, word, err)
+				if err := choice.Action(nil, word); err != nil {
+					t.Errorf("%q: --%s offers %q: %v", path, choice.Name, word, err)
 				}
 			}
 		}
@@ -122,8 +114,8 @@ func TestCompletion_OffersOnlyValidEnumValues(t *testing.T) {
 	}
 }
 
-func walkCommands(list []*cli.Command, path []string, do func([]string, *cli.Command)) {
-	for _, command := range list {
+func walkCommands(commands []*cli.Command, path []string, do func([]string, *cli.Command)) {
+	for _, command := range commands {
 		path := append(slices.Clone(path), command.Name)
 		do(path, command)
 		walkCommands(command.Subcommands, path, do)
@@ -133,20 +125,13 @@ func walkCommands(list []*cli.Command, path []string, do func([]string, *cli.Com
 // The completion scripts are run in bash and, if installed, in fish. Every installed shell checks
 // the syntax of its script.
 func TestCompletion_WorksInShells(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	bash, err := exec.LookPath("bash")
 	if err != nil {
 		t.Log("no bash on this machine: its script cannot be run here")
 		return
-	}
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	bin := t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "restate-lint"),
-		[]byte("#!/bin/sh\nRESTATE_LINT_AS_PROGRAM=1 exec '"+program+"' \"$@\"\n"), 0o755); err != nil {
-		t.Fatal(err)
 	}
 	// After "--", the completion flag would count as a positional argument and the command would
 	// run.
@@ -169,7 +154,6 @@ func TestCompletion_WorksInShells(t *testing.T) {
 			COMP_WORDS=(`+line+`); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); COMPREPLY=()
 			_restate_lint restate-lint "${COMP_WORDS[COMP_CWORD]}" ''
 			echo "${COMPREPLY[*]}"`)
-		cmd.Env = append(os.Environ(), "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 		out, err := cmd.CombinedOutput()
 		if got := strings.TrimSpace(string(out)); err != nil || got != want {
 			t.Errorf("%s: %q %v, want %q", line, got, err, want)
@@ -185,7 +169,6 @@ func TestCompletion_WorksInShells(t *testing.T) {
 			"restate-lint check ./completion_t": "./completion_test.go", // a file name
 		} {
 			cmd := exec.Command(fish, "--no-config", "-c", "restate-lint completion fish | source; complete -C $argv", line)
-			cmd.Env = append(os.Environ(), "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 			out, err := cmd.CombinedOutput()
 			var words []string
 			for candidate := range strings.Lines(string(out)) {
@@ -197,21 +180,17 @@ func TestCompletion_WorksInShells(t *testing.T) {
 			}
 		}
 	}
-	shells := completionsFor(t, "completion", "")
-	if !slices.Contains(shells, "bash") {
-		t.Errorf("the supported shells are %q", shells)
-	}
-	for _, shell := range shells {
+	for _, shell := range supportedShells {
 		path, err := exec.LookPath(shell)
 		if err != nil {
 			continue
 		}
-		code, script, stderr := runBuffered([]string{"completion", shell})
-		if code != exitOK || script == "" {
-			t.Fatalf("completion %s: exit code %d: %s", shell, code, stderr)
+		script, err := completionScripts.ReadFile("completions/" + shell)
+		if err != nil {
+			t.Fatal(err)
 		}
 		cmd := exec.Command(path, "-n")
-		cmd.Stdin = strings.NewReader(script)
+		cmd.Stdin = bytes.NewReader(script)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%s -n: %v\n%s", shell, err, out)
 		}
@@ -219,11 +198,11 @@ func TestCompletion_WorksInShells(t *testing.T) {
 }
 
 func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
-	program := commands.CommandTree()
+	program := newInvocation(Environment{}).rootCommand()
 	_, page, _ := runBuffered([]string{"man"})
 	plain := strings.NewReplacer(`\-`, "-", `\fB`, "", `\fP`, "", `\&`, "").Replace(page)
 	walkCommands(program.Subcommands, nil, func(path []string, command *cli.Command) {
-		_, section, ok := strings.Cut(plain, "usage: "+commands.Name+" "+strings.Join(path, " "))
+		_, section, ok := strings.Cut(plain, "usage: "+Name+" "+strings.Join(path, " "))
 		if !ok {
 			t.Errorf("no section on %q", path)
 		}
@@ -246,14 +225,10 @@ func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
 	}
 }
 
-// The rule set in the output of --version must depend on the id and the severity of every rule.
-func TestVersion_IdentifiesRuleSet(t *testing.T) {
-	hash := sha256.New()
-	for _, rule := range rules.All() {
-		fmt.Fprintln(hash, rule.ID, rule.Severity)
-	}
-	want := fmt.Sprintf("rule set  %d, %.6x\n", len(rules.All()), hash.Sum(nil))
-	if _, out, _ := runBuffered([]string{"--version"}); !strings.Contains(out, want) {
-		t.Errorf("got %q, want the line %q", out, want)
+func TestRuleSetDigest_DependsOnRules(t *testing.T) {
+	a, b := lint.Rule{ID: "a", Severity: lint.Error}, lint.Rule{ID: "a", Severity: lint.Note}
+	if ruleSetDigest([]*lint.Rule{&a}) == ruleSetDigest([]*lint.Rule{&b}) ||
+		ruleSetDigest(nil) == ruleSetDigest([]*lint.Rule{&a}) || !strings.HasPrefix(ruleSetDigest([]*lint.Rule{&a}), "1, ") {
+		t.Error("different rules have the same digest")
 	}
 }

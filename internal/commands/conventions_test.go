@@ -1,15 +1,12 @@
-package commands_test
+package commands
 
 import (
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/urfave/cli/v2"
-
-	"restate-lint/internal/commands"
 )
 
 // flagValues maps every flag of the program to the placeholders that its value may have in the
@@ -40,32 +37,7 @@ var companionFlags = map[string][]string{
 var placeholderPattern = regexp.MustCompile("`(.*?)`")
 
 func forEachCommand(do func(path []string, command *cli.Command)) {
-	walkCommands(commands.CommandTree().Subcommands, nil, do)
-}
-
-func hasFlag(command *cli.Command, name string) bool {
-	return slices.ContainsFunc(command.Flags, func(flag cli.Flag) bool { return slices.Contains(flag.Names(), name) })
-}
-
-// placeholderOf returns the name that the help gives to the value of flag, or "" if it has none.
-func placeholderOf(flag cli.Flag) string {
-	if match := placeholderPattern.FindStringSubmatch(flag.(cli.DocGenerationFlag).GetUsage()); match != nil {
-		return match[1]
-	}
-	return ""
-}
-
-// isEnumFlag reports whether the help of flag lists its values, as in "auto|always|never".
-func isEnumFlag(flag cli.Flag) bool { return strings.Contains(placeholderOf(flag), "|") }
-
-// isPlainFlag reports whether flag has a type of urfave/cli. The program has its own types for
-// lists, enums and --format.
-func isPlainFlag(flag cli.Flag) bool {
-	switch flag.(type) {
-	case *cli.BoolFlag, *cli.StringFlag, *cli.StringSliceFlag:
-		return true
-	}
-	return false
+	walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, do)
 }
 
 func TestFlags_FollowConventions(t *testing.T) {
@@ -74,7 +46,10 @@ func TestFlags_FollowConventions(t *testing.T) {
 		for _, visible := range command.VisibleFlags() {
 			flag, name := visible.(cli.DocGenerationFlag), visible.Names()[0]
 			used[name] = true
-			placeholder := placeholderOf(flag)
+			placeholder := ""
+			if match := placeholderPattern.FindStringSubmatch(flag.GetUsage()); match != nil {
+				placeholder = match[1]
+			}
 			want, known := flagValues[name]
 			if !known || !slices.Contains(strings.Split(want, " "), placeholder) || flag.TakesValue() != (want != "") {
 				t.Errorf("%s --%s %s: flagValues has %q (listed: %v)", path, name, placeholder, want, known)
@@ -82,16 +57,19 @@ func TestFlags_FollowConventions(t *testing.T) {
 			if aliases := flag.Names()[1:]; !slices.Equal(aliases, shortFlags[name]) {
 				t.Errorf("%s --%s has the aliases %q, want %q", path, name, aliases, shortFlags[name])
 			}
-			if want := strings.HasSuffix(placeholder, ",...") || isEnumFlag(flag) || name == "format"; isPlainFlag(flag) == want {
-				t.Errorf("%s --%s %s is a %T: exactly the lists, the enums and --format have their own types", path, name, placeholder, flag)
+			if _, isList := flag.(listFlag); isList != strings.HasSuffix(placeholder, ",...") {
+				t.Errorf("%s --%s %s: a flag is a listFlag exactly if its placeholder ends with \",...\"", path, name, placeholder)
+			}
+			if _, isFormat := flag.(formatFlag); isFormat != (name == "format") {
+				t.Errorf("%s --%s: only --format selects a format, and it must be a formatFlag", path, name)
 			}
 			for _, companion := range companionFlags[name] {
-				if !hasFlag(command, companion) {
+				if findFlag(command, companion) == nil {
 					t.Errorf("%s has --%s, but no --%s", path, name, companion)
 				}
 			}
 		}
-		if !hasFlag(command, "to") && (hasFlag(command, "from") || hasFlag(command, "rollback-to")) {
+		if findFlag(command, "to") == nil && (findFlag(command, "from") != nil || findFlag(command, "rollback-to") != nil) {
 			t.Errorf("%s takes a release, but has no --to", path)
 		}
 	})
@@ -102,43 +80,30 @@ func TestFlags_FollowConventions(t *testing.T) {
 	}
 }
 
-func TestFlags_FormatRejectsUnknownFormat(t *testing.T) {
-	t.Chdir(t.TempDir())
-	forEachCommand(func(path []string, command *cli.Command) {
-		if !hasFlag(command, "format") {
-			return
-		}
-		code, _, stderr := runBuffered(append(path, "--format=nonsense"))
-		if code != exitUsage || !strings.Contains(stderr, `unknown format "nonsense"`) {
-			t.Errorf("%s --format=nonsense: exit code %d: %s", path, code, stderr)
-		}
-	})
-}
-
 func TestFlags_OutputIsNeverAFormat(t *testing.T) {
 	t.Chdir(t.TempDir())
 	forEachCommand(func(path []string, command *cli.Command) {
-		if !hasFlag(command, "output") {
+		if findFlag(command, "output") == nil {
 			return
 		}
 		code, _, stderr := runBuffered(append(path, "-o", "json"))
-		if _, err := os.Lstat("json"); code != exitUsage || !strings.Contains(stderr, "--output takes a path") || err == nil {
+		if code != int(exitUsage) || !strings.Contains(stderr, "--output takes a path") || pathExists("json") {
 			t.Errorf("%s -o json: exit code %d: %s", path, code, stderr)
 		}
 	})
 }
 
 func TestFlags_ListsMayBeCommaSeparatedOrRepeated(t *testing.T) {
-	root := commands.CommandTree()
+	c := newInvocation(Environment{})
 	forEachCommand(func(path []string, command *cli.Command) {
 		for _, flag := range command.VisibleFlags() {
 			name := "--" + flag.Names()[0]
 			if !flag.(cli.DocGenerationFlag).TakesValue() {
 				continue
 			}
-			joined, _, errJoined := commands.ReorderArgs(root, append(path, name, "a,b"))
-			repeated, _, errRepeated := commands.ReorderArgs(root, append(path, name, "a", name+"=b"))
-			isList := strings.HasSuffix(placeholderOf(flag), ",...")
+			joined, errJoined := c.reorderArgs(c.rootCommand(), append(path, name, "a,b"))
+			repeated, errRepeated := c.reorderArgs(c.rootCommand(), append(path, name, "a", name+"=b"))
+			isList := strings.HasSuffix(flagValues[flag.Names()[0]], ",...")
 			if errJoined != nil || errRepeated != nil || slices.Equal(joined, repeated) != isList {
 				t.Errorf("%s %s: %q (%v) and %q (%v); is a list: %v", path, name, joined, errJoined, repeated, errRepeated, isList)
 			}

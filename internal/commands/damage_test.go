@@ -1,4 +1,4 @@
-package commands_test
+package commands
 
 import (
 	"bytes"
@@ -13,7 +13,6 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/format"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/load"
 )
 
@@ -44,12 +43,12 @@ func failingCaptures(t *testing.T) (dirs []string) {
 		}
 		all = append(all, files)
 	}
-	for _, files := range exhaustive.Sample(all, 18) {
+	for _, files := range all {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, files); err != nil {
 			t.Fatal(err)
 		}
-		if code, _, _ := runBuffered([]string{"check", "--quiet", dir}); code == exitFindings {
+		if code, _, _ := runBuffered([]string{"check", "--quiet", dir}); code == int(exitFindings) {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -73,9 +72,12 @@ var damagePatternByFormat = map[string]string{
 // Truncating, emptying or corrupting a document of a failing capture must not make the check pass:
 // every format has to report the damage.
 func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	reports, command := t.TempDir(), []string{"check"}
-	for _, f := range format.Formats() {
-		command = append(command, "--format", f.Name+"="+filepath.Join(reports, f.Name))
+	for _, name := range formatNames(format.Formats()) {
+		command = append(command, "--format", name+"="+filepath.Join(reports, name))
 	}
 	damages := []func([]byte) []byte{
 		func(whole []byte) []byte { return whole[:len(whole)*2/3] },
@@ -104,13 +106,13 @@ func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 			if err := os.WriteFile(file, damages[tried%len(damages)](whole), 0o600); err != nil {
 				return err
 			}
-			if code, out, _ := runBuffered(append(command, dir)); code != exitUnreadable {
+			if code, out, _ := runBuffered(append(command, dir)); code != int(exitUnreadable) {
 				t.Errorf("exit code %d without a part of %s\n%s", code, file, out)
 			}
-			for _, f := range format.Formats() {
-				report, err := os.ReadFile(filepath.Join(reports, f.Name))
-				if err != nil || !regexp.MustCompile(damagePatternByFormat[f.Name]).Match(report) {
-					t.Errorf("%s does not report the damage in %s: %v\n%.3000s", f.Name, file, err, report)
+			for _, name := range formatNames(format.Formats()) {
+				report, err := os.ReadFile(filepath.Join(reports, name))
+				if err != nil || !regexp.MustCompile(damagePatternByFormat[name]).Match(report) {
+					t.Errorf("%s does not report the damage in %s: %v\n%.3000s", name, file, err, report)
 				}
 			}
 			return os.WriteFile(file, whole, 0o600)
@@ -119,7 +121,7 @@ func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if tried < exhaustive.Choose(5, 100) {
+	if tried < 100 {
 		t.Errorf("only %d documents were tried", tried)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,7 +15,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 )
 
 // elapsedTimePattern matches the run time at the end of a text report.
@@ -25,6 +24,9 @@ var elapsedTimePattern = regexp.MustCompile(` · ((below 1|[0-9]+) ms|[0-9.]+ s)
 // Output must not depend on the order of arguments, the number of cores, the working directory, or
 // whether paths are relative or absolute.
 func TestRun_OutputIsDeterministic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
 		t.Fatal(err)
@@ -48,9 +50,7 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 		filepath.Join(captures, "removed-node-1.7.12", "..."),
 		filepath.Join(captures, "unknown-node-1.7.12", "b-tail-segment"),
 		filepath.Join(captures, "healthy-3node-1.7.12"),
-	}
-	if exhaustive.Enabled() {
-		inputs = append(inputs, filepath.Join(captures, "patched-faults-1.7.12", "..."))
+		filepath.Join(captures, "patched-faults-1.7.12", "..."),
 	}
 	run := func(command []string, inputs []string) (string, int) {
 		var out bytes.Buffer
@@ -94,8 +94,8 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 			if len(want) < 100 {
 				t.Fatalf("nothing to compare: %s", want)
 			}
-			random := rand.New(rand.NewPCG(1, 2))
-			for i := range exhaustive.Choose(1, 6) {
+			random := property.Rand(2)
+			for i := range 6 {
 				directory := directories[i%len(directories)]
 				t.Chdir(directory)
 				defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1 + i%3))
@@ -133,10 +133,10 @@ func TestRender_MatchesCheckOutput(t *testing.T) {
 			t.Fatalf("%q exits with %d: %s", arguments, code, problems.String())
 		}
 	}
-	for _, chosen := range exhaustive.Sample([][]string{nil, {"--fail-on", "note", "--show", "warning", "--all"}}, 2) {
+	for _, chosen := range [][]string{nil, {"--fail-on", "note", "--show", "warning", "--all"}} {
 		checked, rendered := t.TempDir(), t.TempDir()
 		saved := filepath.Join(checked, "json")
-		input := filepath.Join(captures, exhaustive.Choose("patched-faults-1.7.12", ""), "...")
+		input := filepath.Join(captures, "", "...")
 		check := append([]string{"check", input, "nowhere", "--root", captures}, chosen...)
 		render := append([]string{"render", saved}, chosen...)
 		for _, f := range format.Formats() {

@@ -27,7 +27,7 @@ func runDiff(c *invocation) error {
 		return err
 	}
 	d := statediff.NewDiff(Version, before, after)
-	c.raiseExitCodeIf(d.HasChanges(), ExitFindings)
+	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
 	return c.writeAnswer(format.Diff(d))
 }
 

@@ -79,46 +79,46 @@ func ruleSetDigest(all []*lint.Rule) string {
 	return fmt.Sprintf("%d, %.6x", len(all), sha256.Sum256([]byte(list.String())))
 }
 
-// An ExitCode is a process exit status of the program.
-type ExitCode int
+// An exitCode is a process exit status of the program.
+type exitCode int
 
 // Exit codes of the program.
 const (
-	ExitOK         ExitCode = 0 // no finding at or above the --fail-on threshold
-	ExitFindings   ExitCode = 1 // a finding at or above the threshold, or a golden mismatch
-	ExitUsage      ExitCode = 2 // invalid flags, arguments or configuration file
-	ExitUnreadable ExitCode = 3 // unreadable input or unwritable output
-	ExitCrashed    ExitCode = 4 // a rule or the program panicked
-	// ExitUnknown means that a question could not be answered. The process exits with the same code
-	// as for ExitUnreadable, but only if no other code applies.
-	ExitUnknown ExitCode = -1
+	exitOK         exitCode = 0 // no finding at or above the --fail-on threshold
+	exitFindings   exitCode = 1 // a finding at or above the threshold, or a golden mismatch
+	exitUsage      exitCode = 2 // invalid flags, arguments or configuration file
+	exitUnreadable exitCode = 3 // unreadable input or unwritable output
+	exitCrashed    exitCode = 4 // a rule or the program panicked
+	// exitUnknown means that a question could not be answered. The process exits with the same code
+	// as for exitUnreadable, but only if no other code applies.
+	exitUnknown exitCode = -1
 )
 
 // exitCodePrecedence lists the nonzero exit codes from highest to lowest precedence.
-var exitCodePrecedence = [...]ExitCode{ExitCrashed, ExitUsage, ExitUnreadable, ExitFindings, ExitUnknown}
+var exitCodePrecedence = [...]exitCode{exitCrashed, exitUsage, exitUnreadable, exitFindings, exitUnknown}
 
-// WorstExitCode returns the code with the highest precedence, or ExitOK if codes is empty.
-func WorstExitCode(codes ...ExitCode) ExitCode {
+// worstExitCode returns the code with the highest precedence, or exitOK if codes is empty.
+func worstExitCode(codes ...exitCode) exitCode {
 	for _, bad := range exitCodePrecedence {
 		if slices.Contains(codes, bad) {
 			return bad
 		}
 	}
-	return ExitOK
+	return exitOK
 }
 
 // An exitError ends a command with an exit code and a message for standard error. The message is
 // empty if the error has already been printed.
 type exitError struct {
-	code    ExitCode
+	code    exitCode
 	message string
 }
 
 func (e *exitError) Error() string { return e.message }
 
-// usageErrorf returns an error with the exit code ExitUsage. It formats as formatMessage does.
+// usageErrorf returns an error with the exit code exitUsage. It formats as formatMessage does.
 func usageErrorf(text string, args ...any) error {
-	return &exitError{code: ExitUsage, message: formatMessage(text, args...)}
+	return &exitError{code: exitUsage, message: formatMessage(text, args...)}
 }
 
 // usageErrors converts each error in err to a usage error whose message starts with prefix. It

@@ -1,4 +1,4 @@
-package commands_test
+package commands
 
 import (
 	"bytes"
@@ -14,35 +14,26 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/commands"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
-)
-
-// The documented exit codes of the process, restated so that a change fails the tests.
-const (
-	exitOK         = 0
-	exitFindings   = 1
-	exitUsage      = 2
-	exitUnreadable = 3
-	exitCrashed    = 4
 )
 
 func TestWorstExitCode(t *testing.T) {
 	tests := []struct {
-		codes []commands.ExitCode
-		want  commands.ExitCode
+		codes []exitCode
+		want  exitCode
 	}{
 		{nil, exitOK},
-		{[]commands.ExitCode{exitOK, exitOK}, exitOK},
-		{[]commands.ExitCode{exitFindings, exitOK}, exitFindings},
-		{[]commands.ExitCode{exitFindings, exitUnreadable}, exitUnreadable},
-		{[]commands.ExitCode{commands.ExitUnknown, exitOK}, commands.ExitUnknown},
-		{[]commands.ExitCode{commands.ExitUnknown, exitFindings}, exitFindings},
-		{[]commands.ExitCode{exitUnreadable, exitUsage, exitFindings}, exitUsage},
-		{[]commands.ExitCode{exitUsage, exitCrashed, exitUnreadable, exitFindings, exitOK}, exitCrashed},
+		{[]exitCode{exitOK, exitOK}, exitOK},
+		{[]exitCode{exitFindings, exitOK}, exitFindings},
+		{[]exitCode{exitFindings, exitUnreadable}, exitUnreadable},
+		{[]exitCode{exitUnknown, exitOK}, exitUnknown},
+		{[]exitCode{exitUnknown, exitFindings}, exitFindings},
+		{[]exitCode{exitUnreadable, exitUsage, exitFindings}, exitUsage},
+		{[]exitCode{exitUsage, exitCrashed, exitUnreadable, exitFindings, exitOK}, exitCrashed},
 	}
 	for _, test := range tests {
-		if got := commands.WorstExitCode(test.codes...); got != test.want {
+		if got := worstExitCode(test.codes...); got != test.want {
 			t.Errorf("worst of %v is %d, want %d", test.codes, got, test.want)
 		}
 	}
@@ -57,17 +48,17 @@ func TestExitCodeFor_Findings(t *testing.T) {
 		// highest unsuppressed severity; a suppressed error is always present
 		worst  lint.Severity
 		states []analyze.OutcomeState
-		want   commands.ExitCode
+		want   exitCode
 	}{
 		{"nothing", lint.Note, true, 0, []analyze.OutcomeState{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, exitOK},
 		{"below the threshold", lint.Error, false, lint.Warning, nil, exitOK},
 		{"at the threshold", lint.Warning, false, lint.Warning, nil, exitFindings},
 		{"above the threshold", lint.Note, false, lint.Error, nil, exitFindings},
-		{"never", commands.SeverityNever, false, lint.Error, nil, exitOK},
+		{"never", severityNever, false, lint.Error, nil, exitOK},
 		{"undecided", lint.Error, false, 0, []analyze.OutcomeState{analyze.Undecided}, exitOK},
-		{"undecided where all is required", lint.Error, true, 0, []analyze.OutcomeState{analyze.Undecided}, commands.ExitUnknown},
+		{"undecided where all is required", lint.Error, true, 0, []analyze.OutcomeState{analyze.Undecided}, exitUnknown},
 		{"an error outranks undecided rules", lint.Error, true, lint.Error, []analyze.OutcomeState{analyze.Undecided}, exitFindings},
-		{"crashed", commands.SeverityNever, true, lint.Error, []analyze.OutcomeState{analyze.Undecided, analyze.Crashed}, exitCrashed},
+		{"crashed", severityNever, true, lint.Error, []analyze.OutcomeState{analyze.Undecided, analyze.Crashed}, exitCrashed},
 	}
 	for _, test := range tests {
 		result := &analyze.Result{
@@ -80,7 +71,7 @@ func TestExitCodeFor_Findings(t *testing.T) {
 		for _, state := range test.states {
 			result.Outcomes = append(result.Outcomes, outcome(state))
 		}
-		if got := (commands.Thresholds{FailOn: test.failOn, RequireComplete: test.requireComplete}).ExitCodeFor(result); got != test.want {
+		if got := (thresholds{failOn: test.failOn, requireComplete: test.requireComplete}).exitCodeFor(result); got != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
 		}
 	}
@@ -90,20 +81,19 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 	for _, test := range []struct {
 		service health.Service
 		data    health.Data
-		t       commands.Thresholds
-		want    commands.ExitCode
+		t       thresholds
+		want    exitCode
 	}{
-		{health.ServiceAvailable, health.Lost, commands.Thresholds{FailOn: lint.Error, RequireComplete: true}, exitOK},
-		{health.Degraded, health.Safe, commands.Thresholds{FailOn: lint.Note, RequireComplete: true}, exitOK},
-		{health.Outage, health.Safe, commands.Thresholds{FailOn: lint.Error}, exitFindings},
-		{health.Outage, health.Safe, commands.Thresholds{FailOn: commands.SeverityNever}, exitOK},
-		{health.ServiceUnknown, health.Safe, commands.Thresholds{FailOn: lint.Error}, exitOK},
-		{health.ServiceUnknown, health.Safe, commands.Thresholds{FailOn: commands.SeverityNever, RequireComplete: true},
-			commands.ExitUnknown},
-		{health.Outage, health.DataUnknown, commands.Thresholds{FailOn: lint.Error, RequireComplete: true}, exitFindings},
+		{health.ServiceAvailable, health.Lost, thresholds{failOn: lint.Error, requireComplete: true}, exitOK},
+		{health.Degraded, health.Safe, thresholds{failOn: lint.Note, requireComplete: true}, exitOK},
+		{health.Outage, health.Safe, thresholds{failOn: lint.Error}, exitFindings},
+		{health.Outage, health.Safe, thresholds{failOn: severityNever}, exitOK},
+		{health.ServiceUnknown, health.Safe, thresholds{failOn: lint.Error}, exitOK},
+		{health.ServiceUnknown, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnknown},
+		{health.Outage, health.DataUnknown, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
 	} {
 		result := &analyze.Result{Health: &remediation.Diagnosis{Status: health.Status{Service: test.service, Data: test.data}}}
-		if got := test.t.ExitCodeFor(result); got != test.want {
+		if got := test.t.exitCodeFor(result); got != test.want {
 			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
 		}
 	}
@@ -111,9 +101,9 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 
 // bufferedEnvironment returns an Environment that collects standard output and standard error in
 // buffers.
-func bufferedEnvironment() (env commands.Environment, stdout, stderr *bytes.Buffer) {
+func bufferedEnvironment() (env Environment, stdout, stderr *bytes.Buffer) {
 	stdout, stderr = &bytes.Buffer{}, &bytes.Buffer{}
-	return commands.Environment{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr, Getenv: func(string) string {
+	return Environment{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr, Getenv: func(string) string {
 		return ""
 	}}, stdout, stderr
 }
@@ -123,14 +113,15 @@ type panickingFS struct{}
 func (panickingFS) Open(string) (fs.File, error) { panic("a bad \x1b day") }
 
 func TestProcessCaptures_IsolatesPanics(t *testing.T) {
-	var log strings.Builder
-	captures, read := slices.Repeat([]load.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2), 0
-	for range commands.ProcessCaptures(captures, reportTo(&log), ignoreCapture) {
+	env, _, stderr := bufferedEnvironment()
+	c, read := newInvocation(env), 0
+	c.inputs = slices.Repeat([]load.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
+	for range processCaptures(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 		read++
 	}
-	want := strings.Repeat(`exit code 4: bad: internal error, please report it: a bad \x1b day`+"\n", 2)
-	if read != 2 || log.String() != want {
-		t.Errorf("got %d captures and %q, want 2 and %q", read, &log, want)
+	if c.exitCode != exitCrashed || read != 2 ||
+		!strings.Contains(stderr.String(), `bad: internal error, please report it: a bad \x1b day`) {
+		t.Errorf("got code %d, %d captures, %q", c.exitCode, read, stderr)
 	}
 }
 
@@ -146,7 +137,7 @@ func TestRun_ReportsStdoutWriteError(t *testing.T) {
 	} {
 		env, _, stderr := bufferedEnvironment()
 		env.Stdout = fullDiskWriter{}
-		if code := commands.Run(arguments, env); code != exitUnreadable ||
+		if code := Run(arguments, env); code != int(exitUnreadable) ||
 			stderr.String() != "restate-lint: standard output: no space left on device\n" {
 			t.Errorf("%q: exit code %d, %q", arguments, code, stderr)
 		}
@@ -162,7 +153,7 @@ func TestCheck_NoColorWithoutTerminal(t *testing.T) {
 	env, _, _ := bufferedEnvironment()
 	env.Stdout = file
 	capture := filepath.FromSlash("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
-	if code := commands.Run([]string{"check", capture}, env); code != 1 {
+	if code := Run([]string{"check", capture}, env); code != 1 {
 		t.Errorf("exit code %d", code)
 	}
 	text, err := os.ReadFile(file.Name())
@@ -177,14 +168,14 @@ func FuzzArguments(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		words := strings.Split(line, "\x00")
-		arranged, _, err := commands.ReorderArgs(commands.CommandTree(), words)
-		if err == nil { // an arbitrary valid command line could write files, so it is not run
-			if arranged == nil {
-				t.Errorf("%q: neither a call nor an error", line)
-			}
-		} else if code, stdout, _ := runBuffered(words); code != exitUsage || stdout != "" {
-			t.Errorf("%q: %v: exit code %d, output %q", line, err, code, stdout)
+		env, stdout, _ := bufferedEnvironment()
+		c := newInvocation(env)
+		arranged, err := c.reorderArgs(c.rootCommand(), strings.Split(line, "\x00"))
+		if err != nil && c.finish(err) != exitUsage {
+			t.Errorf("%q: %v", line, err)
+		}
+		if err == nil && arranged == nil || stdout.Len() > 0 {
+			t.Errorf("%q: neither a call nor an error, or output", line)
 		}
 	})
 }

@@ -31,7 +31,7 @@ func parsedFlag[T any](name, usage string, target *T, parse func(string) (T, err
 	}}
 }
 
-// A listFlag takes a comma-separated list and can be repeated. ReorderArgs splits the lists, so
+// A listFlag takes a comma-separated list and can be repeated. reorderArgs splits the lists, so
 // cli.Context.StringSlice returns single elements. Paths may contain commas, so a flag that takes
 // paths is never a listFlag.
 type listFlag struct{ *cli.StringSliceFlag }

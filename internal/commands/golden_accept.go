@@ -64,7 +64,7 @@ func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golde
 	name := displayName(verdict.Capture)
 	if errorRules := rulesWithNewErrors(verdict); len(errorRules) > 0 && len(keys) == 0 && !run.Bool("allow-new-errors") {
 		run.print(formatChanges(run.textStyle(), verdict))
-		run.raiseExitCode(ExitFindings)
+		run.raiseExitCode(exitFindings)
 		run.printError("%s: not accepted, because the report has new errors: %s", name, strings.Join(errorRules, ", "))
 		return verdict
 	}
@@ -81,7 +81,7 @@ func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golde
 	}
 	run.raiseExitCodeIf(slices.ContainsFunc(verdict.Findings, func(c statediff.FindingChange) bool {
 		return verdict.IsNewError(c) && !isAccepted(c.Fingerprint)
-	}), ExitFindings)
+	}), exitFindings)
 	run.printError("%s: left unaccepted: %s", name, describeUnaccepted(rest.Difference))
 	return rest
 }

@@ -41,7 +41,7 @@ func runGoldenCheck(run *goldenRun) error {
 		listed = append(listed, entry)
 	}
 	orphaned := run.orphanedGoldens()
-	run.raiseExitCodeIf(len(orphaned) > 0, ExitFindings)
+	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
 	for _, name := range orphaned {
 		listed = append(listed, format.GoldenResult{Capture: name, Problem: orphanProblem})
 	}

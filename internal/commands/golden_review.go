@@ -48,7 +48,7 @@ func runGoldenReview(run *goldenRun) error {
 		if len(questions) == 0 {
 			text = displayName(verdict.Capture) + ": no differences to review\n"
 		}
-		run.raiseExitCodeIf(len(accepted) < len(questions), ExitFindings)
+		run.raiseExitCodeIf(len(accepted) < len(questions), exitFindings)
 		if len(accepted) > 0 {
 			text += run.updateGolden(verdict, func(key string) bool { return accepted[key] })
 		}

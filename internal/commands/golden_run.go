@@ -150,7 +150,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		crash   *analyze.Outcome // set instead of verdict if a rule panicked
 	}
 	var errs *multierror.Error
-	compareCapture := func(capture load.Capture, s *snapshots.Snapshot) (comparison, error) {
+	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *snapshots.Snapshot) (comparison, error) {
 		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return comparison{crash: &result.Outcomes[i]}, nil
@@ -159,18 +159,17 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		current := golden.FromResult(result)
 		current.Source = golden.SourceOf(capture)
 		return comparison{verdict: run.compareWithGolden(current)}, err
-	}
-	for capture, outcome := range ProcessCaptures(run.inputs, run.reportError, compareCapture) {
-		verdict, crash := outcome.Value.verdict, outcome.Value.crash
+	}) {
+		verdict, crash := outcome.value.verdict, outcome.value.crash
 		switch {
-		case outcome.Err != nil:
-			errs = multierror.Append(errs, outcome.Err)
-		case outcome.Failure != nil:
+		case outcome.err != nil:
+			errs = multierror.Append(errs, outcome.err)
+		case outcome.failure != nil:
 			checker.plansByCapture[capture.Name].suppressor.MarkUnreadable(capture.Name)
 			verdict = golden.UnreadableVerdict(capture.Name, "the capture cannot be read")
 		case crash != nil:
 			verdict = golden.UnreadableVerdict(capture.Name, "the rule "+crash.Rule+" crashed")
-			run.raiseExitCode(ExitCrashed)
+			run.raiseExitCode(exitCrashed)
 			run.printError("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Sanitize(crash.Crash))
 		case verdict.State == golden.Matching && outputStore != &run.store:
 			// nothing to write; release the memory for large fleets
@@ -182,7 +181,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		return err
 	}
 	run.allCapturesFound, run.remarks = len(failures) == 0, checker.reportRemarks()
-	if run.exitCode != ExitOK { // a redaction may be meant for a capture that could not be checked
+	if run.exitCode != exitOK { // a redaction may be meant for a capture that could not be checked
 		return nil
 	}
 	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.inputs))
@@ -217,7 +216,7 @@ const orphanProblem = "the capture of this golden file no longer exists"
 // reportVerdict raises the exit code if a checked capture does not match its golden, and prints an
 // error if the golden is missing or unreadable.
 func (run *goldenRun) reportVerdict(verdict *golden.Verdict) {
-	run.raiseExitCodeIf(!run.fromPending && verdict.State != golden.Matching, ExitFindings)
+	run.raiseExitCodeIf(!run.fromPending && verdict.State != golden.Matching, exitFindings)
 	if !run.fromPending && verdict.State == golden.Missing {
 		run.printError("%s: no golden file %s", displayName(verdict.Capture), displayName(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {

@@ -7,9 +7,6 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-
-	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 )
 
 const (
@@ -44,7 +41,9 @@ exec "$@"`
 
 // Every help text must have examples, and they must work when run in order.
 func TestHelp_ExamplesWork(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("the examples need bash")
 	}
@@ -105,15 +104,15 @@ func exampleEnvironment(t *testing.T) []string {
 	}
 	tools := t.TempDir()
 	for name, script := range map[string]string{
-		"restatectl":  fakeRestatectl,
-		"kubectl":     fakeKubectl,
-		commands.Name: "#!/bin/sh\nexec '" + must(os.Executable()) + "' \"$@\"\n",
+		"restatectl": fakeRestatectl,
+		"sleep":      "#!/bin/sh\n",
+		"kubectl":    fakeKubectl,
 	} {
 		if err := os.WriteFile(filepath.Join(tools, name), []byte(script), 0o700); err != nil { //nolint:gosec // scripts are executable
 			t.Fatal(err)
 		}
 	}
-	return append(os.Environ(), runAsProgramEnv+"=1", "CI=", "PATH="+tools+":"+os.Getenv("PATH"),
+	return append(os.Environ(), "CI=", "PATH="+tools+":"+os.Getenv("PATH"),
 		"CAPTURE="+must(filepath.Abs(exampleCaptures+"healthy-3node-1.7.12")), "LOGS="+must(filepath.Abs(exampleLogs)))
 }
 

@@ -1,4 +1,4 @@
-package commands_test
+package commands
 
 import (
 	"regexp"
@@ -7,8 +7,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
-
-	"restate-lint/internal/commands"
 )
 
 func TestHelp_FitsEightyColumns(t *testing.T) {
@@ -24,7 +22,7 @@ func TestHelp_FitsEightyColumns(t *testing.T) {
 		}
 	}
 	fits(nil, nil)
-	walkCommands(commands.CommandTree().Subcommands, nil, fits)
+	walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, fits)
 }
 
 // Every flag that a help text mentions must exist, unless it belongs to another program.
@@ -38,6 +36,6 @@ func TestHelp_MentionsOnlyExistingFlags(t *testing.T) {
 			}
 		}
 	}
-	check(nil, commands.CommandTree())
+	check(nil, newInvocation(Environment{}).rootCommand())
 	forEachCommand(check)
 }

@@ -14,8 +14,6 @@ import (
 	"strings"
 	"testing"
 	"unicode"
-
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // hostileMembers are archive entries with path traversal, control characters, duplicate or very
@@ -127,7 +125,7 @@ func readTree(t *testing.T, root string) map[string]string {
 // Hostile archive entries must not put control characters in the output or cause writes outside the
 // requested directory. export must neither write through a symlink nor overwrite a file unasked.
 func TestRun_HostileArchiveMembersAreContained(t *testing.T) {
-	for _, form := range exhaustive.Sample([]string{"x.tar", "x.zip"}, 2) {
+	for _, form := range []string{"x.tar", "x.zip"} {
 		root := t.TempDir()
 		archive, out := filepath.Join(root, "in", form), filepath.Join(root, "out")
 		for _, dir := range []string{filepath.Dir(archive), out} {

@@ -1,4 +1,4 @@
-package commands_test
+package commands
 
 import (
 	"bytes"
@@ -13,9 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
-
-	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // hostileTexts are strings that an attacker might use as the name of a node or a file: markup,
@@ -105,7 +102,7 @@ func writeHostileCapture(t *testing.T, text string) string {
 
 func runBuffered(arguments []string) (code int, out, errOut string) {
 	var stdout, stderr bytes.Buffer
-	code = commands.Run(arguments, commands.Environment{
+	code = Run(arguments, Environment{
 		Stdin:  strings.NewReader("q\n"),
 		Stdout: &stdout,
 		Stderr: &stderr,
@@ -116,7 +113,10 @@ func runBuffered(arguments []string) (code int, out, errOut string) {
 
 // Every command must escape hostile text from a capture.
 func TestRun_EscapesHostileCaptureText(t *testing.T) {
-	for _, text := range exhaustive.Sample(hostileTexts, 16) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	for _, text := range hostileTexts {
 		dir := writeHostileCapture(t, text)
 		to := t.TempDir()
 		for _, command := range [][]string{
@@ -139,7 +139,7 @@ func TestRun_EscapesHostileCaptureText(t *testing.T) {
 			{"golden", "review", "--format=json", "--dir=" + filepath.Join(to, "none")},
 		} {
 			code, out, stderr := runBuffered(append(command, dir))
-			if code == exitCrashed {
+			if code == int(exitCrashed) {
 				t.Errorf("%q crashed on %q: %s", command, text, stderr)
 			}
 			if command[len(command)-1] == "--color=always" {
@@ -153,20 +153,23 @@ func TestRun_EscapesHostileCaptureText(t *testing.T) {
 
 // Every command must escape hostile text from its arguments and flag values.
 func TestRun_EscapesHostileArguments(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	t.Chdir(t.TempDir())
 	try := func(arguments ...string) {
 		t.Helper()
 		code, out, stderr := runBuffered(arguments)
-		if code == exitCrashed {
+		if code == int(exitCrashed) {
 			t.Errorf("%.300q crashed: %s", arguments, stderr)
 		}
 		assertSafeOutput(t, arguments, out)
 		assertSafeOutput(t, arguments, stderr)
 	}
-	for _, text := range exhaustive.Sample(hostileTexts, 16) {
+	for _, text := range hostileTexts {
 		try(text)
 		try("--" + text)
-		walkCommands(commands.CommandTree().Subcommands, nil, func(path []string, command *cli.Command) {
+		walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, func(path []string, command *cli.Command) {
 			try(append(path, text)...)
 			try(append(path, text, text)...)
 			try(append(path, "--"+text)...)

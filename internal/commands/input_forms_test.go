@@ -12,7 +12,6 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -61,7 +60,7 @@ func reportedFindings(t *testing.T, report string) []string {
 // metadata give the same result as loose files, as a directory, on standard input and as an
 // archive.
 func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
-	captures := testcapture.Sample(t, 6, "../../snapshots/examples", "../../snapshots/testdata/captures",
+	captures := testcapture.FindAll(t, "../../snapshots/examples", "../../snapshots/testdata/captures",
 		"../../analyze/health/testdata/*/*.txtar")
 	tested := 0
 	for _, s := range captures {
@@ -114,7 +113,7 @@ func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
 			}
 		})
 	}
-	if tested < exhaustive.Choose(1, 5) {
+	if tested < 5 {
 		t.Errorf("only %d captures have an absent node", tested)
 	}
 }

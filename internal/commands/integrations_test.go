@@ -16,7 +16,6 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // readStrictYAML decodes a YAML file, named relative to the repository root. Unknown and duplicate
@@ -307,10 +306,14 @@ func TestRelease_ProvidesArchivesThatActionDownloads(t *testing.T) {
 	}
 }
 
-// The example workflow's steps run as on GitHub: the action builds and runs the program, prints
-// annotations, and writes a job summary if there are findings.
+// The example workflow's steps run as on GitHub: the action installs and runs the program, prints
+// annotations, and writes a job summary if there are findings. A fake go command provides the
+// program, because the action's build shares no cache with the tests. The nightly run has the real
+// build.
 func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("the action is written for bash")
 	}
@@ -388,12 +391,17 @@ func runAction(t *testing.T, with map[string]string) (code, log, summary string)
 			t.Fatal(err)
 		}
 	}
+	tools := t.TempDir()
+	fakeGo := "#!/bin/sh\nwhile [ \"$1\" != -o ]; do shift; done\nln -s '" + programPath(t) + "' \"$2\"\n"
+	if err := os.WriteFile(filepath.Join(tools, "go"), []byte(fakeGo), 0o700); err != nil { //nolint:gosec // scripts are executable
+		t.Fatal(err)
+	}
 	output, page := filepath.Join(runner, "output"), filepath.Join(runner, "summary")
 	for _, step := range action.Runs.Steps {
 		command := exec.Command("bash", "-c", step.Run) //nolint:gosec // the command comes from this repository
 		command.Dir = workspace
 		command.Env = append(os.Environ(), "RUNNER_TEMP="+runner, "GITHUB_WORKSPACE="+workspace,
-			"GITHUB_OUTPUT="+output, "GITHUB_STEP_SUMMARY="+page)
+			"GITHUB_OUTPUT="+output, "GITHUB_STEP_SUMMARY="+page, "PATH="+tools+":"+os.Getenv("PATH"))
 		for name, value := range step.Env {
 			command.Env = append(command.Env, name+"="+strings.NewReplacer(known...).Replace(value))
 		}

@@ -38,7 +38,7 @@ type invocation struct {
 	outputs     []*output
 	stdout      *stickyErrorWriter
 	outputFiles []*stickyErrorWriter
-	exitCode    ExitCode
+	exitCode    exitCode
 }
 
 // An output is a requested report format and its destination.
@@ -75,10 +75,10 @@ func newInvocation(env Environment) *invocation {
 func (c *invocation) print(text string) { c.stdout.print(text) }
 
 // raiseExitCode sets the exit code to code, unless the current exit code takes precedence.
-func (c *invocation) raiseExitCode(code ExitCode) { c.exitCode = WorstExitCode(c.exitCode, code) }
+func (c *invocation) raiseExitCode(code exitCode) { c.exitCode = worstExitCode(c.exitCode, code) }
 
 // raiseExitCodeIf calls raiseExitCode if condition is true.
-func (c *invocation) raiseExitCodeIf(condition bool, code ExitCode) {
+func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
 	if condition {
 		c.raiseExitCode(code)
 	}
@@ -96,24 +96,19 @@ func (c *invocation) printError(text string, args ...any) {
 	_, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n"))
 }
 
-// reportError prints message as printError does, and raises the exit code to code.
-func (c *invocation) reportError(code ExitCode, message string) {
-	c.raiseExitCode(code)
-	c.printError("%s", message)
-}
-
-// reportIOError prints a read or write error and raises the exit code to ExitUnreadable, so that
+// reportIOError prints a read or write error and raises the exit code to exitUnreadable, so that
 // the command can continue. It does nothing if err is nil.
 func (c *invocation) reportIOError(err error) {
 	if err != nil {
-		c.reportError(ExitUnreadable, formatMessage("%v", err))
+		c.raiseExitCode(exitUnreadable)
+		c.printError("%v", err)
 	}
 }
 
 // finish closes the output files, prints write errors and err, the command's result, and returns
 // the exit code. It prints each distinct error of a *multierror.Error as a message of its own. An
 // error that is not an *exitError counts as an I/O error.
-func (c *invocation) finish(err error) ExitCode {
+func (c *invocation) finish(err error) exitCode {
 	for _, file := range c.outputFiles {
 		c.reportIOError(fileError(file.name, cmp.Or(file.err, file.dest.(io.Closer).Close())))
 	}
@@ -122,17 +117,16 @@ func (c *invocation) finish(err error) ExitCode {
 	}
 	printed := make(map[string]bool)
 	for _, err := range splitErrors(err) {
-		exitErr := &exitError{code: ExitUnreadable, message: err.Error()}
+		exitErr := &exitError{code: exitUnreadable, message: err.Error()}
 		errors.As(err, &exitErr)
-		if exitErr.message == "" || printed[exitErr.message] {
-			c.raiseExitCode(exitErr.code)
-			continue
+		c.raiseExitCode(exitErr.code)
+		if exitErr.message != "" && !printed[exitErr.message] {
+			printed[exitErr.message] = true
+			c.printError("%s", exitErr.message)
 		}
-		printed[exitErr.message] = true
-		c.reportError(exitErr.code, exitErr.message)
 	}
-	if c.exitCode == ExitUnknown {
-		return ExitUnreadable
+	if c.exitCode == exitUnknown {
+		return exitUnreadable
 	}
 	return c.exitCode
 }

@@ -1,4 +1,4 @@
-package commands_test
+package commands
 
 import (
 	"bytes"
@@ -21,8 +21,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -38,7 +36,7 @@ func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 		t.Fatalf("found %d captures: %v", len(paths), err)
 	}
 	paths = append(paths, testcapture.ExtractAsTxtar(t, "testdata/operations/captures.tar.zst")...)
-	for i, file := range exhaustive.Sample(paths, 150) {
+	for i, file := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
 			capture := readRecordedCapture(t, file)
@@ -101,7 +99,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 	s := capture.load(t)
 	result := analyze.Check(s, rules.All(), analyze.Options{})
 	repeats := func(step remediation.Step) bool { return step.Action == remediation.RepeatRequest }
-	if checkExitCode(s) != commands.ExitUnknown || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
+	if checkExitCode(s) != exitUnknown || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
 		!slices.ContainsFunc(result.Health.Steps, repeats) {
 		t.Errorf("exit code %d: %s\n%v", checkExitCode(s), result.Verdict.Text, result.Health.Steps)
 	}
@@ -153,7 +151,7 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 // answers are what check, whatif and removable conclude from a capture.
 type answers struct {
 	status    *health.Status
-	exitCode  commands.ExitCode
+	exitCode  exitCode
 	restart   map[cluster.NodeID]whatif.Answer
 	removable map[cluster.NodeID]whatif.RemovalVerdict
 }
@@ -175,8 +173,8 @@ func answersFor(s *snapshots.Snapshot) answers {
 	return a
 }
 
-func checkExitCode(s *snapshots.Snapshot) commands.ExitCode {
-	return commands.Thresholds{FailOn: lint.Error}.ExitCodeFor(analyze.Check(s, rules.All(), analyze.Options{}))
+func checkExitCode(s *snapshots.Snapshot) exitCode {
+	return thresholds{failOn: lint.Error}.exitCodeFor(analyze.Check(s, rules.All(), analyze.Options{}))
 }
 
 // reversalsIn describes the answers for damaged that contradict those for the whole capture.

@@ -12,7 +12,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 )
@@ -44,7 +43,7 @@ func TestOperations_MatchGroundTruth(t *testing.T) {
 			captures[len(captures)-1] = append(captures[len(captures)-1], line)
 		}
 	}
-	for _, lines := range exhaustive.Sample(captures, 4) {
+	for _, lines := range captures {
 		t.Run(lines[0], func(t *testing.T) {
 			capture := newOperationCapture(t, filepath.Join(root, lines[0]))
 			for _, statement := range lines[1:] {
@@ -64,7 +63,9 @@ func TestOperations_MatchGroundTruth(t *testing.T) {
 // alternative of each pattern must match a report on one of the captures, or the expected output of
 // another test.
 func TestOperations_NeverPatternsCanMatch(t *testing.T) {
-	exhaustive.Only(t, "searches all reports for each pattern")
+	if testing.Short() {
+		t.Skip("searches all reports for each pattern")
+	}
 	statements := readStatementLines(t, "testdata/operations/truth.txt")
 	root := testcapture.Extract(t, "testdata/operations/captures.tar.zst")
 	var outputs []string

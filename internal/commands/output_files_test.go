@@ -8,8 +8,6 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // The --names file of redact holds the original names, so only its owner may read it, even if the
@@ -36,12 +34,12 @@ func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range exhaustive.Sample([]string{
+	for _, line := range []string{
 		"redact --output=file.json", "redact --output=other --names=file.json", "minimize --output=file.json",
 		"check --format=json=file.json", "check --output=file.json", "golden check --output=file.json",
 		"golden check --format=json --output=file.json",
 		"golden accept --dir=.", "golden check --pending=.", "export --force --output=.",
-	}, 3) {
+	} {
 		t.Run(line, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			files, named := []string{"file.json"}, strings.Contains(line, "file.json")

@@ -1,27 +1,17 @@
-package commands_test
+package commands
 
 import (
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"runtime"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
 	"time"
 
-	"restate-lint/internal/commands"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 )
-
-// reportTo returns a report callback for ProcessCaptures that writes one line to w for each call.
-func reportTo(w io.Writer) func(commands.ExitCode, string) {
-	return func(code commands.ExitCode, message string) { fmt.Fprintf(w, "exit code %d: %s\n", code, message) }
-}
-
-func ignoreCapture(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }
 
 // Concurrent processing must give the same output as sequential processing, including for
 // unreadable and panicking captures, and must run ahead by at most one capture per core.
@@ -41,30 +31,32 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 		}
 		captures = append(captures, c)
 	}
-	want := new(strings.Builder)
+	env, _, want := bufferedEnvironment()
 	for _, capture := range captures {
-		for _, read := range commands.ProcessCaptures([]load.Capture{capture}, reportTo(want), ignoreCapture) {
-			fmt.Fprintln(want, capture.Name, read.Failure, read.Err)
+		sequential := newInvocation(env)
+		sequential.inputs = []load.Capture{capture}
+		for _, read := range processCaptures(sequential, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+			fmt.Fprintln(want, capture.Name, read.failure, read.err)
 		}
 	}
 	for _, cores := range []int{1, 2, 7} {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
-		got := new(strings.Builder)
+		env, _, got := bufferedEnvironment()
 		var started atomic.Int64
-		used := 0
-		process := func(capture load.Capture, _ *snapshots.Snapshot) (string, error) {
+		c, used := newInvocation(env), 0
+		c.inputs = captures
+		for capture, read := range processCaptures(c, func(capture load.Capture, _ *snapshots.Snapshot) (string, error) {
 			started.Add(1)
 			time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
 			return capture.Name, nil
-		}
-		for capture, read := range commands.ProcessCaptures(captures, reportTo(got), process) {
+		}) {
 			if used++; int(started.Load()) > used+cores {
 				t.Errorf("%d captures started on %d cores, but only %d consumed", started.Load(), cores, used)
 			}
-			if read.Failure == nil && read.Value != capture.Name {
-				t.Errorf("got the result of %s for %s", read.Value, capture.Name)
+			if read.failure == nil && read.value != capture.Name {
+				t.Errorf("got the result of %s for %s", read.value, capture.Name)
 			}
-			fmt.Fprintln(got, capture.Name, read.Failure, read.Err)
+			fmt.Fprintln(got, capture.Name, read.failure, read.err)
 		}
 		if got.String() != want.String() {
 			t.Errorf("%d cores: got\n%s\nwant\n%s", cores, got, want)
@@ -72,10 +64,13 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 	}
 }
 
-// Breaking out of the ProcessCaptures loop must not leak goroutines.
+// Breaking out of the processCaptures loop must not leak goroutines.
 func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
 	before := runtime.NumGoroutine()
-	for range commands.ProcessCaptures(make([]load.Capture, 20), reportTo(io.Discard), ignoreCapture) {
+	env, _, _ := bufferedEnvironment()
+	c := newInvocation(env)
+	c.inputs = make([]load.Capture, 20)
+	for range processCaptures(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 		break
 	}
 	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {

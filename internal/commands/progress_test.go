@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/exhaustive"
-
 	"golang.org/x/tools/txtar"
 )
 
@@ -60,7 +58,9 @@ func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
 
 // redact writes nothing unless the copy gives the same report.
 func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
-	exhaustive.Only(t, "checks large captures many times")
+	if testing.Short() {
+		t.Skip("checks large captures many times")
+	}
 	for name, part := range map[string]string{
 		"large-packets-short-backlog": "observed for partitions 2 and 4",
 		"only-admin-dead":             "observed for partition 0",

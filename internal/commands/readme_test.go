@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // A codeBlock is a fenced code block in a README.
@@ -84,7 +83,7 @@ var durationPattern = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
 // durations. A line with only "…" matches any number of lines, and "…" within a line matches any
 // text.
 func TestReadme_SessionsMatchOutput(t *testing.T) {
-	sessions := 0
+	sessions, scratch := 0, filepath.ToSlash(t.TempDir()) // later sessions read the files of earlier ones
 	for _, b := range readmeCodeBlocks(t) {
 		if b.language != "console" {
 			continue
@@ -105,7 +104,7 @@ func TestReadme_SessionsMatchOutput(t *testing.T) {
 			}
 			sessions++
 			t.Run(command, func(t *testing.T) {
-				got := runInRepository(t, command)
+				got := runInRepository(t, command, scratch)
 				if !matchesTranscript(strings.Split(strings.TrimRight(got, "\n"), "\n"), want) {
 					t.Errorf("it should print\n%s\nbut it prints\n%s", strings.Join(want, "\n"), got)
 				}
@@ -120,7 +119,9 @@ func TestReadme_SessionsMatchOutput(t *testing.T) {
 // The shell commands in the READMEs must work with a fake restatectl and a kubectl that runs its
 // command locally.
 func TestReadme_ShellCommandsWork(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	if _, err := exec.LookPath("sh"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("there is no shell")
 	}
@@ -128,15 +129,11 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	tools := t.TempDir()
 	for name, script := range map[string]string{
-		"restatectl":  fakeRestatectl,
-		"kubectl":     "#!/bin/sh\nshift 4\nexec \"$@\"\n",
-		commands.Name: "#!/bin/sh\nexec " + program + " \"$@\"\n",
+		"restatectl": fakeRestatectl,
+		"sleep":      "#!/bin/sh\n",
+		"kubectl":    "#!/bin/sh\nshift 4\nexec \"$@\"\n",
 	} {
 		if err := os.WriteFile(filepath.Join(tools, name), []byte(script), 0o700); err != nil {
 			t.Fatal(err)
@@ -152,7 +149,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 		for _, line := range b.lines {
 			command := exec.Command("sh", "-c", line) //nolint:gosec // the command comes from this repository
 			command.Dir = dir
-			command.Env = append(os.Environ(), runAsProgramEnv+"=1", "CAPTURE="+capture, "PATH="+tools+":"+os.Getenv("PATH"))
+			command.Env = append(os.Environ(), "CAPTURE="+capture, "PATH="+tools+":"+os.Getenv("PATH"))
 			if output, err := command.CombinedOutput(); err != nil && !isUnknownVerdict(string(output)) {
 				t.Errorf("%s: %s: %v\n%s", b.pos, line, err, output)
 			}
@@ -169,8 +166,9 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 }
 
 // runInRepository runs a README command line in the repository root and returns its output. A
-// trailing "; echo $?" appends the exit code, as in a shell.
-func runInRepository(t *testing.T, line string) string {
+// trailing "; echo $?" appends the exit code, as in a shell. The directory
+// scratch stands for /tmp.
+func runInRepository(t *testing.T, line, scratch string) string {
 	t.Helper()
 	t.Chdir("../..")
 	line, echo := strings.CutSuffix(line, "; echo $?")
@@ -185,41 +183,17 @@ func runInRepository(t *testing.T, line string) string {
 	}
 	for i, a := range arguments {
 		arguments[i] = strings.Trim(a, "'")
-		arguments[i] = strings.ReplaceAll(arguments[i], "/tmp/", sharedScratchDir(t)+"/")
+		arguments[i] = strings.ReplaceAll(arguments[i], "/tmp/", scratch+"/")
 	}
 	var out bytes.Buffer
 	code := commands.Run(arguments, commands.Environment{
 		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: getenvWithFixedDate,
 	})
-	text := strings.ReplaceAll(out.String(), sharedScratchDir(t)+"/", "/tmp/")
+	text := strings.ReplaceAll(out.String(), scratch+"/", "/tmp/")
 	if echo {
 		text += string(rune('0'+code)) + "\n"
 	}
 	return text
-}
-
-var scratchDir string
-
-// sharedScratchDir returns the directory that replaces /tmp in README sessions. All sessions share
-// it, because later ones read the files of earlier ones.
-func sharedScratchDir(t *testing.T) string {
-	t.Helper()
-	if scratchDir == "" {
-		dir, err := os.MkdirTemp("", "readme")
-		if err != nil {
-			t.Fatal(err)
-		}
-		scratchDir = filepath.ToSlash(dir)
-	}
-	return scratchDir
-}
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if scratchDir != "" {
-		os.RemoveAll(scratchDir)
-	}
-	os.Exit(code)
 }
 
 // getenvWithFixedDate is a Getenv that pins the current date, so that suppressions in the READMEs

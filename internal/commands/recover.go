@@ -91,7 +91,7 @@ func verifyRecovery(c *invocation, s *snapshots.Snapshot, dir string) error {
 	} else if err != nil {
 		return analysisError(s, "--verify", err)
 	}
-	c.raiseExitCodeIf(!result.Complete, ExitFindings)
+	c.raiseExitCodeIf(!result.Complete, exitFindings)
 	return c.writeAnswer(format.RecoveryOutcome(result))
 }
 

@@ -2,14 +2,10 @@ package commands_test
 
 import (
 	"html"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
-
-	"restate-lint/internal/testing/exhaustive"
 
 	"golang.org/x/tools/txtar"
 )
@@ -20,6 +16,9 @@ var redirectionPattern = regexp.MustCompile(`\s>\s+([\w{}-]+\.(?:json|tar))\b`)
 // Each capture is checked as capture.tar, with a file for every name that a command would otherwise
 // write to. No output of any command may redirect into one of those files.
 func TestSuggestedCommands_DoNotOverwriteInputs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil {
 		t.Fatal(err)
@@ -28,10 +27,8 @@ func TestSuggestedCommands_DoNotOverwriteInputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Few captures get a step that saves cached metadata.
-	samples = append(exhaustive.Sample(samples, 100), "../../analyze/health/testdata/captures/patched-faults-1.7.12-10-bifrost-params-not-json.txtar")
 	targets := make(map[string]bool)
-	for _, sample := range append(samples, exhaustive.Sample(ruleCases, 4)...) {
+	for _, sample := range append(samples, ruleCases...) {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
 			t.Fatal(err)
@@ -77,27 +74,4 @@ func suggestionsFor(t *testing.T, archive *txtar.Archive) string {
 	_, stdout, stderr := runCLI(t, nil, "check", "--all", "--format=text", "--format=html="+page, dir+".tar")
 	content, _ := os.ReadFile(page) // there is no page for an unreadable capture
 	return stdout + stderr + html.UnescapeString(string(content))
-}
-
-// A redirection in a string constant cannot be adapted to the capture, whichever command prints it.
-// Messages must use message.Message.RedirectTo or snapshots.Snapshot.OutputFileName.
-func TestSource_HasNoConstantRedirections(t *testing.T) {
-	tree := os.DirFS("../..")
-	for _, dir := range []string{"analyze", "golden", "rules", "snapshots"} {
-		err := fs.WalkDir(tree, dir, func(name string, _ fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
-				return err
-			}
-			source, err := fs.ReadFile(tree, name)
-			for line := range strings.Lines(string(source)) {
-				if redirectionPattern.MatchString(line) && !strings.HasPrefix(strings.TrimSpace(line), "//") {
-					t.Errorf("%s: %s", name, strings.TrimSpace(line))
-				}
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 }

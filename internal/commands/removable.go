@@ -64,12 +64,12 @@ func runRemovable(c *invocation) error {
 	// when all nodes are listed, nodes that are still needed are not a failure
 	named := len(selectors) > 0
 	for _, node := range answer.Nodes {
-		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.RemovalBlocked && named, ExitFindings)
-		c.raiseExitCodeIf(node.Verdict == whatif.RemovalUndecided && named, ExitUnknown)
+		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.RemovalBlocked && named, exitFindings)
+		c.raiseExitCodeIf(node.Verdict == whatif.RemovalUndecided && named, exitUnknown)
 	}
 	c.raiseExitCodeIf(answer.Status.Service == health.Outage ||
-		answer.JointRemoval != nil && len(answer.JointRemoval.Blockers) > 0, ExitFindings)
-	c.raiseExitCodeIf(answer.Status.IsInconclusive(), ExitUnknown)
-	c.raiseExitCodeIf(s.HasDamagedFiles(), ExitUnreadable)
+		answer.JointRemoval != nil && len(answer.JointRemoval.Blockers) > 0, exitFindings)
+	c.raiseExitCodeIf(answer.Status.IsInconclusive(), exitUnknown)
+	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	return c.writeAnswer(format.Removable(answer, !named))
 }

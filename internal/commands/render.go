@@ -32,12 +32,12 @@ func runRender(c *invocation) error {
 	}
 	c.inputs = []load.Capture{{Name: name, Path: name}}
 	text, thresholds := c.textStyle(), c.effectiveThresholds(nil)
-	text.MinSeverity, text.MultipleCaptures = thresholds.Show, len(saved.Captures) > 1
+	text.MinSeverity, text.MultipleCaptures = thresholds.show, len(saved.Captures) > 1
 	report, err := c.openReport(format.Options{
 		Tool:   saved.Tool,
 		Rules:  rules.All(),
 		Text:   text,
-		FailOn: func(*analyze.Result) lint.Severity { return thresholds.FailOn },
+		FailOn: func(*analyze.Result) lint.Severity { return thresholds.failOn },
 	})
 	if err != nil {
 		return err

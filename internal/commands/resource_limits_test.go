@@ -1,4 +1,4 @@
-package commands_test
+package commands
 
 import (
 	"encoding/json"
@@ -8,8 +8,6 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // pathologicalCaptures returns captures that compress well and once caused minutes of run time,
@@ -50,7 +48,9 @@ func pathologicalCaptures() map[string]map[string]string {
 // Allocations and output size must stay bounded, and the exit code of check must be the same in
 // every format.
 func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	if testing.Short() {
 		t.Skip("the race detector takes memory of its own")
 	}
@@ -79,13 +79,13 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 			runtime.ReadMemStats(&before)
 			code, out, stderr := runBuffered(append(arguments, dir))
 			runtime.ReadMemStats(&after)
-			if arguments[0] == "check" && code != want || code == exitCrashed {
+			if arguments[0] == "check" && code != want || code == int(exitCrashed) {
 				t.Errorf("%s: %q exits with %d, and text with %d: %s", name, arguments, code, want, stderr)
 			}
 			if took := after.TotalAlloc - before.TotalAlloc; took > maxAllocatedBytes || len(out) > 16<<20 {
 				t.Errorf("%s: %q allocates %d MB and prints %d KB", name, arguments, took>>20, len(out)>>10)
 			}
-			if arguments[len(arguments)-1] == "--format=json" && code != exitUsage && !json.Valid([]byte(out)) {
+			if arguments[len(arguments)-1] == "--format=json" && code != int(exitUsage) && !json.Valid([]byte(out)) {
 				t.Errorf("%s: %q prints no JSON", name, arguments)
 			}
 		}
@@ -94,7 +94,9 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 
 // A small capture must not produce an arbitrarily large report.
 func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
-	exhaustive.Only(t, "checks thousands of nodesets")
+	if testing.Short() {
+		t.Skip("checks thousands of nodesets")
+	}
 	const nodes = `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"a"}}]]}`
 	var rows []string
 	for log := range 88 { // all members of these nodesets are unknown nodes
@@ -127,17 +129,14 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 	}
 }
 
-func TestWhatIf_LimitsSizeOfNodeListFile(t *testing.T) {
-	const maxNodeListBytes = 1 << 20
+func TestParseNodeSelectors_LimitsFileSize(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "nodes.txt")
-	for size, want := range map[int]int{maxNodeListBytes: exitUnreadable, maxNodeListBytes + 1: exitUsage} {
+	for size, ok := range map[int]bool{maxNodeListBytes: true, maxNodeListBytes + 1: false} {
 		if err := os.WriteFile(path, []byte(strings.Repeat("x", size)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		// If the list is accepted, the command goes on to report the missing capture.
-		code, _, stderr := runBuffered([]string{"whatif", "--without=@" + path, "nowhere"})
-		if code != want || strings.Contains(stderr, "--without: ") != (want == exitUsage) {
-			t.Errorf("%d bytes: exit code %d, want %d: %.300s", size, code, want, stderr)
+		if _, err := parseNodeSelectors("NODE", []string{"@" + path}); (err == nil) != ok {
+			t.Errorf("%d bytes: %v", size, err)
 		}
 	}
 }

@@ -89,40 +89,36 @@ func reportFlags(failOnUsage string, more ...cli.Flag) []cli.Flag {
 	}, more...)
 }
 
-// Thresholds determine which findings are shown and which fail the run. Explicit flags override the
+// thresholds determine which findings are shown and which fail the run. Explicit flags override the
 // profile, which overrides the flag defaults.
-type Thresholds struct {
-	// FailOn is the lowest severity that fails the run, or SeverityNever.
-	FailOn lint.Severity
-	// Show is the lowest severity that is printed.
-	Show lint.Severity
-	// RequireComplete fails the run if a rule is undecided or the cluster's health is unknown.
-	RequireComplete bool
+type thresholds struct {
+	failOn, show    lint.Severity
+	requireComplete bool
 }
 
-func (c *invocation) effectiveThresholds(profile *analyze.Profile) Thresholds {
-	t := Thresholds{parseThreshold(c.String("fail-on")), parseThreshold(c.String("show")), c.Bool("require-complete")}
+func (c *invocation) effectiveThresholds(profile *analyze.Profile) thresholds {
+	t := thresholds{parseThreshold(c.String("fail-on")), parseThreshold(c.String("show")), c.Bool("require-complete")}
 	if profile != nil && !c.IsSet("fail-on") {
-		t.FailOn = parseThreshold(profile.FailOn)
+		t.failOn = parseThreshold(profile.FailOn)
 	}
 	if profile != nil && !c.IsSet("require-complete") {
-		t.RequireComplete = profile.RequireComplete
+		t.requireComplete = profile.RequireComplete
 	}
 	if c.Bool("all") && !c.IsSet("show") {
-		t.Show = lint.Note
+		t.show = lint.Note
 	} else if profile != nil && !c.IsSet("show") {
-		t.Show = parseThreshold(profile.Show)
+		t.show = parseThreshold(profile.Show)
 	}
 	return t
 }
 
-// SeverityNever is a threshold that no finding reaches.
-const SeverityNever = lint.Error + 1
+// severityNever is a threshold that no finding reaches.
+const severityNever = lint.Error + 1
 
 func parseThreshold(word string) lint.Severity {
 	severity, err := lint.ParseSeverity(word)
 	if err != nil {
-		return SeverityNever
+		return severityNever
 	}
 	return severity
 }

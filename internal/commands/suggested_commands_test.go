@@ -15,8 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/internal/testing/exhaustive"
-
 	"golang.org/x/tools/txtar"
 )
 
@@ -42,33 +40,28 @@ esac`
 type shellSandbox struct {
 	*testing.T
 	dir          string
-	toolsDir     string
 	searchPath   string
 	initialFiles map[string]string
 }
 
 func newShellSandbox(t *testing.T) *shellSandbox {
 	t.Helper()
-	exhaustive.Only(t, "starts a shell hundreds of times")
+	if testing.Short() {
+		t.Skip("starts a shell hundreds of times")
+	}
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no shell")
-	}
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
 	}
 	root, tools := t.TempDir(), t.TempDir()
 	w := &shellSandbox{
 		T:          t,
 		dir:        filepath.Join(root, "home"),
-		toolsDir:   tools,
 		searchPath: tools + string(os.PathListSeparator) + filepath.Dir(shell) + string(os.PathListSeparator) + os.Getenv("PATH"),
 	}
 	for _, name := range []string{"restatectl", "restate-server", "restate", "aws"} {
 		w.writeFile(filepath.Join(tools, name), fakeClusterTool)
 	}
-	w.writeFile(filepath.Join(tools, "restate-lint"), "#!/bin/sh\n"+runAsProgramEnv+"=1 exec '"+program+"' \"$@\"")
 	w.writeFile(filepath.Join(w.dir, "precious"), "precious")
 	w.writeFile(filepath.Join(w.dir, "7", "latest.json"), "{}")
 	w.writeFile(filepath.Join(root, "above"), "precious")
@@ -133,7 +126,7 @@ func (w *shellSandbox) runShell(line string) (code int, stdout, stderr string) {
 // standard error.
 func (w *shellSandbox) runLinter(arguments ...string) string {
 	w.Helper()
-	_, stdout, stderr := w.run("", filepath.Join(w.toolsDir, "restate-lint"), arguments...)
+	_, stdout, stderr := w.run("", programPath(w.T), arguments...)
 	return stdout + stderr
 }
 
@@ -180,7 +173,9 @@ func suggestedCommands(t *testing.T, report string) (found []string) {
 }
 
 func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
-	exhaustive.Only(t, "starts a shell many times")
+	if testing.Short() {
+		t.Skip("starts a shell many times")
+	}
 	w := newShellSandbox(t)
 	w.writeFile(filepath.Join(w.dir, "-bucket", "7", "latest.json"), "{}")
 	w.writeFile(filepath.Join(w.dir, "-log"), "it started")
@@ -308,6 +303,9 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 // After every step that removable suggests, a majority of the metadata servers must still be able
 // to vote, because a metadata quorum that depends on dead members may never come back.
 func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil || len(samples) == 0 {
 		t.Fatal("no samples", err)
@@ -318,7 +316,7 @@ func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 		change  = regexp.MustCompile(`metadata-server (remove|add)-node (N[\dN,]+)`)
 	)
 	asked := 0
-	for _, sample := range exhaustive.Sample(samples, 20) {
+	for _, sample := range samples {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
 			t.Fatal(err)
@@ -379,7 +377,7 @@ func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 			}
 		}
 	}
-	if asked < exhaustive.Choose(10, 100) {
+	if asked < 100 {
 		t.Errorf("only %d nodes were removed", asked)
 	}
 }
@@ -393,9 +391,6 @@ func TestCheck_StepsQuoteSettingValuesVerbatim(t *testing.T) {
 	name, value := regexp.MustCompile(`(")n(\d")`), regexp.MustCompile(`(?:node|cluster)-name = \\"(.*?)\\"`)
 	captures := t.TempDir()
 	for _, sample := range samples {
-		if !exhaustive.Enabled() && !strings.Contains(sample, "renamed") {
-			continue // only these are known to have such a step
-		}
 		text, err := os.ReadFile(sample)
 		if err != nil {
 			t.Fatal(err)

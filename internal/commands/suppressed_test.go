@@ -16,7 +16,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/rules"
 )
 
@@ -49,13 +48,13 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 		return report, suppressedInSARIF(t, saved+".sarif"), code
 	}
 	plain, _, _ := check("--no-config")
-	for _, test := range exhaustive.Sample([]struct{ rule, entity, capture string }{
+	for _, test := range []struct{ rule, entity, capture string }{
 		{"*", "**", "**"},
 		{"nodeset-*", "log/*/segment/*/node/N4", "**"},
 		{"*", "log/**", "4-*"},
 		{"*", "{node,document}/**", "**"},
 		{"*-node", "log/[13]/segment/?/**", "**"},
-	}, 4) {
+	} {
 		config := filepath.Join(dir, "config.yaml")
 		text := fmt.Sprintf("version: 1\nsuppressions:\n- {rule: %q, entity: %q, capture: %q, reason: known}\n",
 			test.rule, test.entity, test.capture)

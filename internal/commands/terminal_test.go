@@ -34,14 +34,11 @@ type terminalSession struct {
 
 func runOnTerminal(t *testing.T, dir string, environment []string, arguments ...string) *terminalSession {
 	t.Helper()
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	term := &terminalSession{t: t, dir: dir, process: exec.Command(program, arguments...)}
+	var err error
+	term := &terminalSession{t: t, dir: dir, process: exec.Command(programPath(t), arguments...)}
 	term.outputArrived.L = &term.mutex
 	term.process.Dir = dir
-	term.process.Env = append([]string{runAsProgramEnv + "=1", "TERM=xterm", "PATH=" + os.Getenv("PATH")}, environment...)
+	term.process.Env = append([]string{"TERM=xterm", "PATH=" + os.Getenv("PATH")}, environment...)
 	if term.ptyMaster, err = pty.StartWithSize(term.process, &pty.Winsize{Rows: 24, Cols: 80}); err != nil {
 		t.Skipf("no pseudo terminal here: %v", err)
 	}

@@ -40,11 +40,11 @@ func runTimeline(c *invocation) error {
 	}
 	for _, problem := range splitErrors(err) {
 		c.printError("%v", problem)
-		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), ExitUnreadable)
+		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), exitUnreadable)
 	}
 	timelines := timeline.NewPerCluster(logs, captures...)
 	if len(timelines) == 0 {
-		if c.exitCode == ExitOK {
+		if c.exitCode == exitOK {
 			return errors.New("found no Restate server logs and no metadata history")
 		}
 		return nil

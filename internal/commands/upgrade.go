@@ -72,11 +72,11 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	if err != nil {
 		return analysisError(s, "", err)
 	}
-	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictNoGo, ExitFindings)
-	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, ExitUnreadable)
-	c.raiseExitCodeIf(s.HasDamagedFiles(), ExitUnreadable)
+	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictNoGo, exitFindings)
+	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, exitUnreadable)
+	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	for _, crash := range report.CrashedRules {
-		c.raiseExitCode(ExitCrashed)
+		c.raiseExitCode(exitCrashed)
 		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Sanitize(crash))
 	}
 	c.reportIOError(fileError(string(s.Name), report.Locate()))

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testcapture"
 )
 
@@ -90,7 +89,7 @@ var upgradeChecks = []struct {
 
 func TestUpgrade_MatchesRealChanges(t *testing.T) {
 	dir := testcapture.Extract(t, upgradeCaptures)
-	for _, check := range exhaustive.Sample(upgradeChecks, 3) {
+	for _, check := range upgradeChecks {
 		t.Run(check.command, func(t *testing.T) {
 			args := strings.Fields(check.command)
 			for i, arg := range args {

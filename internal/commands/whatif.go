@@ -43,9 +43,9 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 		return err
 	}
 	answer := func(a format.Answer, stops, undecided bool) error {
-		c.raiseExitCodeIf(stops, ExitFindings)
-		c.raiseExitCodeIf(s.HasDamagedFiles(), ExitUnreadable)
-		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), ExitUnknown)
+		c.raiseExitCodeIf(stops, exitFindings)
+		c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
+		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), exitUnknown)
 		return c.writeAnswer(a)
 	}
 	switch {
@@ -60,13 +60,13 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
-		c.raiseExitCodeIf(a.Before.IsInconclusive() || a.Before.LacksEvidence(health.ClaimFaultTolerant), ExitUnknown)
+		c.raiseExitCodeIf(a.Before.IsInconclusive() || a.Before.LacksEvidence(health.ClaimFaultTolerant), exitUnknown)
 		return answer(format.Survey(a), a.Before.Service == health.Outage, whatif.HasUndecidedParts(a.Before))
 	}
 	a, err := whatif.NewWhatIf(Version, s, rules.All(), selectors)
 	if err != nil {
 		return analysisError(s, "--without", err)
 	}
-	c.raiseExitCodeIf(a.Answer == whatif.Unknown, ExitUnknown)
+	c.raiseExitCodeIf(a.Answer == whatif.Unknown, exitUnknown)
 	return answer(format.WhatIf(a), a.Answer == whatif.No, whatif.HasUndecidedParts(a.After))
 }

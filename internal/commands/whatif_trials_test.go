@@ -14,7 +14,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/commands"
-	"restate-lint/internal/testing/exhaustive"
 )
 
 // Each trial records a real cluster in which some nodes were killed and every partition was then
@@ -24,7 +23,7 @@ func TestWhatIf_MatchesLiveClusterTrials(t *testing.T) {
 	if err != nil || len(trials) == 0 {
 		t.Fatal("no trials", err)
 	}
-	for _, path := range exhaustive.Sample(trials, 3) {
+	for _, path := range trials {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			archive, err := txtar.ParseFile(path)
 			if err != nil {

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -107,14 +107,14 @@ func TestRedactFile_OutputIsIndependentOfSecrets(t *testing.T) {
 	word := regexp.MustCompile(`[^\s"'«»‹›=:/,\[\]{}()|#]+`)
 	marked := regexp.MustCompile(`«[^»]*»`)
 	plain := strings.NewReplacer("«", "", "»", "", "‹", "", "›", "")
-	rapid.Check(t, func(t *rapid.T) {
-		name := draw.From(t, slices.Sorted(maps.Keys(annotatedSamples)), "file")
+	property.Check(t, func(t *rapid.T) {
+		name := rapid.SampledFrom(slices.Sorted(maps.Keys(annotatedSamples))).Draw(t, "file")
 		content := annotatedSamples[name]
 		may := marked.FindAllStringIndex(content, -1)
 		places := slices.DeleteFunc(word.FindAllStringIndex(content, -1), func(at []int) bool {
 			return slices.ContainsFunc(may, func(m []int) bool { return at[0] >= m[0] && at[1] <= m[1] })
 		})
-		at := draw.From(t, places, "place")
+		at := rapid.SampledFrom(places).Draw(t, "place")
 		secret := rapid.OneOf(secretPairs...).Draw(t, "secret")
 		if strings.HasSuffix(content[:at[0]], "‹") && !strings.ContainsAny(secret[0], "0123456789") {
 			return
@@ -134,10 +134,10 @@ func TestRedactFile_OutputIsIndependentOfSecrets(t *testing.T) {
 
 // File names often contain the names of machines and people, so they are redacted too.
 func TestReplaceFileName_HidesSecrets(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		secret := draw.Matching(t, `[0-9]{1,3}(\.[0-9]{1,3}){0,3}|[a-z]{3,9}[-. ][0-9]{2}\.[0-9]{2}\.[0-9]{2}`, "secret")
-		folder := draw.From(t, []string{"", "logs/", "logs/4711/", "4711/"}, "folder")
-		end := draw.From(t, []string{".log", ".log.1", ".log.12.gz", ".toml"}, "end")
+	property.Check(t, func(t *rapid.T) {
+		secret := rapid.StringMatching(`[0-9]{1,3}(\.[0-9]{1,3}){0,3}|[a-z]{3,9}[-. ][0-9]{2}\.[0-9]{2}\.[0-9]{2}`).Draw(t, "secret")
+		folder := rapid.SampledFrom([]string{"", "logs/", "logs/4711/", "4711/"}).Draw(t, "folder")
+		end := rapid.SampledFrom([]string{".log", ".log.1", ".log.12.gz", ".toml"}).Draw(t, "end")
 		names := newPseudonymizer()
 		one, other := names.replaceFileName(folder+secret+end), names.replaceFileName(folder+"n1"+end)
 		if a, b := pseudonymPattern.ReplaceAllString(one, "name"), pseudonymPattern.ReplaceAllString(other, "name"); a != b || !strings.HasSuffix(a, end) {
@@ -208,10 +208,10 @@ func TestRedactJSON_OutputIsIndependentOfSecrets(t *testing.T) {
 			return len(f.Content) > 64<<10 || len(findJSONLeaves(f.Content)) == 0
 		})...)
 	}
-	rapid.Check(t, func(t *rapid.T) {
-		f := files[draw.Int(t, 0, len(files)-1, "file")]
+	property.Check(t, func(t *rapid.T) {
+		f := files[rapid.IntRange(0, len(files)-1).Draw(t, "file")]
 		places := findJSONLeaves(f.Content)
-		at := draw.From(t, places, "place")
+		at := rapid.SampledFrom(places).Draw(t, "place")
 		secret := rapid.OneOf(secretPairs...).Draw(t, "secret")
 		to := loadAllowlist().fields[at.field]
 		if to != nil && (to.allowed.MatchString(secret[0]) || to.allowed.MatchString(secret[1])) {

@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"testing"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
@@ -40,7 +39,7 @@ func TestRedactLog_PreservesParsedMessages(t *testing.T) {
 	if err != nil || len(incidents) == 0 {
 		t.Fatal(err)
 	}
-	for _, incident := range exhaustive.Sample(incidents, 4) {
+	for _, incident := range incidents {
 		f, err := os.Open(incident)
 		if err != nil {
 			t.Fatal(err)

@@ -14,8 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/redact"
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -45,7 +44,7 @@ func concatFiles(c *redact.Capture) string {
 // Cluster and service names do not survive redaction. New itself verifies that the report is
 // unchanged.
 func TestNew_RemovesClusterAndServiceNames(t *testing.T) {
-	for _, capture := range exhaustive.Sample(realCaptures(t), 4) {
+	for _, capture := range realCaptures(t) {
 		t.Run(capture.Name, func(t *testing.T) {
 			redacted, err := redact.New(capture, "test")
 			if err != nil {
@@ -70,23 +69,22 @@ func TestNew_RemovesClusterAndServiceNames(t *testing.T) {
 
 // A random marker that is injected into any quoted string never appears in the redacted capture.
 func TestNew_RemovesInjectedMarkers(t *testing.T) {
-	exhaustive.LimitChecks(t, 10)
 	inString := regexp.MustCompile(`"[^"\\]*"`)
 	all := realCaptures(t)
-	rapid.Check(t, func(t *rapid.T) {
-		texts, _, err := draw.From(t, all, "capture").Extract()
+	property.Check(t, func(t *rapid.T) {
+		texts, _, err := rapid.SampledFrom(all).Draw(t, "capture").Extract()
 		if err != nil {
 			t.Fatal(err)
 		}
-		marker := draw.Matching(t, `[a-z]{2}[0-9][A-Z][a-z0-9]{6,20}`, "marker")
-		file := draw.Int(t, 0, len(texts)-1, "file")
+		marker := rapid.StringMatching(`[a-z]{2}[0-9][A-Z][a-z0-9]{6,20}`).Draw(t, "marker")
+		file := rapid.IntRange(0, len(texts)-1).Draw(t, "file")
 		content := texts[file].Content
 		if places := inString.FindAllIndex(content, -1); len(places) > 0 {
-			at := draw.From(t, places, "place")
+			at := rapid.SampledFrom(places).Draw(t, "place")
 			text := marker
-			if draw.Bool(t, "within") {
+			if rapid.Bool().Draw(t, "within") {
 				text = string(content[at[0]+1:at[1]-1]) +
-					draw.From(t, []string{"", " ", "-", "_", "/", ".", "@", "://", "\\n"}, "behind") + marker
+					rapid.SampledFrom([]string{"", " ", "-", "_", "/", ".", "@", "://", "\\n"}).Draw(t, "behind") + marker
 			}
 			texts[file].Content = slices.Concat(content[:at[0]+1], []byte(text), content[at[1]-1:])
 		}
@@ -108,7 +106,10 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 // A minimized capture still produces the finding, is small enough to paste into a message, and is a
 // valid rule test case. It has no string that the redacted capture lacks.
 func TestMinimize_PreservesFinding(t *testing.T) {
-	for _, capture := range exhaustive.Sample(realCaptures(t), 12) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	for _, capture := range realCaptures(t) {
 		t.Run(capture.Name, func(t *testing.T) {
 			redacted, err := redact.New(capture, "test")
 			if err != nil {
@@ -213,7 +214,9 @@ func TestNew_AcceptsLogsOfFailingServers(t *testing.T) {
 }
 
 func TestNew_PreservesSizeOfLargeDocument(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	large := strings.Replace(oneNodeConfig, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
 	redacted := redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content
 	want := snapshots.CompactJSONSize(strings.NewReader(large))

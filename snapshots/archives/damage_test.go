@@ -6,16 +6,15 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/exhaustive"
-
 	"github.com/klauspost/compress/zstd"
+
+	"restate-lint/internal/testing/property"
 )
 
 // smallFiles make an archive that is small enough to truncate or corrupt at every byte.
@@ -46,7 +45,7 @@ func checkPrefixes(t *testing.T, tree *FS, description string) (complete int) {
 func TestFS_ReadsPrefixOfTruncatedArchive(t *testing.T) {
 	for name, packed := range archivesInAllFormats(t, smallFiles) {
 		before := 0
-		for end := 0; end < len(packed); end += exhaustive.Choose(7, 1) {
+		for end := 0; end < len(packed); end += 1 {
 			tree := newTestFS(map[string][]byte{"x": packed[:end]})
 			whole := checkPrefixes(t, tree, fmt.Sprintf("%s cut at %d", name, end))
 			// a zip is read through its central directory, which truncation removes
@@ -92,9 +91,9 @@ func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
 }
 
 func TestFS_ReportsFlippedBits(t *testing.T) {
-	random := rand.New(rand.NewPCG(7, 7))
+	random := property.Rand(7)
 	for name, packed := range archivesInAllFormats(t, smallFiles) {
-		for i := 0; i < len(packed); i += exhaustive.Choose(7, 1) {
+		for i := 0; i < len(packed); i += 1 {
 			damaged := bytes.Clone(packed)
 			damaged[i] ^= 1 << random.IntN(8)
 			tree := newTestFS(map[string][]byte{"x": damaged})
@@ -122,7 +121,9 @@ func setLimits(t *testing.T, size, ratio, members int64) {
 }
 
 func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	const sizeLimit = 1 << 20
 	zeros := compressibleText(300) + strings.Repeat("\x00", 16<<20)
 	setLimits(t, sizeLimit, 50, 1000)
@@ -304,7 +305,9 @@ func FuzzFS(f *testing.F) {
 // must be readable. An input that needs far more memory than its size justifies is reported as a
 // problem.
 func TestFS_ReadsHighlyCompressedData(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	database := compressibleText(4000) + strings.Repeat("\x00", 16<<20)
 	type options = []zstd.EOption
 	for name, test := range map[string]struct {

@@ -16,8 +16,6 @@ import (
 	"testing/fstest"
 	"testing/iotest"
 
-	"restate-lint/internal/testing/exhaustive"
-
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -306,7 +304,7 @@ func TestFS_SupportsRandomAccess(t *testing.T) {
 				newTestFS(map[string][]byte{name: makeTar(t, fileMap{"in": string(packed)})}),
 				newTestFS(map[string][]byte{name: makeGzip(t, makeTar(t, fileMap{"in": string(packed)}))}),
 			} {
-				if i > 0 && (maxCacheBytes < 1<<30 || !exhaustive.Enabled()) {
+				if i > 0 && maxCacheBytes < 1<<30 {
 					continue
 				}
 				file := name + "/capture/notes.txt"
@@ -476,7 +474,9 @@ func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
 
 // Reading thousands of small members takes one pass per cache eviction, not one pass per member.
 func TestCache_ReadsSmallMembersInOnePass(t *testing.T) {
-	exhaustive.Only(t, "reads thousands of files")
+	if testing.Short() {
+		t.Skip("reads thousands of files")
+	}
 	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
 	content := make(fileMap)
 	for i := range 3000 {
@@ -512,7 +512,9 @@ func TestCache_ReadsSmallMembersInOnePass(t *testing.T) {
 // The archive of a fleet does not fit into the cache. Reading its captures in name order takes few
 // passes, whatever their order in the archive.
 func TestCache_PrefetchesInNameOrder(t *testing.T) {
-	exhaustive.Only(t, "reads thousands of files")
+	if testing.Short() {
+		t.Skip("reads thousands of files")
+	}
 	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
 	maxCacheBytes = 10_000
 	content := make(fileMap)

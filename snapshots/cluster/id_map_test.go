@@ -2,14 +2,14 @@ package cluster_test
 
 import (
 	"math"
-	"math/rand/v2"
 	"testing"
 
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
 
 func TestIDMap_BehavesLikeMap(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := property.Rand(2)
 	for _, limit := range []uint32{100, 300, 2000, math.MaxUint32} {
 		var got cluster.IDMap[cluster.NodeID, int]
 		want := make(map[cluster.NodeID]int)

@@ -1,12 +1,11 @@
-package cluster_test
+package cluster
 
 import (
 	"testing"
 
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testing/draw"
-	"restate-lint/snapshots/cluster"
+	"restate-lint/internal/testing/property"
 )
 
 // The lowered replication must be satisfiable, and no permissible proposal may be stricter. A
@@ -14,29 +13,28 @@ import (
 // recommendation for the available domains.
 func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 	proposals := 0
-	rapid.Check(t, func(r *rapid.T) {
-		labels := []cluster.Location{{Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r1", Zone: "c"},
+	property.Check(t, func(r *rapid.T) {
+		labels := []Location{{Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r1", Zone: "c"},
 			{Region: "r2", Zone: "a"}, {Region: "r3", Zone: "a"}, {}}
-		if draw.Int(r, 0, 3, "unlocated") > 0 {
+		if rapid.IntRange(0, 3).Draw(r, "unlocated") > 0 {
 			labels = labels[:5]
 		}
-		var members []cluster.Member
-		for i := range draw.Int(r, 1, 9, "nodes") {
-			members = append(members, cluster.Member{Node: cluster.NodeID(i + 1), Class: cluster.Registered,
-				State: cluster.StorageReadWrite, Location: draw.From(r, labels, "location")})
+		var members []Member
+		for i, location := range rapid.SliceOfN(rapid.SampledFrom(labels), 1, 9).Draw(r, "locations") {
+			members = append(members, Member{Node: NodeID(i + 1), Class: Registered, State: StorageReadWrite, Location: location})
 		}
-		asked := cluster.Replication{Node: draw.Uint8(r, 0, 12, "node"), Zone: draw.Uint8(r, 0, 12, "zone"), Region: draw.Uint8(r, 0, 12, "region")}
+		factor := rapid.Uint8Range(0, 12)
+		asked := Replication{Node: factor.Draw(r, "node"), Zone: factor.Draw(r, "zone"), Region: factor.Draw(r, "region")}
 		if asked.Validate() != nil {
 			r.Skip("not a property")
 		}
 		for _, kind := range []struct {
-			lower    func(cluster.Replication, []cluster.Member) (cluster.Replication, bool)
-			possible func(cluster.Replication) bool
+			lower    func(Replication, []Member) (Replication, bool)
+			possible func(Replication) bool
 			most     func(int) int
 		}{
-			{cluster.LowerForLogs, func(p cluster.Replication) bool { return cluster.SelectNodeset(members, p, 0).Possible() }, cluster.MaxRecommendedCopies},
-			{cluster.LowerForPartitions, func(p cluster.Replication) bool { return cluster.SelectReplicas(members, p).Possible() },
-				func(available int) int { return min(available, 2) }},
+			{LowerForLogs, func(p Replication) bool { return SelectNodeset(members, p, 0).Possible() }, MaxRecommendedCopies},
+			{LowerForPartitions, func(p Replication) bool { return SelectReplicas(members, p).Possible() }, maxPartitionCopies},
 		} {
 			if kind.possible(asked) {
 				continue
@@ -50,8 +48,8 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 				r.Fatalf("%v is proposed for %v, and cannot be met", proposed, asked)
 			}
 			// Upper bounds for a permissible proposal, by scope.
-			zones := len(cluster.DomainsAt(cluster.ZoneScope, members))
-			regions := len(cluster.DomainsAt(cluster.RegionScope, members))
+			zones := len(DomainsAt(ZoneScope, members))
+			regions := len(DomainsAt(RegionScope, members))
 			limit := func(wanted, have int) int {
 				if wanted > have {
 					return kind.most(have)
@@ -63,7 +61,7 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 			for n := 1; n <= node; n++ {
 				for z := 1; z <= n && z <= zone; z++ {
 					for g := 1; g <= z && g <= region; g++ {
-						stricter := cluster.Replication{Node: uint8(n), Zone: uint8(z), Region: uint8(g)}
+						stricter := Replication{Node: uint8(n), Zone: uint8(z), Region: uint8(g)}
 						above := !stricter.IsWeakerThan(proposed) && proposed.IsWeakerThan(stricter)
 						within := g <= limit(region, regions) && (z <= limit(zone, zones) || z <= g) &&
 							(n <= limit(node, len(members)) || n <= z)
@@ -81,21 +79,20 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 }
 
 func TestLowerReplication_KeepsScopes(t *testing.T) {
-	zones := func(names ...string) (members []cluster.Member) {
+	zones := func(names ...string) (members []Member) {
 		for i, name := range names {
-			location, err := cluster.ParseLocation(name)
+			location, err := ParseLocation(name)
 			if err != nil {
 				t.Fatal(err)
 			}
-			members = append(members, cluster.Member{Node: cluster.NodeID(i + 1), Class: cluster.Registered,
-				State: cluster.StorageReadWrite, Location: location})
+			members = append(members, Member{Node: NodeID(i + 1), Class: Registered, State: StorageReadWrite, Location: location})
 		}
 		return members
 	}
 	six := zones("eu.a", "eu.a", "eu.b", "eu.b", "eu.c", "eu.c")
 	for _, example := range []struct {
 		asked            string
-		members          []cluster.Member
+		members          []Member
 		logs, partitions string
 	}{
 		{"9", six, "{node: 3, zone: 2}", "{zone: 2}"},
@@ -113,20 +110,20 @@ func TestLowerReplication_KeepsScopes(t *testing.T) {
 		// a log server without a zone makes selection by zone fail
 		{"{zone: 4}", append(zones("eu"), six...), "", "{node: 4, zone: 2}"},
 	} {
-		asked, err := cluster.ParseReplication(example.asked)
+		asked, err := ParseReplication(example.asked)
 		if err != nil {
 			t.Fatal(err)
 		}
-		show := func(lowered cluster.Replication, ok bool) string {
+		show := func(lowered Replication, ok bool) string {
 			if !ok {
 				return ""
 			}
 			return lowered.String()
 		}
-		if got := show(cluster.LowerForLogs(asked, example.members)); got != example.logs {
+		if got := show(LowerForLogs(asked, example.members)); got != example.logs {
 			t.Errorf("%s of %d log servers: %q, want %q", example.asked, len(example.members), got, example.logs)
 		}
-		if got := show(cluster.LowerForPartitions(asked, example.members)); got != example.partitions {
+		if got := show(LowerForPartitions(asked, example.members)); got != example.partitions {
 			t.Errorf("%s of %d workers: %q, want %q", example.asked, len(example.members), got, example.partitions)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -34,7 +35,7 @@ func toleratedByTrial(members []cluster.Member, replication cluster.Replication)
 }
 
 func TestPool_ToleratedFailuresMatchExhaustiveSearch(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := property.Rand(2)
 	for range 500 {
 		servers, replication := randomServers(t, random)
 		pool := cluster.NewPool(servers)
@@ -52,7 +53,7 @@ func TestPool_ToleratedFailuresMatchExhaustiveSearch(t *testing.T) {
 }
 
 func TestSelection_ToleratedFailuresHoldForEveryNodeset(t *testing.T) {
-	random, redundant := rand.New(rand.NewPCG(3, 4)), 0
+	random, redundant := property.Rand(4), 0
 	for range 500 {
 		servers, replication := randomServers(t, random)
 		target := random.IntN(6)
@@ -73,7 +74,7 @@ func TestSelection_ToleratedFailuresHoldForEveryNodeset(t *testing.T) {
 }
 
 func TestSelection_AlwaysHasWriteQuorumHoldsForEveryNodeset(t *testing.T) {
-	random, beyondCounting := rand.New(rand.NewPCG(5, 6)), 0
+	random, beyondCounting := property.Rand(6), 0
 	for range 3000 {
 		servers, replication := randomServers(t, random)
 		target, failed := random.IntN(10), make(map[cluster.NodeID]bool)

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
-	"math"
 	"os"
 	"slices"
 	"strings"
@@ -12,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -213,26 +212,23 @@ func drawNodeset(t *rapid.T) []cluster.Member {
 		cluster.StorageReadWrite, "melting")
 	locations := []cluster.Location{{}, {"a", ""}, {"a", "1"}, {"a", "2"}, {"b", "1"}, {"b", "2"}}
 	var members []cluster.Member
-	for id := range draw.Int(t, 0, 6, "size") {
+	for id := range rapid.IntRange(0, 6).Draw(t, "size") {
 		members = append(members, cluster.Member{
 			Node: cluster.NodeID(id + 1),
-			Class: draw.From(
-				t, []cluster.Class{cluster.Registered, cluster.Registered, cluster.Registered, cluster.Registered,
-					cluster.Removed, cluster.Unknown}, "class"),
-
-			State:    draw.From(t, states, "state"),
-			Location: draw.From(t, locations, "location"),
+			Class: rapid.SampledFrom([]cluster.Class{cluster.Registered, cluster.Registered, cluster.Registered, cluster.Registered,
+				cluster.Removed, cluster.Unknown}).Draw(t, "class"),
+			State:    rapid.SampledFrom(states).Draw(t, "state"),
+			Location: rapid.SampledFrom(locations).Draw(t, "location"),
 		})
 	}
 	return members
 }
 
 func drawReplication(t *rapid.T) cluster.Replication {
-	r := cluster.Replication{Node: draw.Uint8(t, 0, 3, "node"), Zone: draw.Uint8(t, 0, 3, "zone"), Region: draw.Uint8(t, 0, 3, "region")}
-	if r == (cluster.Replication{}) {
-		r.Node = 1
-	}
-	return r
+	factor := rapid.Uint8Range(0, 3)
+	return rapid.Custom(func(t *rapid.T) cluster.Replication {
+		return cluster.Replication{Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region")}
+	}).Filter(func(replication cluster.Replication) bool { return replication != cluster.Replication{} }).Draw(t, "replication")
 }
 
 // oracle decides quorums from their definitions, by trying every subset. It shares only the type
@@ -338,7 +334,7 @@ func (o oracle) mayReject(set int) bool {
 }
 
 func TestFMajority_LeavesNoWriteQuorumOutside(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		members, replication := drawNodeset(t), drawReplication(t)
 		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
 		quorums := oracle.quorums()
@@ -366,7 +362,7 @@ func TestFMajority_LeavesNoWriteQuorumOutside(t *testing.T) {
 }
 
 func TestChecker_IsMonotonicInMembers(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		members, replication := drawNodeset(t), drawReplication(t)
 		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
 		for set := range 1 << len(oracle.members) {
@@ -392,17 +388,16 @@ func memberFilter(oracle oracle, set int) func(cluster.Member) bool {
 }
 
 func TestChecker_NeverPanics(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		members := make([]cluster.Member, draw.Int(t, 0, 20, "members"))
-		for i := range members {
-			members[i] = cluster.Member{
-				Node:     cluster.NodeID(draw.Uint32(t, 0, 9, "node")),
-				Class:    cluster.Class(draw.Uint8(t, 0, uint8(cluster.Unknown), "class")),
-				State:    cluster.StorageState(draw.From(t, []string{"", "read-write", "disabled", "melting\x1b"}, "state")),
-				Location: cluster.Location{draw.Matching(t, `(?s).{0,2}`, "region"), draw.Matching(t, `(?s).{0,2}`, "zone")},
+	property.Check(t, func(t *rapid.T) {
+		members := rapid.SliceOf(rapid.Custom(func(t *rapid.T) cluster.Member {
+			return cluster.Member{
+				Node:     cluster.NodeID(rapid.Uint32Range(0, 9).Draw(t, "node")),
+				Class:    cluster.Class(rapid.Uint8Range(0, uint8(cluster.Unknown)).Draw(t, "class")),
+				State:    cluster.StorageState(rapid.SampledFrom([]string{"", "read-write", "disabled", "melting\x1b"}).Draw(t, "state")),
+				Location: cluster.Location{rapid.StringN(0, 2, -1).Draw(t, "region"), rapid.StringN(0, 2, -1).Draw(t, "zone")},
 			}
-		}
-		replication := cluster.Replication{draw.Uint8(t, 0, math.MaxUint8, "node"), draw.Uint8(t, 0, math.MaxUint8, "zone"), draw.Uint8(t, 0, math.MaxUint8, "region")}
+		})).Draw(t, "members")
+		replication := cluster.Replication{rapid.Uint8().Draw(t, "node"), rapid.Uint8().Draw(t, "zone"), rapid.Uint8().Draw(t, "region")}
 		checker := cluster.NewChecker(members, replication)
 		checker.FMajority(cluster.Member.CanRespond)
 		if strings.Contains(cluster.FormatMembers(members), "\x1b") {

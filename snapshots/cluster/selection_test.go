@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -158,7 +159,7 @@ func randomCluster(random *rand.Rand, most int) ([]cluster.Member, cluster.Repli
 // The reference follows Restate: it picks nodes one at a time from the least-used domain, until the
 // nodeset is large enough and every domain with nodes left has contributed its share.
 func TestSelectNodeset_SizeMatchesGreedyReference(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := property.Rand(2)
 	possible := 0
 	for range 20_000 {
 		members, replication := randomCluster(random, 12)
@@ -207,7 +208,7 @@ func TestSelectNodeset_SizeMatchesGreedyReference(t *testing.T) {
 // A replica set is possible exactly if some set of as many located workers as there are copies
 // meets the property.
 func TestSelectReplicas_MatchesExhaustiveSearch(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 4))
+	random := property.Rand(4)
 	for range 5_000 {
 		members, replication := randomCluster(random, 7)
 		exists := false

@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"archive/tar"
@@ -16,10 +16,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
 )
 
 // measureAllocated returns the heap bytes that are allocated while do runs, including those freed
@@ -35,8 +33,8 @@ func measureAllocated(do func()) int {
 // readFromStdin passes text as standard input, once as "-" and once as "-/...", and reads every
 // capture that is found.
 func readFromStdin(text []byte) (all []*snapshots.Snapshot, errs []error) {
-	for _, given := range []string{"-", "-/..."} {
-		captures, err := load.FindWithStdin(bytes.NewReader(text), given)
+	for _, given := range []string{stdinPath, stdinPath + "/..."} {
+		captures, err := FindWithStdin(bytes.NewReader(text), given)
 		errs = append(errs, err)
 		for _, c := range captures {
 			s, err := c.Read()
@@ -290,7 +288,7 @@ func formatSources(s *snapshots.Snapshot) string {
 // deterministic, and allocations are bounded by the input size.
 func FuzzFind(f *testing.F) {
 	random := rand.New(rand.NewPCG(3, 5))
-	for _, text := range exhaustive.Sample(seedArchives(f), 3) {
+	for _, text := range seedArchives(f) {
 		f.Add(text)
 		f.Add(text[:len(text)*2/3])
 		flipped := bytes.Clone(text)
@@ -300,7 +298,7 @@ func FuzzFind(f *testing.F) {
 	for _, text := range hostileArchives(f) {
 		f.Add(text)
 	}
-	if exhaustive.Enabled() {
+	if !testing.Short() {
 		f.Add(makeZipOfBombs(f))
 		for _, window := range []int{17, 23, 27} {
 			f.Add([]byte(makeZstdBomb('{', window)))

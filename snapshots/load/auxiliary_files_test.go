@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"fmt"
@@ -9,9 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -77,7 +75,9 @@ func TestRead_DetectsServerConfigByContent(t *testing.T) {
 // A TOML file that would make the decoder slow or recurse deeply is not accepted as a server
 // configuration.
 func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	const config = "node-name = \"n1\"\n"
 	many := func(n int, format string) string {
 		var text strings.Builder
@@ -163,14 +163,14 @@ func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
 		}
 	}
 	write("data/.cluster-marker", markerText)
-	if _, err := load.Open(dir + "/data"); err == nil {
+	if _, err := Open(dir + "/data"); err == nil {
 		t.Error("a data directory was mistaken for a capture")
 	}
 	write("capture/.cluster-marker", markerText)
 	write("capture/.hidden", markerText)
 	write("capture/config/n1/.cluster-marker", markerText)
 	write("capture/metadata/partition_table.json", `{"version":1,"num_partitions":1,"partitions":[]}`)
-	s, err := load.Open(dir + "/capture")
+	s, err := Open(dir + "/capture")
 	if err != nil || len(s.Markers) != 2 {
 		t.Errorf("%v, %d markers", err, len(s.Markers))
 	}
@@ -184,7 +184,7 @@ func FuzzReadAuxiliaryFile(f *testing.F) {
 		f.Add([]byte(seed[:len(seed)/2]))
 	}
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		s, _ := load.Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
+		s, _ := Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
 		for _, c := range s.Configs {
 			c.Has("worker")
 			c.Pos("worker")

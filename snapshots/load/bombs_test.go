@@ -1,13 +1,10 @@
-package load_test
+package load
 
 import (
 	"encoding/binary"
 	"fmt"
 	"strings"
 	"testing"
-
-	"restate-lint/internal/testing/exhaustive"
-	"restate-lint/snapshots/load"
 )
 
 // makeZstdBomb returns a 20 KB Zstandard file that expands to 128 MiB of one repeated byte: a frame
@@ -40,7 +37,9 @@ func makeZipOfBombs(t testing.TB) []byte {
 // Nested compressed files are charged to the budget of the outermost archive, however large the
 // intermediate layer is.
 func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	if testing.Short() {
 		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}
@@ -56,7 +55,9 @@ func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
 // Each file in a directory has a budget of its own. Together they may allocate 8 KiB per input
 // byte.
 func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	if testing.Short() {
 		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}
@@ -68,7 +69,7 @@ func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
 	}
 	chdirToTempTree(t, files)
 	took := measureAllocated(func() {
-		captures, err := load.Find("d/...")
+		captures, err := Find("d/...")
 		if len(captures) != 4 {
 			t.Fatal(captures, err)
 		}

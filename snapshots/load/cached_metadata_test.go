@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"fmt"
@@ -7,13 +7,12 @@ import (
 	"testing"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
 )
 
 // The cached metadata that nodes expose through SQL tables equals the metadata store's, except for
 // removed nodes and fields that no table has.
 func TestRead_CachedMetadataMatchesStore(t *testing.T) {
-	captures, err := load.Find("../testdata/captures/...")
+	captures, err := Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"fmt"
@@ -9,7 +9,6 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/schema"
 )
 
@@ -43,11 +42,11 @@ func formatRegistry(r *schema.Registry) string {
 
 func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 	const dir = "../stores/valuejson/testdata/compact"
-	want, err := load.Read("json", os.DirFS(dir), "schema_registry.json")
+	want, err := Read("json", os.DirFS(dir), "schema_registry.json")
 	if err != nil || want.CompactSchema {
 		t.Fatal(err, want.CompactSchema)
 	}
-	got, err := load.Read("compact", os.DirFS(dir), "schema_registry")
+	got, err := Read("compact", os.DirFS(dir), "schema_registry")
 	if err != nil || !got.CompactSchema || !got.IsFullyCaptured(documents.SchemaRegistry) {
 		t.Fatal(err, got.Gaps)
 	}
@@ -57,7 +56,7 @@ func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 }
 
 func TestRead_CompactRegistryFromObjectStore(t *testing.T) {
-	s, err := load.Read("bucket", os.DirFS("../stores/valuejson/testdata/compact"), "object")
+	s, err := Read("bucket", os.DirFS("../stores/valuejson/testdata/compact"), "object")
 	if err != nil || !s.CompactSchema || s.Registry == nil || len(s.Registry.Deployments) != 1 ||
 		len(s.Registry.Deployments[0].Services) == 0 {
 		t.Fatal(err, s.Gaps, s.Registry)
@@ -83,7 +82,7 @@ func TestRead_UnprintableRegistryIsOneGap(t *testing.T) {
 			names = append(names, name)
 		}
 		slices.Sort(names)
-		s, err := load.Read(name, files, names...)
+		s, err := Read(name, files, names...)
 		if err != nil || !s.CompactSchema {
 			t.Fatal(name, err, s.CompactSchema)
 		}

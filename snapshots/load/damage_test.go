@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"io/fs"
@@ -8,7 +8,6 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -87,7 +86,7 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 		!r.ContainsDocument(text.NewSource(fsys, "nodes_config.json")) {
 		t.Error("a pipe looks like a document")
 	}
-	s, err := load.Read("", fsys, "nodes_config.json", "pp_epoch_0.json")
+	s, err := Read("", fsys, "nodes_config.json", "pp_epoch_0.json")
 	if got := sourceGaps(s); err != nil || len(got) != 1 || got[0] != "pp_epoch_0 (pp_epoch_0.json): not a regular file" {
 		t.Errorf("%v, gaps %q", err, got)
 	}
@@ -111,10 +110,10 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	} {
 		test.want += sentenceHint
 		fsys := newMapFS(map[string]string{name: test.text})
-		if _, err := (load.Capture{Name: name, Files: []string{name}, FS: fsys}).Read(); err == nil || err.Error() != test.want {
+		if _, err := (Capture{Name: name, Files: []string{name}, FS: fsys}).Read(); err == nil || err.Error() != test.want {
 			t.Errorf("%s: got %v, want %s", name, err, test.want)
 		}
-		if _, err := (load.Capture{Name: "c", Files: []string{name}, FS: fsys}).Read(); err == nil ||
+		if _, err := (Capture{Name: "c", Files: []string{name}, FS: fsys}).Read(); err == nil ||
 			!strings.HasSuffix(err.Error(), ": "+test.want) || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s in a directory: got %v", name, err)
 		}

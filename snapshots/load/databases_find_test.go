@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"fmt"
@@ -9,7 +9,6 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 )
 
@@ -77,17 +76,17 @@ func TestFind_GroupsMetadataServerDatabases(t *testing.T) {
 	if err := os.WriteFile("partition/lsn_1/metadata.json", []byte("{}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if s, err := load.Open("tables"); err != nil || len(s.Stores) != 1 || s.Stores[0].LogServer == nil {
+	if s, err := Open("tables"); err != nil || len(s.Stores) != 1 || s.Stores[0].LogServer == nil {
 		t.Errorf("tables alone: %v", err)
 	}
-	if captures, err := load.Find("partition/..."); err == nil {
+	if captures, err := Find("partition/..."); err == nil {
 		t.Errorf("a partition snapshot is mistaken for %s", formatCaptures(captures))
 	}
 	for path, want := range map[string]string{
 		"members": "3", "members/n1": "1", "members/...": "1 1 1",
 		"base": "3", "base/n2": "1", "base/n3/replicated-metadata-server": "1", "base/...": "3",
 	} {
-		captures, err := load.Find(path)
+		captures, err := Find(path)
 		if err != nil {
 			t.Errorf("%s: %v", path, err)
 		}

@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"bytes"
@@ -16,7 +16,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/text"
 )
@@ -48,7 +47,7 @@ func readMapFS(t testing.TB, files fstest.MapFS) *snapshots.Snapshot {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	s, err := load.Read("cap", files, names...)
+	s, err := Read("cap", files, names...)
 	if err != nil {
 		t.Log(err)
 	}
@@ -176,7 +175,7 @@ func TestFind_NodeDatabases(t *testing.T) {
 		}
 	}
 	before := fingerprintFiles(t, root)
-	captures, err := load.Find(root + "/...")
+	captures, err := Find(root + "/...")
 	if err != nil || len(captures) != 2 {
 		t.Fatalf("%v: %v", captures, err)
 	}

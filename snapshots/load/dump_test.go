@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"fmt"
@@ -8,7 +8,6 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -29,7 +28,7 @@ func readFileMap(files map[string]string) (*snapshots.Snapshot, error) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	return load.Read("test", fsys, names...)
+	return Read("test", fsys, names...)
 }
 
 // dumpSnapshot renders err and the metadata model of s, one fact per line.

@@ -69,8 +69,8 @@ import (
 func Find(paths ...string) ([]Capture, error) { return FindWithStdin(nil, paths...) }
 
 // FindWithStdin is like Find, but the path "-" reads a file called "stdin" from the reader stdin.
-// Up to [MaxStdinSize] bytes are buffered in memory. "-" can be used only once, and has no special
-// meaning if stdin is nil.
+// Up to 1 GiB is buffered in memory. "-" can be used only once, and has no special meaning if stdin
+// is nil.
 func FindWithStdin(stdin io.Reader, paths ...string) ([]Capture, error) {
 	f := newFinder(stdin)
 	for _, arg := range paths {
@@ -134,7 +134,7 @@ func (f *finder) addPath(arg string) error {
 // locate resolves a path argument to a directory or a file. An archive counts as a directory.
 func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	if rest, ok := strings.CutPrefix(filepath.ToSlash(arg)+"/", stdinPath+"/"); ok && f.stdin != nil {
-		in, err := readStream(stdinName, f.stdin)
+		in, err := readStream(stdinName, f.stdin, maxStdinSize)
 		if err != nil {
 			return loc, false, err
 		}

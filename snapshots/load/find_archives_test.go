@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"archive/tar"
@@ -20,7 +20,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 )
 
 // makeArchive packs files in the format that the extension of name indicates. For a name without
@@ -200,7 +199,7 @@ c/...: contains no Restate metadata` + pathHint,
 		t.Run(test.name, func(t *testing.T) {
 			chdirToTempTree(t, test.files)
 			paths := strings.Fields(test.paths)
-			captures, err := load.Find(paths...)
+			captures, err := Find(paths...)
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
@@ -216,7 +215,7 @@ c/...: contains no Restate metadata` + pathHint,
 				}
 			}
 			slices.Reverse(paths)
-			again, _ := load.Find(paths...)
+			again, _ := Find(paths...)
 			if got := formatCaptures(again); got != test.want {
 				t.Errorf("in reverse order found\n%s\nwant\n%s", got, test.want)
 			}
@@ -228,7 +227,7 @@ c/...: contains no Restate metadata` + pathHint,
 func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
 	packed := makeArchive(t, ".gz", map[string]string{"": smallNodes})
 	chdirToTempTree(t, map[string]string{"c/metadata/nodes_config.json": packed, "c/metadata/pp_epoch_0.json": packed[:20]})
-	captures, err := load.Find("c")
+	captures, err := Find("c")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +242,7 @@ func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
 		t.Errorf("gaps: %q", got)
 	}
 	twice := makeArchive(t, ".gz", map[string]string{"": packed})
-	if s, err := load.Read("x", fstest.MapFS{"x.json": {Data: []byte(twice)}}, "x.json"); err == nil {
+	if s, err := Read("x", fstest.MapFS{"x.json": {Data: []byte(twice)}}, "x.json"); err == nil {
 		t.Errorf("read %v", s.Documents)
 	}
 }
@@ -261,7 +260,7 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 		"d/one.json.gz":                 makeArchive(t, ".gz", map[string]string{"": smallNodes}),
 		"d/metadata/pp_epoch_0.json.gz": makeArchive(t, ".gz", map[string]string{"": smallEpoch})[:40],
 		"d/other.tar":                   whole[:len(whole)-2500]})
-	captures, err := load.Find("cut.tar/...", "d")
+	captures, err := Find("cut.tar/...", "d")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,7 +289,7 @@ func TestSource_InArchive(t *testing.T) {
 	docs := capturedDocuments(t, "bifrost_config.json")
 	for name, document := range docs {
 		files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
-		plain, err := load.Read("c", fstest.MapFS{"f": {Data: document}}, "f")
+		plain, err := Read("c", fstest.MapFS{"f": {Data: document}}, "f")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -304,7 +303,7 @@ func TestSource_InArchive(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(t.TempDir(), form), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			captures, err := load.FindWithStdin(strings.NewReader(content), "-")
+			captures, err := FindWithStdin(strings.NewReader(content), "-")
 			if err != nil || len(captures) != 1 {
 				t.Fatal(form, err)
 			}
@@ -365,14 +364,9 @@ func TestFindWithStdin(t *testing.T) {
 		"a directory":           {dir, "-", "", 0, "-: is a directory"},
 		"a broken pipe":         {iotest.ErrReader(errors.New("broken")), "-", "", 0, "-: broken"},
 		"twice":                 {strings.NewReader(smallNodes), "- -", "stdin: stdin", 1, "-: no such file or directory"},
-		"too much": {bytes.NewReader(make([]byte, 3<<20+1)), "-", "", 0,
-			"-: more than 3 MiB: save the input to a file and pass its path"},
-		"just enough": {strings.NewReader(smallNodes + strings.Repeat(" ", 3<<20-len(smallNodes))), "-", "stdin: stdin", 1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			defer func(m int64) { load.MaxStdinSize = m }(load.MaxStdinSize)
-			load.MaxStdinSize = 3 << 20
-			captures, err := load.FindWithStdin(test.in, strings.Fields(test.paths)...)
+			captures, err := FindWithStdin(test.in, strings.Fields(test.paths)...)
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found %s", got)
 			}
@@ -406,11 +400,20 @@ func TestPathError_KeepsHintOutOfReason(t *testing.T) {
 		two:                         "contains 2 captures",
 		filepath.Join(dir, "above"): "is not a capture, but has captures below it",
 	} {
-		_, err := load.Find(given)
-		pathErr := (*load.PathError)(nil)
+		_, err := Find(given)
+		pathErr := (*PathError)(nil)
 		if !errors.As(err, &pathErr) || pathErr.Err.Error() != want || !strings.Contains(pathErr.Hint, given) ||
 			err.Error() != given+": "+want+": "+pathErr.Hint {
 			t.Errorf("%s: %v", given, err)
+		}
+	}
+}
+
+func TestReadStream_RefusesInputBeyondLimit(t *testing.T) {
+	const limit = 1 << 20
+	for size, wantError := range map[int]bool{limit: false, limit + 1: true} {
+		if _, err := readStream("stdin", bytes.NewReader(make([]byte, size)), limit); (err != nil) != wantError {
+			t.Errorf("%d bytes: the error is %v", size, err)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"fmt"
@@ -9,9 +9,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"restate-lint/internal/testing/exhaustive"
-	"restate-lint/snapshots/load"
 )
 
 const (
@@ -45,7 +42,7 @@ func chdirToTempTree(t *testing.T, files map[string]string) {
 }
 
 // formatCaptures renders each capture as a line "name: file, file".
-func formatCaptures(captures []load.Capture) string {
+func formatCaptures(captures []Capture) string {
 	var lines []string
 	for _, c := range captures {
 		lines = append(lines, c.Name+": "+strings.Join(c.Files, ", "))
@@ -162,7 +159,7 @@ func TestFind(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			chdirToTempTree(t, test.files)
 			paths := strings.Fields(test.paths)
-			captures, err := load.Find(paths...)
+			captures, err := Find(paths...)
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
@@ -170,7 +167,7 @@ func TestFind(t *testing.T) {
 				t.Errorf("problems\n%s\nwant\n%s", got, test.problems)
 			}
 			slices.Reverse(paths)
-			again, _ := load.Find(paths...)
+			again, _ := Find(paths...)
 			if got := formatCaptures(again); got != test.want {
 				t.Errorf("in reverse order found\n%s\nwant\n%s", got, test.want)
 			}
@@ -185,14 +182,14 @@ func TestFind_OpensOnlyRegularFiles(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	captures, err := load.Find("./...")
+	captures, err := Find("./...")
 	if got, want := formatCaptures(captures), "a: linked.json, metadata/n\nb: n\nroot: far"; got != want || err != nil {
 		t.Errorf("found\n%s\n%v\nwant\n%s", got, err, want)
 	}
-	if captures, err = load.Find("a/sub"); err != nil || formatCaptures(captures) != "sub: n" {
+	if captures, err = Find("a/sub"); err != nil || formatCaptures(captures) != "sub: n" {
 		t.Errorf("a link that is named itself gives %s, %v", formatCaptures(captures), err)
 	}
-	if _, err := load.Find(os.DevNull); err == nil || err.Error() != os.DevNull+": not a regular file" {
+	if _, err := Find(os.DevNull); err == nil || err.Error() != os.DevNull+": not a regular file" {
 		t.Errorf("a device gives %v", err)
 	}
 }
@@ -206,12 +203,12 @@ func TestFind_ReportsUnreadableDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer os.Chmod("c/a", 0o755)
-	captures, err := load.Find("c/...")
+	captures, err := Find("c/...")
 	if formatCaptures(captures) != "b: n" || err == nil || err.Error() != "c/a: permission denied" {
 		t.Errorf("found %s, %v", formatCaptures(captures), err)
 	}
 	for _, path := range []string{"c/a", "c/a/..."} {
-		if captures, err := load.Find(path); len(captures) > 0 || err == nil ||
+		if captures, err := Find(path); len(captures) > 0 || err == nil ||
 			strings.TrimSuffix(err.Error(), "/...") != "c/a: permission denied" {
 			t.Errorf("%s: found %s, %v", path, formatCaptures(captures), err)
 		}
@@ -220,7 +217,7 @@ func TestFind_ReportsUnreadableDirectory(t *testing.T) {
 
 func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 	chdirToTempTree(t, map[string]string{"c/metadata/n": smallNodes, "d/a/n": smallNodes, "d/b/n": smallNodes, "text": "hello"})
-	s, err := load.Open("c")
+	s, err := Open("c")
 	if err != nil || s.Name != "c" || s.Nodes == nil || s.Nodes.Document.Source.Name != "metadata/n" {
 		t.Errorf("got %+v, %v", s, err)
 	}
@@ -230,7 +227,7 @@ func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 		"missing": "missing: no such file or directory",
 		"text":    "text: not Restate metadata, restatectl output or a server configuration" + sentenceHint,
 	} {
-		if _, err := load.Open(path); err == nil || err.Error() != want {
+		if _, err := Open(path); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %s", path, err, want)
 		}
 	}
@@ -238,7 +235,9 @@ func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 
 // Find handles a tree of 400 captures. The test logs the time that it takes.
 func TestFind_HundredsOfCaptures(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	files := make(map[string]string)
 	for i := range 400 {
 		files[fmt.Sprintf("%02d/%04d/metadata/nodes_config.json", i%50, i)] = smallNodes
@@ -247,7 +246,7 @@ func TestFind_HundredsOfCaptures(t *testing.T) {
 	}
 	chdirToTempTree(t, files)
 	start := time.Now()
-	captures, err := load.Find("./...")
+	captures, err := Find("./...")
 	if len(captures) != 400 || err != nil {
 		t.Fatalf("found %d, %v", len(captures), err)
 	}
@@ -260,7 +259,7 @@ func TestFind_SetsAbsolutePath(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	captures, err := load.Find("c/../c", "dump")
+	captures, err := Find("c/../c", "dump")
 	if err != nil || len(captures) != 2 || captures[0].Path != filepath.Join(dir, "c") || captures[1].Path != filepath.Join(dir, "dump") {
 		t.Errorf("got %+v, %v", captures, err)
 	}

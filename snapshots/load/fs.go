@@ -40,10 +40,8 @@ const (
 	stdinName = "stdin"
 )
 
-// MaxStdinSize is the most that is buffered in memory of standard input or of a pipe, in bytes.
-// Larger input is rejected with an error. A program with little memory may lower the limit, but not
-// while another goroutine uses this package.
-var MaxStdinSize int64 = 1 << 30
+// maxStdinSize is the most that is buffered of standard input or of a pipe, in bytes.
+const maxStdinSize = 1 << 30
 
 // A streamFS is a file system with one file, which holds the buffered content of standard input or
 // of a pipe, so that it can be read repeatedly.
@@ -52,11 +50,11 @@ type streamFS struct {
 	content []byte
 }
 
-// readStream buffers in as a file called name. It fails if in has more than MaxStdinSize bytes.
-func readStream(name string, in io.Reader) (*streamFS, error) {
-	content, err := io.ReadAll(io.LimitReader(in, MaxStdinSize+1))
-	if err == nil && int64(len(content)) > MaxStdinSize {
-		err = fmt.Errorf("more than %d MiB: save the input to a file and pass its path", MaxStdinSize>>20)
+// readStream buffers in as a file called name. It fails if in has more than limit bytes.
+func readStream(name string, in io.Reader, limit int64) (*streamFS, error) {
+	content, err := io.ReadAll(io.LimitReader(in, limit+1))
+	if err == nil && int64(len(content)) > limit {
+		err = fmt.Errorf("more than %d MiB: save the input to a file and pass its path", limit>>20)
 	}
 	return &streamFS{name, content}, err
 }
@@ -75,7 +73,7 @@ func readPipe(pipePath string) (*streamFS, error) {
 		return nil, err
 	}
 	defer func() { _ = pipe.Close() }() // opened read-only
-	return readStream("pipe-"+filepath.Base(pipePath), pipe)
+	return readStream("pipe-"+filepath.Base(pipePath), pipe, maxStdinSize)
 }
 
 // Open implements fs.FS.

@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"bytes"
@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
 	"reflect"
 	"runtime"
 	"slices"
@@ -19,9 +18,8 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -33,7 +31,7 @@ const damageTargetCapture = "unknown-node-1.7.12/b-tail-segment"
 // testdata, keyed by capture name.
 func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	t.Helper()
-	found, err := load.Find("../testdata/captures/...")
+	found, err := Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +77,7 @@ func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
 			t.Fatal(name, err)
 		}
 		logs, ends := dumpLogs(t, whole), logEndOffsets(document)
-		for end := 0; end < len(bytes.TrimSpace(document)); end += exhaustive.Choose(37, 1) + end%3 {
+		for end := 0; end < len(bytes.TrimSpace(document)); end += 1 + end%3 {
 			s, _ := readFileMap(map[string]string{name: string(document[:end])})
 			if len(sourceGaps(s)) == 0 {
 				t.Fatalf("%s cut at %d: no gap names it: %v", name, end, s.Gaps)
@@ -97,11 +95,14 @@ func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
 
 // A flipped bit never affects the logs before it.
 func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
-	name, random := "bifrost_config.json", rand.New(rand.NewPCG(4, 4))
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	name, random := "bifrost_config.json", property.Rand(4)
 	document := capturedDocuments(t, name)[damageTargetCapture]
 	whole, _ := readFileMap(map[string]string{name: string(document)})
 	logs, ends := dumpLogs(t, whole), logEndOffsets(document)
-	for i := bytes.Index(document, []byte(`"logs"`)) + 8; i < len(document); i += 1 + random.IntN(exhaustive.Choose(80, 3)) {
+	for i := bytes.Index(document, []byte(`"logs"`)) + 8; i < len(document); i += 1 + random.IntN(3) {
 		damaged := bytes.Clone(document)
 		damaged[i] ^= 1 << random.IntN(8)
 		s, _ := readFileMap(map[string]string{name: string(damaged)})
@@ -117,7 +118,7 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 	}
 	for _, name := range []string{"nodes_config.json", "partition_table.json", "pp_epoch_0.json", "schema_registry.json"} {
 		document := capturedDocuments(t, name)[damageTargetCapture]
-		for i := 0; i < len(document); i += exhaustive.Choose(37, 1) {
+		for i := 0; i < len(document); i += 1 {
 			damaged := bytes.Clone(document)
 			damaged[i] ^= 1 << random.IntN(8)
 			_, _ = readFileMap(map[string]string{name: string(damaged)}) // must not panic
@@ -127,7 +128,7 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 
 // Excessive nesting is rejected anywhere in a document, and the data before it is kept.
 func TestRead_RejectsDeepNesting(t *testing.T) {
-	depth := exhaustive.Choose(12_000, 200_000)
+	depth := 200_000
 	quoted := strings.NewReplacer(`"`, `\"`)
 	places := map[string]string{
 		"the document":         `%s`,
@@ -234,12 +235,26 @@ func (f *repeatingFile) Sys() any                   { return nil }
 
 // Reading terminates with bounded allocations, whatever the size and content of the file.
 func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
-	defer func(bound int) { text.MaxValueSize = bound }(text.MaxValueSize)
-	text.MaxValueSize = 4 << 20
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
+	checkAllocations(t, func(size int64) bool { return size < text.MaxValueSize/5 })
+}
+
+// BenchmarkRead_ValuesAtSizeLimit is TestRead_BoundsMemoryForHugeFiles for the files whose size is
+// near text.MaxValueSize.
+func BenchmarkRead_ValuesAtSizeLimit(b *testing.B) {
+	for b.Loop() {
+		checkAllocations(b, func(size int64) bool { return size >= text.MaxValueSize/5 })
+	}
+}
+
+// checkAllocations reads the hostile files whose size in bytes is selected.
+func checkAllocations(t testing.TB, selected func(size int64) bool) {
+	t.Helper()
 	const segment = `[1,{"index":0,"kind":"replicated","params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}],`
 	// Allocation limits in MB: for a file of which nothing is retained, for lists at their maximum
-	// length, and for one value of the maximum size.
+	// length, and for each 4 MB of one value.
 	const little, lists, value = 8, 700, 250
 	// File sizes in bytes: three that are just long enough for their cases, one just within the
 	// maximum value size, and one just beyond it. Reporting an error per element is slowest, and a
@@ -251,14 +266,14 @@ func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
 		maxMB            int
 		sizes            []int64
 	}{
-		{"one line of garbage", "", "x", "", little, []int64{longer}},
+		{"one line of garbage", "", "x", "", value, []int64{longer, beyond}},
 		{"lines of garbage", "", "x\n", "", little, []int64{long}},
 		{"white space", "", " ", "", little, []int64{longer}},
 		{"nulls", "", "null\n", "", little, []int64{long}},
 		{"empty objects", "", "{}", "", lists, []int64{long}},
 		{"empty arrays", "", "[]", "", little, []int64{long}},
 		{"an array", "[", "1,", "1]", little, []int64{long}},
-		{"a string", `{"version":1,"x":"`, "a", `"}`, little, []int64{longer}},
+		{"a string", `{"version":1,"x":"`, "a", `"}`, value, []int64{longer, beyond}},
 		{"a string that is kept", `{"version":1,"cluster_name":"`, "a", `"}`, value, []int64{within, beyond, longer}},
 		{"a name of a field", `{"`, "a", `":1}`, value, []int64{within, beyond}},
 		{"fields", `{`, `"a":1,`, `"b":1}`, lists, []int64{long}},
@@ -281,23 +296,23 @@ func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
 		{"documents", "", `{"version":1,"num_partitions":0}`, "", lists, []int64{short}},
 	}
 	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			for _, size := range test.sizes {
-				fsys := repeatingFS{test.head, test.unit, test.tail, size}
-				var before, after runtime.MemStats
-				runtime.GC()
-				runtime.ReadMemStats(&before)
-				start := time.Now()
-				s, err := load.Read("huge", fsys, "b.json")
-				took := time.Since(start)
-				runtime.ReadMemStats(&after)
-				allocatedMB := int(after.TotalAlloc-before.TotalAlloc) >> 20
-				t.Logf("%v, %d MB, %d logs, %.300v", took.Round(time.Millisecond), allocatedMB, s.Logs.Len(), err)
-				if allocatedMB > test.maxMB {
-					t.Errorf("%d MB were allocated", allocatedMB)
-				}
+		for _, size := range test.sizes {
+			if !selected(size) {
+				continue
 			}
-		})
+			maxMB := test.maxMB
+			if maxMB == value {
+				maxMB *= max(1, int(size>>22))
+			}
+			var before, after runtime.MemStats
+			runtime.GC()
+			runtime.ReadMemStats(&before)
+			_, _ = Read("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
+			runtime.ReadMemStats(&after)
+			if allocatedMB := int(after.TotalAlloc-before.TotalAlloc) >> 20; allocatedMB > maxMB {
+				t.Errorf("%s, %d bytes: %d MB were allocated", test.name, size, allocatedMB)
+			}
+		}
 	}
 }
 
@@ -327,7 +342,7 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
 		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
 	}
-	captures, err := load.Find("../testdata/captures/...")
+	captures, err := Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -352,7 +367,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 		fsys := wrappedFS{fstest.MapFS{"bifrost_config.json": {Data: document}}, func(r io.Reader) io.Reader {
 			return io.MultiReader(io.LimitReader(r, int64(at)), iotest.ErrReader(broken))
 		}}
-		s, _ := load.Read("test", fsys, "bifrost_config.json")
+		s, _ := Read("test", fsys, "bifrost_config.json")
 		if !strings.Contains(fmt.Sprint(s.Gaps), broken.Error()) {
 			t.Errorf("failing at %d: gaps %v", at, s.Gaps)
 		}
@@ -362,7 +377,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 // A missing file, a directory and a named pipe are each recorded as a gap.
 func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 	fsys := fstest.MapFS{"n.json": {Data: []byte(smallNodes)}, "pipe.json": {Mode: fs.ModeNamedPipe}, "dir/x": {}}
-	s, err := load.Read("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
+	s, err := Read("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"bytes"
@@ -17,7 +17,6 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -201,7 +200,7 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 // In each real capture, the nodes table agrees with the nodes configuration, and the live nodes are
 // those that capture.json records as running.
 func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
-	captures, err := load.Find("../testdata/captures/...")
+	captures, err := Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,12 +276,12 @@ func TestRead_IsIndependentOfFileOrder(t *testing.T) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	forwards, err := load.Read("", fsys, names...)
+	forwards, err := Read("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	slices.Reverse(names)
-	backwards, err := load.Read("", fsys, names...)
+	backwards, err := Read("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,13 +1,11 @@
 //go:build unix
 
-package load_test
+package load
 
 import (
 	"slices"
 	"syscall"
 	"testing"
-
-	"restate-lint/snapshots/load"
 )
 
 // Opening a named pipe would block, so one that is named like a document becomes a gap.
@@ -18,7 +16,7 @@ func TestFind_DoesNotOpenNamedPipes(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	captures, err := load.Find("c/...")
+	captures, err := Find("c/...")
 	want := []string{"metadata/nodes_config.json", "metadata/partition_table.json", "pp_epoch_0"}
 	if err != nil || len(captures) != 1 {
 		t.Fatal(err, captures)

@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"bytes"
@@ -13,15 +13,13 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 )
 
 func printToString(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := load.PrintDocument(&out, d); err != nil {
+	if err := PrintDocument(&out, d); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -35,7 +33,7 @@ func TestPrintDocument_MatchesRestatectl(t *testing.T) {
 		t.Fatal(len(files), err)
 	}
 	{
-		for _, file := range exhaustive.Sample(files, 5) {
+		for _, file := range files {
 			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
@@ -48,7 +46,7 @@ func TestPrintDocument_MatchesRestatectl(t *testing.T) {
 				"sorted":    "log line\n" + gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw,
 				"backwards": reverseFields(text),
 			} {
-				s, err := load.Read("x", fstest.MapFS{filepath.Base(file): {Data: []byte(layout)}}, filepath.Base(file))
+				s, err := Read("x", fstest.MapFS{filepath.Base(file): {Data: []byte(layout)}}, filepath.Base(file))
 				if err != nil {
 					t.Fatalf("%s, %s: %v", file, name, err)
 				}
@@ -72,7 +70,7 @@ func reverseFields(text []byte) string {
 }
 
 func TestPrintDocument_StoredValuesMatchRestatectl(t *testing.T) {
-	s, err := load.Read("x", fstest.MapFS{"db": {Data: etcdSnapshot(t)}}, "db")
+	s, err := Read("x", fstest.MapFS{"db": {Data: etcdSnapshot(t)}}, "db")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,12 +92,12 @@ func TestPrintDocument_RejectsDamagedDocument(t *testing.T) {
 			`{"version":1,"cluster_name":"c","nodes":[[1,tombstone]]`, `{"version":1,"nodes":[[1,"Tombstone"]`,
 			`{"version":1,"nodes":[[1,"Tombstone"]],"x":tru}`,
 		} {
-			s, _ := load.Read("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
+			s, _ := Read("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
 			d := s.Document(documents.NodesConfig)
 			if d == nil {
 				t.Fatalf("%s: %v", text, s.Gaps)
 			}
-			if err := load.PrintDocument(io.Discard, d); err == nil || d.Complete {
+			if err := PrintDocument(io.Discard, d); err == nil || d.Complete {
 				t.Errorf("%s was printed", text)
 			}
 		}

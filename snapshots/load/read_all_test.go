@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"errors"
@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	multierror "github.com/hashicorp/go-multierror"
-
-	"restate-lint/snapshots/load"
 )
 
 func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
@@ -25,7 +23,7 @@ func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 		"logs/late.log": strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
 		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
 	})
-	logs, _, err := load.ReadAll(nil, "logs")
+	logs, _, err := ReadAll(nil, "logs")
 	var names []string
 	for _, log := range logs {
 		names = append(names, string(log.Source.Name))

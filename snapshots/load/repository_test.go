@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"fmt"
@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/repository"
 )
 
@@ -32,7 +31,7 @@ func readRepository(t *testing.T, files map[string]string) *repository.Repositor
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		names = append(names, name)
 	}
-	s, err := load.Read("case", fsys, names...)
+	s, err := Read("case", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +158,7 @@ func TestRepository_DamagedPointerIsGap(t *testing.T) {
 			"snapshots/7/listing.txt":   {Data: []byte("1 x/7/latest.json\n")},
 			"snapshots/7/metadata.json": {Data: []byte(strings.ReplaceAll(latestPointerJSON, "921", `"x"`)[:n])},
 		}
-		s, err := load.Read("case", fsys, "nodes_config.json", "snapshots/7/latest.json", "snapshots/7/listing.txt", "snapshots/7/metadata.json")
+		s, err := Read("case", fsys, "nodes_config.json", "snapshots/7/latest.json", "snapshots/7/listing.txt", "snapshots/7/metadata.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -178,7 +177,7 @@ func TestRegistry_RetainsNoSecrets(t *testing.T) {
 "deployments":[["dp_1",{"metadata":{"ty":{"Http":{"address":"https://u:hunter2@svc:9080/p?sig=hunter2"}},"delivery_options":{"additional_headers":{"Authorization":"hunter2"}},
 "supported_protocol_versions":{"start":5,"end":7},"sdk_version":"s/1"},"services":[["A",{"name":"A","revision":2,"public":false,"handlers":[["run",{"name":"run"}],["go",{"name":"go"}]]}]]}]],"subscriptions":[]}`
 	for name, text := range map[string]string{"v1": v1, "v2": v2} {
-		s, err := load.Read("case", fstest.MapFS{"s.json": {Data: []byte(text)}}, "s.json")
+		s, err := Read("case", fstest.MapFS{"s.json": {Data: []byte(text)}}, "s.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -202,7 +201,7 @@ func TestRegistry_RetainsNoSecrets(t *testing.T) {
 func TestRepository_GarbledListingIsDamaged(t *testing.T) {
 	const listing = "bucket/0/latest.json\nbucket/0/lsn_00000000000000000553-snap_13Cg2CREaA8IjUzlwezvzLr/000020.sst\n"
 	for text, damaged := range map[string]bool{listing: false, strings.Replace(listing, "snap_", "sn\x93p_", 1): true} {
-		s, err := load.Read("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")
+		s, err := Read("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")
 		if err != nil {
 			t.Fatal(err)
 		}

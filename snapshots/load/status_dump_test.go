@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"os"
@@ -11,7 +11,6 @@ import (
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 )
 
 const capturedOutage = "../testdata/captures/faults-1.8.1/9-n3-n5-dead"
@@ -31,7 +30,7 @@ func TestStatusDump_OpensCompressedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, given := range []string{path, dir} {
-		s, err := load.Open(given)
+		s, err := Open(given)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -122,11 +121,11 @@ func TestStatusDump_EachDumpIsOwnCapture(t *testing.T) {
 		"e/1.json":     dump,
 		"e/n":          smallNodes,
 	})
-	found, err := load.Find("c/...", "d/...", "e")
+	found, err := Find("c/...", "d/...", "e")
 	if got, want := formatCaptures(found), "c/1.json: 1.json\nc/2.json: 2.json\nd: metadata/n\nd/1.json: 1.json\nd/2.json: 2.json\ne: 1.json, n"; err != nil || got != want {
 		t.Errorf("%v\n%s", err, got)
 	}
-	if _, err := load.Find("c"); err == nil ||
+	if _, err := Find("c"); err == nil ||
 		!strings.Contains(err.Error(), "c: contains 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
 		t.Error(err)
 	}

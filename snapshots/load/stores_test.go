@@ -1,4 +1,4 @@
-package load_test
+package load
 
 import (
 	"bytes"
@@ -17,7 +17,6 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 )
 
@@ -101,7 +100,7 @@ func TestStores_MatchRestatectlOutput(t *testing.T) {
 	} {
 		for how, fsys := range map[string]fs.FS{"random access": c.files, "stream": sequentialFS{c.files}} {
 			t.Run(name+", "+how, func(t *testing.T) {
-				s, err := load.Read("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
+				s, err := Read("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -143,7 +142,7 @@ func TestStores_AgreeWithExportedDocuments(t *testing.T) {
 	files := readFixtureDir(t, capturedEtcd+"/metadata")
 	files["etcd/snapshot.db"] = &fstest.MapFile{Data: etcdSnapshot(t)}
 	files["etcd/get-prefix.json"] = &fstest.MapFile{Data: etcdOutput(t)}
-	s, err := load.Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,7 +192,7 @@ const jsonCodecPrefix = "\x05"
 
 func readEtcdctlOutput(t *testing.T, values map[string]string) *snapshots.Snapshot {
 	t.Helper()
-	s, _ := load.Read("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
+	s, _ := Read("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
 	if len(s.Stores) != 1 {
 		t.Fatalf("%+v", s.Gaps)
 	}
@@ -299,7 +298,7 @@ func TestStores_KeepPrefixOfDamagedValue(t *testing.T) {
 	// the first occurrence in the payload is printed near the end
 	i := bytes.Index(payload, []byte("node-a"))
 	payload[i] = 0xff
-	s, err := load.Read("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
+	s, err := Read("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -317,7 +316,7 @@ func TestStores_ReadRawValueFiles(t *testing.T) {
 			files["raw/etcd_"+name] = file
 		}
 	}
-	s, err := load.Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil || len(s.Documents) != 8 || len(s.Gaps) > 0 || len(s.Stores) != 1 || s.Stores[0].Format == "" {
 		t.Fatalf("%v: %d documents, gaps %v, %+v", err, len(s.Documents), s.Gaps, s.Stores)
 	}
@@ -330,7 +329,7 @@ func TestStores_RecordDeletedObjects(t *testing.T) {
 	files := readFixtureDir(t, capturedBucket+"/bucket/meta/cluster1")
 	files["schema_registry"] = &fstest.MapFile{Data: []byte("d")}
 	files["bifrost_config"] = &fstest.MapFile{Data: files["bifrost_config"].Data[:1000]}
-	s, err := load.Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -352,7 +351,7 @@ func TestStores_UnreadableStoreIsGap(t *testing.T) {
 		"object": {"e\xa2\x67version\x62V9\x65value\x80",
 			`the object's envelope has version "V9", but only "V1" is supported`},
 	} {
-		s, err := load.Read("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
+		s, err := Read("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
 		if err == nil || !strings.Contains(err.Error(), c.want) || len(sourceGaps(s)) != 1 {
 			t.Errorf("%s: %v, gaps %q", name, err, sourceGaps(s))
 		}
@@ -404,7 +403,7 @@ func TestFind_Stores(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			chdirToTempTree(t, c.files)
-			captures, err := load.Find(c.paths)
+			captures, err := Find(c.paths)
 			if got := formatCaptures(captures); got != c.want || (err == nil) != (c.want != "") {
 				t.Errorf("%v, found\n%s\nwant\n%s", err, got, c.want)
 			}
@@ -422,7 +421,7 @@ func FuzzStore(f *testing.F) {
 		if !fs.ValidPath(name) || name == "." {
 			return
 		}
-		s, err := load.Read("x", fstest.MapFS{name: {Data: text}}, name)
+		s, err := Read("x", fstest.MapFS{name: {Data: text}}, name)
 		if err != nil || s.Logs == nil {
 			return
 		}

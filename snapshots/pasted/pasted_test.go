@@ -1,4 +1,4 @@
-package pasted_test
+package pasted
 
 import (
 	"fmt"
@@ -8,14 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/pasted"
 	"restate-lint/snapshots/text"
-)
-
-// The limits of the parser.
-const (
-	maxLineLength = 4 << 10 // bytes
-	maxEntries    = 1 << 14 // loglets, and nodes
 )
 
 func readTestdata(t testing.TB, name string) string {
@@ -27,14 +20,14 @@ func readTestdata(t testing.TB, name string) string {
 	return string(content)
 }
 
-func parse(content string) *pasted.Output {
-	output := new(pasted.Output)
+func parse(content string) *Output {
+	output := new(Output)
 	output.Read(text.FromBytes("pasted", []byte(content)), []byte(content))
 	return output
 }
 
 // summarize lists each loglet of output with the members that are known to be absent.
-func summarize(output *pasted.Output) string {
+func summarize(output *Output) string {
 	var loglets []string
 	for _, loglet := range output.Loglets() {
 		summary := loglet.ID.String()
@@ -103,7 +96,7 @@ func TestRead_BoundsLogletsAndNodes(t *testing.T) {
 	if o := parse("L-ID KIND NODESET\n" + logs.String()); !o.Truncated || len(o.Loglets()) != maxEntries {
 		t.Errorf("kept %d loglets, truncated: %t", len(o.Loglets()), o.Truncated)
 	}
-	if o := parse("Node Configuration (v1)\nNODE GEN NAME\n" + nodes.String()); !o.Truncated || o.Presence(maxEntries+1) != pasted.Unverified {
+	if o := parse("Node Configuration (v1)\nNODE GEN NAME\n" + nodes.String()); !o.Truncated || o.Presence(maxEntries+1) != Unverified {
 		t.Errorf("the dropped node is %s, truncated: %t", o.Presence(maxEntries+1), o.Truncated)
 	}
 }
@@ -122,7 +115,7 @@ func FuzzRead(f *testing.F) {
 				t.Errorf("loglet %v is at byte %d of %d", loglet.ID, loglet.Pos.Offset, len(content))
 			}
 			for _, id := range loglet.Nodeset {
-				if output.Presence(id) == pasted.Unknown {
+				if output.Presence(id) == Unknown {
 					t.Errorf("pasted text cannot prove that %v has no tombstone", id)
 				}
 			}

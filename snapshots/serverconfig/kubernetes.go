@@ -186,7 +186,7 @@ var envReferencePattern = text.LazyRegexp(`\$\(([^()]*)\)`)
 // The variables named in declared count as declared before the container's own. So do variables
 // from a ConfigMap, in whose values references are not expanded.
 func parseContainer(v *yamlValue, declared []string, configs namespaceView) workload {
-	limit := ParseMemoryQuantity(v.str("resources", "limits", "memory"))
+	limit := parseMemoryQuantity(v.str("resources", "limits", "memory"))
 	w := workload{Container: Container{MemoryLimit: limit}, image: v.str("image")}
 	known := make(map[string]bool)
 	for _, name := range declared {

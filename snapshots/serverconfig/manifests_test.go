@@ -1,4 +1,4 @@
-package serverconfig_test
+package serverconfig
 
 import (
 	"fmt"
@@ -8,13 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
 // summarizeServers renders each server's container, followed by its settings with their line
 // numbers in file.
-func summarizeServers(file string, servers []*serverconfig.Server) string {
+func summarizeServers(file string, servers []*Server) string {
 	var summary strings.Builder
 	for _, s := range servers {
 		c := s.Container
@@ -60,7 +59,7 @@ b: 2 of 1.8.1, 0 bytes, open true, lost "", renamed true, nowhere ""
 		if err != nil {
 			t.Fatal(err)
 		}
-		servers, err := serverconfig.ParseManifest(text.FromBytes(name, file), file)
+		servers, err := ParseManifest(text.FromBytes(name, file), file)
 		if got := summarizeServers(string(file), servers); err != nil || got != want {
 			t.Errorf("%s: %v\n%s\nwant\n%s", name, err, got, want)
 		}
@@ -78,7 +77,7 @@ func TestParseEnvironment_StripsQuotes(t *testing.T) {
 		`Environment="RESTATE_NODE_NAME=n1" "RESTATE_CLUSTER_NAME=a b" RESTATE_ROLES=[worker,admin]
 			Environment=RESTATE_METADATA_CLIENT__ADDRESSES=[http://n1:5122,http://n2:5122]`,
 	} {
-		servers := serverconfig.ParseEnvironment(text.FromBytes("file", nil), []byte(file), false)
+		servers := ParseEnvironment(text.FromBytes("file", nil), []byte(file), false)
 		if len(servers) != 1 {
 			t.Errorf("%s\n%d servers", file, len(servers))
 		} else if got := fmt.Sprint(maps.Collect(servers[0].All())); got != want {
@@ -90,7 +89,7 @@ func TestParseEnvironment_StripsQuotes(t *testing.T) {
 // A capture may list the names of a server's variables. A file with values is not such a list.
 func TestParseVariableNames_RejectsAssignments(t *testing.T) {
 	for file, want := range map[string]int{"RESTATE_NODE_NAME RESTATE_ROLES\n": 2, "RESTATE_NODE_NAME=n1\nRESTATE_ROLES=[worker]\n": 0} {
-		if got := len(serverconfig.ParseVariableNames([]byte(file))); got != want {
+		if got := len(ParseVariableNames([]byte(file))); got != want {
 			t.Errorf("%s%d names, want %d", file, got, want)
 		}
 	}
@@ -105,7 +104,7 @@ func TestParseManifest_RejectsExpensiveYAML(t *testing.T) {
 		"aliases": begins + "&a [x]\nb: &b [" + strings.Repeat("*a,", 30) + "]\nc: &c [" + strings.Repeat("*b,", 30) +
 			"]\nd: [" + strings.Repeat("*c,", 30) + "]\n",
 	} {
-		if servers, _ := serverconfig.ParseManifest(text.FromBytes(name, nil), []byte(file)); len(servers) > 0 {
+		if servers, _ := ParseManifest(text.FromBytes(name, nil), []byte(file)); len(servers) > 0 {
 			t.Errorf("%s: %d servers", name, len(servers))
 		}
 	}
@@ -119,18 +118,17 @@ func TestParseManifest_BoundsRepeatedReferences(t *testing.T) {
 			"\n---\nkind: Pod\nspec:\n  containers:\n  - &c {image: restate}\n" + strings.Repeat("  - *c\n", containers) +
 			"  volumes:\n  - &v {configMap: {name: c}}\n" + strings.Repeat("  - *v\n", volumes))
 	}
-	if _, err := serverconfig.ParseManifest(text.FromBytes("pod", nil), pod(6000, 6000)); err == nil {
+	if _, err := ParseManifest(text.FromBytes("pod", nil), pod(6000, 6000)); err == nil {
 		t.Error("alias expansion is not bounded")
 	}
-	servers, err := serverconfig.ParseManifest(text.FromBytes("pod", nil), pod(100, 100))
+	servers, err := ParseManifest(text.FromBytes("pod", nil), pod(100, 100))
 	if err != nil || !servers[0].Has("roles") || servers[100].Has("roles") || !servers[100].Container.HasExternalSettings {
 		t.Error("the ConfigMap is read for each use", err)
 	}
 }
 
 // Bracket depth is counted across lines, but not inside comments and strings.
-func TestManifestJSON_RejectsDeepBrackets(t *testing.T) {
-	const maxNesting = 100
+func TestParseYAML_RejectsDeepBrackets(t *testing.T) {
 	for file, want := range map[string]bool{
 		"a: " + strings.Repeat("[\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):         false,
 		"a: " + strings.Repeat("[ # ]\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):     false,
@@ -138,8 +136,8 @@ func TestManifestJSON_RejectsDeepBrackets(t *testing.T) {
 		"a: [\n" + strings.Repeat("[x],\n", 10*maxNesting) + "]\n":                                true,
 		"a: |\n" + strings.Repeat("  \\033[1m {\n", 10*maxNesting) + strings.Repeat("# [\n", 200): true,
 	} {
-		if _, err := serverconfig.ManifestJSON([]byte(file)); (err == nil) != want {
-			t.Errorf("%.20q: got the error %v, want success: %v", file, err, want)
+		if got := parseYAML([]byte(file), 0) != nil; got != want {
+			t.Errorf("%.20q: parsed %v, want %v", file, got, want)
 		}
 	}
 }
@@ -160,8 +158,8 @@ func FuzzManifest(f *testing.F) {
 	f.Add([]byte("RESTATE_NODE_NAME=\"\" RESTATE_ROLES=[a,{b=c},\"d\"] RESTATE_BIND_PORT=' '"))
 	f.Fuzz(func(_ *testing.T, file []byte) {
 		source := text.FromBytes("file", file)
-		servers, _ := serverconfig.ParseManifest(source, file)
-		for _, s := range append(servers, serverconfig.ParseEnvironment(source, file, false)...) {
+		servers, _ := ParseManifest(source, file)
+		for _, s := range append(servers, ParseEnvironment(source, file, false)...) {
 			s.MissingRequired()
 			for name := range s.All() {
 				s.Pos(name)
@@ -170,14 +168,9 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-func TestParseManifest_ReplicasDefaultToOne(t *testing.T) {
+func TestParseReplicas_DefaultsToOne(t *testing.T) {
 	for replicas, want := range map[string]int{"0": 0, "3": 3, "-5": 1, "999999999999": 1, "": 1} {
-		file := []byte("services:\n  a:\n    image: restatedev/restate\n    scale: " + replicas + "\n")
-		servers, err := serverconfig.ParseManifest(text.FromBytes("compose.yml", file), file)
-		if err != nil || len(servers) != 1 {
-			t.Fatalf("%q: %d servers, %v", replicas, len(servers), err)
-		}
-		if got := servers[0].Container.Replicas; got != want {
+		if got := parseReplicas(replicas); got != want {
 			t.Errorf("%q: got %d, want %d", replicas, got, want)
 		}
 	}

@@ -5,11 +5,10 @@ import (
 	"strings"
 )
 
-// ParseEnvValue parses the value of an environment variable as restate-server does: as a number, a
+// parseEnvValue parses the value of an environment variable as restate-server does: as a number, a
 // boolean, a list in brackets, a table in braces or a quoted string. Any other input is returned
-// unchanged, as a string. The result is an int64, float64, bool, string, []any or map[string]any,
-// and can be passed to [Setting.Rejects].
-func ParseEnvValue(written string) any {
+// unchanged, as a string.
+func parseEnvValue(written string) any {
 	p := valueParser{rest: written}
 	if value, ok := p.parseValue(0); ok && strings.TrimSpace(p.rest) == "" {
 		return value

@@ -17,10 +17,10 @@ var quantityFactors = map[string]float64{
 	"Ki": 1 << 10, "Mi": 1 << 20, "Gi": 1 << 30, "Ti": 1 << 40, "Pi": 1 << 50, "Ei": 1 << 60,
 }
 
-// ParseMemoryQuantity returns the bytes in a Kubernetes quantity, or 0 if it is invalid. The suffix
+// parseMemoryQuantity returns the bytes in a Kubernetes quantity, or 0 if it is invalid. The suffix
 // m means thousandths: kube-apiserver 1.34.3 returns 0.4Gi as 429496729600m. A size that only
 // ParseSize accepts, such as 512MB, is read as its author meant it.
-func ParseMemoryQuantity(written string) uint64 {
+func parseMemoryQuantity(written string) uint64 {
 	parts := quantityPattern().FindStringSubmatch(written)
 	if parts == nil {
 		if bytes, ok := ParseSize(written); ok {

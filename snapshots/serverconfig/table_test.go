@@ -1,4 +1,4 @@
-package serverconfig_test
+package serverconfig
 
 import (
 	"os"
@@ -7,15 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pelletier/go-toml/v2"
-
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
 func TestSuggestName(t *testing.T) {
-	_, newest := serverconfig.TestedRange()
+	_, newest := TestedRange()
 	for name, want := range map[string]string{
 		"cluster_name": "cluster-name",
 		// from RESTATE_WORKER_SNAPSHOTS_DESTINATION
@@ -37,7 +34,7 @@ func TestSuggestName(t *testing.T) {
 		"colour":                          "",
 		"":                                "",
 	} {
-		if got := serverconfig.SuggestName(name, newest); got != want {
+		if got := SuggestName(name, newest); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
@@ -53,9 +50,8 @@ func TestRejects_MatchesRealServer(t *testing.T) {
 	for line := range strings.Lines(string(answers)) {
 		fields := strings.Split(strings.TrimSpace(line), "\t")
 		for _, value := range fields[2:] {
-			var file map[string]any
-			err := toml.Unmarshal([]byte("value = "+value), &file)
-			if err != nil || serverconfig.LookupSetting(fields[0]).Rejects(file["value"]) != (fields[1] == "refuses") {
+			file, err := decodeTOML([]byte("value = " + value))
+			if err != nil || LookupSetting(fields[0]).Rejects(file["value"]) != (fields[1] == "refuses") {
 				t.Errorf("%s: the server %s %s (%v)", fields[0], fields[1], value, err)
 			}
 		}
@@ -71,7 +67,7 @@ func TestParseEnvValue(t *testing.T) {
 		`[{name="c", brokers=[a:1,b:2]}]`: []any{map[string]any{"name": "c", "brokers": []any{"a:1", "b:2"}}},
 		`[{"name":"c"}]`:                  `[{"name":"c"}]`,
 	} {
-		if got := serverconfig.ParseEnvValue(written); !reflect.DeepEqual(got, want) {
+		if got := parseEnvValue(written); !reflect.DeepEqual(got, want) {
 			t.Errorf("%.50s: got %#.50v", written, got)
 		}
 	}
@@ -87,14 +83,14 @@ func TestParseFile_DetectsServerConfigBySettings(t *testing.T) {
 		"worker = 4":           false,
 		"[worker]\nqueues = 4": false,
 	} {
-		if got := serverconfig.ParseFile(text.FromBytes("any.conf", nil), []byte(file)) != nil; got != want {
+		if got := ParseFile(text.FromBytes("any.conf", nil), []byte(file)) != nil; got != want {
 			t.Errorf("%s\ngot %v", file, got)
 		}
 	}
 }
 
 func TestIsReadBy_UntestedReleases(t *testing.T) {
-	tls := serverconfig.LookupSetting("tls") // unknown to 1.7.2, known to 1.7.4
+	tls := LookupSetting("tls") // unknown to 1.7.2, known to 1.7.4
 	for patch, want := range map[int]bool{2: false, 3: true, 6: true, 11: true, 12: true} {
 		if got := tls.IsReadBy(cluster.Release{Major: 1, Minor: 7, Patch: patch}); got != want {
 			t.Errorf("1.7.%d: got %v", patch, got)
@@ -104,18 +100,17 @@ func TestIsReadBy_UntestedReleases(t *testing.T) {
 
 // Every type in the catalog has a validator and a description, and every required setting exists.
 func TestCatalog_EverySettingHasKnownType(t *testing.T) {
-	for _, name := range serverconfig.SettingNames() {
-		s := serverconfig.LookupSetting(name)
+	for name, s := range loadCatalog().settings {
 		wrong := []any{int64(-1), "§ §", []any{int64(1)}, map[string]any{}}
 		refused := slices.ContainsFunc(wrong, s.Rejects)
 		if s.Type != "any" && (s.ExpectedValues() == "" || !refused) {
 			t.Errorf("%s: takes %q, refuses a wrong value: %v", name, s.ExpectedValues(), refused)
 		}
-		table := name[:strings.LastIndexByte(name, '.')+1]
+		table, _ := splitName(name)
 		for word, needs := range s.Requires {
 			for _, need := range needs {
-				if beside := table + need; word != "table" && serverconfig.LookupSetting(beside) == nil ||
-					word == "table" && serverconfig.LookupSetting(name+"."+need) == nil {
+				if beside := table + need; word != "table" && LookupSetting(beside) == nil ||
+					word == "table" && LookupSetting(name+"."+need) == nil {
 					t.Errorf("%s = %s needs %s, which is no setting", name, word, need)
 				}
 			}

@@ -211,10 +211,10 @@ func (s *Setting) SuggestValue(value any, inVariable bool) string {
 			return strconv.Quote(word)
 		}
 	}
-	if number := ParseEnvValue(written); !hasType[string](number) && !hasType[[]any](number) && !s.Rejects(number) {
+	if number := parseEnvValue(written); !hasType[string](number) && !hasType[[]any](number) && !s.Rejects(number) {
 		return fmt.Sprint(number, ", without quotes")
 	}
-	if list := ParseEnvValue("[" + written + "]"); s.isChoiceList() && !s.Rejects(list) {
+	if list := parseEnvValue("[" + written + "]"); s.isChoiceList() && !s.Rejects(list) {
 		return strings.ReplaceAll(fmt.Sprintf("%q", list), `" "`, `", "`)
 	}
 	return ""

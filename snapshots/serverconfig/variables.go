@@ -68,13 +68,13 @@ func (v variable) parseFor(setting string) any {
 	if v.unknown {
 		return nil
 	}
-	value, known := ParseEnvValue(v.value), LookupSetting(setting)
+	value, known := parseEnvValue(v.value), LookupSetting(setting)
 	likeFlag := known != nil && (strings.HasPrefix(v.name, "--") || strings.Contains(known.Flag, "variable"))
 	if !likeFlag || !known.Rejects(value) {
 		return value
 	}
 	if known.isChoiceList() {
-		return ParseEnvValue("[" + v.value + "]")
+		return parseEnvValue("[" + v.value + "]")
 	}
 	return v.value
 }

@@ -1,11 +1,9 @@
-package serverlog_test
+package serverlog
 
 import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"restate-lint/snapshots/serverlog"
 )
 
 // An invocation that crashes its partition does so again after each restart. Its id appears in the
@@ -39,7 +37,7 @@ func TestUnresolvedErrors_NamesCrashingInvocation(t *testing.T) {
 			log = fmt.Appendf(log, "2026-12-22T07:%02d:%02d.000000Z ERROR restate_worker: %s\n", (i+1)/60, (i+1)%60, message)
 		}
 		got := "none"
-		for _, trouble := range serverlog.UnresolvedErrors(readMerged(t, log)) {
+		for _, trouble := range UnresolvedErrors(readMerged(t, log)) {
 			got = trouble.Subject
 		}
 		if got != example.want {

@@ -298,17 +298,6 @@ func extractReason(message string) Reason {
 	return Reason(strings.Replace(message[:min(len(message), 150)], "://", "://…", 1))
 }
 
-// KnownTexts returns, in sorted order, a text that identifies each message that the reader knows.
-// They can serve as fixed strings for grep.
-func KnownTexts() (texts []string) {
-	for key := range messagePatterns {
-		parts := strings.Split(key, "…")
-		texts = append(texts, parts[len(parts)-1])
-	}
-	slices.Sort(texts)
-	return texts
-}
-
 // Most of a large log is irrelevant, and searching it takes a tenth of the time of parsing it. So
 // only the lines within prefilterContext bytes of a known text or of a buffer boundary are parsed.
 // That suffices to determine the writers, time range and log levels.

@@ -1,35 +1,20 @@
-package serverlog_test
+package serverlog
 
 import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
 	"io/fs"
 	"os"
 	"reflect"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots/archives"
-	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
-)
-
-// The limits of the reader.
-const (
-	sniffLength        = 64 << 10 // bytes that IsLog examines
-	maxLineLength      = 16 << 20 // bytes
-	maxMessages        = 25_000   // messages that DropOldMessages keeps
-	maxNodesPerMessage = 64
 )
 
 // readIncidentLogs returns the contents of an incident's log files, by file name.
@@ -47,17 +32,17 @@ func readIncidentLogs(t testing.TB, incident string) map[string][]byte {
 	return logs
 }
 
-func readMerged(t testing.TB, content []byte) []*serverlog.Log {
+func readMerged(t testing.TB, content []byte) []*Log {
 	t.Helper()
-	logs, err := serverlog.Read(text.FromBytes("server.log", content))
+	logs, err := Read(text.FromBytes("server.log", content))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return serverlog.Merge(logs)
+	return Merge(logs)
 }
 
 // withoutPositions returns a copy of log without its source, labels and byte offsets.
-func withoutPositions(log *serverlog.Log) serverlog.Log {
+func withoutPositions(log *Log) Log {
 	result := *log
 	result.Source, result.Labels, result.Messages = nil, "", slices.Clone(log.Messages)
 	for i := range result.Messages {
@@ -140,7 +125,7 @@ var lineWrappers = map[string]func(i int, line string) string{
 }
 
 func TestRead_IgnoresCollectorWrapping(t *testing.T) {
-	for _, incident := range exhaustive.Sample([]string{"orders", "orders-1.7.12"}, 2) {
+	for _, incident := range []string{"orders", "orders-1.7.12"} {
 		for name, content := range readIncidentLogs(t, incident) {
 			want := readMerged(t, content)
 			if len(want) != 1 || len(want[0].Messages) < 40 {
@@ -153,7 +138,7 @@ func TestRead_IgnoresCollectorWrapping(t *testing.T) {
 						lines[i] = wrap(i, lines[i])
 					}
 					wrapped := []byte(strings.Join(lines, "\n"))
-					if !serverlog.IsLog(wrapped) {
+					if !IsLog(wrapped) {
 						t.Error("IsLog returned false")
 					}
 					got := readMerged(t, wrapped)
@@ -188,7 +173,7 @@ func TestRead_SkipsNULBytes(t *testing.T) {
 // One file may interleave the lines of all servers.
 func TestRead_SeparatesServersInOneFile(t *testing.T) {
 	rest := make(map[string][]string)
-	want := make(map[string]serverlog.Log)
+	want := make(map[string]Log)
 	for name, content := range readIncidentLogs(t, "orders") {
 		rest[name] = strings.SplitAfter(string(content), "\n")
 		want[name] = withoutPositions(readMerged(t, content)[0])
@@ -221,7 +206,7 @@ func TestRead_SeparatesServersInOneFile(t *testing.T) {
 func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 	var log bytes.Buffer
 	start := time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
-	count := exhaustive.Choose(10_000, 100_000)
+	count := 100_000
 	for i := range count {
 		at := start.Add(time.Duration(i) * 100 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
 		fmt.Fprintf(&log, "%s  WARN restate_bifrost::appender: Append wave failed, retrying with a new wave after 1s 5ms. Status is [N1(COMMITTED), N2(ERROR(attempts=5, last_err='x'))] log_id=7\n", at)
@@ -231,72 +216,22 @@ func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 		t.Fatalf("kept %d messages", len(logs[0].Messages))
 	}
 	m := logs[0].Messages[0]
-	if m.Kind != serverlog.AppendWaveFailed || m.ID != 7 || int(m.Count) != count || m.LastTime-m.Time != serverlog.Time(count-1)*100*serverlog.Millisecond ||
-		m.Duration != 1005*serverlog.Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
+	if m.Kind != AppendWaveFailed || m.ID != 7 || int(m.Count) != count || m.LastTime-m.Time != Time(count-1)*100*Millisecond ||
+		m.Duration != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
 		t.Errorf("got %+v", m)
 	}
-}
-
-// knownMessages returns a matching message for each entry of messagePatterns in messages.go.
-func knownMessages(t *testing.T) (messages []string) {
-	t.Helper()
-	file, err := parser.ParseFile(token.NewFileSet(), "messages.go", nil, parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatal(err)
-	}
-	unquote := func(literal ast.Expr) string {
-		value, err := strconv.Unquote(types.ExprString(literal))
-		if err != nil {
-			t.Fatalf("%s is not a string literal", types.ExprString(literal))
-		}
-		return value
-	}
-	for node := range ast.Preorder(file) {
-		spec, ok := node.(*ast.ValueSpec)
-		if !ok || spec.Names[0].Name != "messagePatterns" {
-			continue
-		}
-		for _, element := range spec.Values[0].(*ast.CompositeLit).Elts {
-			entry := element.(*ast.KeyValueExpr)
-			prefix, infix, _ := strings.Cut(unquote(entry.Key), "…")
-			message := prefix + "1 " + infix + " "
-			for _, field := range entry.Value.(*ast.CompositeLit).Elts {
-				if field := field.(*ast.KeyValueExpr); types.ExprString(field.Key) == "requiredText" {
-					message += unquote(field.Value)
-				}
-			}
-			messages = append(messages, message)
-		}
-	}
-	if len(messages) == 0 {
-		t.Fatal("messages.go does not declare messagePatterns")
-	}
-	return messages
 }
 
 // The prefilter must find each known text at any alignment, while skipping most other lines.
 func TestPrefilter_KeepsKnownMessages(t *testing.T) {
 	const start = "2026-12-22T07:19:38.364189Z  INFO restate_node: "
 	noise := strings.Repeat(start+"Rebalancing the memory budget\n", 2000)
-	// The prefilter probes every seventh byte. Each gap is too long to be parsed as the context of
-	// its neighbors, so a warning is counted only if the prefilter finds its text.
-	const probeStride = 7
-	warning := strings.Replace(start, "INFO", "WARN", 1)
-	gap := strings.Repeat(start+strings.Repeat("x", 2000)+"\n", 20)
-	countWarnings := func(message string) int {
-		// the first warning of a file is always parsed
-		content := []byte(warning + "first\n" + gap)
-		for shift := range probeStride + 1 {
-			content = fmt.Appendf(content, "%s%s\n%s%s\n%s", start, strings.Repeat("x", shift+1), warning, message, gap)
-		}
-		return readMerged(t, content)[0].Warnings - 1
-	}
-	if got := countWarnings("Rebalancing the memory budget"); got != 0 {
-		t.Fatalf("%d unknown messages were parsed, want none", got)
-	}
-	for _, message := range knownMessages(t) {
-		if got := countWarnings(message); got != probeStride+1 {
-			t.Errorf("%q is found %d times, want %d", message, got, probeStride+1)
+	for _, f := range slices.Concat(patternsByFirstByte[:]...) {
+		message := f.prefix + "1 " + f.infix + " " + f.requiredText
+		for shift := range probeStride {
+			if at := indexKnownText([]byte(noise[:1000+shift] + message + noise[:1000])); at < 1000 || at > 1010+len(message) {
+				t.Errorf("%q is found at %d", message, at)
+			}
 		}
 	}
 	log := readMerged(t, []byte(strings.Repeat(noise+start+"Won metadata cluster leadership\n", 100)+noise))[0]
@@ -336,7 +271,7 @@ func TestIsLog_RejectsOtherFiles(t *testing.T) {
 		"", "restate_", `{"version": 3, "cluster_name": "restate_orders"}`, "[worker]\nlog-filter = \"warn,restate_node=info\"\n",
 		"2026-12-22T07:19:37Z INFO starting another program\n", "2026-12-22 07:19:37 starting restate_node: text\n",
 	} {
-		if serverlog.IsLog([]byte(head)) {
+		if IsLog([]byte(head)) {
 			t.Errorf("IsLog(%q) returned true", head)
 		}
 	}
@@ -373,28 +308,30 @@ func FuzzRead(f *testing.F) {
 
 // The message limit applies to all files together, and the newest messages are kept.
 func TestDropOldMessages_BoundsTotal(t *testing.T) {
-	exhaustive.Only(t, "needs a huge input")
-	var logs []*serverlog.Log
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
+	var logs []*Log
 	for file := range 50 {
-		log := &serverlog.Log{Messages: []serverlog.Message{{Kind: serverlog.JoinedCluster, Time: serverlog.Time(file + 1)}}}
+		log := &Log{Messages: []Message{{Kind: JoinedCluster, Time: Time(file + 1)}}}
 		for i := range 10_000 {
-			log.Messages = append(log.Messages, serverlog.Message{Kind: serverlog.BecameLeader, Time: serverlog.Time(file+1)*serverlog.Hour + serverlog.Time(i)})
+			log.Messages = append(log.Messages, Message{Kind: BecameLeader, Time: Time(file+1)*Hour + Time(i)})
 		}
 		logs = append(logs, log)
-		serverlog.DropOldMessages(logs)
+		DropOldMessages(logs)
 	}
 	kept := 0
 	for _, log := range logs {
 		kept += len(log.Messages)
 	}
-	if kept > 2*maxMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].DroppedBefore < 40*serverlog.Hour {
+	if kept > 2*maxMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].DroppedBefore < 40*Hour {
 		t.Errorf("kept %d messages, since %v", kept, logs[0].DroppedBefore)
 	}
 }
 
 func TestRead_ReportsOverlongLine(t *testing.T) {
 	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2\n"
-	logs, err := serverlog.Read(text.FromBytes("n1.log", []byte(message+strings.Repeat("x", maxLineLength+1))))
+	logs, err := Read(text.FromBytes("n1.log", []byte(message+strings.Repeat("x", maxLineLength+1))))
 	if len(logs) != 1 || err == nil || !strings.Contains(err.Error(), "the rest was not read") {
 		t.Errorf("%d logs, %v", len(logs), err)
 	}

@@ -2,11 +2,10 @@ package text
 
 import (
 	"bytes"
-	"math/rand/v2"
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 )
 
 // naiveLine is the reference implementation of Source.Lines for a single offset.
@@ -54,8 +53,8 @@ func checkLines(t *testing.T, text []byte, offsets []int64) {
 
 // Source.Lines must agree with naiveLine on random texts.
 func TestSourceLines_MatchesNaiveImplementation(t *testing.T) {
-	random := rand.New(rand.NewPCG(5, 5))
-	for range exhaustive.Choose(20, 300) {
+	random := property.Rand(5)
+	for range 300 {
 		text := make([]byte, random.IntN(200_000))
 		for i := range text {
 			text[i] = "abc\n\r"[random.IntN(5)]

@@ -10,9 +10,8 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// MaxValueSize limits the size in bytes of a single JSON value that must be buffered whole. It is a
-// variable so that tests can lower it.
-var MaxValueSize = 64 << 20
+// MaxValueSize limits the size in bytes of a single JSON value that must be buffered whole.
+const MaxValueSize = 64 << 20
 
 const (
 	// maxDepth limits the nesting of JSON values. Restate's own documents have fewer than 20

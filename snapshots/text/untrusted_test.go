@@ -7,6 +7,8 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 	"pgregory.net/rapid"
+
+	"restate-lint/internal/testing/property"
 )
 
 func TestUntrusted_PrintsPlainNamesUnchanged(t *testing.T) {
@@ -42,7 +44,7 @@ func TestUntrusted_QuotesUnusualStrings(t *testing.T) {
 // For any input, the output has no breaking space, newline, terminal escape or shell substitution,
 // and no unescaped quote inside its quotes.
 func TestUntrusted_CannotEscapeQuotes(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		got := Untrusted(rapid.String().Draw(t, "text")).String()
 		if strings.ContainsAny(got, " \n\r\t\x1b$`") || len(got) > maxStringLength {
 			t.Fatalf("got %q", got)
@@ -57,7 +59,7 @@ func TestUntrusted_CannotEscapeQuotes(t *testing.T) {
 // For any node name, TOMLString parses back to that name and contains nothing that a shell would
 // expand.
 func TestUntrusted_TOMLStringRoundTrips(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		name := rapid.OneOf(rapid.StringN(0, 200, -1), rapid.StringMatching("[nN3 $`#\\[\"\\\\]{1,8}")).Draw(t, "name")
 		literal := Untrusted(name).TOMLString()
 		var read struct{ Name string }

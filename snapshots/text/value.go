@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"math"
 	"strconv"
 	"strings"
@@ -285,9 +286,8 @@ func (o *Object) Set(name string, value gjson.Result) {
 	o.fields = append(o.fields, field{name, value})
 }
 
-// All iterates over the names and values of the fields, in document order. See [Value.Elements]
-// for the type of the result.
-func (o *Object) All() func(yield func(string, Value) bool) {
+// All iterates over the names and values of the fields, in document order.
+func (o *Object) All() iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		for _, f := range o.fields {
 			if !yield(f.name, o.child(f.value, o.fieldPointerPrefix, f.name)) {
@@ -387,10 +387,7 @@ func (r *Row) Cell(column string) Value {
 
 // Elements iterates over up to limit elements of the array v. It records an anomaly if v is not an
 // array or is longer.
-//
-// The result is not an iter.Seq, for which every importing package would compile a copy of the
-// methods of gjson.Result.
-func (v Value) Elements(limit int) func(yield func(Value) bool) {
+func (v Value) Elements(limit int) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		if !v.IsArray() {
 			v.ReportInvalid("an array")

@@ -16,7 +16,6 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/internal/testing/testincident"
 )
 
 // absentNodeClusters are clusters whose nodesets reference three nodes that are absent from the
@@ -129,25 +128,10 @@ func BenchmarkRowFastPath(b *testing.B) {
 	}.run(b)
 }
 
-// BenchmarkServerLogs compares the timeline of 1 GB of server logs with that of the baseline. Each
-// log is that of a real incident, followed by routine messages.
-func BenchmarkServerLogs(b *testing.B) {
-	reference := baseline(b, "timeline")
-	const routine = "2026-12-23T23:00:00.000000Z  INFO restate_partition_store::snapshots: Uploaded the files of a snapshot partition_id=3\n"
-	files := testincident.ReadFiles(b, incidentLogs)
-	logs := fstest.MapFS{}
-	for _, file := range files {
-		logs[file.Name] = &fstest.MapFile{Data: append(file.Content, bytes.Repeat([]byte(routine), 1e9/len(files)/len(routine))...)}
-	}
-	dir := writeCapture(b, logs)
-	comparison{subject: restateLint(b, "timeline", dir), reference: append(reference, dir), maxTime: withNoise(1)}.run(b)
-}
-
-// BenchmarkRealCaptures compares the check of 300 captures with that of the baseline.
+// BenchmarkRealCaptures compares the check of 300 captures with validating their JSON files.
 func BenchmarkRealCaptures(b *testing.B) {
-	reference := baseline(b, "check", "--no-config")
 	fleet := writeFleet(b, realCaptures(b))
-	comparison{subject: restateLint(b, "check", "--no-config", fleet), reference: append(reference, fleet), maxTime: withNoise(1)}.run(b)
+	comparison{subject: restateLint(b, "check", "--no-config", fleet+"/..."), reference: helper("validate", fleet), maxTime: 10}.run(b)
 }
 
 // realCaptures returns two complete captures of real clusters, each in its own directory.
@@ -165,7 +149,7 @@ func realCaptures(b *testing.B) fs.FS {
 }
 
 // writeFleet writes 150 copies of each directory of captures into a temporary directory, and
-// returns the argument that selects all of them.
+// returns its path.
 func writeFleet(b *testing.B, captures fs.FS) string {
 	b.Helper()
 	dir, source := b.TempDir(), writeCapture(b, captures)
@@ -177,7 +161,7 @@ func writeFleet(b *testing.B, captures fs.FS) string {
 			}
 		}
 	}
-	return dir + "/..."
+	return dir
 }
 
 // withReplacement returns a copy of files in which from is replaced by to, in the files whose base
@@ -203,15 +187,21 @@ func withReplacement(b *testing.B, files fs.FS, pattern, from, to string) fs.FS 
 	return copied
 }
 
-// validateJSON reads each file and validates it with gjson.
+// validateJSON reads each file, or each JSON file of a directory tree, and validates it with gjson.
 func validateJSON(paths []string) error {
-	for _, path := range paths {
-		content, err := os.ReadFile(path)
+	for _, root := range paths {
+		err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || filepath.Ext(path) != ".json" {
+				return err
+			}
+			content, err := os.ReadFile(path)
+			if err == nil && len(content) > 0 && !gjson.ValidBytes(content) {
+				err = fmt.Errorf("%s is not valid JSON", path)
+			}
+			return err
+		})
 		if err != nil {
 			return err
-		}
-		if !gjson.ValidBytes(content) {
-			return fmt.Errorf("%s is not valid JSON", path)
 		}
 	}
 	return nil

@@ -4,9 +4,6 @@
 // result is a ratio to another process of the same run, so it holds on slow and busy machines too.
 //
 //	go test -tags bench -run '^$' -bench . -benchtime 1x ./internal/testing/benchmarks
-//
-// To compare with an older commit as well, set RESTATE_LINT_BASELINE to the absolute path of a
-// binary that was built from it.
 package benchmarks
 
 import (
@@ -22,12 +19,8 @@ import (
 	"testing"
 )
 
-const (
-	// baselineEnv names a restate-lint binary of an older commit. It is optional.
-	baselineEnv = "RESTATE_LINT_BASELINE"
-	// helperEnv makes the test binary run the named entry of helpers instead of the benchmarks.
-	helperEnv = "RESTATE_LINT_BENCHMARK_HELPER"
-)
+// helperEnv makes the test binary run the named entry of helpers instead of the benchmarks.
+const helperEnv = "RESTATE_LINT_BENCHMARK_HELPER"
 
 // helpers holds the small programs that the test binary can act as, by name.
 var helpers = map[string]func(arguments []string) error{"launch": launch, "validate": validateJSON}
@@ -70,17 +63,6 @@ func restateLint(b *testing.B, arguments ...string) command {
 	path, err := buildProgram()
 	if err != nil {
 		b.Fatal(err)
-	}
-	return append(command{path}, arguments...)
-}
-
-// baseline returns the command that runs the binary named by baselineEnv with the given arguments.
-// It skips the benchmark if the variable is not set.
-func baseline(b *testing.B, arguments ...string) command {
-	b.Helper()
-	path := os.Getenv(baselineEnv)
-	if path == "" {
-		b.Skipf("set %s to a restate-lint binary of an older commit", baselineEnv)
 	}
 	return append(command{path}, arguments...)
 }

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/testincident"
-	"restate-lint/snapshots/serverlog"
 )
 
 // noiseMessages are routine messages of a busy server, each with a level, a module, a text and two
@@ -110,7 +109,8 @@ func writeLogs(b *testing.B, dir, format string, wrap func(string) string, perHo
 }
 
 // BenchmarkLogFormats builds the timeline of 1 GB of logs (100 MB with -short), and compares the
-// time with that of grep searching for the same messages. Logs that consist only of incidents get a
+// time with that of grep searching for the messages in testdata/log-messages.txt, which are those that
+// the reader knows. Logs that consist only of incidents get a
 // higher limit, because every line must be parsed while grep stops at a line's first match.
 func BenchmarkLogFormats(b *testing.B) {
 	grep, err := exec.LookPath("grep")
@@ -119,10 +119,6 @@ func BenchmarkLogFormats(b *testing.B) {
 	}
 	if version, _ := exec.Command(grep, "--version").Output(); !bytes.Contains(version, []byte("(GNU grep)")) {
 		b.Skip("the bounds are those for GNU grep")
-	}
-	list := filepath.Join(b.TempDir(), "messages")
-	if err := os.WriteFile(list, []byte(strings.Join(serverlog.KnownTexts(), "\n")+"\n"), 0o600); err != nil {
-		b.Fatal(err)
 	}
 	size := map[bool]int{false: 1e9, true: 1e8}[testing.Short()]
 	const usual = 20_000
@@ -146,7 +142,7 @@ func BenchmarkLogFormats(b *testing.B) {
 			files := writeLogs(b, dir, logs.format, logs.wrap, logs.perHour, size, logs.files)
 			comparison{
 				subject:   restateLint(b, "timeline", dir),
-				reference: append(command{"env", "LC_ALL=C", grep, "-c", "-F", "-f", list}, files...),
+				reference: append(command{"env", "LC_ALL=C", grep, "-c", "-F", "-f", "testdata/log-messages.txt"}, files...),
 				maxTime:   logs.maxTime, maxMB: 100,
 			}.run(b)
 		})

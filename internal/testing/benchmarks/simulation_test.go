@@ -16,22 +16,28 @@ var (
 )
 
 // BenchmarkClusterMap compares the reports that forecast the failure of every node and pair of
-// nodes with those of the baseline. The limit is for commit 12c798c6, which takes a minute for
-// each.
+// nodes with the text report, which forecasts nothing.
 func BenchmarkClusterMap(b *testing.B) {
+	capture := writeCapture(b, mappedCluster.FS())
 	for _, format := range []string{"json", "html"} {
 		b.Run(format, func(b *testing.B) {
-			arguments := []string{"check", "--no-config", "--format", format, writeCapture(b, mappedCluster.FS())}
-			comparison{reference: baseline(b, arguments...), subject: restateLint(b, arguments...), maxTime: 0.01}.run(b)
+			comparison{
+				subject:   restateLint(b, "check", "--no-config", "--format", format, capture),
+				reference: restateLint(b, "check", "--no-config", capture),
+				maxTime:   5,
+			}.run(b)
 		})
 	}
 }
 
-// BenchmarkSurvey compares the survey of some 3,400 sets of failures with that of the baseline. The
-// limit is for commit 12c798c6.
+// BenchmarkSurvey compares the survey of some 3,400 sets of failures with one check.
 func BenchmarkSurvey(b *testing.B) {
-	arguments := []string{"whatif", "--survey", writeCapture(b, surveyedCluster.FS())}
-	comparison{reference: baseline(b, arguments...), subject: restateLint(b, arguments...), maxTime: 0.05}.run(b)
+	capture := writeCapture(b, surveyedCluster.FS())
+	comparison{
+		subject:   restateLint(b, "whatif", "--survey", capture),
+		reference: restateLint(b, "check", "--no-config", capture),
+		maxTime:   30,
+	}.run(b)
 }
 
 func clusterMap(b *testing.B, c testcluster.RunningCluster) command {

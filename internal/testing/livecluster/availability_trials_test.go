@@ -127,7 +127,7 @@ var availabilityFaults = map[string]func(a *availabilityTrial) string{
 func newAvailabilityTrial(test *testing.T, seed uint64) *availabilityTrial {
 	network := newNetwork(test, seed)
 	if network == nil || !network.drop(noPackets, 1, 2) {
-		test.Skip("breaking links needs root on Linux, with ip and nft")
+		skipMissing(test, "breaking links needs root on Linux, with ip and nft")
 	}
 	t := &trial{
 		T: test, Rand: rand.New(rand.NewPCG(seed, 1)), seed: seed,

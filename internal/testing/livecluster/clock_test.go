@@ -91,7 +91,7 @@ func TestSetClockSkew_ShiftsWallClock(t *testing.T) {
 	c := Start(t, "1.8.1", 1, "")
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour, 0} {
 		if err := c.SetClockSkew(1, ahead); err != nil {
-			t.Skip(err)
+			skipMissing(t, "%v", err)
 		}
 		printed, err := c.try("sql", "--json", "SELECT CAST(now() AS BIGINT) / 1000000000 AS now")
 		var now int64

@@ -189,7 +189,7 @@ func assertShellsCapture(t *testing.T, cluster *Cluster, when string, want ...st
 	for _, shell := range []string{"dash", "bash", "busybox sh"} {
 		t.Run(when+"/"+shell, func(t *testing.T) {
 			if _, err := exec.LookPath(strings.Fields(shell)[0]); err != nil {
-				t.Skip(err)
+				skipMissing(t, "%v", err)
 			}
 			capture := cluster.Capture(shell)
 			dir := t.TempDir()

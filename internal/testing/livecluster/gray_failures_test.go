@@ -41,7 +41,7 @@ func (t *trial) impair() (impaired []int) {
 		}
 		done := grayFailures[names[t.IntN(len(names))]](t, i+1)
 		if done == "" {
-			t.Skip("network namespaces and mounts need root on Linux")
+			skipMissing(t.t, "network namespaces and mounts need root on Linux")
 		}
 		t.record("N%d %s", i+1, done)
 		// these need a healthy cluster

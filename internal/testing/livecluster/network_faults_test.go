@@ -32,7 +32,7 @@ func TestNetworkFaultTrials(t *testing.T) {
 	forEachSeed(t, func(t *testing.T, seed uint64) {
 		network := newNetwork(t, seed)
 		if network == nil || !network.drop(noPackets, 1, 2) {
-			t.Skip("breaking links needs root on Linux, with ip and nft")
+			skipMissing(t, "breaking links needs root on Linux, with ip and nft")
 		}
 		b := &networkTrial{trial: newTrial(t, seed, network)}
 		b.run()
@@ -89,7 +89,7 @@ var networkFaults = map[string]func(b *networkTrial) string{
 		id, ahead := 1+b.IntN(len(b.nodes)), []time.Duration{3, 8, 40, -5, -60, 600}[b.IntN(6)]*time.Second
 		b.node(id).clockSkew = ahead
 		if err := b.SetClockSkew(id, ahead); err != nil {
-			b.Skip(err)
+			skipMissing(b, "%v", err)
 		}
 		return fmt.Sprintf("the clock of N%d is %v ahead", id, ahead)
 	},

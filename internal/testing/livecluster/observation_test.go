@@ -84,7 +84,7 @@ func TestCapture_ObservesWithoutWriting(t *testing.T) {
 			// Restate 1.6 does not report its ingress port, so all nodes need the same one.
 			network := newNetwork(t, uint64(240+i))
 			if network == nil {
-				t.Skip("network namespaces need root on Linux")
+				skipMissing(t, "network namespaces need root on Linux")
 			}
 			c := launchOn(network, t, version, 3, make([]string, 3),
 				"--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
@@ -120,8 +120,7 @@ func TestCapture_ObservesWithoutWriting(t *testing.T) {
 }
 
 // The samples and the reads add at most 4 s and half of the size to the capture of a healthy
-// cluster with 128 partitions. BASELINE names another restate-lint to compare with, instead of the
-// same script without them. The test measures time, so it should run alone.
+// cluster with 128 partitions. The test measures time, so it should run alone.
 func TestCapture_CostOfObservations(t *testing.T) {
 	const count = 128
 	c := launch(t, "1.8.1", 3, make([]string, 3), "--num-partitions", fmt.Sprint(count), "--log-replication", "2", "--partition-replication", "2")
@@ -129,12 +128,6 @@ func TestCapture_CostOfObservations(t *testing.T) {
 	c.waitIdle("1.8.1")
 
 	baseline := bytes.Replace(c.captureScript("--no-ingress-reads"), []byte("\tchoose_observers\n"), []byte("\t: >\"$work/observers\"\n"), 1)
-	if program := os.Getenv("BASELINE"); program != "" {
-		var err error
-		if baseline, err = exec.Command(program, "capture", "--address", addresses(c.nodes)).Output(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	var fastest [2]time.Duration
 	var captures [2][]byte
 	for range 3 {

@@ -13,12 +13,12 @@ import (
 )
 
 // installBinary returns the path of a Restate binary, after installing its npm package in the
-// user's cache directory. It skips the test if that fails.
+// user's cache directory. If that fails, it calls skipMissing.
 func installBinary(t testing.TB, name, version string) string {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		t.Skipf("no place to keep %s: %v", name, err)
+		skipMissing(t, "no place to keep %s: %v", name, err)
 	}
 	processor := strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
 	installed := filepath.Join(cache, "restate-lint", name+"-"+version)
@@ -29,12 +29,22 @@ func installBinary(t testing.TB, name, version string) string {
 	npm := exec.Command("npm", "install", "--prefix", installed, "--ignore-scripts", "--no-save", "--no-audit", "--no-fund",
 		fmt.Sprintf("@restatedev/%s@%s", name, version))
 	if output, err := npm.CombinedOutput(); err != nil {
-		t.Skipf("%s %s cannot be installed: %v\n%s", name, version, err, output)
+		skipMissing(t, "%s %s cannot be installed: %v\n%s", name, version, err, output)
 	}
 	if _, err := os.Stat(file); err != nil {
-		t.Skipf("%s %s has no program for this system: %v", name, version, err)
+		skipMissing(t, "%s %s has no program for this system: %v", name, version, err)
 	}
 	return file
+}
+
+// skipMissing ends a test for which the machine lacks a program or a privilege. The test is skipped,
+// unless REQUIRE_TOOLS is set, as it is in the workflows: then it fails.
+func skipMissing(t testing.TB, format string, arguments ...any) {
+	t.Helper()
+	if os.Getenv("REQUIRE_TOOLS") != "" {
+		t.Fatalf(format, arguments...)
+	}
+	t.Skipf(format, arguments...)
 }
 
 func skipIfShort(t testing.TB) {

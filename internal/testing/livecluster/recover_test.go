@@ -302,7 +302,7 @@ func newRecoveryOperator(t *testing.T, scenario disaster) *recoveryOperator {
 func startEtcd(t *testing.T) string {
 	for _, name := range []string{"etcd", "etcdctl"} {
 		if _, err := exec.LookPath(name); err != nil {
-			t.Skip("there is no " + name)
+			skipMissing(t, "there is no %s", name)
 		}
 	}
 	clients, peers := fmt.Sprint("http://127.0.0.1:", freePort(t)), fmt.Sprint("http://127.0.0.1:", freePort(t))

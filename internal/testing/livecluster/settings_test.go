@@ -274,7 +274,7 @@ func TestSettingsOfAllReleases(t *testing.T) {
 	}
 	listed, err := exec.Command("npm", "view", "@restatedev/restate-server", "versions", "--json").Output()
 	if err != nil {
-		t.Skip("npm does not answer: ", err)
+		skipMissing(t, "npm does not respond: %v", err)
 	}
 	var versions []string
 	if err := json.Unmarshal(listed, &versions); err != nil {

@@ -217,7 +217,7 @@ var stories = []struct {
 	}},
 	{"a disk is full", "", 3, func(op *operator) {
 		if !op.MoveToSmallDisk(3) {
-			op.t.Skip("only root can make a small disk, on Linux")
+			skipMissing(op.t, "only root can make a small disk, on Linux")
 		}
 		op.WaitHealthy()
 		op.padding = 500_000 // the write-ahead log has preallocated space

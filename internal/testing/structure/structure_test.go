@@ -105,3 +105,30 @@ func TestRename_OnlyInSafefile(t *testing.T) {
 		}
 	})
 }
+
+// A redirection in a string constant cannot be adapted to the capture, whichever command prints it.
+// Messages must use message.Message.RedirectTo or snapshots.Snapshot.OutputFileName.
+func TestRedirections_AreNotConstant(t *testing.T) {
+	redirection := regexp.MustCompile(`\s>\s+([\w{}-]+\.(?:json|tar))\b`)
+	forEachSourceFile(t, func(name string, source []byte) {
+		for line := range strings.Lines(string(source)) {
+			if line = strings.TrimSpace(line); !strings.HasPrefix(name, "internal/") && !strings.HasPrefix(line, "//") && redirection.MatchString(line) {
+				t.Errorf("%s: %s", name, line)
+			}
+		}
+	})
+}
+
+// Without package property, rapid would draw a new seed for each run.
+func TestProperties_HaveFixedSeed(t *testing.T) {
+	all, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedImports, Dir: root, Tests: true}, "./...")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const seeded = module + "/internal/testing/property"
+	for _, p := range all {
+		if p.Imports["pgregory.net/rapid"] != nil && p.Imports[seeded] == nil && p.PkgPath != seeded {
+			t.Errorf("%s uses rapid without property.Check", p.ID)
+		}
+	}
+}

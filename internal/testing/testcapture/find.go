@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 )
@@ -17,26 +16,17 @@ import (
 // FindAll loads all captures that patterns select, sorted by FlatName. A pattern is either a
 // directory, which is searched recursively, or a glob of txtar archives, each of which may contain
 // several captures.
-func FindAll(t testing.TB, patterns ...string) []*snapshots.Snapshot {
-	t.Helper()
-	return Sample(t, 1, patterns...)
-}
-
-// Sample is like FindAll, but loads only every nth archive or directory unless exhaustive.Enabled.
-func Sample(t testing.TB, n int, patterns ...string) (list []*snapshots.Snapshot) {
+func FindAll(t testing.TB, patterns ...string) (list []*snapshots.Snapshot) {
 	t.Helper()
 	for _, pattern := range patterns {
-		dir, packed := pattern, strings.HasSuffix(pattern, ".txtar")
-		if packed {
+		dir := pattern
+		if strings.HasSuffix(pattern, ".txtar") {
 			dir = t.TempDir()
-			unpack(t, pattern, n, dir)
+			unpack(t, pattern, dir)
 		}
 		found, err := load.Find(dir + "/...")
 		if err != nil {
 			t.Fatal(err)
-		}
-		if !packed {
-			found = exhaustive.Sample(found, n)
 		}
 		for _, capture := range found {
 			s, err := capture.Read()
@@ -52,15 +42,14 @@ func Sample(t testing.TB, n int, patterns ...string) (list []*snapshots.Snapshot
 	return list
 }
 
-// unpack extracts each txtar archive that matches pattern, or a sample of every nth, into its own
-// subdirectory of dir.
-func unpack(t testing.TB, pattern string, n int, dir string) {
+// unpack extracts each txtar archive that matches pattern into its own subdirectory of dir.
+func unpack(t testing.TB, pattern, dir string) {
 	t.Helper()
 	paths, err := filepath.Glob(pattern)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range exhaustive.Sample(paths, n) {
+	for _, path := range paths {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)

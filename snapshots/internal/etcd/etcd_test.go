@@ -19,8 +19,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testing/draw"
-	"restate-lint/internal/testing/exhaustive"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/stores"
 )
 
@@ -132,8 +131,11 @@ func TestReadRangeResponse_AcceptsReformattedJSON(t *testing.T) {
 
 // etcdctl appends a hash to a snapshot, so every flipped bit and every truncation must be reported.
 func TestReadDatabase_ReportsCorruptSnapshots(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	database := loadFixture(t, "snapshot.db.gz")
-	for i := 0; i < len(database); i += 1 + len(database)/exhaustive.Choose(200, 6000) {
+	for i := 0; i < len(database); i += 1 + len(database)/6000 {
 		damaged := bytes.Clone(database)
 		damaged[i] ^= 1 << (i % 8)
 		if s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged))); err == nil && len(s.Problems) == 0 {
@@ -190,19 +192,12 @@ func writeBoltFile(t interface {
 
 // boltFile must read back random buckets exactly as the bbolt library wrote them.
 func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
-	exhaustive.LimitChecks(t, 20)
 	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
-		buckets := make(map[string]map[string][]byte)
-		for range draw.Int(t, 0, 4, "buckets") {
-			entries := make(map[string][]byte)
-			for range draw.Int(t, 0, 60, "entries") {
-				entries[string(draw.Bytes(t, 1, 60, "key"))] = draw.Bytes(t, 0, 40, "value")
-			}
-			buckets[draw.Matching(t, `[a-z]{1,5}`, "bucket")] = entries
-		}
-		longest := draw.Int(t, 0, 9000, "longest")
-		text := writeBoltFile(t, dir, draw.From(t, []int{1024, 4096}, "page size"), func(tx *bbolt.Tx) error {
+	property.Check(t, func(t *rapid.T) {
+		buckets := rapid.MapOfN(rapid.StringMatching(`[a-z]{1,5}`),
+			rapid.MapOfN(rapid.StringN(1, 30, 60), rapid.SliceOfN(rapid.Byte(), 0, 40), 0, 60), 0, 4).Draw(t, "buckets")
+		longest := rapid.IntRange(0, 9000).Draw(t, "longest")
+		text := writeBoltFile(t, dir, rapid.SampledFrom([]int{1024, 4096}).Draw(t, "page size"), func(tx *bbolt.Tx) error {
 			for name, entries := range buckets {
 				b, err := tx.CreateBucket([]byte(name))
 				if err != nil {

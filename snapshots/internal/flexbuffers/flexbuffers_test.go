@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 	"testing"
 
-	"restate-lint/internal/testing/draw"
-
 	"pgregory.net/rapid"
+
+	"restate-lint/internal/testing/property"
 )
 
 // decode converts v recursively to the Go types that encode accepts.
@@ -66,44 +65,23 @@ func decode(v Value, depth int) (any, error) {
 	return nil, nil
 }
 
-// drawValue returns a random value that is nested at most depth levels deep.
-func drawValue(t *rapid.T, depth int) any {
-	kinds := []string{"null", "bool", "int", "uint", "float", "string", "blob"}
-	if depth > 0 && draw.Int(t, 0, 2, "nested") > 0 {
-		kinds = []string{"vector", "map"}
+func valueGenerator() *rapid.Generator[any] {
+	scalar := rapid.OneOf(
+		rapid.Just[any](nil), rapid.Bool().AsAny(), rapid.Int64().AsAny(), rapid.Uint64().AsAny(), rapid.Float64().AsAny(),
+		rapid.String().AsAny(), rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) []byte { return append([]byte{}, b...) }).AsAny(),
+	)
+	key := rapid.StringMatching(`[a-z_]{0,12}`)
+	any := scalar
+	for range 3 {
+		inner := any
+		any = rapid.OneOf(scalar, rapid.SliceOfN(inner, 0, 5).AsAny(), rapid.MapOfN(key, inner, 0, 5).AsAny())
 	}
-	switch kind := draw.From(t, kinds, "kind"); kind {
-	case "bool":
-		return draw.Bool(t, kind)
-	case "int":
-		return draw.Int64(t, kind)
-	case "uint":
-		return draw.Uint64(t, 0, math.MaxUint64, kind)
-	case "float":
-		return draw.Float64(t, kind)
-	case "string":
-		return draw.Matching(t, `(?s).*`, kind)
-	case "blob":
-		return append([]byte{}, draw.Bytes(t, 0, -1, kind)...)
-	case "vector":
-		vector := make([]any, draw.Int(t, 0, 5, "length"))
-		for i := range vector {
-			vector[i] = drawValue(t, depth-1)
-		}
-		return vector
-	case "map":
-		fields := make(map[string]any)
-		for range draw.Int(t, 0, 5, "fields") {
-			fields[draw.Matching(t, `[a-z_]{0,12}`, "key")] = drawValue(t, depth-1)
-		}
-		return fields
-	}
-	return nil
+	return any
 }
 
 func TestRoot_RoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		value, width := drawValue(t, 3), draw.From(t, []int{1, 2, 4, 8}, "width")
+	property.Check(t, func(t *rapid.T) {
+		value, width := valueGenerator().Draw(t, "value"), rapid.SampledFrom([]int{1, 2, 4, 8}).Draw(t, "width")
 		v, err := Root(encode(value, width))
 		if err != nil {
 			t.Fatal(err)

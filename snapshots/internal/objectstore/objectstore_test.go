@@ -1,9 +1,8 @@
-package objectstore_test
+package objectstore
 
 import (
 	"bytes"
 	"encoding/binary"
-	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,14 +10,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testing/draw"
-	"restate-lint/snapshots/internal/objectstore"
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
 )
-
-// existsMarker is the first byte of an object that has not been deleted.
-const existsMarker = 'e'
 
 // loadBucketFixture returns the objects that Restate 1.7.12 wrote to a bucket, by metadata key.
 func loadBucketFixture(t testing.TB) map[string][]byte {
@@ -36,7 +31,7 @@ func loadBucketFixture(t testing.TB) map[string][]byte {
 	return objects
 }
 
-func sniffPrefix(body []byte) []byte { return body[:min(len(body), objectstore.SniffSize)] }
+func sniffPrefix(body []byte) []byte { return body[:min(len(body), SniffSize)] }
 
 // The CBOR major types that occur in an envelope.
 const (
@@ -77,10 +72,10 @@ func encodeCBORObject(envelope string, version uint64, payload []byte, salt uint
 
 func TestRead_RealObjects(t *testing.T) {
 	for key, body := range loadBucketFixture(t) {
-		if encoding := objectstore.DetectEncoding("meta/cluster1/"+key, sniffPrefix(body), int64(len(body))); encoding != objectstore.Bilrost {
+		if encoding := DetectEncoding("meta/cluster1/"+key, sniffPrefix(body), int64(len(body))); encoding != Bilrost {
 			t.Fatalf("%s was detected as %v", key, encoding)
 		}
-		v, err := objectstore.Read(objectstore.Bilrost, bytes.NewReader(body))
+		v, err := Read(Bilrost, bytes.NewReader(body))
 		if err != nil {
 			t.Fatalf("%s: %v", key, err)
 		}
@@ -89,28 +84,28 @@ func TestRead_RealObjects(t *testing.T) {
 			t.Errorf("%s: %v, %+v, version %d", key, err, value, v.Version)
 		}
 		older := encodeCBORObject("V1", uint64(v.Version), v.Payload, 1<<63)
-		if encoding := objectstore.DetectEncoding("x", sniffPrefix(older), int64(len(older))); encoding != objectstore.CBOR {
+		if encoding := DetectEncoding("x", sniffPrefix(older), int64(len(older))); encoding != CBOR {
 			t.Fatalf("%s in CBOR was detected as %v", key, encoding)
 		}
-		if again, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(older)); err != nil || again.Version != v.Version ||
+		if again, err := Read(CBOR, bytes.NewReader(older)); err != nil || again.Version != v.Version ||
 			!bytes.Equal(again.Payload, v.Payload) {
 			t.Errorf("%s in CBOR: %v, %v", key, again, err)
 		}
 		for name, bare := range map[string][]byte{"bare": v.Payload, "line": append(bytes.Clone(v.Payload), '\n')} {
-			if encoding := objectstore.DetectEncoding("x", sniffPrefix(bare), int64(len(bare))); encoding != objectstore.RawValue {
+			if encoding := DetectEncoding("x", sniffPrefix(bare), int64(len(bare))); encoding != RawValue {
 				t.Fatalf("%s, %s, was detected as %v", key, name, encoding)
 			}
-			if again, err := objectstore.Read(objectstore.RawValue, bytes.NewReader(bare)); err != nil || !bytes.Equal(again.Payload, v.Payload) {
+			if again, err := Read(RawValue, bytes.NewReader(bare)); err != nil || !bytes.Equal(again.Payload, v.Payload) {
 				t.Errorf("%s, %s: %v, %v", key, name, again, err)
 			}
 		}
 		for n := 1; n < len(body); n++ { // every truncated object must be rejected
-			if got, err := objectstore.Read(objectstore.Bilrost, bytes.NewReader(body[:n])); err == nil {
+			if got, err := Read(Bilrost, bytes.NewReader(body[:n])); err == nil {
 				t.Fatalf("%s cut at %d: %v", key, n, got)
 			}
 		}
 		for n := 1; n < len(older); n++ {
-			if got, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(older[:n])); err == nil {
+			if got, err := Read(CBOR, bytes.NewReader(older[:n])); err == nil {
 				t.Fatalf("%s in CBOR cut at %d: %v", key, n, got)
 			}
 		}
@@ -118,23 +113,23 @@ func TestRead_RealObjects(t *testing.T) {
 }
 
 func TestRead_CBORRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		version := draw.Uint32(t, 0, math.MaxUint32, "version")
-		payload := draw.Bytes(t, 0, -1, "payload")
-		v, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(encodeCBORObject("V1", uint64(version), payload, draw.Uint64(t, 0, math.MaxUint64, "salt"))))
+	property.Check(t, func(t *rapid.T) {
+		version := rapid.Uint32().Draw(t, "version")
+		payload := rapid.SliceOf(rapid.Byte()).Draw(t, "payload")
+		v, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", uint64(version), payload, rapid.Uint64().Draw(t, "salt"))))
 		if err != nil || v.Version != version || !bytes.Equal(v.Payload, payload) {
 			t.Fatalf("%+v, %v", v, err)
 		}
 	})
-	if _, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(encodeCBORObject("V2", 1, []byte("x"), 1))); err == nil ||
+	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V2", 1, []byte("x"), 1))); err == nil ||
 		!strings.Contains(err.Error(), `has version "V2"`) {
 		t.Errorf("a newer envelope: %v", err)
 	}
-	if _, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(encodeCBORObject("V1", 1<<32, []byte("x"), 1))); err == nil {
+	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", 1<<32, []byte("x"), 1))); err == nil {
 		t.Error("a version of 33 bits was read")
 	}
 	deep := append(appendCBORText(appendCBORHead([]byte{existsMarker}, cborMap, 1), "version"), bytes.Repeat([]byte{0x81}, 1000)...)
-	if _, err := objectstore.Read(objectstore.CBOR, bytes.NewReader(deep)); err == nil {
+	if _, err := Read(CBOR, bytes.NewReader(deep)); err == nil {
 		t.Error("deeply nested CBOR was accepted")
 	}
 }
@@ -142,21 +137,21 @@ func TestRead_CBORRoundTrip(t *testing.T) {
 func TestDetectEncoding_AmbiguousFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		file, body string
-		want       objectstore.Encoding
+		want       Encoding
 	}{
-		"deleted":                       {"meta/nodes_config", "d", objectstore.Tombstone},
-		"a letter":                      {"meta/readme", "d", objectstore.UnknownEncoding},
-		"text":                          {"readme", "everything is fine", objectstore.UnknownEncoding},
-		"text after the key":            {"nodes_config", "elsewhere", objectstore.UnknownEncoding},
-		"JSON":                          {"nodes_config", `{"version":1}`, objectstore.UnknownEncoding},
-		"empty":                         {"nodes_config", "", objectstore.UnknownEncoding},
-		"truncated value":               {"nodes_config", "\x02\x00\x01\x00\x00abcdef", objectstore.RawValue},
-		"codec byte without a key name": {"x", "\x02\x00\x01\x00\x00abcdef", objectstore.UnknownEncoding},
-		"Bilrost with invalid codec":    {"x", "e\x04\x01\x05\x10\x04\x01\x05\x0a\x00", objectstore.UnknownEncoding},
-		"truncated Bilrost":             {"x", "e\x04\x01\x05", objectstore.UnknownEncoding},
-		"unrelated CBOR":                {"x", "e\xa1\x61x", objectstore.UnknownEncoding},
+		"deleted":                       {"meta/nodes_config", "d", Tombstone},
+		"a letter":                      {"meta/readme", "d", UnknownEncoding},
+		"text":                          {"readme", "everything is fine", UnknownEncoding},
+		"text after the key":            {"nodes_config", "elsewhere", UnknownEncoding},
+		"JSON":                          {"nodes_config", `{"version":1}`, UnknownEncoding},
+		"empty":                         {"nodes_config", "", UnknownEncoding},
+		"truncated value":               {"nodes_config", "\x02\x00\x01\x00\x00abcdef", RawValue},
+		"codec byte without a key name": {"x", "\x02\x00\x01\x00\x00abcdef", UnknownEncoding},
+		"Bilrost with invalid codec":    {"x", "e\x04\x01\x05\x10\x04\x01\x05\x0a\x00", UnknownEncoding},
+		"truncated Bilrost":             {"x", "e\x04\x01\x05", UnknownEncoding},
+		"unrelated CBOR":                {"x", "e\xa1\x61x", UnknownEncoding},
 	} {
-		if encoding := objectstore.DetectEncoding(c.file, sniffPrefix([]byte(c.body)), int64(len(c.body))); encoding != c.want {
+		if encoding := DetectEncoding(c.file, sniffPrefix([]byte(c.body)), int64(len(c.body))); encoding != c.want {
 			t.Errorf("%s was detected as %v, want %v", name, encoding, c.want)
 		}
 	}
@@ -167,7 +162,7 @@ func TestDetectEncoding_AmbiguousFiles(t *testing.T) {
 		"pp_epoch_x":            "",
 		"etcd_nodes_config.bin": "",
 	} {
-		if got := objectstore.KeyFromFileName(file); got != want {
+		if got := KeyFromFileName(file); got != want {
 			t.Errorf("the key of %s is %q", file, got)
 		}
 	}
@@ -185,7 +180,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(key, body)
 		f.Add(key, body[:len(body)/2])
 		f.Add(key, flipMiddleBit(body))
-		v, err := objectstore.Read(objectstore.Bilrost, bytes.NewReader(body))
+		v, err := Read(Bilrost, bytes.NewReader(body))
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -193,13 +188,12 @@ func FuzzRead(f *testing.F) {
 		f.Add(key, encodeCBORObject("V1", 1, v.Payload, 77))
 	}
 	f.Fuzz(func(t *testing.T, file string, body []byte) {
-		for _, encoding := range []objectstore.Encoding{objectstore.DetectEncoding(file, sniffPrefix(body), int64(len(body))),
-			objectstore.CBOR, objectstore.Bilrost, objectstore.RawValue} {
-			v, err := objectstore.Read(encoding, bytes.NewReader(body))
+		for _, encoding := range []Encoding{DetectEncoding(file, sniffPrefix(body), int64(len(body))), CBOR, Bilrost, RawValue} {
+			v, err := Read(encoding, bytes.NewReader(body))
 			if err == nil && len(v.Payload) > len(body) {
 				t.Error("a value is larger than its object")
 			}
-			if err == nil && v.Payload == nil && encoding != objectstore.UnknownEncoding && encoding != objectstore.Tombstone {
+			if err == nil && v.Payload == nil && encoding != UnknownEncoding && encoding != Tombstone {
 				t.Errorf("%v: %+v", encoding, stores.Value{})
 			}
 		}

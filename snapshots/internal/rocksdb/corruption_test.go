@@ -19,7 +19,6 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"restate-lint/internal/testing/exhaustive"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/stores"
 )
@@ -120,6 +119,9 @@ func TestScan_RealDatabases(t *testing.T) {
 // A WAL truncated at any byte is replayed up to the last complete record. Unless the WAL ends on a
 // record boundary, the offset of the torn record is reported.
 func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	files := loadFixture(t, "raft-crash")
 	const name = "000032.log"
 	log := files["db/"+name].Data
@@ -128,7 +130,7 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 	if len(allWrites) != 13 || ends[len(ends)-1] != len(log) {
 		t.Fatalf("%d records, ending at %v", len(allWrites), ends)
 	}
-	for cut := 0; cut < len(log); cut += exhaustive.Choose(17, 1) {
+	for cut := 0; cut < len(log); cut += 1 {
 		db, err := Open(withFile(fstest.MapFS{}, name, log[:cut]), "db")
 		if err != nil {
 			t.Fatal(err)
@@ -184,6 +186,9 @@ func readWAL(log []byte, onRecordEnd func(int64)) (writes []keyVersion) {
 // A single flipped bit is either reported or does not change the result, and the data in the
 // undamaged files is still read.
 func TestDB_DetectsBitFlips(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	for dir, names := range map[string][]string{
 		"raft-crash":        {"MANIFEST-000033", "CURRENT", "000028.sst", "000032.log"},
 		"log-server-killed": {"000040.sst"},
@@ -195,7 +200,7 @@ func TestDB_DetectsBitFlips(t *testing.T) {
 		}
 		for _, name := range names {
 			content := files["db/"+name].Data
-			for i := 0; i < len(content); i += exhaustive.Choose(151, 7) { // testing every byte passes too, but is slow
+			for i := 0; i < len(content); i += 7 { // testing every byte passes too, but is slow
 				flipped := bytes.Clone(content)
 				flipped[i] ^= 1 << (i % 8)
 				got, problems := dumpDB(t, withFile(files, name, flipped))

@@ -5,20 +5,19 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"restate-lint/internal/testing/draw"
-
 	"github.com/pierrec/lz4/v4"
 	"pgregory.net/rapid"
+
+	"restate-lint/internal/testing/property"
 )
 
 // LZ4 blocks round-trip through decompressBlock, with long runs, short repetitions and
 // incompressible data.
 func TestDecompressBlock_LZ4RoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var content []byte
-		for range draw.Int(t, 1, 20, "parts") {
-			part := draw.Bytes(t, 1, 40, "part")
-			content = append(content, bytes.Repeat(part, draw.Int(t, 1, 30, "times"))...)
+		for _, part := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 20).Draw(t, "parts") {
+			content = append(content, bytes.Repeat(part, rapid.IntRange(1, 30).Draw(t, "times"))...)
 		}
 		block := make([]byte, lz4.CompressBlockBound(len(content)))
 		n, err := lz4.CompressBlock(content, block, nil)

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testing/draw"
+	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/stores"
 )
@@ -20,7 +20,7 @@ import (
 // Random writes, spread over a WAL and SST files of every supported format, must produce the same
 // state as applying them to a map.
 func TestScan_MatchesMapModel(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		model := make(map[string]*Entry)
 		highest := make(map[string]string)
 		keys := rapid.SampledFrom([]string{"", "a", "ab", "abc", "abd", "b", "ba", "c", "ca", "cb", "d", strings.Repeat("d", 300)})
@@ -28,13 +28,11 @@ func TestScan_MatchesMapModel(t *testing.T) {
 		const parts = 4
 		var versions, ranges [parts][]testrocksdb.KeyVersion
 		var batches [][]byte
-		for sequence := range uint64(draw.Int(t, 1, 60, "writes")) {
+		for sequence := range uint64(rapid.IntRange(1, 60).Draw(t, "writes")) {
 			sequence++
 			v := testrocksdb.KeyVersion{Key: keys.Draw(t, "key"), Sequence: sequence}
-			v.Op = draw.From(
-				t, []byte{testrocksdb.Put, testrocksdb.Put, testrocksdb.Merge, testrocksdb.Delete,
-					testrocksdb.SingleDelete, testrocksdb.DeleteRange}, "op")
-
+			v.Op = rapid.SampledFrom([]byte{testrocksdb.Put, testrocksdb.Put, testrocksdb.Merge, testrocksdb.Delete,
+				testrocksdb.SingleDelete, testrocksdb.DeleteRange}).Draw(t, "op")
 			switch v.Op {
 			case testrocksdb.Put, testrocksdb.Merge:
 				v.Value = values.Draw(t, "value")
@@ -45,7 +43,7 @@ func TestScan_MatchesMapModel(t *testing.T) {
 				highest[v.Key[:1]] = max(highest[v.Key[:1]], v.Key)
 			}
 			applyToModel(model, v)
-			part := draw.Int(t, 0, parts, "part")
+			part := rapid.IntRange(0, parts).Draw(t, "part")
 			switch {
 			case part == parts:
 				batches = append(batches,
@@ -68,8 +66,8 @@ func TestScan_MatchesMapModel(t *testing.T) {
 			tables[number] = drawTable(t).Encode(versions[i], ranges[i])
 		}
 		log := testrocksdb.Log{
-			Number:     draw.From(t, []uint32{0, 9}, "recycled"),
-			Compressed: draw.Bool(t, "compressed"),
+			Number:     rapid.SampledFrom([]uint32{0, 9}).Draw(t, "recycled"),
+			Compressed: rapid.Bool().Draw(t, "compressed"),
 		}
 		db, err := Open(testrocksdb.Database("db", map[uint64][]byte{9: log.Encode(batches...)}, tables,
 			testrocksdb.Family{}, family), "db")
@@ -147,9 +145,9 @@ func applyToModel(model map[string]*Entry, v testrocksdb.KeyVersion) {
 
 func drawTable(t *rapid.T) testrocksdb.Table {
 	return testrocksdb.Table{
-		Format:       draw.From(t, []uint32{5, 6}, "format"),
-		Compression:  draw.From(t, []byte{0, 4, 7}, "compression"),
-		BlockEntries: draw.Int(t, 0, 4, "entries in a block"),
+		Format:       rapid.SampledFrom([]uint32{5, 6}).Draw(t, "format"),
+		Compression:  rapid.SampledFrom([]byte{0, 4, 7}).Draw(t, "compression"),
+		BlockEntries: rapid.IntRange(0, 4).Draw(t, "entries in a block"),
 		Family:       1, FamilyName: "f",
 	}
 }

@@ -1,4 +1,4 @@
-package storescan_test
+package storescan
 
 import (
 	"fmt"
@@ -10,7 +10,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
 )
@@ -75,7 +74,7 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 			"../../testdata/captures/healthy-3node-1.7.12/metadata", "RocksDB, format version 6"},
 	} {
 		for _, fsys := range []fs.FS{c.files, sequentialFS{c.files}} {
-			found := storescan.Read(fsys, sortedNames(c.files)...)
+			found := Read(fsys, sortedNames(c.files)...)
 			if len(found.Stores) != 1 || len(found.Unreadable)+len(found.OtherFiles) > 0 {
 				t.Fatalf("%s: %+v", name, found)
 			}
@@ -111,7 +110,7 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 	files["raw/value.bin"] = addTree(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")["nodes_config.bin"]
 	files["lsn_1/000012.sst"], files["lsn_1/metadata.json"] = &fstest.MapFile{}, &fstest.MapFile{Data: []byte("{}")}
 	files["dynamo.json"] = &fstest.MapFile{Data: []byte(`{"Items":[{"pk":{"S":"nodes_config"}}]}`)}
-	found := storescan.Read(files, sortedNames(files)...)
+	found := Read(files, sortedNames(files)...)
 	var got []string
 	for _, s := range found.Stores {
 		got = append(got, fmt.Sprint(s.Kind, ": ", s.Name, " ", len(s.Values)))
@@ -129,8 +128,7 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 		t.Errorf("%q", value.File)
 	}
 	for name, file := range files {
-		if head := file.Data[:min(len(file.Data), storescan.SniffSize)]; !storescan.IsStoreCandidate(name, head, int64(len(file.Data))) !=
-			(slices.Contains(found.OtherFiles, name) && !strings.HasPrefix(name, "lsn_1/0") && name != "notes/LOG") {
+		if head := file.Data[:min(len(file.Data), SniffSize)]; !IsStoreCandidate(name, head, int64(len(file.Data))) != (slices.Contains(found.OtherFiles, name) && !strings.HasPrefix(name, "lsn_1/0") && name != "notes/LOG") {
 			t.Errorf("IsStore is wrong about %s", name)
 		}
 	}
@@ -142,7 +140,7 @@ func TestRead_CorruptValues(t *testing.T) {
 	values := addTree(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")
 	text := values["nodes_config.bin"].Data
 	text[strings.Index(string(text), "node-a")] = 0xff
-	found := storescan.Read(fstest.MapFS{
+	found := Read(fstest.MapFS{
 		"nodes_config":    {Data: text},
 		"schema_registry": {Data: []byte("d")},
 		"pp_epoch_0":      {Data: []byte("e\xa2\x67version\x62V9\x65value\x80")},
@@ -169,7 +167,7 @@ func FuzzRead(f *testing.F) {
 		if !fs.ValidPath(name) || name == "." {
 			return
 		}
-		found := storescan.Read(fstest.MapFS{name: {Data: text}}, name)
+		found := Read(fstest.MapFS{name: {Data: text}}, name)
 		if len(found.Stores)+len(found.Unreadable)+len(found.OtherFiles) == 0 {
 			t.Error("the file is missing from the result")
 		}

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/internal/testing/draw"
-
 	"pgregory.net/rapid"
+
+	"restate-lint/internal/testing/property"
 )
 
 // appendVarint appends n in Bilrost's varint encoding.
@@ -26,8 +26,8 @@ func appendVarint(out []byte, n uint64) []byte {
 }
 
 func TestBilrostVarint_RoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		n := draw.Uint64(t, 0, math.MaxUint64, "n")
+	property.Check(t, func(t *rapid.T) {
+		n := rapid.Uint64().Draw(t, "n")
 		if got, rest, err := BilrostVarint(appendVarint(nil, n)); err != nil || got != n || len(rest) > 0 {
 			t.Fatalf("%d, %v, rest %x", got, err, rest)
 		}
@@ -57,27 +57,27 @@ func TestBilrost_RoundTrip(t *testing.T) {
 	same := func(a, b field) bool {
 		return a.tag == b.tag && a.number == b.number && bytes.Equal(a.content, b.content)
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var message []byte
 		var fields []field
 		tag := uint64(0)
-		for range draw.Int(t, 0, 6, "fields") {
-			delta, wireType := draw.Uint64(t, 0, 1<<28, "delta"), draw.Uint64(t, 0, 3, "stored")
+		for range rapid.IntRange(0, 6).Draw(t, "fields") {
+			delta, wireType := rapid.Uint64Range(0, 1<<28).Draw(t, "delta"), rapid.Uint64Range(0, 3).Draw(t, "stored")
 			tag += delta
 			f := field{tag: tag}
 			message = appendVarint(message, delta<<2|wireType)
 			switch wireType {
 			case 0:
-				f.number = draw.Uint64(t, 0, math.MaxUint64, "number")
+				f.number = rapid.Uint64().Draw(t, "number")
 				message = appendVarint(message, f.number)
 			case 1:
-				f.content = draw.Bytes(t, 0, -1, "bytes")
+				f.content = rapid.SliceOf(rapid.Byte()).Draw(t, "bytes")
 				message = append(appendVarint(message, uint64(len(f.content))), f.content...)
 			case 2:
-				f.number = uint64(draw.Uint32(t, 0, math.MaxUint32, "number"))
+				f.number = uint64(rapid.Uint32().Draw(t, "number"))
 				message = binary.LittleEndian.AppendUint32(message, uint32(f.number))
 			case 3:
-				f.number = draw.Uint64(t, 0, math.MaxUint64, "number")
+				f.number = rapid.Uint64().Draw(t, "number")
 				message = binary.LittleEndian.AppendUint64(message, f.number)
 			}
 			fields = append(fields, f)

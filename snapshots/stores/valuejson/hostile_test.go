@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"math/rand/v2"
 	"runtime"
 	"testing"
+
+	"restate-lint/internal/testing/property"
 )
 
 // exponentialPayload returns a FlexBuffers payload of n nested vectors, each of which refers to the
@@ -63,7 +64,7 @@ func TestRender_BoundsAllocation(t *testing.T) {
 	fields := append([]byte{codecBilrost}, bytes.Repeat([]byte{20, 0}, 500)...)
 	payloads := map[string][]byte{"shared": exponentialPayload(100), "nested": nested, "wide": wide, "rules": rules, "fields": fields}
 	values, _ := loadEtcdFixtures(t)
-	random := rand.New(rand.NewPCG(1, 2))
+	random := property.Rand(2)
 	for key, payload := range values {
 		damaged := bytes.Clone(payload)
 		for range 8 {

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/exhaustive"
-
 	"github.com/tidwall/gjson"
 )
 
@@ -158,7 +156,7 @@ func TestRender_CorruptPayloads(t *testing.T) {
 		}
 		whole, errors := 0, make(map[string]bool)
 		for i := range payload {
-			for bit := exhaustive.Choose(i%8, 0); bit < 8; bit += exhaustive.Choose(8, 1) {
+			for bit := 0; bit < 8; bit += 1 {
 				damaged := bytes.Clone(payload)
 				damaged[i] ^= 1 << bit
 				v, err := Render(key, damaged)

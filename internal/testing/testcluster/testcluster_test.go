@@ -1,4 +1,4 @@
-package load_test
+package testcluster_test
 
 import (
 	"bytes"
@@ -16,10 +16,10 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-const realMetadataDir = "../testdata/captures/removed-node-1.7.12/4-tombstone/metadata/"
+const captureDir = "../../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/"
 
 // Every generated line must match a line of a real capture, apart from numbers and names.
-func TestGeneratedCluster_MatchesRestatectlFormat(t *testing.T) {
+func TestCluster_MatchesRestatectlFormat(t *testing.T) {
 	digits, list, names := regexp.MustCompile(`[0-9]+`), regexp.MustCompile(`#(,#)*`), regexp.MustCompile(`"cap-[^"]*"|"http:[^"]*"`)
 	shape := func(line string) string {
 		line = names.ReplaceAllString(line, `"…"`)
@@ -31,11 +31,11 @@ func TestGeneratedCluster_MatchesRestatectlFormat(t *testing.T) {
 		t.Fatal(paths, err)
 	}
 	for _, name := range paths {
-		real, err := os.ReadFile(realMetadataDir + path.Base(name))
+		real, err := os.ReadFile(captureDir + path.Base(name))
 		if err != nil {
 			t.Fatal(err)
 		}
-		sealed, err := os.ReadFile("../testdata/captures/sealed-chain-1.7.12/1-sealed-at-once/metadata/" + path.Base(name))
+		sealed, err := os.ReadFile("../../../snapshots/testdata/captures/sealed-chain-1.7.12/1-sealed-at-once/metadata/" + path.Base(name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func TestGeneratedCluster_MatchesRestatectlFormat(t *testing.T) {
 }
 
 // Parsing a generated cluster must yield exactly the configured properties and faults.
-func TestGeneratedCluster_ParsesAsConfigured(t *testing.T) {
+func TestCluster_ParsesAsConfigured(t *testing.T) {
 	for _, c := range []testcluster.Cluster{
 		{},
 		{Seed: 2, Nodes: 1, Logs: 1, Segments: 1},

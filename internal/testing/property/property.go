@@ -1,0 +1,63 @@
+// Package property makes the random tests repeatable. All of them derive their cases from one seed,
+// which is fixed unless the environment variable RAPID_SEED or the flag -rapid.seed sets another.
+//
+// RAPID_CHECKS or -rapid.checks scales the number of cases, as a percentage of the default, and
+// -short divides it by five. The nightly run sets a random seed and more cases. For a failed
+// [Check], rapid writes the counterexample to testdata/rapid. Commit that file: every later run
+// replays it.
+package property
+
+import (
+	"flag"
+	"iter"
+	"math/rand/v2"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// rapid draws a new seed for each run unless it is given one. This runs after rapid has read the
+// environment and before the flags are parsed, so both take precedence.
+func init() {
+	if seed() == 0 {
+		if err := flag.Set("rapid.seed", "1"); err != nil {
+			panic(err)
+		}
+	}
+}
+
+func seed() uint64 { return flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64) }
+
+// Check is rapid.Check with the seed of this package. property must report failures through its
+// own argument and not through t, or rapid can neither shrink nor save the counterexample.
+func Check(t *testing.T, property func(*rapid.T)) {
+	t.Helper()
+	rapid.Check(t, property)
+}
+
+// Rand returns a generator for a test that draws its cases without rapid. Different values of
+// stream give independent generators.
+func Rand(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed(), stream)) }
+
+// Cases returns the number of random cases for a test that has n of them by default. The result is
+// at least 1.
+func Cases(n int) int {
+	percent := flag.Lookup("rapid.checks").Value.(flag.Getter).Get().(int)
+	if testing.Short() {
+		percent /= 5
+	}
+	return max(1, n*percent/100)
+}
+
+// Seeds iterates over Cases(n) consecutive seeds, for a test that derives each case from a seed of
+// its own. A failure should print that seed, which can then be added to the test as a regression.
+func Seeds(n int) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		first := (seed() - 1) << 20
+		for i := range uint64(Cases(n)) {
+			if !yield(first + i) {
+				return
+			}
+		}
+	}
+}
