@@ -131,10 +131,13 @@ type Gap struct {
 	Reason string         `json:"reason"`
 	// Null is true if the metadata store was queried and has no such document.
 	Null bool `json:"null,omitempty"`
-	// Damaged is true if the document was captured but is partly or wholly unreadable.
+	// Damaged is true if the document was captured but is partly or wholly corrupt.
 	Damaged bool               `json:"damaged,omitempty"`
 	Cause   documents.GapCause `json:"cause,omitempty"`
 }
+
+// IsUnreadable reports whether input was supplied but could not be read, for damage or otherwise.
+func (g Gap) IsUnreadable() bool { return g.Damaged || g.Cause.PreventsReading() }
 
 // An OutcomeState classifies the result of running one rule on one capture.
 type OutcomeState string

@@ -136,7 +136,7 @@ func (r *Result) UpdateVerdict() {
 	status := &r.Health.Status
 	problems := slices.DeleteFunc(r.Problems(), func(p *Problem) bool { return p.Severity < lint.Warning })
 	incomplete := slices.ContainsFunc(r.Outcomes, func(o Outcome) bool { return o.State == Crashed }) ||
-		slices.ContainsFunc(r.Gaps, func(gap Gap) bool { return gap.Damaged })
+		slices.ContainsFunc(r.Gaps, Gap.IsUnreadable)
 	v := StatusVerdict(status)
 	switch {
 	case len(problems) > 0:

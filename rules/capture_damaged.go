@@ -158,13 +158,13 @@ func reportClusterMismatch(pass *lint.Pass) {
 	}
 }
 
-// reportUnreadableStores reports the unreadable parts of stores, with one finding per metadata key.
+// reportUnreadableStores reports the damaged parts of stores, with one finding per metadata key.
 // Problems without a key are grouped by the kind of store.
 func reportUnreadableStores(pass *lint.Pass) {
 	var all []lint.Finding
 	for _, store := range pass.Snapshot.Stores {
 		for _, problem := range store.Problems {
-			if isTornTail(store, problem) {
+			if isTornTail(store, problem) || problem.Cause.PreventsReading() {
 				continue
 			}
 			what, subject := string(store.Kind), lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}

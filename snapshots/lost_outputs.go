@@ -34,7 +34,7 @@ func (s *Snapshot) collectFailedRequests() {
 func (s *Snapshot) findDamagedOutputs() {
 	seen := make(map[string]bool)
 	for _, gap := range s.Gaps {
-		if !gap.Damaged {
+		if !gap.IsUnreadable() {
 			continue
 		}
 		request := requestForFile(string(gap.Source))

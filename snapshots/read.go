@@ -74,9 +74,10 @@ func (r *Reader) UnreadMounts() (names []string) {
 }
 
 // AddGap records a gap. It marks the gap as Damaged unless it is for a nonexistent key, a schema
-// registry in the compact encoding, the rule book, or skipped input.
+// registry in the compact encoding, the rule book, or input that was skipped or is not supported.
 func (r *Reader) AddGap(gap documents.Gap) {
-	gap.Damaged = !gap.KeyNotFound && !gap.CompactEncoding && gap.Kind != documents.RuleBook && gap.Cause != documents.Skipped
+	gap.Damaged = !gap.KeyNotFound && !gap.CompactEncoding && gap.Kind != documents.RuleBook && gap.Cause != documents.Skipped &&
+		!gap.Cause.PreventsReading()
 	r.snapshot.Gaps = append(r.snapshot.Gaps, gap)
 }
 
@@ -507,7 +508,7 @@ func (r *Reader) ReadStores(found, described []*stores.Store) {
 			if problem.Offset > 0 {
 				problem.Reason = fmt.Sprintf("byte %d: %s", problem.Offset, problem.Reason)
 			}
-			r.addKeyGap(problem.Key, s.ProblemFile(store, problem), problem.Reason)
+			r.addKeyGap(problem.Key, s.ProblemFile(store, problem), problem.Cause, problem.Reason)
 		}
 	}
 	if s.Document(documents.LiveLoglets) == nil { // prefer the reports of running log servers
@@ -515,8 +516,8 @@ func (r *Reader) ReadStores(found, described []*stores.Store) {
 	}
 }
 
-func (r *Reader) addKeyGap(key string, source text.Untrusted, reason string) {
-	r.AddGap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
+func (r *Reader) addKeyGap(key string, source text.Untrusted, cause documents.GapCause, reason string) {
+	r.AddGap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Cause: cause, Reason: reason})
 }
 
 // readStoreValues converts each value of store to JSON and reads it as a document.
@@ -531,7 +532,7 @@ func (r *Reader) readStoreValues(store *stores.Store) {
 			err = printed.Err
 		}
 		if err != nil {
-			r.addKeyGap(value.Key, text.Untrusted(name), err.Error())
+			r.addKeyGap(value.Key, text.Untrusted(name), documents.CauseOf(err), err.Error())
 		}
 	}
 }
@@ -577,7 +578,7 @@ func (r *Reader) ReadStoreValue(source *text.Source, key string, storedVersion c
 		return // unreadable, or superseded by a newer document
 	}
 	if key != "" && d.Key() != key {
-		r.addKeyGap(key, source.Name, "the value is a "+d.Key())
+		r.addKeyGap(key, source.Name, "", "the value is a "+d.Key())
 	}
 	if stated := d.Version; storedVersion != 0 && storedVersion != stated && len(s.Anomalies) < text.MaxAnomalies {
 		s.Anomalies = append(s.Anomalies, Anomaly{text.Anomaly{

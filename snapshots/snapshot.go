@@ -321,9 +321,10 @@ func (s *Snapshot) IsUndecodable(kind documents.Kind) bool {
 	return found && !slices.ContainsFunc(s.Anomalies, func(o Anomaly) bool { return o.Document == d && o.Kind == text.RoundedNumber })
 }
 
-// HasDamagedFiles reports whether any captured file is partly or wholly unreadable.
+// HasDamagedFiles reports whether any captured file is partly or wholly unreadable. See
+// documents.Gap.IsUnreadable.
 func (s *Snapshot) HasDamagedFiles() bool {
-	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Damaged })
+	return slices.ContainsFunc(s.Gaps, documents.Gap.IsUnreadable)
 }
 
 // HasInexactNumbers reports whether document has rounded or invalid values, so that its numbers

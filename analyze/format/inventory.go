@@ -27,7 +27,7 @@ func captureSummary(name text.Untrusted, r *analyze.Result) string {
 	}
 	var damaged []documents.Kind
 	for _, gap := range r.Gaps {
-		if gap.Damaged {
+		if gap.IsUnreadable() {
 			damaged = append(damaged, documents.Kind(gap.Kind))
 		}
 	}
@@ -124,7 +124,7 @@ var requiredKinds = []documents.Kind{documents.NodesConfig, documents.BifrostCon
 // isUnreadable reports whether gap is a document that could not be read, or a required document
 // that is null.
 func isUnreadable(gap analyze.Gap) bool {
-	return gap.Damaged || gap.Source != "" && gap.Kind != "" && !isExpectedGap(gap) &&
+	return gap.IsUnreadable() || gap.Source != "" && gap.Kind != "" && !isExpectedGap(gap) &&
 		(!gap.Null || slices.Contains(requiredKinds, documents.Kind(gap.Kind)))
 }
 

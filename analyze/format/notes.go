@@ -63,7 +63,7 @@ func captureNotes(r *analyze.Result) []captureNote {
 		case last.fingerprint == "gap/"+name:
 			last.text += "; " + gap.Reason
 		case gap.Source == "" || isExpectedGap(gap):
-		case gap.Damaged:
+		case gap.IsUnreadable():
 			notes = append(notes, captureNote{unreadableNote, "gap/" + name, "gap/" + name, lint.Error, gap.Source,
 				name + " could not be read: " + gap.Reason})
 		default:

@@ -186,11 +186,11 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 			reason = wording.Capitalize(reason)
 		}
 		switch {
-		case gap.Damaged && !slices.Contains(damagedSources, formatGapSource(gap)):
+		case gap.IsUnreadable() && !slices.Contains(damagedSources, formatGapSource(gap)):
 			damagedSources, damaged = append(damagedSources, formatGapSource(gap)), append(damaged, formatGapSource(gap)+": "+gap.Reason)
 		case gap.Cause == documents.Skipped:
 			skipped = append(skipped, formatGapSource(gap)+": "+gap.Reason)
-		case gap.Damaged || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
+		case gap.IsUnreadable() || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
 		case isPartialResponse(r, gap) && explainsPartialResponses(r.Health):
 		case isPartialResponse(r, gap):
 			incompleteByReason[reason] = append(incompleteByReason[reason], gap.Kind)

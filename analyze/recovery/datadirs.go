@@ -40,6 +40,7 @@ type DataDir struct {
 	node          *snapshots.Node
 	fingerprint   cluster.Fingerprint
 	logServer     *stores.Store
+	walDir        string // path of the log store's write-ahead logs, if they are not in its directory
 	partitions    map[cluster.PartitionID]datadir.PartitionState
 	partitionsErr error // why the partition stores could not be read
 	blankLogStore bool  // the log store is intact and has never been written to
@@ -93,17 +94,21 @@ const (
 
 // classifyDataDirs finds the data directories in fsys, and determines the owner and use of each.
 // The owner is taken from the content, and from the directory name only as a fallback. At most one
-// directory per node is used.
-func classifyDataDirs(s *snapshots.Snapshot, fsys fs.FS) []DataDir {
+// directory per node is used. It fails if a partition store is not supported.
+func classifyDataDirs(s *snapshots.Snapshot, fsys fs.FS) ([]DataDir, error) {
 	dirs := []DataDir{}
-	for _, c := range findDataDirs(s, fsys) {
+	found := findDataDirs(s, fsys)
+	for _, dir := range slices.Sorted(maps.Keys(found)) {
+		c := found[dir]
 		if c.node == nil {
 			c.node = nodeByName(s, path.Base(c.Path))
 		}
 		if c.node != nil {
 			c.Node = Owner{c.node.ID, true}
 		}
-		c.readPartitions(fsys)
+		if c.readPartitions(fsys); errors.Is(c.partitionsErr, errors.ErrUnsupported) {
+			return nil, unreadInputError("the partition stores in " + c.Path + ": " + c.partitionsErr.Error())
+		}
 		switch {
 		case c.Use == DirOtherCluster || fingerprintsDiffer(c.fingerprint, s.Fingerprint()):
 			c.Use = DirOtherCluster
@@ -133,7 +138,7 @@ func classifyDataDirs(s *snapshots.Snapshot, fsys fs.FS) []DataDir {
 			c.Use = DirSuperseded
 		}
 	}
-	return dirs
+	return dirs, nil
 }
 
 // findDataDirs returns, by path, the directories that contain a node's databases, with the log
@@ -150,6 +155,7 @@ func findDataDirs(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
 		if store.LogServer != nil {
 			c := dirAt(path.Dir(store.Name))
 			c.logServer, c.RecordCount = store, store.LogServer.RecordCount()
+			c.walDir = datadir.WALDir(fsys, store.Name)
 			c.node = cmp.Or(s.Nodes.Get(cluster.NodeID(store.LogServer.NodeID)), c.node)
 		}
 		if store.Raft == nil {

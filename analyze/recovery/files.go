@@ -76,11 +76,28 @@ var (
 )
 
 // maxDocumentVersion is the highest document version that a new metadata store can be advanced to.
-// Each version takes one write, at about 20 writes per second.
+// Each version takes one write.
 const maxDocumentVersion = 100_000
 
+// writesPerSecond is about how fast put.sh writes. It starts restatectl for each write.
+const writesPerSecond = 20
+
+// countWrites returns about how many writes put.sh needs to raise each of docs above its version.
+func (r *Plan) countWrites(docs []seed.Document) (writes uint64) {
+	stored := make(map[string]cluster.Version)
+	if r.reuseStore {
+		for _, d := range r.capture.Documents {
+			stored[d.Key()] = d.Version
+		}
+	}
+	for _, d := range docs {
+		writes += uint64(d.Version-min(stored[d.Key], d.Version)) + 1
+	}
+	return writes
+}
+
 // buildFiles returns the files that the plan's steps need, by name: metadata documents, scripts and
-// configuration.
+// configuration. It also sets r.storeWrites.
 func (r *Plan) buildFiles() (map[string][]byte, error) {
 	docs, err := r.buildDocuments()
 	if err != nil {
@@ -90,7 +107,8 @@ func (r *Plan) buildFiles() (map[string][]byte, error) {
 	if r.capture.Nodes == nil {
 		fingerprint = r.capture.Repository.Latest[0].Fingerprint
 	}
-	files := map[string][]byte{"fingerprint": fmt.Appendln(nil, uint64(fingerprint))}
+	r.storeWrites = r.countWrites(docs)
+	files := map[string][]byte{"fingerprint": fmt.Appendln(nil, uint64(fingerprint)), "writes": fmt.Appendln(nil, r.storeWrites)}
 	for _, d := range docs {
 		if d.Version > maxDocumentVersion && !r.reuseStore {
 			return nil, fmt.Errorf("%w with version %d of %s: restoring it takes one write per version. Contact Restate's developers",

@@ -6,6 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"restate-lint/analyze/recovery/internal/seed"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // fakeRestatectl is a shell script that imitates restatectl, with the directory $STORE as its
@@ -113,6 +117,24 @@ func TestPutScript_ReusedStore(t *testing.T) {
 	}
 }
 
+func TestPutScript_CountsWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the script in a shell")
+	}
+	plan := map[string]string{"put.sh": putScript + newStoreScript, "versions": "logs 100\n", "logs.json": "{}", "nodes_config.json": "{}"}
+	runPutScript(t, plan, nil, "0", []string{"100 of about 102 writes\nlogs: version 101\ndone\n"})
+}
+
+func TestCountWrites(t *testing.T) {
+	docs := []seed.Document{{Key: "bifrost_config", Version: 8000}, {Key: "pp_epoch_0", Version: 30}}
+	stored := &snapshots.Snapshot{Documents: []*documents.Document{{Kind: documents.BifrostConfig, Version: 8000}}}
+	for reuseStore, want := range map[bool]uint64{false: 8001 + 31, true: 1 + 31} {
+		if got := (&Plan{capture: stored, reuseStore: reuseStore}).countWrites(docs); got != want {
+			t.Errorf("reuseStore is %t: %d writes, want %d", reuseStore, got, want)
+		}
+	}
+}
+
 // runPutScript runs put.sh once for each element of wantOutputs, and checks the output of each run.
 // It returns the directory of the fake store, and whether the last run succeeded.
 func runPutScript(t *testing.T, plan, stored map[string]string, fail string, wantOutputs []string) (store string, filled bool) {
@@ -121,7 +143,7 @@ func runPutScript(t *testing.T, plan, stored map[string]string, fail string, wan
 		t.Skip("there is no shell")
 	}
 	d, store := disasterFixture{t, t.TempDir()}, t.TempDir()
-	plan["restatectl"], plan["fingerprint"] = fakeRestatectl, "42"
+	plan["restatectl"], plan["fingerprint"], plan["writes"] = fakeRestatectl, "42", "102"
 	for dir, files := range map[string]map[string]string{store: stored, d.dir: plan} {
 		for name, text := range files {
 			d.must(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700)) //nolint:gosec // restatectl must be executable

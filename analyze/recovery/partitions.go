@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"math"
@@ -221,7 +222,9 @@ func (r *Plan) computeRecoverable(fsys fs.FS, table []snapshots.Partition) (miss
 		}
 	}
 	logs, err := readSurvivingLogs(fsys, r.usedDirs, partitions, s.Logs)
-	if err != nil {
+	if errors.Is(err, ErrNoRecovery) {
+		return nil, err
+	} else if err != nil {
 		return []message.Message{newMessage("Copy {}. If no better copy exists, replace the copied directory with "+
 			"an empty one.", err)}, nil //nolint:nilerr // the error begins with what to copy
 	}

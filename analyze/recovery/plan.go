@@ -3,11 +3,13 @@ package recovery
 import (
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // NewPlan plans the recovery of a cluster from copies of its data directories and snapshot
@@ -15,7 +17,8 @@ import (
 // partition stores. version is the version of restate-lint, for the report header.
 //
 // If the cluster needs no recovery, or more inputs are required, the plan has Steps but no Actions
-// or Files. If no recovery is possible, the error wraps ErrNoRecovery.
+// or Files. If no recovery is possible, or if an input that may well be intact cannot be read, the
+// error wraps ErrNoRecovery.
 func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request) (*Plan, error) {
 	r := &Plan{
 		Header: analyze.NewHeader(version, s), Fingerprint: s.Fingerprint().String(), Lost: []cluster.NodeID{},
@@ -23,8 +26,14 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 		DataDirs:  []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []remediation.Step{}, Actions: []Action{},
 		Gaps: analyze.ListGaps(s), capture: s,
 	}
+	if i := slices.IndexFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Cause.PreventsReading() }); i >= 0 {
+		return nil, unreadInputError(s.Gaps[i].String())
+	}
 	if s.Nodes != nil {
-		r.DataDirs = classifyDataDirs(s, fsys)
+		var err error
+		if r.DataDirs, err = classifyDataDirs(s, fsys); err != nil {
+			return nil, err
+		}
 	} else if len(s.Stores)+len(s.Markers) > 0 {
 		return nil, fmt.Errorf("%w data directories without their metadata. Add the %s directory of a node, "+
 			`a copy of the metadata bucket, or the file that "etcdctl snapshot save" writes. `+
@@ -71,10 +80,12 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 	if err := r.chooseInitialPlacement(); err != nil {
 		return nil, err
 	}
+	if r.Files, err = r.buildFiles(); err != nil {
+		return nil, err
+	}
 	r.Actions = r.planActions(request)
 	for _, a := range r.Actions {
 		r.Steps = append(r.Steps, r.describeAction(a, request))
 	}
-	r.Files, err = r.buildFiles()
-	return r, err
+	return r, nil
 }

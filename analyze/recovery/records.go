@@ -21,6 +21,12 @@ import (
 // data.
 var ErrNoRecovery = errors.New("cannot recover")
 
+// unreadInputError returns the error for an input that is not known to be damaged, but cannot be
+// read. A plan without it would discard what it holds. reason names the input.
+func unreadInputError(reason string) error {
+	return fmt.Errorf("%w without reading %s. This is no sign of damage: keep all copies as they are", ErrNoRecovery, reason)
+}
+
 // A RecoverablePartition describes how much of a partition a recovery preserves.
 type RecoverablePartition struct {
 	Partition cluster.PartitionID `json:"partition"`
@@ -49,7 +55,8 @@ func (p *RecoverablePartition) RecoveryPoint() time.Time {
 }
 
 // readSurvivingLogs merges the log stores of dirs. For each partition, it lists the records from
-// the last applied one onwards. The error names the directory that the operator must copy again.
+// the last applied one onwards. Unless the error wraps ErrNoRecovery, it names the directory that
+// the operator must copy again.
 func readSurvivingLogs(fsys fs.FS, dirs []*DataDir, partitions []seed.Partition, logs *snapshots.Logs) (*durability.LogCopies, error) {
 	from := make(map[cluster.LogletID]uint64)
 	for _, p := range partitions {
@@ -67,7 +74,9 @@ func readSurvivingLogs(fsys fs.FS, dirs []*DataDir, partitions []seed.Partition,
 			continue
 		}
 		records, err := datadir.ReadRecords(fsys, c.logServer.Name, from)
-		if err != nil {
+		if errors.Is(err, errors.ErrUnsupported) {
+			return nil, unreadInputError(c.logServer.Name + ": " + err.Error())
+		} else if err != nil {
 			return nil, fmt.Errorf("the complete %s directory of %v: %w", logStoreDir, c.node, err)
 		}
 		copies.Add(c.node.ID, !c.isBackup || !hasOriginalDisk, c.logServer.LogServer, records)
@@ -108,6 +117,8 @@ func readLatestSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.La
 	}
 	p, err = datadir.ReadPartitionSnapshot(fsys, folder, latest.Partition)
 	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		return p, unreadInputError(folder + ": " + err.Error())
 	case err != nil:
 		return fail(err.Error())
 	case len(stored.Files) == 0, p.AppliedLSN < max(latest.MinAppliedLSN, stored.MinAppliedLSN), p.AppliedLSN == cluster.MaxLSN:

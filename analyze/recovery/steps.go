@@ -43,7 +43,7 @@ func (r *Plan) planActions(request Request) (actions []Action) {
 	addFor(DiscardCorruptPartitionStores, r.survivorIDs((*DataDir).hasCorruptPartitions))
 	add(true, Action{Kind: ChangeSettings})
 
-	put := Action{Kind: FillStore}
+	put := Action{Kind: FillStore, Writes: r.storeWrites}
 	if r.schemaRegistry != nil && !r.reuseStore {
 		put.PreviousVersion = r.schemaRegistry.Version
 	}
@@ -138,6 +138,9 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 	case RestoreBackups:
 		for _, id := range a.Nodes {
 			step.Do = step.Do.Append(newMessage("Restore the backup {} as the data directory of {}.", r.dirOf(id).Path, s.Nodes.Get(id)))
+			if walDir := r.dirOf(id).walDir; walDir != "" {
+				step.Do = step.Do.Append(newMessage("Restore {} as its log-server.rocksdb-wal-dir.", walDir))
+			}
 		}
 		if slices.ContainsFunc(r.lostMetadataMembers(), func(id cluster.NodeID) bool { return slices.Contains(a.Nodes, id) }) {
 			step.Do = step.Do.Append(newMessage("Do not restore the {} subdirectory: it lacks the node's "+
@@ -235,7 +238,7 @@ func (r *Plan) newStoreStep(a Action, dir string) (step remediation.Step) {
 				r.capture.ClusterName().TOMLString()))
 		}
 	case a.Kind == FillStore:
-		step = fillStoreStep(dir, first, "Then create and fill the new metadata store.")
+		step = fillStoreStep(a, dir, first, "Then create and fill the new metadata store.")
 		step.Warning, step.Risk = newMessage("Run this command only on {}. On any other server, it creates a second, "+
 			"empty cluster.", first), remediation.RiskCommand
 		if r.startsFromScratch() {
@@ -270,7 +273,7 @@ func (r *Plan) reusedStoreStep(a Action, dir string) (step remediation.Step) {
 		step.Do = newMessage("Set auto-provision = false in restate.toml on all servers, including new ones. " +
 			"The existing metadata store is kept.")
 	case a.Kind == FillStore:
-		step = fillStoreStep(dir, nodes.Get(first[0]).String(),
+		step = fillStoreStep(a, dir, nodes.Get(first[0]).String(),
 			"Then write the recovered metadata to the metadata store. "+
 				"If that store is also lost, run restate-lint recover again with --new-store instead.")
 	case a.Kind == StartBootstrapNodes && len(r.usedDirs) == 0:
@@ -289,10 +292,14 @@ func (r *Plan) reusedStoreStep(a Action, dir string) (step remediation.Step) {
 
 // fillStoreStep returns the step that copies dir to the named server and runs put.sh there. purpose
 // is appended to the instruction.
-func fillStoreStep(dir, server string, purpose message.Template) remediation.Step {
+func fillStoreStep(a Action, dir, server string, purpose message.Template) remediation.Step {
+	effort := newMessage("The script makes about {}.", wording.Count(int(a.Writes), "write"))
+	if minutes := a.Writes / writesPerSecond / 60; minutes > 0 {
+		effort = effort.Append(newMessage("That takes {} or more.", wording.Count(int(minutes), "minute")))
+	}
 	return remediation.Step{
 		Do: newMessage("Copy the plan's directory ({}) to {}, and run all remaining commands there. "+
-			"If that server does not listen on port 5122, set RESTATECTL_ADDRESS.", dir, server).Append(newMessage(purpose)),
+			"If that server does not listen on port 5122, set RESTATECTL_ADDRESS.", dir, server).Append(newMessage(purpose), effort),
 		Command: newMessage("sh {}/put.sh", dir), Verification: newMessage(`The command prints "done".`),
 	}
 }

@@ -26,7 +26,7 @@ var captureAgainSteps = []remediation.Step{{Do: message.New("Capture the cluster
 // failed or returned only a part.
 func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 	switch {
-	case gap.Damaged:
+	case gap.IsUnreadable():
 		return true
 	case gap.KeyNotFound, gap.CompactEncoding, !slices.Contains(requiredDocuments, gap.Kind):
 		return false

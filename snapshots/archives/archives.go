@@ -3,7 +3,7 @@
 // compressed file as its uncompressed content. Package load uses it to find captures inside
 // archives.
 //
-// The format is detected from a file's content, not from its name. Nothing is written to disk. A
+// The format is detected from a file's content, not from its name. A
 // damaged archive is read up to the damage. The unreadable remainder, and every member that is
 // skipped on purpose, is reported as a Problem.
 //
@@ -18,11 +18,11 @@
 //
 // Archives are opened up to two levels deep. To defuse decompression bombs, a small archive may not
 // expand much more than real metadata does, and a large one to at most 1 GiB or 50 times its size,
-// whichever is more. An archive may have at most 100,000 files.
+// whichever is more. An archive may have at most 100,000 files. Exceeding a limit is a Problem
+// that matches errors.ErrUnsupported.
 //
-// The first pass over an archive indexes all members and caches the small ones in memory. A large
-// member is extracted again each time it is opened, and can then only be read sequentially.
-// Indexing an uncompressed tar does not read the content of its large members.
+// An archive is decompressed once, into a Cache, and its members can then be read at any offset.
+// The members of an uncompressed tar are read in place.
 package archives
 
 import (
@@ -40,41 +40,49 @@ import (
 )
 
 var (
-	errSizeLimit      = errors.New("the archive expands far more than a real capture does: the rest was not read")
-	errReextractLimit = errors.New("the archive's large files would have to be decompressed too often: extract the archive first")
-	errTooManyMembers = errors.New("the archive has more than 100,000 files: the rest was not read")
-	errNestedTooDeep  = errors.New("archives nested three levels deep are not opened")
+	errSizeLimit      = text.Unsupportedf("the archive expands beyond restate-lint's limit, and the rest was not read: extract it first")
+	errTooManyMembers = text.Unsupportedf("the archive has more than 100,000 files: the rest was not read")
+	errNestedTooDeep  = text.Unsupportedf("archives nested three levels deep are not opened")
+	errSequential     = text.Unsupportedf("the archive can only be read sequentially")
+	errLargeWindow    = text.Unsupportedf("decompression needs too much memory: extract the archive first")
+
+	errFileAndDirectory = errors.New("both a file and a directory in the archive: the file was skipped")
 )
 
 // A Problem describes a part of an archive that could not be read or was skipped.
 type Problem struct {
 	// Path is the path in the FS of the affected member, or of the archive itself.
 	Path string
-	// Reason is a message for the user. It starts in lower case and does not repeat the path.
-	Reason string
+	// Err has a message for the user, which does not repeat the path. It matches
+	// errors.ErrUnsupported if the archive may well be intact.
+	Err error
 }
 
-// describeError translates a decoder error into a Problem.Reason, with the same wording for all
+// describeError translates a decoder error into a Problem.Err, with the same wording for all
 // archive formats.
-func describeError(err error) string {
+func describeError(err error) error {
 	corrupt := flate.CorruptInputError(0)
 	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		return err
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "the archive is truncated"
+		return errors.New("the archive is truncated")
 	case errors.Is(err, zip.ErrFormat):
-		return "the zip archive has no central directory: it is truncated or damaged"
+		return errors.New("the zip archive has no central directory: it is truncated or damaged")
 	case errors.Is(err, gzip.ErrChecksum), errors.Is(err, zstd.ErrCRCMismatch), errors.Is(err, zip.ErrChecksum):
-		return "checksum mismatch: the archive is damaged"
+		return errors.New("checksum mismatch: the archive is damaged")
 	case errors.Is(err, gzip.ErrHeader):
-		return "unexpected data follows the gzip stream"
+		return errors.New("unexpected data follows the gzip stream")
 	case errors.Is(err, tar.ErrHeader), errors.As(err, &corrupt):
-		return "the archive is damaged: the rest was not read"
+		return errors.New("the archive is damaged: the rest was not read")
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
-		return "decompression needs too much memory: extract the archive first"
+		return errLargeWindow
+	case errors.Is(err, zip.ErrAlgorithm):
+		return text.Unsupportedf("the compression method is not supported: extract the archive first")
 	}
 	reason := text.UnwrapPathError(err).Error()
 	for _, prefix := range []string{"archive/tar: ", "zip: ", "gzip: ", "flate: ", "zstd: "} {
 		reason = strings.TrimPrefix(reason, prefix)
 	}
-	return reason
+	return errors.New(reason)
 }

@@ -1,124 +1,102 @@
 package archives
 
 import (
+	"bytes"
+	"fmt"
 	"io"
-	"runtime"
-	"slices"
+	"os"
 	"sync"
-	"sync/atomic"
+
+	"restate-lint/snapshots/text"
 )
 
-// A Cache is an LRU cache of the small members of archives. It holds about 64 MiB for all file
-// systems that share it. An evicted archive is extracted again on demand. The GOMAXPROCS most
-// recently used archives are never evicted, so that parallel readers do not evict each other's
-// data.
+const (
+	// A Cache keeps members of up to maxSmallMemberBytes in memory, until they add up to
+	// maxCacheMemoryBytes.
+	maxSmallMemberBytes, maxCacheMemoryBytes = 256 << 10, 8 << 20
+	// maxMemoryWithoutFile replaces both limits if no temporary file can be created, as in a
+	// container with a read-only file system.
+	maxMemoryWithoutFile = 512 << 20
+)
+
+// A Cache holds the decompressed members of archives, so that each archive is decompressed once. It
+// keeps about 8 MiB of small members in memory, and the rest in one temporary file in os.TempDir.
+//
+// Only the user can read that file, and it cannot outlive the process, even if that is killed; see
+// createTemporaryFile. The extraction limits of the archives bound its size. It is closed when the
+// Cache and the file systems that use it are garbage collected.
 //
 // The zero value is an empty cache. A Cache is safe for concurrent use.
 type Cache struct {
-	mu   sync.Mutex
-	size int64
-	lru  []*cacheEntry // most recently used last
+	mu          sync.Mutex
+	memoryBytes int64
+	buffer      bytes.Buffer
+	file        *os.File // nil until a member needs it
+	fileErr     error    // why the file could not be created
+	fileBytes   int64
 }
 
-// A cacheEntry holds the content of the small members of one archive, keyed by member index.
-// members is nil after eviction.
-type cacheEntry struct {
-	members map[int][]byte
-	size    int64
+// A content is where the bytes of one member are.
+type content struct {
+	memory []byte   // the bytes, or nil if they are in a file
+	file   *os.File // the file of a Cache, or nil for the archive file itself
+	offset int64    // in the file
+	size   int64    // readable bytes, which damage may reduce
 }
 
-// put replaces the content of entry with members, which total size bytes, and evicts the least
-// recently used archives if the cache is full.
-func (c *Cache) put(entry *cacheEntry, members map[int][]byte, size int64) {
+// add reads r to its end, and stores the bytes. After an error, the result has those that were read
+// before it.
+func (c *Cache) add(r io.Reader) (content, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.evict(entry)
-	entry.members, entry.size = members, size
-	c.size += size
-	c.lru = append(c.lru, entry)
-	for c.size > maxCacheBytes && len(c.lru) > runtime.GOMAXPROCS(0) {
-		c.evict(c.lru[0])
+	c.buffer.Reset()
+	if fits, err := c.fill(r, min(maxSmallMemberBytes, maxCacheMemoryBytes-c.memoryBytes)); fits {
+		return c.keepBuffer(), err
+	}
+	if c.file == nil && c.fileErr == nil {
+		c.file, c.fileErr = createTemporaryFile()
+	}
+	if c.file != nil {
+		return c.appendToFile(r)
+	}
+	fits, err := c.fill(r, maxMemoryWithoutFile-c.memoryBytes)
+	if !fits {
+		err = noRoomError(c.fileErr)
+	}
+	return c.keepBuffer(), err
+}
+
+// fill appends r to the buffer, and reports whether r ended, or failed, within limit bytes in all.
+// Otherwise the buffer has more than limit bytes.
+func (c *Cache) fill(r io.Reader, limit int64) (fits bool, err error) {
+	_, err = c.buffer.ReadFrom(io.LimitReader(r, max(limit, 0)+1-int64(c.buffer.Len())))
+	return err != nil || int64(c.buffer.Len()) <= max(limit, 0), err
+}
+
+func (c *Cache) keepBuffer() content {
+	kept := append([]byte{}, c.buffer.Bytes()...)
+	c.memoryBytes += int64(len(kept))
+	return content{memory: kept, size: int64(len(kept))}
+}
+
+// appendToFile writes the buffer and the rest of r to the end of the file.
+func (c *Cache) appendToFile(r io.Reader) (stored content, err error) {
+	stored = content{file: c.file, offset: c.fileBytes}
+	for ended := false; ; {
+		n, writeErr := c.file.WriteAt(c.buffer.Bytes(), c.fileBytes)
+		stored.size, c.fileBytes = stored.size+int64(n), c.fileBytes+int64(n)
+		if writeErr != nil {
+			return stored, noRoomError(writeErr)
+		} else if ended {
+			return stored, err
+		}
+		c.buffer.Reset()
+		ended, err = c.fill(r, maxSmallMemberBytes)
 	}
 }
 
-// get returns the cached members of an archive and marks them as recently used. It returns nil if
-// they were evicted.
-func (c *Cache) get(entry *cacheEntry) map[int][]byte {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if i := slices.Index(c.lru, entry); i >= 0 {
-		c.lru = append(slices.Delete(c.lru, i, i+1), entry)
-	}
-	return entry.members
-}
+var errNoRoom = text.Unsupportedf("no room to decompress the archive in the temporary directory")
 
-func (c *Cache) evict(entry *cacheEntry) {
-	c.size -= entry.size
-	entry.members, entry.size = nil, 0
-	c.lru = slices.DeleteFunc(c.lru, func(other *cacheEntry) bool { return other == entry })
-}
-
-// Limits on extraction and caching. They are variables so that tests can lower them.
-var (
-	baseSizeLimit       int64 = 128 << 10 // extracted bytes allowed for an archive of up to 2 KiB
-	largeSizeLimit      int64 = 1 << 30   // extracted bytes allowed for a large archive
-	maxCompressionRatio int64 = 50        // raises largeSizeLimit for very large archives
-	maxMembers          int64 = 100_000   // files and directories per archive
-	maxCacheBytes       int64 = 64 << 20
-	// extracted bytes per compressed byte beyond 2 KiB, up to largeSizeLimit
-	maxSmallArchiveRatio int64 = 4 << 10
-)
-
-// An extractionBudget counts the bytes and members that may still be extracted from an archive,
-// including the archives nested in it.
-type extractionBudget struct {
-	bytesLeft, membersLeft atomic.Int64
-	errExhausted           error             // returned once the bytes are used up
-	reextraction           *extractionBudget // separate budget for passes after the first
-}
-
-// newBudget returns the budget for an archive file of size bytes. The limit rises steeply with
-// size, because etcd databases consist mostly of zeros and compress extremely well.
-func newBudget(size int64) *extractionBudget {
-	b := &extractionBudget{errExhausted: errSizeLimit, reextraction: &extractionBudget{errExhausted: errReextractLimit}}
-	limit := min(baseSizeLimit+maxSmallArchiveRatio*max(min(size, 1<<30)-(2<<10), 0),
-		max(largeSizeLimit, maxCompressionRatio*min(size, 1<<40)))
-	b.bytesLeft.Store(limit)
-	b.reextraction.bytesLeft.Store(16 * limit)
-	b.membersLeft.Store(maxMembers)
-	return b
-}
-
-// chargeBytes deducts bytes from the budget and returns errExhausted if that overdraws it.
-func (b *extractionBudget) chargeBytes(bytes int64) error {
-	if b.bytesLeft.Add(-bytes) < 0 {
-		return b.errExhausted
-	}
-	return nil
-}
-
-// chargeMember deducts one file or directory from the budget, plus 512 bytes for the memory that
-// its index entry takes.
-func (b *extractionBudget) chargeMember() error {
-	if b.membersLeft.Add(-1) < 0 {
-		return errTooManyMembers
-	}
-	b.bytesLeft.Add(-512)
-	return nil
-}
-
-// A meteredReader charges the bytes that it reads to a budget, and fails once the budget is
-// exhausted.
-type meteredReader struct {
-	io.Reader
-	budget *extractionBudget
-}
-
-func (m *meteredReader) Read(p []byte) (int, error) {
-	// bounds by how much one read can overdraw the budget
-	n, err := m.Reader.Read(p[:min(len(p), 256<<10)])
-	if budgetErr := m.budget.chargeBytes(int64(n)); budgetErr != nil {
-		return n, budgetErr
-	}
-	return n, err
+func noRoomError(cause error) error {
+	return fmt.Errorf("%w (%w): set TMPDIR, or extract the archive first", errNoRoom, text.UnwrapPathError(cause))
 }

@@ -3,7 +3,6 @@ package archives
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -44,7 +43,7 @@ type mount struct {
 	contents *FS
 }
 
-// NewFS returns an FS that wraps base and keeps small archive members in cache, which must not be
+// NewFS returns an FS that wraps base and keeps decompressed members in cache, which must not be
 // nil.
 func NewFS(base fs.FS, cache *Cache) *FS {
 	return &FS{
@@ -88,7 +87,7 @@ func (t *FS) probe(name string) (*mount, error) {
 	}
 	t.probed[name] = m
 	if m.isArchive() && t.depth == maxNestingDepth {
-		t.problems = append(t.problems, Problem{name, errNestedTooDeep.Error()})
+		t.problems = append(t.problems, Problem{name, errNestedTooDeep})
 		m.format = format{}
 	}
 	return m, nil
@@ -321,7 +320,7 @@ func (t *FS) Problems() []Problem {
 			if m.isSingleFile() {
 				p.Path = "." // report the content under the name of the compressed file
 			}
-			problems = append(problems, Problem{path.Join(name, p.Path), p.Reason})
+			problems = append(problems, Problem{path.Join(name, p.Path), p.Err})
 		}
 	}
 	if a, ok := t.base.(*archive); ok {
@@ -342,7 +341,7 @@ func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
 	case err != nil:
 		return nil, false, err
 	case m.format.unsupported != "":
-		return nil, false, fmt.Errorf("compressed with %s, which is not supported: extract the file first", m.format.unsupported)
+		return nil, false, text.Unsupportedf("compressed with %s, which is not supported: extract the file first", m.format.unsupported)
 	case !m.isArchive():
 		return nil, false, ErrNotArchive
 	}

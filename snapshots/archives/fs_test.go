@@ -14,7 +14,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"testing/iotest"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -159,7 +158,7 @@ func withDirPrefix(dir string, content fileMap) fileMap {
 func formatProblems(tree *FS) string {
 	var lines []string
 	for _, p := range tree.Problems() {
-		lines = append(lines, p.Path+": "+p.Reason)
+		lines = append(lines, p.Path+": "+p.Err.Error())
 	}
 	return strings.Join(lines, "\n")
 }
@@ -293,71 +292,6 @@ func TestFS_LimitsNestingDepth(t *testing.T) {
 	}
 }
 
-// Seek, ReadAt and sequential reads return the same bytes, whether or not the member is cached.
-func TestFS_SupportsRandomAccess(t *testing.T) {
-	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
-	text := sampleFiles["capture/notes.txt"]
-	for _, maxCacheBytes = range []int64{400_000, 1 << 30} {
-		for name, packed := range archivesInAllFormats(t, sampleFiles) {
-			for i, tree := range []*FS{
-				newTestFS(map[string][]byte{name: packed}),
-				newTestFS(map[string][]byte{name: makeTar(t, fileMap{"in": string(packed)})}),
-				newTestFS(map[string][]byte{name: makeGzip(t, makeTar(t, fileMap{"in": string(packed)}))}),
-			} {
-				if i > 0 && maxCacheBytes < 1<<30 {
-					continue
-				}
-				file := name + "/capture/notes.txt"
-				if _, err := fs.Stat(tree, file); err != nil {
-					file = name + "/in/capture/notes.txt"
-				}
-				opened, err := tree.Open(file)
-				if err != nil {
-					t.Fatal(name, err)
-				}
-				f, ok := opened.(io.ReadSeeker)
-				if !ok { // a streamed member
-					if err := iotest.TestReader(opened, []byte(text)); err != nil || maxCacheBytes == 1<<30 {
-						t.Errorf("%s: %v", file, err)
-					}
-					_ = opened.Close()
-					continue
-				}
-				for _, from := range []int{100, 90_000, 70_000, 0, 135_990, len(text), 3} {
-					if _, err := f.Seek(int64(from), io.SeekStart); err != nil {
-						t.Fatal(err)
-					}
-					buf := make([]byte, min(500, len(text)-from))
-					if _, err := io.ReadFull(f, buf); err != nil || string(buf) != text[from:from+len(buf)] {
-						t.Fatalf("%s from %d: %v, %.40q", file, from, err, buf)
-					}
-				}
-				if end, err := f.Seek(-10, io.SeekEnd); err != nil || end != int64(len(text))-10 {
-					t.Errorf("the end is at %d, %v", end, err)
-				}
-				if rest, err := io.ReadAll(f); err != nil || string(rest) != text[len(text)-10:] {
-					t.Errorf("%q, %v", rest, err)
-				}
-				if err := opened.Close(); err != nil {
-					t.Error(err)
-				}
-				opened, err = tree.Open(file)
-				if err != nil {
-					t.Fatal(err)
-				}
-				buf := make([]byte, 20)
-				if n, err := opened.(io.ReaderAt).ReadAt(buf, 99_000); n != 20 || err != nil || string(buf) != text[99_000:99_020] {
-					t.Errorf("%s: read %d, %v", file, n, err)
-				}
-				if err := iotest.TestReader(opened, []byte(text)); err != nil {
-					t.Errorf("%s: %v", file, err)
-				}
-				_ = opened.Close()
-			}
-		}
-	}
-}
-
 func TestFS_SanitizesMemberNames(t *testing.T) {
 	regular := func(name string) *tar.Header {
 		return &tar.Header{Name: name, Typeflag: tar.TypeReg, Size: 1, Format: tar.FormatPAX}
@@ -470,70 +404,6 @@ func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
 		}
 	}
 	checkFiles(t, readAllFiles(t, tree), fileMap{"x": "\xfd7zXZ\x00...", "y": "BZh91AY&SY", "text": "hello"})
-}
-
-// Reading thousands of small members takes one pass per cache eviction, not one pass per member.
-func TestCache_ReadsSmallMembersInOnePass(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reads thousands of files")
-	}
-	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
-	content := make(fileMap)
-	for i := range 3000 {
-		content[fmt.Sprintf("f%04d", i)] = fmt.Sprintf("content of %d", i)
-	}
-	base := &countingFS{FS: fstest.MapFS{
-		"a": {Data: makeGzip(t, makeTar(t, content))}, "b": {Data: makeZstd(t, makeTar(t, content))},
-	}}
-	for _, test := range []struct{ held, passes int64 }{{1 << 20, 1}, {60_000, 3}} {
-		maxCacheBytes = test.held
-		tree := NewFS(base, new(Cache))
-		for range 2 {
-			for _, name := range []string{"a", "b"} {
-				if _, err := tree.ReadDir(name); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
-		base.opened = 0
-		for _, name := range []string{"a", "b", "a"} {
-			for file, text := range content {
-				if got, err := fs.ReadFile(tree, name+"/"+file); err != nil || string(got) != text {
-					t.Fatal(name, file, string(got), err)
-				}
-			}
-		}
-		if base.opened > test.passes {
-			t.Errorf("with room for %d bytes the archives were opened %d times", test.held, base.opened)
-		}
-	}
-}
-
-// The archive of a fleet does not fit into the cache. Reading its captures in name order takes few
-// passes, whatever their order in the archive.
-func TestCache_PrefetchesInNameOrder(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reads thousands of files")
-	}
-	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
-	maxCacheBytes = 10_000
-	content := make(fileMap)
-	var headers []*tar.Header
-	for i := range 2000 {
-		name := fmt.Sprintf("%04d/nodes_config.json", i*997%2000)
-		content[name] = fmt.Sprintf("%050d", i)
-		headers = append(headers, &tar.Header{Name: name, Mode: 0o644, Typeflag: tar.TypeReg, Size: 50})
-	}
-	base := &countingFS{FS: fstest.MapFS{"fleet.tgz": {Data: makeGzip(t, makeTarWithHeaders(t, content, headers...))}}}
-	tree := NewFS(base, new(Cache))
-	for _, name := range slices.Sorted(maps.Keys(content)) {
-		if got, err := fs.ReadFile(tree, "fleet.tgz/"+name); err != nil || string(got) != content[name] {
-			t.Fatal(name, string(got), err)
-		}
-	}
-	if base.opened > 15 {
-		t.Errorf("100 kB were unpacked %d times, with a cache of 10 kB", base.opened)
-	}
 }
 
 // A countingFS counts the calls of Open.

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
+
+	"restate-lint/snapshots/text"
 )
 
 // A memberHeader describes a member of an archive, independently of the archive's format.
@@ -18,9 +20,10 @@ type memberHeader struct {
 	name string
 	mode fs.FileMode // type bits only
 	size int64       // declared bytes; -1 if the format declares no size
-	// the member is stored uncompressed, and the archive file is large enough for size
-	sizeTrusted bool
-	linkTarget  string // empty unless the member is a hard link
+	// offset is where the member begins in the archive file, if it is stored there whole and
+	// uncompressed. It is 0 otherwise.
+	offset     int64
+	linkTarget string // empty unless the member is a hard link
 }
 
 // A memberVisitor is called for each member of an archive. content is valid until the call returns.
@@ -42,7 +45,7 @@ func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, vi
 		}
 		defer unpacked.Close()
 		if f.container == tarContainer {
-			return walkTar(unpacked, 0, budget, visit)
+			return walkTar(unpacked, budget, visit)
 		}
 		return visit(memberHeader{name: trimCompressionExt(path.Base(name)), size: -1}, unpacked)
 	}
@@ -52,11 +55,11 @@ func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, vi
 	case err != nil:
 		return err
 	case !ok:
-		return errors.New("the archive can only be read sequentially")
+		return errSequential
 	case f.container == zipContainer:
 		return walkZip(readerAt, info.Size(), budget, visit)
 	}
-	if err := walkTar(file, info.Size(), budget, visit); err != nil {
+	if err := walkTar(io.NewSectionReader(readerAt, 0, info.Size()), budget, visit); err != nil {
 		return err
 	}
 	last := make([]byte, tarBlockSize)
@@ -74,10 +77,9 @@ var tarModes = map[byte]fs.FileMode{
 	tar.TypeBlock: fs.ModeDevice, tar.TypeFifo: fs.ModeNamedPipe,
 }
 
-// walkTar calls visit for each member of a tar stream. size is the length in bytes of an
-// uncompressed archive, or 0 for a compressed one. A declared member size up to that length is
-// trusted.
-func walkTar(stream io.Reader, size int64, budget *extractionBudget, visit memberVisitor) error {
+// walkTar calls visit for each member of a tar stream. An uncompressed archive is passed as an
+// *io.SectionReader: its members then get offsets, and are skipped without being read.
+func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) error {
 	members := tar.NewReader(stream)
 	for {
 		tarHeader, err := members.Next()
@@ -94,16 +96,15 @@ func walkTar(stream io.Reader, size int64, budget *extractionBudget, visit membe
 		if !known {
 			continue
 		}
-		h, content := memberHeader{
-			name:        tarHeader.Name,
-			mode:        mode,
-			size:        tarHeader.Size,
-			sizeTrusted: size > 0 && tarHeader.Size <= size,
-		}, io.Reader(members)
+		h, content := memberHeader{name: tarHeader.Name, mode: mode, size: tarHeader.Size}, io.Reader(members)
 		if tarHeader.Typeflag == tar.TypeLink {
 			h.linkTarget = tarHeader.Linkname
 		} else if isSparse(tarHeader) { // holes expand like compressed data
-			h.sizeTrusted, content = false, &meteredReader{members, budget}
+			content = &meteredReader{members, budget}
+		} else if file, ok := stream.(*io.SectionReader); ok {
+			if offset, _ := file.Seek(0, io.SeekCurrent); h.size <= file.Size()-offset {
+				h.offset = offset
+			}
 		}
 		if err := visit(h, content); err != nil {
 			return err
@@ -140,7 +141,7 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 		}
 		content, err := file.Open()
 		if file.Flags&1 != 0 {
-			err = errors.New("the file is encrypted")
+			err = text.Unsupportedf("the file is encrypted")
 		}
 		if err != nil {
 			content = errReader{err}

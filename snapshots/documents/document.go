@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -65,7 +66,8 @@ type Gap struct {
 	// schema registry because of the compact encoding of Restate 1.8.
 	Empty, CompactEncoding bool
 	// Damaged is set if the data was captured but is partly or wholly unreadable, because its file
-	// was truncated, emptied or overwritten.
+	// was truncated, emptied or overwritten. It is not set for input that may well be intact; see
+	// IsUnreadable.
 	Damaged bool
 	Cause   GapCause
 }
@@ -75,8 +77,12 @@ func SkippedInput(source text.Untrusted, reason string) Gap {
 	return Gap{Source: source, Reason: reason, Cause: Skipped}
 }
 
-// A GapCause classifies a gap that results from a failed request or from skipped input. It is ""
-// for all other gaps.
+// IsUnreadable reports whether input was supplied but could not be read: it is damaged, or it is
+// unsupported or incompletely copied.
+func (g Gap) IsUnreadable() bool { return g.Damaged || g.Cause.PreventsReading() }
+
+// A GapCause classifies a gap that results from a failed request, from skipped input, or from input
+// that cannot be read although it is not damaged. It is "" for all other gaps.
 type GapCause string
 
 // The causes of gaps. The values appear in JSON reports.
@@ -84,7 +90,23 @@ const (
 	StoreUnresponsive GapCause = "store-unresponsive" // no request to the metadata store succeeded
 	FailedRequest     GapCause = "failed-request"     // restatectl exited with an error
 	Skipped           GapCause = "skipped"            // see SkippedInput
+	// Unsupported input has a format that restate-lint does not know, or exceeds one of its limits.
+	Unsupported GapCause = "unsupported"
+	// NotCopied means that a store keeps some of its files in a directory that is not in the input.
+	NotCopied GapCause = "not-copied"
 )
+
+// PreventsReading reports whether the cause keeps restate-lint from reading input that may well be
+// intact. Such input must never be treated as lost.
+func (c GapCause) PreventsReading() bool { return c == Unsupported || c == NotCopied }
+
+// CauseOf returns Unsupported for an error that matches errors.ErrUnsupported, and otherwise "".
+func CauseOf(err error) GapCause {
+	if errors.Is(err, errors.ErrUnsupported) {
+		return Unsupported
+	}
+	return ""
+}
 
 // String formats the gap as "key (source): reason", leaving out an empty key or source.
 func (g Gap) String() string {

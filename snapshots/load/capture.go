@@ -1,6 +1,7 @@
 package load
 
 import (
+	"errors"
 	"io"
 	"io/fs"
 	"path"
@@ -115,19 +116,22 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	}
 	siblingFS := c.FS
 	if file, ok := c.FS.(singleFileFS); ok {
-		siblingFS = rootedFS(filepath.Dir(string(file)))
+		siblingFS = rootedFS(filepath.Dir(file.path))
 	}
 	for _, name := range r.UnreadMounts() {
 		if info, err := fs.Stat(siblingFS, name); err == nil && info.Mode().IsRegular() {
 			r.ReadFile(text.NewSource(siblingFS, name), "", false)
 		}
 	}
+	if hasIncompleteArchive(c.loc, storeFiles) {
+		storeFiles = nil // the stores would seem damaged, and yield outdated values
+	}
 	scanned := storescan.Read(c.FS, storeFiles...)
 	for _, name := range scanned.OtherFiles {
 		r.ReadFile(text.NewSource(c.FS, name), "", onlyFile)
 	}
 	for _, problem := range scanned.Unreadable {
-		r.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Reason: problem.Reason})
+		r.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Cause: problem.Cause, Reason: problem.Reason})
 	}
 	r.ReadStores(scanned.Stores, summarized)
 	r.AddRepositoryCopies(repository.ListCopies(c.FS, c.Files))
@@ -213,10 +217,23 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 			affected = affected && belongsToCapture(files, source)
 		}
 		if affected {
-			gaps = append(gaps, snapshots.GapForFile(source, problem.Reason))
+			gap := snapshots.GapForFile(source, problem.Err.Error())
+			gap.Cause = documents.CauseOf(problem.Err)
+			gaps = append(gaps, gap)
 		}
 	}
 	return gaps
+}
+
+// hasIncompleteArchive reports whether one of files, which are relative to loc, is in an archive
+// that was not read to its end because of a limit of restate-lint, or is itself unsupported.
+func hasIncompleteArchive(loc location, files []string) bool {
+	tree, ok := loc.fsys.(*archives.FS)
+	return ok && len(files) > 0 && slices.ContainsFunc(tree.Problems(), func(problem archives.Problem) bool {
+		return errors.Is(problem.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, func(file string) bool {
+			return problem.Path == "." || strings.HasPrefix(path.Join(loc.dir, file)+"/", problem.Path+"/")
+		})
+	})
 }
 
 // belongsToCapture reports whether the path name is one of a capture's files, or lies in one of its

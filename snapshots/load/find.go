@@ -72,7 +72,20 @@ func Find(paths ...string) ([]Capture, error) { return FindWithStdin(nil, paths.
 // Up to 1 GiB is buffered in memory. "-" can be used only once, and has no special meaning if stdin
 // is nil.
 func FindWithStdin(stdin io.Reader, paths ...string) ([]Capture, error) {
-	f := newFinder(stdin)
+	return Loader{Stdin: stdin}.Find(paths...)
+}
+
+// A Loader holds the options for finding and reading captures. The zero value is ready to use.
+type Loader struct {
+	// Stdin is what the path "-" reads; see FindWithStdin.
+	Stdin io.Reader
+	// Progress, if not nil, counts what is read from disk, also later through the captures' FS.
+	Progress *Progress
+}
+
+// Find is like the function Find, with the options of l.
+func (l Loader) Find(paths ...string) ([]Capture, error) {
+	f := l.newFinder()
 	for _, arg := range paths {
 		if err := f.addPath(arg); err != nil {
 			f.reportError(arg, err)
@@ -102,9 +115,9 @@ func Open(arg string) (*snapshots.Snapshot, error) {
 	return s, nil
 }
 
-func newFinder(stdin io.Reader) *finder {
+func (l Loader) newFinder() *finder {
 	return &finder{
-		stdin: stdin, cache: new(archives.Cache), errs: &multierror.Error{ErrorFormat: formatErrorLines},
+		stdin: l.Stdin, progress: l.Progress, cache: new(archives.Cache), errs: &multierror.Error{ErrorFormat: formatErrorLines},
 		captures: make(map[string]*namedCapture), reported: make(map[string]bool),
 		internedNames: make(map[string]string), surveys: make(map[string]*survey), reader: snapshots.NewReader(""),
 	}
@@ -151,7 +164,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	case err != nil:
 		return loc, false, err
 	case info.Mode().IsRegular():
-		return f.resolveFile(singleFileFS(absolute), loc, rest)
+		return f.resolveFile(singleFileFS{absolute, f.progress}, loc, rest)
 	case info.Mode()&fs.ModeNamedPipe != 0 && isInheritedDescriptor(loc.absPath):
 		in, err := readPipe(arg)
 		if err != nil {
@@ -161,7 +174,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	case !info.IsDir():
 		return loc, false, errors.New("not a regular file")
 	}
-	loc.fsys = archives.NewFS(newDiskFS(arg), f.cache)
+	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress), f.cache)
 	return loc, true, nil
 }
 
@@ -544,7 +557,7 @@ func archiveError(loc location) error {
 	if tree, ok := loc.fsys.(*archives.FS); ok {
 		for _, problem := range tree.Problems() {
 			if problem.Path == loc.dir {
-				return errors.New(problem.Reason)
+				return problem.Err
 			}
 		}
 	}

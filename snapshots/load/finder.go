@@ -15,6 +15,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/text"
 )
 
@@ -52,6 +53,7 @@ func (e *PathError) Unwrap() error { return e.Err }
 // A finder accumulates the captures and errors of one search.
 type finder struct {
 	stdin            io.Reader // nil if absent or already consumed
+	progress         *Progress // may be nil
 	cache            *archives.Cache
 	reader           *snapshots.Reader
 	captures         map[string]*namedCapture // keyed by absolute path
@@ -131,7 +133,7 @@ func (f *finder) listDir(loc location) (files, subdirs []string) {
 
 // storeFiles returns the files of the stores that belong to the directory loc, given its
 // subdirectories: everything under storeCopyDirs, and the databases of Restate nodes and etcd
-// members whose data directory is loc or one of its subdirectories.
+// members whose data directory is loc or one of its subdirectories, with their write-ahead logs.
 func (f *finder) storeFiles(loc location, subdirs []string) (files []string) {
 	for _, name := range subdirs {
 		switch {
@@ -142,6 +144,14 @@ func (f *finder) storeFiles(loc location, subdirs []string) (files []string) {
 			files = append(files, etcdFiles(loc, ".")...)
 		default:
 			files = append(files, f.dataDirFiles(loc, name)...)
+		}
+	}
+	for _, file := range files {
+		if path.Base(file) != "CURRENT" {
+			continue
+		}
+		if dir := rocksdb.WALDir(subFS(loc.fsys, loc.dir), path.Dir(file)); dir != "" {
+			files = append(files, f.listRecursive(loc, dir)...)
 		}
 	}
 	return files

@@ -17,7 +17,8 @@ import (
 // A diskFS is an os.DirFS with faster ways to open and read files.
 type diskFS struct {
 	dirFS
-	path string
+	path     string
+	progress *Progress // may be nil
 }
 
 type dirFS interface {
@@ -25,12 +26,14 @@ type dirFS interface {
 	fs.ReadDirFS
 }
 
-func newDiskFS(path string) diskFS { return diskFS{os.DirFS(path).(dirFS), filepath.Clean(path)} }
+func newDiskFS(path string, progress *Progress) diskFS {
+	return diskFS{os.DirFS(path).(dirFS), filepath.Clean(path), progress}
+}
 
 // Open opens the file with O_NONBLOCK, which saves the four system calls that Go otherwise spends
 // on setting and resetting that flag.
 func (d diskFS) Open(name string) (fs.File, error) {
-	return os.OpenFile(d.path+filepath.FromSlash("/"+name), os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	return d.progress.open(name, d.path+filepath.FromSlash("/"+name), os.O_RDONLY|syscall.O_NONBLOCK)
 }
 
 // stdinPath is the path argument that selects standard input. stdinName is the name of the capture
@@ -102,16 +105,18 @@ func (dir rootedFS) Stat(name string) (fs.FileInfo, error) {
 	return root.Stat(filepath.FromSlash(name))
 }
 
-// A singleFileFS is a file system that contains only the file with this absolute path, under its
-// base name.
-type singleFileFS string
+// A singleFileFS is a file system that contains only one file, under its base name.
+type singleFileFS struct {
+	path     string    // absolute
+	progress *Progress // may be nil
+}
 
 // Open implements fs.FS.
 func (o singleFileFS) Open(name string) (fs.File, error) {
-	if name != filepath.Base(string(o)) {
+	if name != filepath.Base(o.path) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
-	return os.Open(string(o))
+	return o.progress.open(name, o.path, os.O_RDONLY)
 }
 
 // ReadDir implements fs.ReadDirFS. The root directory has one entry.
@@ -119,7 +124,7 @@ func (o singleFileFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name != "." {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
-	info, err := os.Stat(string(o))
+	info, err := os.Stat(o.path)
 	if err != nil {
 		return nil, err
 	}

@@ -21,5 +21,6 @@ func (d diskFS) ReadSmall(name string) []byte {
 	if n, _ := syscall.Read(fd, content); n != len(content) {
 		return nil
 	}
+	d.progress.add(name, len(content))
 	return content
 }

@@ -28,7 +28,12 @@ const logSniffSize = 64 << 10
 // The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
 // Everything that could be read is returned along with it.
 func ReadAll(stdin io.Reader, paths ...string) ([]*serverlog.Log, []*snapshots.Snapshot, error) {
-	c := &collector{finder: newFinder(stdin)}
+	return Loader{Stdin: stdin}.ReadAll(paths...)
+}
+
+// ReadAll is like the function ReadAll, with the options of l.
+func (l Loader) ReadAll(paths ...string) ([]*serverlog.Log, []*snapshots.Snapshot, error) {
+	c := &collector{finder: l.newFinder()}
 	for _, arg := range paths {
 		if err := c.readPath(arg); err != nil {
 			c.reportError(arg, err)

@@ -2,7 +2,6 @@ package stores
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"io/fs"
 
@@ -26,7 +25,7 @@ type RandomAccessFile interface {
 }
 
 // OpenRandomAccess is like Open, but returns a file that supports ReadAt. A file that supports only
-// sequential reads, such as a large file in an archive, is loaded into memory; this fails above 1
+// sequential reads, unlike those on disk and in archives, is loaded into memory; this fails above 1
 // GiB.
 func OpenRandomAccess(fsys fs.FS, name string) (RandomAccessFile, int64, error) {
 	f, size, err := Open(fsys, name)
@@ -38,7 +37,7 @@ func OpenRandomAccess(fsys fs.FS, name string) (RandomAccessFile, int64, error) 
 	}
 	content, err := io.ReadAll(io.LimitReader(f, maxBufferedFileBytes+1))
 	if err == nil && len(content) > maxBufferedFileBytes {
-		err = errors.New("is too large to read from an archive: extract the archive first")
+		err = text.Unsupportedf("is too large to load from a file system that has no random access")
 	}
 	return bufferedFile{f, bytes.NewReader(content)}, int64(len(content)), err
 }

@@ -9,6 +9,7 @@ package stores
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -158,9 +159,27 @@ type Problem struct {
 	// This happens if the process is killed, or the log is copied, during a write. The torn write
 	// was never acknowledged.
 	TornWrite bool
+	// Cause is documents.Unsupported or documents.NotCopied if the store may well be intact. It is
+	// empty for damage.
+	Cause documents.GapCause `json:",omitempty"`
 	// Reason describes the problem. It starts in lower case and does not repeat Key or Source.
 	Reason string
 }
+
+// NewProblem returns the problem that err describes, at the given byte offset or 0. The caller sets
+// Source and Key.
+func NewProblem(offset int64, err error) *Problem {
+	return &Problem{Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()}
+}
+
+// Obstacles returns those of problems that keep restate-lint from reading a store that may well be
+// intact. A problem of a single key does not count.
+func Obstacles(problems []Problem) []Problem {
+	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return p.Cause == "" || p.Key != "" })
+}
+
+// Is makes a problem that is not damage match errors.ErrUnsupported.
+func (p *Problem) Is(target error) bool { return target == errors.ErrUnsupported && p.Cause != "" } //nolint:errorlint // as errors.Is requires
 
 // Error returns Reason, prefixed with the base name of Source if there is one.
 func (p *Problem) Error() string {

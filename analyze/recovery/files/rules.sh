@@ -13,5 +13,6 @@ while [ "$version" -le "$(cat rules.version)" ]; do
   put rules.changed.json
   put rules.json
   version=$((version + 2))
+  [ $((version % 100)) != 0 ] || echo "$version of about $(cat rules.version) writes"
 done
 echo done

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+
+	"restate-lint/snapshots/text"
 )
 
 // This file parses the file format of bbolt, a paged B+ tree. Format version 2 has been the only
@@ -46,7 +48,7 @@ type boltFile struct {
 	pageCount    uint64 // number of pages in use; data after them is not part of the database
 	rootPage     uint64
 	visitedPages []uint64 // bitmap of the pages read so far, including overflow pages
-	report       func(offset int64, reason string)
+	report       func(offset int64, err error)
 }
 
 // A boltMeta is the content of one of bbolt's two meta pages, which locate the root bucket.
@@ -90,7 +92,7 @@ var candidatePageSizes = []int64{4096, 8192, 16384, 32768, 65536, 1024, 2048, 51
 // openBoltFile opens a database at the valid meta page with the higher transaction id. It fails if
 // both meta pages are invalid. Other corruption, now and in later reads, is passed to report with
 // its file offset.
-func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, reason string)) (*boltFile, error) {
+func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, err error)) (*boltFile, error) {
 	f := &boltFile{r: r, size: size, report: report}
 	readMetaAt := func(offset int64) boltMeta {
 		b := make([]byte, pageHeaderSize+metaSize)
@@ -118,17 +120,17 @@ func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, reason st
 	case active.err != nil && second.err != nil:
 		return nil, active.err
 	case active.err != nil:
-		report(0, active.err.Error()+fallbackNote)
+		report(0, fmt.Errorf("%w%s", active.err, fallbackNote))
 		active = second
 	case second.err != nil:
-		report(active.pageSize, second.err.Error()+fallbackNote)
+		report(active.pageSize, fmt.Errorf("%w%s", second.err, fallbackNote))
 	case second.txid > active.txid:
 		active = second
 	}
 	f.pageSize, f.rootPage = active.pageSize, active.rootPage
 	f.pageCount = active.highWaterMark
 	if f.pageCount > uint64(size/f.pageSize) {
-		report(size, fmt.Sprintf("the file is truncated: it has %d of %d pages", size/f.pageSize, f.pageCount))
+		report(size, fmt.Errorf("the file is truncated: it has %d of %d pages", size/f.pageSize, f.pageCount))
 		f.pageCount = uint64(size / f.pageSize)
 	}
 	f.visitedPages = make([]uint64, f.pageCount/64+1)
@@ -161,7 +163,7 @@ func (f *boltFile) readPage(id uint64) (page, error) {
 	case size > f.size-offset || overflow >= f.pageCount-id:
 		return page{}, fmt.Errorf("page %d is larger than the rest of the file", id)
 	case size > maxPageBytes:
-		return page{}, fmt.Errorf("page %d is larger than %d MiB", id, maxPageBytes>>20)
+		return page{}, text.Unsupportedf("page %d is larger than restate-lint's limit of %d MiB", id, maxPageBytes>>20)
 	}
 	for i := id; i <= id+overflow; i++ { // reading each page at most once guarantees termination
 		if f.visitedPages[i/64]&(1<<(i%64)) != 0 {
@@ -195,7 +197,7 @@ func (f *boltFile) walkTree(id uint64, depth int, visit func(key, value []byte, 
 		err = fmt.Errorf("the tree is deeper than %d levels", maxTreeDepth)
 	}
 	if err != nil {
-		f.report(int64(min(id, f.pageCount))*f.pageSize, err.Error())
+		f.report(int64(min(id, f.pageCount))*f.pageSize, err)
 		return
 	}
 	for _, child := range f.visitElements(p, visit) {
@@ -218,7 +220,7 @@ func (f *boltFile) visitElements(p page, visit func(key, value []byte, flags uin
 		case p.flags == branchPageFlag && number(0)+number(1) <= size:
 			children = append(children, binary.LittleEndian.Uint64(element[8:]))
 		default:
-			f.report(p.offset, fmt.Sprintf("element %d lies outside of its page", i))
+			f.report(p.offset, fmt.Errorf("element %d lies outside of its page", i))
 		}
 	}
 	return children
@@ -228,7 +230,7 @@ func (f *boltFile) visitElements(p page, visit func(key, value []byte, flags uin
 // header with the root page id, followed by the leaf page if the bucket is inline.
 func (f *boltFile) walkBucket(value []byte, visit func(key, value []byte, flags uint32)) {
 	if len(value) < bucketHeaderSize {
-		f.report(0, "a bucket without a header")
+		f.report(0, errors.New("a bucket without a header"))
 		return
 	}
 	if root := binary.LittleEndian.Uint64(value); root != 0 {
@@ -237,12 +239,12 @@ func (f *boltFile) walkBucket(value []byte, visit func(key, value []byte, flags 
 	}
 	value = value[bucketHeaderSize:]
 	if len(value) < pageHeaderSize {
-		f.report(0, "an inline bucket without a page")
+		f.report(0, errors.New("an inline bucket without a page"))
 		return
 	}
 	p, err := parsePage(value, 0)
 	if err != nil || p.flags != leafPageFlag {
-		f.report(0, "an inline bucket that is not a leaf")
+		f.report(0, errors.New("an inline bucket that is not a leaf"))
 		return
 	}
 	f.visitElements(p, visit)

@@ -19,6 +19,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/stores"
 )
@@ -55,7 +56,7 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 	s.MaybeStale = size%512 != sha256.Size
 	if !s.MaybeStale {
 		if err := verifySnapshotHash(r, size-sha256.Size); err != nil {
-			replay.addProblem(size-sha256.Size, err.Error())
+			replay.addProblem(size-sha256.Size, err)
 		}
 	}
 	buckets := make(map[string][]byte)
@@ -66,8 +67,8 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 	})
 	keys, meta := buckets["key"], buckets["meta"]
 	if keys == nil {
-		if len(s.Problems) > 0 {
-			return nil, errors.New(s.Problems[len(s.Problems)-1].Reason)
+		if n := len(s.Problems); n > 0 {
+			return nil, &stores.Problem{Cause: s.Problems[n-1].Cause, Reason: s.Problems[n-1].Reason}
 		}
 		return nil, errors.New("a bbolt database, but not from etcd: it has no bucket named key")
 	}
@@ -124,9 +125,9 @@ func newReplayer(s *stores.Store) *replayer {
 	return &replayer{store: s, namespaces: make(map[string]*namespace), unrelatedKeys: make(map[string]bool)}
 }
 
-func (replay *replayer) addProblem(offset int64, reason string) {
+func (replay *replayer) addProblem(offset int64, err error) {
 	if s := replay.store; len(s.Problems) < maxProblems {
-		s.Problems = append(s.Problems, stores.Problem{Source: s.Name, Offset: offset, Reason: reason})
+		s.Problems = append(s.Problems, stores.Problem{Source: s.Name, Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()})
 	}
 }
 
@@ -145,20 +146,20 @@ const versionKeySuffix = "::version"
 // revision, '_', an 8-byte sub-revision and, for a tombstone, 't'. Its value is an mvccpb.KeyValue.
 func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 	if (len(key) != 17 && len(key) != 18) || key[8] != '_' || len(key) == 18 && key[17] != 't' {
-		replay.addProblem(0, fmt.Sprintf("%.40q is not a key revision", key))
+		replay.addProblem(0, fmt.Errorf("%.40q is not a key revision", key))
 		return
 	}
 	revision := binary.BigEndian.Uint64(key)
 	if revision < replay.revision {
-		replay.addProblem(0, fmt.Sprintf("revision %d is out of order after revision %d", revision, replay.revision))
+		replay.addProblem(0, fmt.Errorf("revision %d is out of order after revision %d", revision, replay.revision))
 		return
 	}
 	m := wire.Protobuf(value) // field 1 is the key, 4 the etcd version, 5 the value
 	switch {
 	case m.Err() != nil:
-		replay.addProblem(0, fmt.Sprintf("the value of revision %d: %v", revision, m.Err()))
+		replay.addProblem(0, fmt.Errorf("the value of revision %d: %w", revision, m.Err()))
 	case m.Bytes(1) == nil:
-		replay.addProblem(0, fmt.Sprintf("the value of revision %d: it has no key", revision))
+		replay.addProblem(0, fmt.Errorf("the value of revision %d: it has no key", revision))
 	case len(key) == 18:
 		replay.applyWrite(revision, m.Bytes(1), nil, int64(m.Number(4)))
 	default:

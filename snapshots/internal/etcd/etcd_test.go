@@ -218,7 +218,7 @@ func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
 		if !IsDatabase(text[:min(SniffSize, len(text))]) {
 			t.Fatal("not recognised")
 		}
-		problem := func(at int64, reason string) { t.Fatalf("byte %d: %s", at, reason) }
+		problem := func(at int64, err error) { t.Fatalf("byte %d: %v", at, err) }
 		f, err := openBoltFile(bytes.NewReader(text), int64(len(text)), problem)
 		if err != nil {
 			t.Fatal(err)

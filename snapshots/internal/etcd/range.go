@@ -59,7 +59,7 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 	switch {
 	// the decoder still fills in the other fields
 	case errors.As(err, &wrongType), errors.As(err, &notBase64):
-		replay.addProblem(0, "a key that is not in etcdctl's format")
+		replay.addProblem(0, errors.New("a key that is not in etcdctl's format"))
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, errors.New("the output of etcdctl is truncated")
 	case err != nil:
@@ -75,7 +75,7 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 		}
 		read++
 		if k.revision() == 0 {
-			replay.addProblem(0, fmt.Sprintf("%.40q has no revision", k.Key))
+			replay.addProblem(0, fmt.Errorf("%.40q has no revision", k.Key))
 			continue
 		}
 		count, _ := k.Version.Int64()
@@ -85,7 +85,7 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 		return nil, err
 	}
 	if count, _ := output.Count.Int64(); count > read {
-		replay.addProblem(0, fmt.Sprintf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
+		replay.addProblem(0, fmt.Errorf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
 	}
 	s.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0") + replay.prefixNote
 	return s, nil

@@ -23,6 +23,7 @@ import (
 
 	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/text"
 )
 
 // SniffSize is the number of leading bytes of a file that DetectEncoding needs.
@@ -126,7 +127,7 @@ func Read(encoding Encoding, r io.Reader) (stores.Value, error) {
 	case err != nil:
 		return v, err
 	case len(body) > maxObjectBytes:
-		return v, fmt.Errorf("larger than %d MiB", maxObjectBytes>>20)
+		return v, text.Unsupportedf("larger than restate-lint's limit of %d MiB", maxObjectBytes>>20)
 	case len(body) == 0:
 		return v, errors.New("empty")
 	}

@@ -5,7 +5,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
+
+	"restate-lint/snapshots/text"
 )
 
 // A valueType is the kind of a write (put, delete, merge, ...), numbered as RocksDB's ValueType.
@@ -21,7 +22,12 @@ const (
 	opSingleDelete valueType = 0x7
 	opNoop         valueType = 0xd
 	opDeleteRange  valueType = 0xf
+	// opBlobReference is a put whose value is in a blob file. It occurs only in SST files.
+	opBlobReference valueType = 0x11
 )
+
+// knownValueTypes are the types that a write to a key can have.
+var knownValueTypes = []valueType{opPut, opDelete, opMerge, opSingleDelete, opDeleteRange, opBlobReference}
 
 // columnFamilyValueTypes maps the write batch tags that are followed by a column family id to the
 // equivalent value type.
@@ -35,7 +41,13 @@ type keyVersion struct {
 	key, value []byte
 	sequence   uint64
 	op         valueType
+	// container holds the write, as its entry with the given position. A valueLoader uses both to
+	// read the value of a put again if it is nil.
+	container *container
+	position  int
 }
+
+func (v keyVersion) isPut() bool { return v.op == opPut || v.op == opBlobReference }
 
 // compareKeyVersions orders writes as RocksDB orders internal keys: by ascending user key, then
 // from the newest to the oldest.
@@ -64,7 +76,7 @@ func walkWriteBatch(record []byte, visit func(family uint32, v keyVersion)) erro
 	sequence := first
 	r := cursor{rest: record[12:]}
 	for len(r.rest) > 0 && !r.failed {
-		v, family := keyVersion{op: valueType(r.take(1)[0]), sequence: sequence}, uint32(0)
+		v, family := keyVersion{op: valueType(r.take(1)[0]), sequence: sequence, position: int(sequence - first)}, uint32(0)
 		if baseType, ok := columnFamilyValueTypes[v.op]; ok {
 			v.op, family = baseType, r.uint32()
 		}
@@ -79,7 +91,7 @@ func walkWriteBatch(record []byte, visit func(family uint32, v keyVersion)) erro
 		case opNoop:
 			continue
 		default:
-			return fmt.Errorf("a write batch has an operation of unknown kind 0x%x", byte(v.op))
+			return text.Unsupportedf("a write batch has an operation of unknown kind 0x%x", byte(v.op))
 		}
 		if !r.failed {
 			visit(family, v)

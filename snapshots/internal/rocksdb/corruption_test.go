@@ -168,7 +168,8 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 // readWAL returns the writes in a compressed WAL, and calls onRecordEnd with the end offset of each
 // record.
 func readWAL(log []byte, onRecordEnd func(int64)) (writes []keyVersion) {
-	l := newLogReader(bytes.NewReader(log), 0)
+	budget := newReadBudget(int64(len(log)))
+	l := newLogReader(bytes.NewReader(log), 0, &budget)
 	for {
 		kind, payload, err := l.readFragment()
 		if err != nil {
@@ -178,7 +179,7 @@ func readWAL(log []byte, onRecordEnd func(int64)) (writes []keyVersion) {
 		if kind == recordSetCompression {
 			continue
 		}
-		plain, _ := decompressRecord(nil, payload)
+		plain, _ := budget.decompressRecord(nil, payload)
 		_ = decodeWriteBatch(plain, func(_ uint32, v keyVersion) { writes = append(writes, v) })
 	}
 }
@@ -389,7 +390,7 @@ func tableWithHugeBlockHandles() []byte {
 // Open, Scan and MaxKeyPerPrefix each allocate at most 1 MiB per KiB of input.
 func TestDB_BoundsAllocation(t *testing.T) {
 	// allocates the shared zstd decoder before the measurements
-	if _, err := decompressRecord(nil, testrocksdb.Compress(make([]byte, 1<<20))); !errors.Is(err, errCompressionRatio) {
+	if _, err := new(newReadBudget(100)).decompressRecord(nil, testrocksdb.Compress(make([]byte, 1<<20))); !errors.Is(err, errExpansion) {
 		t.Fatal(err)
 	}
 	for name, files := range decompressionBombs(t) {
@@ -508,7 +509,7 @@ func TestDecompressRecord_HighCompressionRatio(t *testing.T) {
 		_, _ = w.Write([]byte(text))
 		_ = w.Flush()
 		_ = w.Close()
-		if got, err := decompressRecord(nil, packed.Bytes()); err != nil || string(got) != text {
+		if got, err := new(newReadBudget(int64(packed.Len()))).decompressRecord(nil, packed.Bytes()); err != nil || string(got) != text {
 			t.Errorf("%d bytes, %d packed: %d, %v", len(text), packed.Len(), len(got), err)
 		}
 	}

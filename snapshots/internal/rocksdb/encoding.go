@@ -9,6 +9,8 @@ import (
 
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
+
+	"restate-lint/snapshots/text"
 )
 
 // A cursor decodes varints and byte strings from the front of a buffer. A read of missing or
@@ -57,34 +59,60 @@ const (
 	compressionZstd = 7
 )
 
-// maxDecompressedSize returns the limit on the decompressed size of size compressed bytes. LZ4
-// cannot exceed a ratio of 255, and Restate's metadata stays far below it.
-func maxDecompressedSize(size int) int { return 255*size + 4<<10 }
+// maxBlockBytes limits the size of one block, blob or WAL record in memory.
+const maxBlockBytes = 1 << 30
 
-var errCompressionRatio = errors.New("expands more than 255 times")
+// maxExpansion is how many times its size on disk a database may expand in one pass. LZ4 cannot
+// exceed this ratio. ZSTD does for a single repetitive record, so the limit is not per block.
+const maxExpansion = 255
+
+var (
+	errBlockTooLarge = text.Unsupportedf("is larger than restate-lint's limit of %d MiB", maxBlockBytes>>20)
+	errExpansion     = text.Unsupportedf("expands the database beyond restate-lint's limit of %d times its size", maxExpansion)
+)
+
+// A readBudget is the number of bytes that one pass over a database may still decode. It bounds the
+// time and memory that a decompression bomb can take.
+type readBudget int64
+
+// newReadBudget returns the budget of one pass over a database of size bytes.
+func newReadBudget(size int64) readBudget { return readBudget(maxExpansion*min(size, 1<<50) + 4<<10) }
+
+// charge deducts one block of size bytes, or fails if it is too large.
+func (b *readBudget) charge(size int) error {
+	switch {
+	case size > maxBlockBytes:
+		return errBlockTooLarge
+	case readBudget(size) > *b:
+		return errExpansion
+	}
+	*b -= readBudget(size)
+	return nil
+}
 
 // zstdDecoder returns the shared zstd decoder, so that its buffers are allocated only once.
 var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
 	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
 		// the options are constant and valid
-		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(1<<30))
+		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(maxBlockBytes))
 	return decoder
 })
 
-// decompressBlock returns the contents of an SST block, reusing dst if it is large enough. A
-// compressed block starts with its decompressed size as a varint.
-func decompressBlock(dst, block []byte, compression byte) ([]byte, error) {
+// decompressBlock returns the contents of an SST block or a blob, reusing dst if it is large
+// enough. A compressed block starts with its decompressed size as a varint.
+func (b *readBudget) decompressBlock(dst, block []byte, compression byte) ([]byte, error) {
 	if compression == compressionNone {
-		return block, nil
+		return block, b.charge(len(block))
+	} else if compression != compressionLZ4 && compression != compressionZstd {
+		return nil, text.Unsupportedf("is compressed in a way that restate-lint does not support (type %d)", compression)
 	}
 	r := cursor{rest: block}
 	size := int(r.uint32())
-	switch {
-	case r.failed || size == 0:
+	if r.failed || size == 0 {
 		return nil, errors.New("has no size")
-	case size > maxDecompressedSize(len(r.rest)):
-		return nil, errCompressionRatio
-	case size > cap(dst):
+	} else if err := b.charge(max(size, len(block))); err != nil {
+		return nil, err
+	} else if size > cap(dst) {
 		dst = make([]byte, size)
 	}
 	dst = dst[:size:size]
@@ -102,8 +130,6 @@ func decompressBlock(dst, block []byte, compression byte) ([]byte, error) {
 		var plain []byte
 		plain, err = zstdDecoder().DecodeAll(r.rest, dst[:0])
 		n = len(plain)
-	default:
-		return nil, fmt.Errorf("is compressed in a way that Restate does not use (type %d)", compression)
 	}
 	if err == nil && n != size {
 		err = fmt.Errorf("has %d bytes instead of the declared %d", n, size)

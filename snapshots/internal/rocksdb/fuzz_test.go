@@ -114,7 +114,7 @@ func FuzzBlocks(f *testing.F) {
 				f.Fatal(err)
 			}
 			info, _ := file.Stat()
-			table, err := readTable("table", file, info.Size())
+			table, err := readTable("table", file, info.Size(), new(newReadBudget(info.Size())), new(blockBuffers))
 			if err != nil {
 				f.Fatal(err)
 			}
@@ -148,7 +148,8 @@ func FuzzBlocks(f *testing.F) {
 			t.Fatal(writes, err)
 		}
 		for compression := range byte(9) {
-			if plain, err := decompressBlock(nil, block, compression); err == nil && len(plain) > maxDecompressedSize(len(block)) {
+			limit := newReadBudget(int64(len(block)))
+			if plain, err := new(limit).decompressBlock(nil, block, compression); err == nil && len(plain) > int(limit) {
 				t.Fatalf("%v: %d bytes of %d", compression, len(plain), len(block))
 			}
 		}

@@ -9,6 +9,8 @@ import (
 	"io"
 
 	"github.com/klauspost/compress/zstd"
+
+	"restate-lint/snapshots/text"
 )
 
 // logBlockSize is the block size of RocksDB's log format, in bytes. A record fragment never crosses
@@ -35,14 +37,15 @@ type logReader struct {
 	offset       int64  // file offset of the next read
 	recordOffset int64  // file offset of the record that next last returned or failed on
 
+	budget       *readBudget
 	compressed   bool
 	buffer       [logBlockSize]byte
 	fragments    []byte // payload of the record being assembled
 	decompressed []byte // buffer for the decompressed record
 }
 
-func newLogReader(source io.Reader, number uint64) *logReader {
-	return &logReader{source: bufio.NewReader(source), logNumber: number}
+func newLogReader(source io.Reader, number uint64, budget *readBudget) *logReader {
+	return &logReader{source: bufio.NewReader(source), logNumber: number, budget: budget}
 }
 
 // errTornRecord means that a log ends in the middle of a record, as it does if the process or
@@ -72,14 +75,16 @@ func (l *logReader) next() ([]byte, error) {
 			return nil, err
 		case kind == recordSetCompression:
 			if len(payload) != 4 || payload[0] != compressionZstd {
-				return nil, fmt.Errorf("is compressed in an unknown way (%x)", payload)
+				return nil, text.Unsupportedf("is compressed in an unknown way (%x)", payload)
 			}
 			l.compressed = true
 			continue
-		case kind > recordLast || kind == 0:
-			return nil, fmt.Errorf("a record of unknown type %d", kind)
+		case kind > recordLast || kind == 0: // the checksum is right, so this is no damage
+			return nil, text.Unsupportedf("a record of unknown type %d", kind)
 		case startsRecord == inRecord:
 			return nil, errors.New("a record without its beginning or its end")
+		case len(l.fragments) > maxBlockBytes:
+			return nil, fmt.Errorf("a record %w", errBlockTooLarge)
 		}
 		inRecord = true
 		l.fragments = append(l.fragments, payload...)
@@ -87,9 +92,9 @@ func (l *logReader) next() ([]byte, error) {
 			continue
 		}
 		if !l.compressed {
-			return l.fragments, nil
+			return l.fragments, l.budget.charge(len(l.fragments))
 		}
-		l.decompressed, err = decompressRecord(l.decompressed[:0], l.fragments)
+		l.decompressed, err = l.budget.decompressRecord(l.decompressed[:0], l.fragments)
 		return l.decompressed, err
 	}
 }
@@ -143,22 +148,24 @@ const maxZstdBlockSize = 128 << 10
 
 // decompressRecord decompresses zstd frames of unknown content size, reusing dst if it is large
 // enough.
-func decompressRecord(dst, compressed []byte) ([]byte, error) {
-	limit := maxDecompressedSize(len(compressed))
-	var plain []byte
-	var err error
-	// the smaller buffer is enough for most records
-	for _, size := range []int{min(16*len(compressed), limit), limit} {
-		if cap(dst) < size {
+func (b *readBudget) decompressRecord(dst, compressed []byte) ([]byte, error) {
+	limit := int(min(*b, maxBlockBytes))
+	// the first size is enough for most records
+	for size := max(cap(dst), 16*len(compressed), 1<<10); ; size *= 4 {
+		if size = min(size, limit); cap(dst) < size {
 			dst = make([]byte, 0, size)
 		}
-		// A buffer that is too small causes various errors, so retry after any error.
-		if plain, err = zstdDecoder().DecodeAll(compressed, dst[:0:size]); err == nil {
-			return plain, nil
+		plain, err := zstdDecoder().DecodeAll(compressed, dst[:0:size])
+		// A buffer that is too small causes various errors.
+		isTooSmall := errors.Is(err, zstd.ErrDecoderSizeExceeded) || len(plain)+maxZstdBlockSize >= size
+		switch {
+		case err == nil:
+			return plain, b.charge(max(len(plain), len(compressed)))
+		case isTooSmall && size < limit:
+			continue
+		case isTooSmall:
+			err = b.charge(limit + 1)
 		}
+		return dst, fmt.Errorf("a compressed record %w", err)
 	}
-	if errors.Is(err, zstd.ErrDecoderSizeExceeded) || len(plain)+maxZstdBlockSize >= limit {
-		err = errCompressionRatio
-	}
-	return dst, fmt.Errorf("a compressed record: %w", err)
 }

@@ -25,7 +25,7 @@ func TestDecompressBlock_LZ4RoundTrip(t *testing.T) {
 			t.Skip("incompressible input")
 		}
 		stored := append(binary.AppendUvarint(nil, uint64(len(content))), block[:n]...)
-		if got, err := decompressBlock(nil, stored, compressionLZ4); err != nil || !bytes.Equal(got, content) {
+		if got, err := new(newReadBudget(1<<20)).decompressBlock(nil, stored, compressionLZ4); err != nil || !bytes.Equal(got, content) {
 			t.Fatalf("%v: %x became %x", err, content, got)
 		}
 	})

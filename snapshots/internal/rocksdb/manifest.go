@@ -3,18 +3,25 @@ package rocksdb
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/text"
 )
 
 // A familyState is the state of one column family according to the manifest.
 type familyState struct {
-	id         uint32
-	name       string
-	logNumber  uint64            // WALs with a lower number have been flushed to SST files
-	tableSizes map[uint64]uint64 // SST file size in bytes by file number; 0 if unknown
+	id        uint32
+	name      string
+	logNumber uint64               // WALs with a lower number have been flushed to SST files
+	tables    map[uint64]tableFile // by file number
+	blobFiles map[uint64]blobFile  // by file number, including files that are no longer in use
+}
+
+// A tableFile is the state of one SST file according to the manifest.
+type tableFile struct {
+	size           uint64 // in bytes; 0 if unknown
+	oldestBlobFile uint64 // lowest number of a blob file that the table refers to; 0 if none
 }
 
 // A manifest is the result of applying the version edits of a MANIFEST file.
@@ -28,7 +35,7 @@ type manifest struct {
 // edit has added it.
 func (m *manifest) ensureFamily(id uint32) *familyState {
 	if m.families[id] == nil {
-		m.families[id] = &familyState{id: id, tableSizes: make(map[uint64]uint64)}
+		m.families[id] = &familyState{id: id, tables: make(map[uint64]tableFile), blobFiles: make(map[uint64]blobFile)}
 	}
 	return m.families[id]
 }
@@ -49,21 +56,24 @@ const (
 	tagColumnFamilyDrop   = 202
 	tagMaxColumnFamily    = 203
 	tagInAtomicGroup      = 300
+	tagBlobFileAddition   = 400
+	tagBlobFileGarbage    = 401
 	tagIgnorable          = 1 << 13 // tags with this bit are length-prefixed and safe to skip
 )
 
 // The tags of the optional fields in a new-file entry of a VersionEdit.
 const (
-	fileTagEnd          = 1
-	fileTagNotIgnorable = 1 << 6
-	fileTagPath         = 65
+	fileTagEnd            = 1
+	fileTagOldestBlobFile = 4
+	fileTagNotIgnorable   = 1 << 6
+	fileTagPath           = 65
 )
 
 // applyEdits applies all version edits of the MANIFEST file in r. Edits that precede an error
 // remain applied.
-func (m *manifest) applyEdits(r io.Reader) error {
+func (m *manifest) applyEdits(r io.Reader, budget *readBudget) error {
 	m.ensureFamily(0).name = "default"
-	records := newLogReader(r, 0)
+	records := newLogReader(r, 0, budget)
 	for empty := true; ; empty = false {
 		record, err := records.next()
 		switch {
@@ -75,7 +85,7 @@ func (m *manifest) applyEdits(r io.Reader) error {
 			err = m.applyEdit(record)
 		}
 		if err != nil {
-			return &stores.Problem{Offset: records.recordOffset, Reason: err.Error()}
+			return stores.NewProblem(records.recordOffset, err)
 		}
 	}
 }
@@ -83,12 +93,13 @@ func (m *manifest) applyEdits(r io.Reader) error {
 // applyEdit applies one encoded VersionEdit.
 func (m *manifest) applyEdit(record []byte) error {
 	var (
-		id        uint32
-		name      string
-		add, drop bool
-		logNumber uint64
-		deleted   []uint64
-		files     [][2]uint64 // file number and size of each new SST file
+		id          uint32
+		name        string
+		add, drop   bool
+		logNumber   uint64
+		deleted     []uint64
+		tables      = make(map[uint64]tableFile)
+		blobChanges = make(map[uint64]blobFile) // what to add to the state of each blob file
 	)
 	r := cursor{rest: record}
 	for len(r.rest) > 0 && !r.failed {
@@ -106,11 +117,17 @@ func (m *manifest) applyEdit(record []byte) error {
 			r.uint32()
 			deleted = append(deleted, r.uint64())
 		case tagNewFile:
-			file, err := parseNewFile(&r)
+			number, table, err := parseNewFile(&r)
 			if err != nil {
 				return err
 			}
-			files = append(files, file)
+			tables[number] = table
+		case tagBlobFileAddition, tagBlobFileGarbage:
+			number, change, err := parseBlobFileChange(&r, tag)
+			if err != nil {
+				return err
+			}
+			blobChanges[number] = blobChanges[number].plus(change)
 		case tagColumnFamily:
 			id = r.uint32()
 		case tagColumnFamilyAdd:
@@ -119,7 +136,7 @@ func (m *manifest) applyEdit(record []byte) error {
 			drop = true
 		default:
 			if tag != tagComparator && tag&tagIgnorable == 0 {
-				return fmt.Errorf("a change of unknown kind %d: a newer RocksDB may have written it", tag)
+				return text.Unsupportedf("a change of unknown kind %d: a newer RocksDB may have written it", tag)
 			}
 			r.bytes()
 		}
@@ -137,20 +154,23 @@ func (m *manifest) applyEdit(record []byte) error {
 	f.name = cmp.Or(name, f.name)
 	f.logNumber = max(f.logNumber, logNumber)
 	for _, number := range deleted {
-		delete(f.tableSizes, number)
+		delete(f.tables, number)
 	}
-	for _, file := range files {
-		f.tableSizes[file[0]] = file[1]
-		m.nextFileNumber = max(m.nextFileNumber, file[0]+1)
+	for number, table := range tables {
+		f.tables[number] = table
+		m.nextFileNumber = max(m.nextFileNumber, number+1)
+	}
+	for number, change := range blobChanges {
+		f.blobFiles[number] = f.blobFiles[number].plus(change)
 	}
 	return nil
 }
 
-// parseNewFile parses a new-file entry of a VersionEdit, and returns the file number and size of
-// the SST file.
-func parseNewFile(r *cursor) (f [2]uint64, err error) {
+// parseNewFile parses a new-file entry of a VersionEdit, and returns the number and state of the
+// SST file.
+func parseNewFile(r *cursor) (number uint64, f tableFile, err error) {
 	r.uint32() // level; unused, because sequence numbers order the writes
-	f[0], f[1] = r.uint64(), r.uint64()
+	number, f.size = r.uint64(), r.uint64()
 	r.bytes() // smallest and largest key
 	r.bytes()
 	r.uint64() // smallest and largest sequence number
@@ -163,11 +183,32 @@ func parseNewFile(r *cursor) (f [2]uint64, err error) {
 		field := r.bytes()
 		switch {
 		case r.failed:
+		case kind == fileTagOldestBlobFile:
+			f.oldestBlobFile = (&cursor{rest: field}).uint64()
 		case kind == fileTagPath && (len(field) != 1 || field[0] != 0):
-			return f, errors.New("a table outside the directory")
+			return 0, f, text.Unsupportedf("a table outside the directory")
 		case kind&fileTagNotIgnorable != 0 && kind != fileTagPath:
-			return f, fmt.Errorf("a table with a field of unknown kind %d: a newer RocksDB may have written it", kind)
+			return 0, f, text.Unsupportedf("a table with a field of unknown kind %d: a newer RocksDB may have written it", kind)
 		}
 	}
-	return f, nil
+	return number, f, nil
+}
+
+// parseBlobFileChange parses the entry of a VersionEdit that adds a blob file or declares some of
+// its records garbage. It returns the file number, and what to add to the file's state.
+func parseBlobFileChange(r *cursor, tag uint32) (number uint64, change blobFile, err error) {
+	number, records, size := r.uint64(), int64(r.uint64()), r.uint64()
+	change = blobFile{liveRecords: -records}
+	if tag == tagBlobFileAddition {
+		change = blobFile{size: size + blobFileOverhead, liveRecords: records}
+		r.bytes() // method and value of the file checksum
+		r.bytes()
+	}
+	for kind := r.uint32(); kind != 0 && !r.failed; kind = r.uint32() {
+		if kind&fileTagNotIgnorable != 0 {
+			return 0, change, text.Unsupportedf("a blob file with a field of unknown kind %d: a newer RocksDB may have written it", kind)
+		}
+		r.bytes()
+	}
+	return number, change, nil
 }

@@ -2,10 +2,12 @@ package rocksdb
 
 import (
 	"bytes"
-	"errors"
 	"iter"
 	"maps"
 	"slices"
+	"sort"
+
+	"restate-lint/snapshots/text"
 )
 
 // An Entry is the current state of one key in a column family. The caller owns the byte slices of
@@ -23,15 +25,22 @@ type Entry struct {
 
 // Scan yields the live keys of the named column family in ascending order. It yields nothing if the
 // database has no such column family.
+//
+// The writes are spread over files that overlap, and a WAL is not sorted. Scan therefore sorts the
+// keys in a first pass, and reads large values again, one at a time, when it yields them.
 func (db *DB) Scan(name string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		versions, tombstones := db.loadVersions(name)
+		// The first pass is over, and its buffers may be as large as the largest value.
+		db.budget, db.buffers = newReadBudget(db.size), blockBuffers{}
+		values := valueLoader{db: db}
+		defer values.close()
 		for len(versions) > 0 {
 			key, n := versions[0].key, 1
 			for n < len(versions) && bytes.Equal(versions[n].key, key) {
 				n++
 			}
-			entry, ok := db.resolveEntry(versions[:n], tombstones.maxCoveringSequence(key))
+			entry, ok := resolveEntry(versions[:n], tombstones.maxCoveringSequence(key), &values)
 			versions = versions[n:]
 			if ok && !yield(entry) {
 				return
@@ -45,17 +54,20 @@ const (
 	maxScanBytes = 1 << 30
 	// keyVersionOverhead is the approximate memory use of a keyVersion in bytes, excluding its key
 	// and value.
-	keyVersionOverhead = 160
+	keyVersionOverhead = 200
+	// A scan keeps all values until they add up to maxRetainedBytes, which saves a small database
+	// the second pass. Beyond that, it keeps only values of up to maxSmallValueBytes.
+	maxRetainedBytes, maxSmallValueBytes = 4 << 20, 256
 )
 
 // newMemoryBudget returns a function that charges one keyVersion of the given size to the memory
 // budget of a scan. Once the budget is exhausted, the function records a problem and returns false.
 func (db *DB) newMemoryBudget() func(bytes int) bool {
-	remaining := min(maxDecompressedSize(int(min(db.size, maxScanBytes))), maxScanBytes)
+	remaining := int(min(newReadBudget(db.size), maxScanBytes))
 	return func(bytes int) bool {
 		remaining -= bytes + keyVersionOverhead
 		if remaining < 0 {
-			db.addProblem("", errors.New("the database exceeds the read limit"))
+			db.addProblem(db.dir, text.Unsupportedf("has more keys than restate-lint can hold in memory"))
 		}
 		return remaining >= 0
 	}
@@ -69,20 +81,32 @@ func (db *DB) visitFamily(name string, prefixLen int, wantBlock func(after, last
 	if f == nil {
 		return
 	}
-	forward := func(v keyVersion) { more = more && visit(v) }
+	db.budget = newReadBudget(db.size)
+	forward := func(v keyVersion) {
+		if !slices.Contains(knownValueTypes, v.op) {
+			db.addProblem(db.dir, text.Unsupportedf("has values of unknown kind 0x%x", byte(v.op)))
+		}
+		more = more && visit(v)
+	}
 	db.replayWALs(f, func(v keyVersion) bool { forward(v); return more })
 	db.visitTables(f, prefixLen, func(after, last []byte) bool { return more && (wantBlock == nil || wantBlock(after, last)) }, forward)
 }
 
 // loadVersions returns all point writes and range tombstones of the named column family, sorted by
-// compareKeyVersions.
+// compareKeyVersions. The value of a large put may be nil; see valueLoader.
 func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones rangeTombstones) {
-	reserve := db.newMemoryBudget()
+	reserve, valueBytes := db.newMemoryBudget(), 0
 	db.visitFamily(name, 0, nil, func(v keyVersion) bool {
+		valueBytes += len(v.value)
+		if v.op == opPut && valueBytes > maxRetainedBytes && len(v.value) > maxSmallValueBytes {
+			v.value = nil
+		} else {
+			v.value, v.container = append([]byte{}, v.value...), nil
+		}
 		if !reserve(len(v.key) + len(v.value)) {
 			return false
 		}
-		v.key, v.value = bytes.Clone(v.key), append([]byte{}, v.value...)
+		v.key = bytes.Clone(v.key)
 		if v.op == opDeleteRange {
 			tombstones.pending = append(tombstones.pending, v)
 		} else {
@@ -98,19 +122,15 @@ func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones range
 // resolveEntry computes the current state of a key from its versions, newest first. Versions with a
 // sequence number below tombstoneSeq are deleted by a range tombstone. ok is false if the key is
 // not live.
-func (db *DB) resolveEntry(versions []keyVersion, tombstoneSeq uint64) (e Entry, ok bool) {
+func resolveEntry(versions []keyVersion, tombstoneSeq uint64, values *valueLoader) (e Entry, ok bool) {
 	e = Entry{Key: versions[0].key, Sequence: versions[0].sequence}
 	for _, v := range versions {
 		if v.op == opMerge && v.sequence >= tombstoneSeq {
 			e.Operands = append(e.Operands, v.value)
 			continue
 		}
-		switch {
-		case v.sequence < tombstoneSeq, v.op == opDelete, v.op == opSingleDelete:
-		case v.op == opPut:
-			e.Value = v.value
-		default:
-			db.addProblem("", errors.New("some values are of a kind that is not supported, and were left out"))
+		if v.sequence >= tombstoneSeq && v.isPut() {
+			e.Value = values.load(v)
 		}
 		break
 	}
@@ -157,14 +177,28 @@ func (db *DB) MaxKeyPerPrefix(name string, prefixLen int) iter.Seq[[]byte] {
 	return slices.Values(slices.SortedFunc(maps.Values(highest), bytes.Compare))
 }
 
-// Puts yields every put in the WALs and SST files of the named column family, in no particular
-// order, including puts that were later overwritten or deleted. It reads an SST data block only if
-// wantBlock returns true for the block's key range (after, last]. An entry is valid only until the
-// next one is yielded.
-func (db *DB) Puts(name string, wantBlock func(after, last []byte) bool) iter.Seq[Entry] {
+// A KeyRange is the keys from First to Last, inclusive.
+type KeyRange struct{ First, Last []byte }
+
+// Puts yields every put in the WALs and SST files of the named column family whose key is in one of
+// ranges, which must not overlap. The puts come in no particular order, and include those that were
+// later overwritten or deleted. Only the SST data blocks that overlap a range are read. An entry is
+// valid only until the next one is yielded.
+func (db *DB) Puts(name string, ranges ...KeyRange) iter.Seq[Entry] {
+	ranges = slices.SortedFunc(slices.Values(ranges), func(a, b KeyRange) int { return bytes.Compare(a.First, b.First) })
+	overlaps := func(first, last []byte) bool {
+		i := sort.Search(len(ranges), func(i int) bool { return bytes.Compare(ranges[i].Last, first) >= 0 })
+		return i < len(ranges) && bytes.Compare(ranges[i].First, last) <= 0
+	}
 	return func(yield func(Entry) bool) {
-		db.visitFamily(name, 0, wantBlock, func(v keyVersion) bool {
-			return v.op != opPut || yield(Entry{Key: v.key, Value: v.value, Sequence: v.sequence})
+		blobs := valueLoader{db: db}
+		defer blobs.close()
+		db.visitFamily(name, 0, overlaps, func(v keyVersion) bool {
+			if !v.isPut() || !overlaps(v.key, v.key) {
+				return true
+			}
+			value := blobs.load(v)
+			return value == nil || yield(Entry{Key: v.key, Value: value, Sequence: v.sequence})
 		})
 	}
 }

@@ -94,8 +94,10 @@ func TestScan_MatchesMapModel(t *testing.T) {
 		// reading only the blocks that cover a key finds its newest value
 		for key, e := range model {
 			var newest Entry
-			for write := range db.Puts("f", func(after, last []byte) bool { return string(after) <= key && key <= string(last) }) {
-				if string(write.Key) == key && write.Sequence >= newest.Sequence {
+			for write := range db.Puts("f", KeyRange{[]byte(key), []byte(key)}) {
+				if string(write.Key) != key {
+					t.Fatalf("%q is outside the range of %q", write.Key, key)
+				} else if write.Sequence >= newest.Sequence {
 					newest = Entry{Value: bytes.Clone(write.Value), Sequence: write.Sequence}
 				}
 			}
@@ -310,7 +312,7 @@ func TestOpen_AssignsImportedTablesByFamilyName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if writes := slices.Collect(db.Puts("data-2", func(_, _ []byte) bool { return true })); len(writes) != 2 {
+	if writes := slices.Collect(db.Puts("data-2", KeyRange{Last: []byte("z")})); len(writes) != 2 {
 		t.Errorf("the family has the writes %v, and the problems are %v", writes, db.Problems())
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/text"
 )
 
 const (
@@ -31,7 +32,7 @@ func (r *cursor) blockHandle() blockHandle { return blockHandle{r.uint64(), r.ui
 
 // A table is an SST file in RocksDB's block-based table format, opened for reading.
 type table struct {
-	name string
+	name string // path in the file system
 	file stores.RandomAccessFile
 	size uint64
 
@@ -45,13 +46,17 @@ type table struct {
 	familyID    uint32
 	familyName  string
 
-	rawBlock, decompressedBlock []byte // buffers for the most recently read block
+	budget *readBudget
+	*blockBuffers
 }
+
+// blockBuffers hold the most recently read block. The tables of one pass share them.
+type blockBuffers struct{ rawBlock, decompressedBlock []byte }
 
 // readTable reads the footer, metaindex and properties of an SST file, but not its index or data
 // blocks.
-func readTable(name string, file stores.RandomAccessFile, size int64) (*table, error) {
-	t := &table{name: name, file: file, size: uint64(size)}
+func readTable(name string, file stores.RandomAccessFile, size int64, budget *readBudget, buffers *blockBuffers) (*table, error) {
+	t := &table{name: name, file: file, size: uint64(size), budget: budget, blockBuffers: buffers}
 	metaIndex, err := t.readFooter()
 	if err != nil {
 		return nil, err
@@ -94,31 +99,32 @@ func (t *table) readFooter() (metaIndex blockHandle, err error) {
 	if _, err := t.file.ReadAt(footer, int64(footerOffset)); err != nil && !errors.Is(err, io.EOF) {
 		return blockHandle{}, err
 	}
-	fail := func(format string, arguments ...any) (blockHandle, error) {
-		return blockHandle{}, &stores.Problem{Offset: int64(footerOffset), Reason: fmt.Sprintf(format, arguments...)}
+	fail := func(err error) (blockHandle, error) {
+		return blockHandle{}, stores.NewProblem(int64(footerOffset), err)
 	}
 	t.formatVersion = binary.LittleEndian.Uint32(footer[41:])
-	magic := binary.LittleEndian.Uint64(footer[45:])
-	switch {
+	switch magic := binary.LittleEndian.Uint64(footer[45:]); {
 	case magic != blockBasedMagic:
-		return fail("is not a block-based table, or is truncated (magic number 0x%016x)", magic)
-	case t.formatVersion != 5 && t.formatVersion != 6:
-		return fail("a table of format version %d, but only versions 5 and 6 are supported", t.formatVersion)
+		return fail(fmt.Errorf("is not a block-based table, or is truncated (magic number 0x%016x)", magic))
 	case footer[0] != checksumXXH3:
-		return fail("its checksums are of an unknown kind (%d)", footer[0])
-	case t.formatVersion == 5:
+		return fail(text.Unsupportedf("its checksums are of an unknown kind (%d)", footer[0]))
+	case t.formatVersion < 6:
 		r := cursor{rest: footer[1:41]}
 		metaIndex, t.indexHandle = r.blockHandle(), r.blockHandle()
-		return metaIndex, nil
+	default: // the checksum tells a newer format version from a damaged one
+		sum := binary.LittleEndian.Uint32(footer[5:])
+		t.baseContextChecksum = binary.LittleEndian.Uint32(footer[9:])
+		clear(footer[5:9])
+		size := uint64(binary.LittleEndian.Uint32(footer[13:])) + blockTrailerSize
+		if t.checksum(footer, footerOffset) != sum || size > footerOffset {
+			return fail(errors.New("the checksum of the footer is wrong"))
+		}
+		metaIndex = blockHandle{footerOffset - size, size - blockTrailerSize}
 	}
-	sum := binary.LittleEndian.Uint32(footer[5:])
-	t.baseContextChecksum = binary.LittleEndian.Uint32(footer[9:])
-	clear(footer[5:9])
-	size := uint64(binary.LittleEndian.Uint32(footer[13:])) + blockTrailerSize
-	if t.checksum(footer, footerOffset) != sum || size > footerOffset {
-		return fail("the checksum of the footer is wrong")
+	if t.formatVersion != 5 && t.formatVersion != 6 {
+		return fail(text.Unsupportedf("a table of format version %d, but only versions 5 and 6 are supported", t.formatVersion))
 	}
-	return blockHandle{footerOffset - size, size - blockTrailerSize}, nil
+	return metaIndex, nil
 }
 
 // checksum returns the XXH3 checksum of data stored at offset. In format version 6 the checksum
@@ -137,6 +143,9 @@ func (t *table) readBlock(h blockHandle) ([]byte, error) {
 	if h.offset > t.size || h.size > t.size || h.end() > t.size {
 		return nil, errors.New("a block beyond the end of the table")
 	}
+	if h.size > maxBlockBytes {
+		return nil, fmt.Errorf("a block %w", errBlockTooLarge)
+	}
 	if size := int(h.size + blockTrailerSize); cap(t.rawBlock) < size {
 		t.rawBlock = make([]byte, size)
 	}
@@ -147,7 +156,7 @@ func (t *table) readBlock(h blockHandle) ([]byte, error) {
 	if t.checksum(raw[:h.size+1], h.offset) != binary.LittleEndian.Uint32(raw[h.size+1:]) {
 		return nil, errors.New("the checksum of a block is wrong")
 	}
-	plain, err := decompressBlock(t.decompressedBlock, raw[:h.size], raw[h.size])
+	plain, err := t.budget.decompressBlock(t.decompressedBlock, raw[:h.size], raw[h.size])
 	if err != nil {
 		return nil, fmt.Errorf("a block %w", err)
 	}
@@ -172,7 +181,7 @@ func (t *table) problemAt(h blockHandle, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &stores.Problem{Offset: int64(min(h.offset, t.size)), Reason: err.Error()}
+	return stores.NewProblem(int64(min(h.offset, t.size)), err)
 }
 
 // A blockEntry is one key-value pair of a block. It is valid until the next entry is decoded.
@@ -248,7 +257,13 @@ func (t *table) visitVersions(prefixLen int, wantBlock func(after, last []byte) 
 			b.prefix == blocks[i-1].prefix && b.prefix == blocks[i+1].prefix {
 			continue
 		}
-		problems = append(problems, t.visitBlock(b.handle, internalKeyTrailerSize, func(e *blockEntry) { visit(e.keyVersion()) }))
+		block, position := &container{file: t.name, table: t, block: b.handle}, 0
+		problems = append(problems, t.visitBlock(b.handle, internalKeyTrailerSize, func(e *blockEntry) {
+			v := e.keyVersion()
+			v.container, v.position = block, position
+			position++
+			visit(v)
+		}))
 	}
 	return slices.DeleteFunc(append(problems, t.problemAt(t.indexHandle, err)), func(err error) bool { return err == nil })
 }

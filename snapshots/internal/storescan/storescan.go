@@ -5,7 +5,6 @@ package storescan
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -13,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/etcd"
 	"restate-lint/snapshots/internal/objectstore"
 	"restate-lint/snapshots/internal/rocksdb"
@@ -70,9 +70,14 @@ func Read(fsys fs.FS, files ...string) Result {
 			databases[path.Dir(file)] = true
 		}
 	}
+	walDirs := make(map[string]bool)
+	for dir := range databases {
+		walDirs[rocksdb.WALDir(fsys, dir)] = true
+	}
 	var dirs []string
 	for _, file := range files {
 		switch dir := path.Dir(file); {
+		case walDirs[dir] && rocksdb.IsDBFileName(path.Base(file)): // read with their database
 		case !databases[dir] || !rocksdb.IsDBFileName(path.Base(file)):
 			r.catchPanic(file, func() { r.readFile(file) })
 		case !slices.Contains(dirs, dir):
@@ -86,11 +91,21 @@ func Read(fsys fs.FS, files ...string) Result {
 			r.Stores, r.Unreadable = append(found, r.Stores...), append(r.Unreadable, unread...)
 		})
 	}
+	// What precedes an unsupported part of a store is an outdated state, which must not pass for
+	// the current one. A damaged store is different: no better reader will get more out of it.
+	r.Stores = slices.DeleteFunc(r.Stores, func(s *stores.Store) bool {
+		obstacles := stores.Obstacles(s.Problems)
+		r.Unreadable = append(r.Unreadable, obstacles[:min(len(obstacles), maxObstacles)]...)
+		return len(obstacles) > 0
+	})
 	for _, s := range r.Stores {
 		slices.SortFunc(s.Values, func(a, b stores.Value) int { return cmp.Compare(a.Key, b.Key) })
 	}
 	return r.Result
 }
+
+// maxObstacles is how many reasons are reported for a store that is not supported.
+const maxObstacles = 3
 
 type reader struct {
 	Result
@@ -161,14 +176,14 @@ func (r *reader) readFile(name string) {
 	case etcd.IsRangeResponse(head):
 		store, err = etcd.ReadRangeResponse(name, whole, size)
 	case isDynamoDBExport(head):
-		err = errors.New("items of a DynamoDB table, which are not supported: use the output of `restatectl metadata get` from a running cluster")
+		err = text.Unsupportedf("items of a DynamoDB table, which are not supported: use the output of `restatectl metadata get` from a running cluster")
 	case encoding != objectstore.UnknownEncoding:
 		r.readObject(name, encoding, whole, size)
 	default:
 		r.OtherFiles = append(r.OtherFiles, name)
 	}
 	if err != nil {
-		r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Reason: err.Error()})
+		r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
 	} else if store != nil {
 		r.Stores = append(r.Stores, store)
 	}
@@ -198,7 +213,7 @@ func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.
 	}
 	switch {
 	case err != nil:
-		s.Problems = append(s.Problems, stores.Problem{Key: value.Key, Source: name, Reason: err.Error()})
+		s.Problems = append(s.Problems, stores.Problem{Key: value.Key, Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
 	case encoding == objectstore.Tombstone:
 		s.Deleted = append(s.Deleted, value)
 	default:

@@ -537,9 +537,11 @@ func TestRead_ClassifiesDirectories(t *testing.T) {
 	}
 	const want = `c/notes: not a RocksDB database: no manifest, table or write-ahead log
 c/db: a partition store: this RocksDB database contains no cluster metadata, and is not read
-c/other/000020.sst: a table of format version 7, but only versions 5 and 6 are supported
-c/other: a RocksDB database whose readable part belongs to neither a metadata server nor a log server (its column families: data, default, metadata)
 c/none: file does not exist`
+	// for all that can be read of it, c/other is the metadata server with the newest log
+	if obstacles := stores.Obstacles(found[0].Problems); len(obstacles) != 1 || obstacles[0].Source != "c/other/000020.sst" {
+		t.Errorf("the metadata store has the obstacles %v", obstacles)
+	}
 	if text := strings.Join(got, "\n"); text != want {
 		t.Error(text)
 	}

@@ -32,7 +32,7 @@ func isLogletKey(key []byte) bool {
 // records.
 func readLogServer(dir dbDir) *stores.Store {
 	state := &stores.LogServerState{}
-	store := &stores.Store{Kind: stores.LogServer, Name: dir.name, LogServer: state, Problems: dir.db.Problems()}
+	store := &stores.Store{Kind: stores.LogServer, Name: dir.name, LogServer: state}
 	loglets := make(map[uint64]*stores.Loglet)
 	loglet := func(id uint64) *stores.Loglet {
 		if loglets[id] == nil {
@@ -100,6 +100,7 @@ func readLogServer(dir dbDir) *stores.Store {
 	if state.NodeID == 0 && len(state.Loglets) > 0 {
 		store.Problems = append(store.Problems, stores.Problem{Reason: "records no node id"})
 	}
+	store.Problems = slices.Concat(dir.db.Problems(), store.Problems)
 	store.Size, store.Format = dir.db.Size(), dir.describeFormat()
 	return store
 }

@@ -10,10 +10,12 @@ import (
 	"github.com/tidwall/gjson"
 	"github.com/zeebo/xxh3"
 
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/flexbuffers"
 	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
+	"restate-lint/snapshots/text"
 )
 
 // The keys in a metadata server's "metadata" column family.
@@ -57,9 +59,9 @@ func (m *replica) digestAt(index uint64) (entryDigest, bool) {
 	return m.digests[i], true
 }
 
-func (m *replica) addProblem(key, reason string) {
+func (m *replica) addProblem(key string, err error) {
 	if len(m.store.Problems) < maxProblems {
-		m.store.Problems = append(m.store.Problems, stores.Problem{Key: key, Source: m.Directory, Reason: reason})
+		m.store.Problems = append(m.store.Problems, stores.Problem{Key: key, Source: m.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
 	}
 }
 
@@ -84,12 +86,12 @@ func readReplica(dir dbDir) *replica {
 		if unapplied > 0 || index != m.LastEntry.Index+1 {
 			unapplied++
 		} else if err := m.applyEntry(index, entry.Value); err != nil {
-			m.addProblem("", err.Error())
+			m.addProblem("", err)
 			unapplied++
 		}
 	}
 	if unapplied > 0 {
-		m.addProblem("", fmt.Sprintf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.LastEntry.Index+1, unapplied))
+		m.addProblem("", fmt.Errorf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.LastEntry.Index+1, unapplied))
 	}
 	m.ClusterName, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
 	m.store.Problems = slices.Concat(dir.db.Problems(), m.store.Problems)
@@ -118,7 +120,7 @@ func (m *replica) loadRaftMetadata(key string, value []byte) {
 		m.NodeName, _, err = parseStorageMarker(value)
 	}
 	if err != nil {
-		m.addProblem("", key+" of the raft storage: "+err.Error())
+		m.addProblem("", fmt.Errorf("%s of the raft storage: %w", key, err))
 	}
 }
 
@@ -160,7 +162,7 @@ func (m *replica) applyEntry(index uint64, b []byte) error {
 	case storedIndex != index:
 		return fmt.Errorf("entry %d of the raft log has the index %d", index, storedIndex)
 	case kind > entryConfChangeV2:
-		return fmt.Errorf("entry %d of the raft log is of unknown kind %d", index, kind)
+		return text.Unsupportedf("entry %d of the raft log is of unknown kind %d", index, kind)
 	// skip a new leader's empty entry, and configuration changes, which conf-state reflects
 	case kind == entryNormal && len(entry.Bytes(4)) > 0:
 		m.applyWrite(index, entry.Bytes(4))
@@ -193,7 +195,7 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 	v.Key, v.Revision = string(write.Bytes(3)), index
 	expected, version := precondition.Number(1), precondition.Message(2).Number(1)
 	if err := write.Err(); err != nil {
-		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log: %v", index, err))
+		m.addProblem(v.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
 		return
 	}
 	switch current, exists := m.values[v.Key]; {
@@ -202,7 +204,7 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 	case expected == preconditionDoesNotExist, expected == preconditionMatchesVersion:
 		return // the precondition failed
 	default:
-		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log has a precondition of unknown kind %d, and was skipped", index, expected))
+		m.addProblem("", text.Unsupportedf("the write in entry %d of the raft log has a precondition of unknown kind %d", index, expected))
 		return
 	}
 	switch {
@@ -210,8 +212,10 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 		m.put(v)
 	case kind == writeDelete:
 		m.put(stores.Value{Key: v.Key, Revision: index})
+	case kind == writePut:
+		m.addProblem(v.Key, fmt.Errorf("the write in entry %d of the raft log has no value, and was skipped", index))
 	default:
-		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log is of unknown kind %d, and was skipped", index, kind))
+		m.addProblem("", text.Unsupportedf("the write in entry %d of the raft log is of unknown kind %d", index, kind))
 	}
 }
 

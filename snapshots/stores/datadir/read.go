@@ -20,12 +20,15 @@ import (
 // unreadable has the reason for each directory that cannot be opened or is of neither kind.
 func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []stores.Problem) {
 	byKind := make(map[stores.Kind][]dbDir)
+	var obstacles []stores.Problem // of the databases whose kind they hide
 	for _, name := range dirs {
 		dir, err := openDBDir(fsys, name)
 		if err != nil {
 			unreadable = append(unreadable, stores.Problem{Source: name, Reason: err.Error()})
 		} else if kind := dir.detectKind(); kind != "" {
 			byKind[kind] = append(byKind[kind], dir)
+		} else if hiding := stores.Obstacles(dir.db.Problems()); len(hiding) > 0 {
+			obstacles = append(obstacles, hiding...)
 		} else { // corruption may be why the kind is unknown, so report it too
 			unreadable = append(append(unreadable, dir.db.Problems()...), stores.Problem{Source: name, Reason: dir.describeUnsupported()})
 		}
@@ -39,6 +42,8 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 	}
 	if members := byKind[stores.MetadataServer]; len(members) > 0 {
 		found = append(found, readMetadataServers(members, recordCounts))
+		// any of those databases may be the metadata server with the newest log
+		found[0].Problems, obstacles = append(found[0].Problems, obstacles...), nil
 		raft := found[0].Raft
 		for _, conflict := range raft.Conflicts {
 			node := path.Dir(raft.Members[conflict.Member].Directory)
@@ -47,7 +52,7 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 			})
 		}
 	}
-	return append(found, servers...), unreadable
+	return append(found, servers...), append(unreadable, obstacles...)
 }
 
 // detectKind infers from its keys whether the database belongs to a metadata server or a log

@@ -1,7 +1,6 @@
 package datadir
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -24,7 +23,8 @@ type Record struct{ Offset, CreatedAtNanos uint64 }
 
 // ReadRecords lists the records in the named log-store directory, by loglet and in ascending order
 // of offset. from selects the loglets, and gives the lowest offset to return for each. The result
-// may include trimmed records. If there is an error, the result may be incomplete.
+// may include trimmed records. If there is an error, the result may be incomplete. An error that
+// matches errors.ErrUnsupported is no sign of damage; that holds for the other functions too.
 func ReadRecords(fsys fs.FS, name string, from map[cluster.LogletID]uint64) (map[cluster.LogletID][]Record, error) {
 	dir, err := openDBDir(fsys, name)
 	if err != nil {
@@ -33,21 +33,14 @@ func ReadRecords(fsys fs.FS, name string, from map[cluster.LogletID]uint64) (map
 	key := func(id cluster.LogletID, offset uint64) []byte {
 		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{recordPrefix}, uint64(id)), offset)
 	}
-	wantBlock := func(after, last []byte) bool {
-		for id, offset := range from {
-			if bytes.Compare(key(id, offset), last) <= 0 && bytes.Compare(key(id, math.MaxUint64), after) > 0 {
-				return true
-			}
-		}
-		return false
+	var ranges []rocksdb.KeyRange
+	for id, offset := range from {
+		ranges = append(ranges, rocksdb.KeyRange{First: key(id, offset), Last: key(id, math.MaxUint64)})
 	}
 	records := make(map[cluster.LogletID][]Record)
-	for entry := range dir.db.Puts("data", wantBlock) {
-		if len(entry.Key) != logletKeySize+8 || entry.Key[0] != recordPrefix {
-			continue
-		}
-		id, offset := cluster.LogletID(binary.BigEndian.Uint64(entry.Key[1:])), binary.BigEndian.Uint64(entry.Key[logletKeySize:])
-		if minOffset, ok := from[id]; ok && offset >= minOffset {
+	for entry := range dir.db.Puts("data", ranges...) {
+		if len(entry.Key) == logletKeySize+8 {
+			id, offset := cluster.LogletID(binary.BigEndian.Uint64(entry.Key[1:])), binary.BigEndian.Uint64(entry.Key[logletKeySize:])
 			records[id] = append(records[id], Record{offset, recordCreationTime(entry.Value)})
 		}
 	}
@@ -76,10 +69,14 @@ func recordCreationTime(record []byte) uint64 {
 	return binary.LittleEndian.Uint64(record[keySizes[record[1]]+4:])
 }
 
-// firstReadError returns the first problem of db, or nil. It ignores a torn write at the end of the
-// WAL, and problems whose source is ignoredSource.
+// firstReadError returns the first problem of db, or nil. A problem that is not damage takes
+// precedence, because it may be the cause of the others. It ignores a torn write at the end of the
+// WAL, and damage whose source is ignoredSource.
 func firstReadError(db *rocksdb.DB, ignoredSource string) error {
 	problems := db.Problems()
+	if unsupported := stores.Obstacles(problems); len(unsupported) > 0 {
+		return &unsupported[0]
+	}
 	if i := slices.IndexFunc(problems, func(p stores.Problem) bool { return !p.TornWrite && p.Source != ignoredSource }); i >= 0 {
 		return &problems[i]
 	}
@@ -146,11 +143,8 @@ func readPartitionStates(db *rocksdb.DB) map[cluster.PartitionID]PartitionState 
 		}
 		first, last := variableKey(varAppliedLSN), variableKey(varRuleBook)
 		newest, values := make(map[string]uint64), make(map[string][]byte)
-		for entry := range db.Puts(family, func(after, until []byte) bool {
-			return bytes.Compare(after, last) < 0 && bytes.Compare(first, until) <= 0
-		}) {
-			if key := string(entry.Key); bytes.Compare(first, entry.Key) <= 0 && bytes.Compare(entry.Key, last) <= 0 &&
-				entry.Sequence >= newest[key] && len(entry.Value) > 1 {
+		for entry := range db.Puts(family, rocksdb.KeyRange{First: first, Last: last}) {
+			if key := string(entry.Key); entry.Sequence >= newest[key] && len(entry.Value) > 1 {
 				newest[key], values[key] = entry.Sequence, slices.Clone(entry.Value)
 			}
 		}

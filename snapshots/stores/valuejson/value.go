@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"restate-lint/snapshots/internal/flexbuffers"
+	"restate-lint/snapshots/text"
 )
 
 // The ids of Restate's storage codecs that are used for metadata. The id is the first byte of a
@@ -47,7 +48,7 @@ func Render(key string, payload []byte) (*Value, error) {
 	case codec == codecBilrost:
 		return nil, fmt.Errorf("the value is encoded in bilrost, which Restate uses only for %s", ruleBookKey)
 	default:
-		return nil, fmt.Errorf("the value is in codec %d, which restate-lint cannot decode: a newer Restate may have written it", codec)
+		return nil, text.Unsupportedf("the value is in codec %d, which restate-lint cannot decode: a newer Restate may have written it", codec)
 	}
 }
 
