@@ -19,6 +19,8 @@ const (
 	defaultMessageLimit, legacyMessageLimit = 32 << 20, 4 << 20
 	// defaultEtcdRequestLimit is the default of etcd's --max-request-bytes.
 	defaultEtcdRequestLimit = 1536 << 10
+	// dynamoDBItemLimit is the largest item that DynamoDB stores. No setting changes it.
+	dynamoDBItemLimit = 400 << 10
 	// Restate warns from 80% of the message size limit, and refuses to write from 95%.
 	sizeWarningPercent, sizeErrorPercent = 80, 95
 )
@@ -84,9 +86,21 @@ func sizeLimits(pass *lint.Pass) []sizeLimit {
 		bytes: cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Snapshot)), name: "the message size limit",
 		why: "Above the limit, Restate can neither write the document nor send it to the nodes.", maxSeverity: lint.Error,
 	}}
-	if !usesEtcd(pass.Snapshot) {
-		return limits
+	switch {
+	case usesEtcd(pass.Snapshot):
+		limits = append(limits, etcdLimits(pass)...)
+	case hasStoreType(pass.Snapshot, "dynamo-db"):
+		limits = append(limits, sizeLimit{
+			bytes: dynamoDBItemLimit, name: "DynamoDB's item size limit", maxSeverity: lint.Error,
+			why: "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
+		})
 	}
+	slices.SortStableFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.bytes, b.bytes) })
+	return limits
+}
+
+// etcdLimits returns the limits that apply only if the metadata store is etcd.
+func etcdLimits(pass *lint.Pass) (limits []sizeLimit) {
 	limits = append(limits, sizeLimit{
 		bytes: snapshots.EtcdReadLimit, name: "the size that Restate can read from etcd", maxSeverity: lint.Error,
 		why: "Above the limit, Restate still writes the document, but a node that restarts cannot read it. " +
@@ -106,7 +120,6 @@ func sizeLimits(pass *lint.Pass) []sizeLimit {
 		}}
 		limits = append(limits, request)
 	}
-	slices.SortStableFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.bytes, b.bytes) })
 	return limits
 }
 
@@ -142,11 +155,17 @@ func messageSizeLimit(s *snapshots.Snapshot) int64 {
 
 // usesEtcd reports whether the capture shows that the metadata store is etcd.
 func usesEtcd(s *snapshots.Snapshot) bool {
+	return hasStoreType(s, "etcd") ||
+		len(s.Live.SettingsOf(snapshots.SettingMetadataClientType)) == 0 && slices.ContainsFunc(s.Stores, (*stores.Store).IsEtcd)
+}
+
+// hasStoreType reports whether metadata-client.type has the given value on a running node or, if no
+// node reports it, in a configuration file.
+func hasStoreType(s *snapshots.Snapshot, value string) bool {
 	if reported := s.Live.SettingsOf(snapshots.SettingMetadataClientType); len(reported) > 0 {
-		return slices.ContainsFunc(reported, func(setting *snapshots.Setting) bool { return setting.Value == "etcd" })
+		return slices.ContainsFunc(reported, func(setting *snapshots.Setting) bool { return setting.Value == value })
 	}
-	return slices.ContainsFunc(s.Stores, (*stores.Store).IsEtcd) ||
-		slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Get(snapshots.SettingMetadataClientType) == "etcd" })
+	return slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Get(snapshots.SettingMetadataClientType) == value })
 }
 
 // exceedsEtcdDefault reports whether a stored document proves that etcd's request limit was raised.
@@ -173,8 +192,8 @@ func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact b
 		Severity: limit.severityAt(size),
 		Subject:  lint.Subject{Document: d.Key()},
 		Title:    fmt.Sprintf("%s is at %s%d%% of %s", d.Key(), about, size*100/limit.bytes, limit.name),
-		Observed: fmt.Sprintf("%s%s as stored", about, formatMiB(size)),
-		Expected: "well below " + formatMiB(limit.bytes),
+		Observed: fmt.Sprintf("%s%s as stored", about, formatSize(size)),
+		Expected: "well below " + formatSize(limit.bytes),
 		Why:      limit.why,
 		Pos:      lint.DocumentPos(d),
 	}
@@ -198,4 +217,10 @@ func wasQueried(s *snapshots.Snapshot, kind documents.Kind) bool {
 	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" })
 }
 
-func formatMiB(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
+// formatSize formats n bytes in MiB, or in KiB if they are less than half a MiB.
+func formatSize(n int64) string {
+	if n < 1<<19 {
+		return fmt.Sprintf("%d KiB", n>>10)
+	}
+	return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
+}

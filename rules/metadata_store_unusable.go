@@ -76,8 +76,12 @@ func storeDefectFinding(defect *snapshots.StoreDefect) lint.Finding {
 		f.Why = "Running nodes keep using their cached copy. A node that restarts has none."
 	case snapshots.StoreFull:
 		f.Title = "etcd has raised the alarm NOSPACE and rejects all writes"
-		f.Observed, f.Expected = "the alarm NOSPACE in etcd's database", "no alarm"
+		f.Observed, f.Expected = "the alarm NOSPACE in etcd's database, or in a server log", "no alarm"
 		f.Why = "Services cannot be changed, and a node that restarts exits. An etcd restored from this file has the alarm too."
+	case snapshots.StoreRejectsWrite:
+		f.Title = "The metadata store rejects " + defect.Key + " as too large"
+		f.Observed, f.Expected = "rejected writes at the end of a server log", "a document below the store's size limit"
+		f.Why = "No log can get a new segment, so a partition that loses its leader stays unavailable. A restart does not help."
 	case snapshots.StoreLostEncoding:
 		f.Title = defect.Key + " has lost its Content-Encoding header in the bucket"
 		f.Observed, f.Expected = "a codec error when a node reads the object", "Content-Encoding: binary/bilrost+v1"
@@ -85,7 +89,7 @@ func storeDefectFinding(defect *snapshots.StoreDefect) lint.Finding {
 	case snapshots.StoreDocumentTooLarge:
 		f.Title = defect.Key + " is too large for the nodes to read from the metadata store"
 		f.Observed = "a document above the message size limit"
-		f.Expected = "at most " + formatMiB(snapshots.EtcdReadLimit) + " in etcd"
+		f.Expected = "at most " + formatSize(snapshots.EtcdReadLimit) + " in etcd"
 		f.Why = "Running nodes keep using their cached copy. A node that restarts has none."
 	}
 	return f

@@ -114,6 +114,12 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 			alternative{"discard the partition's state, but only if the log was recreated on purpose",
 				manualStep("Move the old partition store aside, so that the replica starts from a snapshot.")},
 		)...)
+	case pass.Snapshot.RejectedWrite(partition.Log) != nil:
+		rejected := pass.Snapshot.RejectedWrite(partition.Log)
+		f.Phrase = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
+		f.PluralPhrase = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)
+		f.AddRelated(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")
+		f.Steps = remediation.StoreRepairSteps(pass.Snapshot, pass.Health.StoreDefects...)
 	case len(reasons) > 0:
 		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:

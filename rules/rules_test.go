@@ -345,7 +345,7 @@ func checkFindingComplete(t *testing.T, f lint.Finding) {
 		case step.Command == "" && step.Do == "" || step.Do != "" && !strings.HasSuffix(step.Do, ".") ||
 			step.Do != "" && strings.ToUpper(step.Do[:1]) != step.Do[:1]:
 			t.Errorf("%s: a step is a command or a sentence: %+v", f.Fingerprint, step)
-		case step.Command != "" && !strings.HasPrefix(step.Command, "restate"):
+		case step.Command != "" && !strings.HasPrefix(step.Command, "restate") && !strings.HasPrefix(step.Command, "etcdctl "):
 			t.Errorf("%s: not a command: %q", f.Fingerprint, step.Command)
 		case strings.Contains(step.Command, "metadata put"), strings.Contains(step.Command, "metadata patch"),
 			strings.Contains(step.Command, "#"):

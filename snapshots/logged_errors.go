@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"slices"
+	"time"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
@@ -41,5 +42,19 @@ func (s *Snapshot) ExitError(id cluster.NodeID) *serverlog.Message {
 func (s *Snapshot) ProcessorError(id cluster.PartitionID, node cluster.NodeID) *serverlog.Message {
 	return s.LoggedError(func(m *serverlog.Message) bool {
 		return m.Kind == serverlog.ProcessorFailed && m.ID == uint32(id) && (node == 0 || s.WriterOf(m) == node)
+	})
+}
+
+// maxRejectedWriteAge is how long before a capture a server log may end, and still show the present
+// state of the metadata store. The capture script copies logs after it has begun.
+const maxRejectedWriteAge = time.Minute
+
+// RejectedWrite returns the logged error that shows that the metadata store rejects the writes for a
+// new segment of one of logs, or of any log if none is given. It returns nil if there is none, or if
+// the error is older than the capture.
+func (s *Snapshot) RejectedWrite(logs ...cluster.LogID) *serverlog.Message {
+	return s.LoggedError(func(m *serverlog.Message) bool {
+		return m.IsRejectedWrite() && (len(logs) == 0 || slices.Contains(logs, cluster.LogID(m.ID))) &&
+			(s.Manifest == nil || s.Manifest.CapturedAt.Before(m.LastTime.UTC().Add(maxRejectedWriteAge)))
 	})
 }

@@ -31,6 +31,9 @@ type Manifest struct {
 	StoreResponses []StoreResponse
 	// NoSnapshots is set if the snapshot repository was listed and found empty.
 	NoSnapshots bool
+	// EtcdConnectFailures lists the reads that failed because the node could not connect to a member
+	// of etcd, including those that succeeded when the capture script repeated them.
+	EtcdConnectFailures []EtcdConnectFailure
 
 	finalVersions map[string]cluster.Version // see finalVersion
 	failedRereads []string                   // keys whose second read, at the end of the capture, returned no version
@@ -76,6 +79,31 @@ type StoreResponse struct {
 	Node      cluster.NodeID
 	Succeeded bool
 	Latency   time.Duration // in whole seconds; high if the node cannot reach the store
+}
+
+// An EtcdConnectFailure is a request that a node could not pass on to one member of etcd.
+type EtcdConnectFailure struct {
+	// Address is the IP address and port of the member, or "" if the error does not name them.
+	Address text.Untrusted
+	// Pos is the error in the manifest.
+	Pos text.Position
+}
+
+// etcdConnectErrorPattern matches the error of a node's etcd client that could not connect, and
+// captures the address if it follows. Observed with Restate 1.8.1.
+var etcdConnectErrorPattern = text.LazyRegexp(`grpc request error.*tcp connect error(?:", ([^\s",}]{1,60}))?`)
+
+// recordEtcdConnectFailures adds the errors of the manifest's entry to EtcdConnectFailures.
+func (m *Manifest) recordEtcdConnectFailures(source *text.Source, entry gjson.Result) {
+	for _, problem := range []gjson.Result{entry.Get("repeated_after"), entry.Get("error")} {
+		if problem.Str == "" || len(m.EtcdConnectFailures) == text.MaxElements {
+			continue
+		}
+		if match := etcdConnectErrorPattern().FindStringSubmatch(problem.Str); match != nil {
+			m.EtcdConnectFailures = append(m.EtcdConnectFailures,
+				EtcdConnectFailure{Address: text.Untrusted(match[1]), Pos: source.Pos(int64(problem.Index), "")})
+		}
+	}
 }
 
 // manifestSniffSize is the number of bytes inspected to recognize a file as a manifest.
@@ -150,6 +178,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			m.anySucceeded = m.anySucceeded || problem == "" && strings.HasPrefix(command, "restatectl ")
 		}
 		m.recordFailure(request, entry)
+		m.recordEtcdConnectFailures(source, entry)
 		if sampleQueryPattern().MatchString(command) {
 			continue // its warnings repeat those of the observer's link probe
 		}

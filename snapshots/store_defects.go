@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/text"
 )
@@ -34,6 +35,9 @@ const (
 	// StoreFull means that etcd has raised the alarm NOSPACE and rejects writes. The defect's
 	// document is the nodes configuration, which every node writes when it starts.
 	StoreFull StoreDefectKind = "full"
+	// StoreRejectsWrite means that a server log shows that the store rejects a document as too
+	// large. A partition gets no new leader without a write of the log metadata.
+	StoreRejectsWrite StoreDefectKind = "rejects-write"
 	// StoreLostEncoding means that a document's object in a bucket has lost its Content-Encoding
 	// header, without which Restate decodes it in the wrong format.
 	StoreLostEncoding StoreDefectKind = "lost-encoding"
@@ -78,13 +82,17 @@ func (s *Snapshot) StoreDefects() (defects []StoreDefect) {
 		return []StoreDefect{{Kind: StoreForeign, Document: documents.NodesConfig, Key: string(documents.NodesConfig),
 			Pos: mismatch.StoredPos, UsedPos: mismatch.ReportedPos}}
 	}
-	leads := s.versionLeads()
+	leads, rejected := s.versionLeads(), s.RejectedWrite()
 	for _, kind := range slices.Concat(requiredDocuments, []documents.Kind{documents.SchemaRegistry, documents.EpochMetadata}) {
 		defect := StoreDefect{Document: kind, Key: string(kind)}
 		lead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
 		switch required := slices.Contains(requiredDocuments, kind); {
 		case kind == documents.NodesConfig && slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return store.NoSpace }):
 			defect.Kind = StoreFull
+		case kind == documents.NodesConfig && rejected != nil && rejected.Reason == serverlog.ReasonStoreFull:
+			defect.Kind, defect.Pos = StoreFull, rejected.Source.Pos(rejected.Offset, "")
+		case kind == documents.BifrostConfig && rejected != nil && rejected.Reason == serverlog.ReasonWriteTooLarge:
+			defect.Kind, defect.Pos = StoreRejectsWrite, rejected.Source.Pos(rejected.Offset, "")
 		case s.Manifest.firstWithLostEncoding() == kind:
 			defect.Kind = StoreLostEncoding
 		case required && s.isAbsentFromProvisionedStore(kind):

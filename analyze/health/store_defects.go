@@ -27,6 +27,7 @@ var storeDefectHeadlines = map[snapshots.StoreDefectKind]message.Template{
 	snapshots.StoreForeign: "The metadata store belongs to another cluster than the running nodes, " +
 		"unless files of this capture were replaced.",
 	snapshots.StoreFull:             "etcd is full and rejects all writes (alarm NOSPACE).",
+	snapshots.StoreRejectsWrite:     "The metadata store rejects the {document} as too large.",
 	snapshots.StoreLostEncoding:     "Objects in the metadata bucket have lost their Content-Encoding header.",
 	snapshots.StoreLacksDocument:    "The {document} is missing from the metadata store.",
 	snapshots.StoreDocumentTooLarge: "The {document} in the metadata store is too large for the nodes to read.",

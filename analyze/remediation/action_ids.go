@@ -27,6 +27,8 @@ const (
 	reconnectOriginalStore ActionID = "restore-store-contents"
 	// shrinkStoredDocument applies to Args.Document if it is too large for the nodes to read.
 	shrinkStoredDocument ActionID = "shrink-stored-document"
+	// makeRoomForLogMetadata applies to a store that rejects the log metadata as too large.
+	makeRoomForLogMetadata ActionID = "make-room-for-log-metadata"
 	// compactEtcd, defragmentEtcd and disarmEtcdAlarm apply to an etcd with the alarm NOSPACE.
 	compactEtcd     ActionID = "compact-etcd"
 	defragmentEtcd  ActionID = "defragment-etcd"

@@ -127,6 +127,14 @@ var catalog = []action{
 		risk:         RiskRestart,
 	},
 	{
+		id: makeRoomForLogMetadata, phase: phasePreserve,
+		do: "If the store is etcd, raise its --max-request-bytes to at most 4000000 on every member. " +
+			"Otherwise, or if that is not enough, shrink the log metadata: trim each log up to its latest snapshot, and never beyond it.",
+		warning:      "Do not restart any Restate node until then: its partitions would get no new leader.",
+		verification: "`restatectl partitions list` shows a leader for each partition.",
+		risk:         RiskRestart,
+	},
+	{
 		id: shrinkStoredDocument, phase: phasePreserve,
 		do: "Reduce the size of the {document} through a node that has been running since it was smaller: " +
 			"remove unused deployments from the schema registry, or trim the logs. If there is no such node, ask Restate's developers.",

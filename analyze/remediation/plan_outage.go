@@ -30,7 +30,8 @@ func (p *planner) repairRemainingOutage() []task {
 	stoppedLogs, stoppedPartitions := status.StoppedIn(repaired)
 	stoppedDespiteLog := filter(status.Partitions.Unavailable, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
-		return !slices.Contains(stoppedLogs, log) &&
+		// StoreRepairSteps has the steps for a rejected write
+		return !slices.Contains(stoppedLogs, log) && p.snapshot.RejectedWrite(log) == nil &&
 			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
 	})
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)

@@ -15,6 +15,8 @@ func StoreRepairSteps(s *snapshots.Snapshot, defects ...snapshots.StoreDefect) (
 			steps = append(steps, RepairDocumentSteps(s, defect.Document)...)
 		case snapshots.StoreDocumentTooLarge:
 			steps = append(steps, ActionSet{shrinkStoredDocument: {Document: defect.Document, Text: defect.Key}}.Steps(s)...)
+		case snapshots.StoreRejectsWrite:
+			steps = append(steps, ActionSet{makeRoomForLogMetadata: {}}.Steps(s)...)
 		case snapshots.StoreFull:
 			steps = append(steps, ActionSet{compactEtcd: {}, defragmentEtcd: {}, disarmEtcdAlarm: {}}.Steps(s)...)
 		case snapshots.StoreLostEncoding:

@@ -200,6 +200,14 @@ func (n *nodeHistory) processAt(at Time) *serverlog.Process {
 	return nil
 }
 
+// startedOtherGeneration reports whether the node's log shows a start at the given time of a process
+// that never had the given generation.
+func (n *nodeHistory) startedOtherGeneration(at Time, generation uint32) bool {
+	return slices.ContainsFunc(startingBetween(n.processes, at, at+1), func(p process) bool {
+		return p.HasStart && p.Node.Generation != generation
+	})
+}
+
 // lastDowntime returns the latest downtime of n that began at or before the given time, or nil if
 // there is none.
 func (n *nodeHistory) lastDowntime(at Time) *Downtime {

@@ -181,7 +181,7 @@ func (b *builder) episodeEvents() (list []Event) {
 			wording.Plural(cmp.Or(len(ids), count), template.singular, cmp.Or(template.plural, template.singular))
 		e := b.node(s.node).newEvent(span.From, template.kind, "%s%s", strings.TrimSpace(what), reasonSuffix(s.reason))
 		e.LastTime, e.Count = span.To, count
-		e.Partitions = ids
+		e.Partitions, e.reason = ids, s.reason
 		list = append(list, e)
 	}
 	return slices.DeleteFunc(list, func(e Event) bool { return e.Kind == kindServiceDown && e.LastTime-e.Time <= timeTolerance })

@@ -38,7 +38,7 @@ func (t *Timeline) summarize() {
 		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, and do not run " +
 			"restatectl provision: that would create a second cluster. Only if the cluster has never existed, run: restatectl provision"
 	case len(all) > 0:
-		worst := slices.MaxFunc(all, func(a, b outage) int { return cmp.Compare(weight(a), weight(b)) })
+		worst := slices.MaxFunc(all, func(a, b outage) int { return cmp.Compare(weight(a), weight(b)) }).withoutPrelude()
 		t.Headline, t.Cause = t.describeOutage(worst), t.describeCause(worst)+t.otherOutagesSentence(all, worst)+t.recoverySentence()
 		return
 	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0:
@@ -146,8 +146,13 @@ func (t *Timeline) describeCause(o outage) string {
 	began := startingBetween(t.downtimes, span.From-timeTolerance, span.From+timeTolerance+1)
 	failed, cut := during(kindStartFailed, span, briefDowntime), during(kindBrokenLink,
 		Interval{From: span.From, To: span.From + timeTolerance}, 0)
+	rejected := slices.IndexFunc(t.Events, func(e Event) bool {
+		return e.reason.IsRejectedWrite() && len(e.Partitions) > 0 && span.overlaps(Interval{From: e.Time, To: e.LastTime})
+	})
 	text := wording.Capitalize(span.Explanation)
 	switch {
+	case rejected >= 0: // whatever began the outage, this keeps it going
+		text = wording.Capitalize(t.Events[rejected].Description)
 	// the nodes were back too soon to explain the outage
 	case failed >= 0 && !slices.ContainsFunc(began, func(a Downtime) bool { return a.length() > briefDowntime }):
 		text = wording.Capitalize(t.Events[failed].Description)
@@ -269,6 +274,13 @@ func (o outage) span() Interval {
 		Explanation: o[0].Explanation,
 		AtLeast:     slices.ContainsFunc(o, func(s unavailability) bool { return s.AtLeast }),
 	}
+}
+
+// withoutPrelude returns an ongoing outage without the intervals that ended before its first ongoing
+// one began, because they would date it too early.
+func (o outage) withoutPrelude() outage {
+	first := slices.IndexFunc(o, func(s unavailability) bool { return s.To == 0 })
+	return slices.DeleteFunc(slices.Clone(o), func(s unavailability) bool { return first >= 0 && s.end() < o[first].From })
 }
 
 // durationRange returns the shortest and the longest duration in the outage. An ongoing interval is

@@ -212,6 +212,15 @@ func (b *builder) handlePeerDead(m message, observer, peer *nodeHistory) {
 	if broke := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], at-second, at); len(broke) > 0 {
 		at = broke[0].Time
 	}
+	// A server sends no gossip while it opens its stores, which took 17 s after a crash. Its peers
+	// may only now notice that its predecessor is gone.
+	if last := peer.lastDowntime(endOfTime); last != nil && last.To != 0 && last.ReadyTime == 0 && at >= last.To &&
+		peer.startedOtherGeneration(last.To, m.Peer.Generation) {
+		if broke := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], last.To-timeTolerance, last.To); last.AtLeast && len(broke) > 0 {
+			peer.beginDowntime(broke[0].Time, cause)
+		}
+		return
+	}
 	// when the observer saw the peer alive again
 	back := slices.IndexFunc(returns, func(r message) bool { return r.Process == m.Process })
 	if 2*observer.countPeersDeclaredDead(m.Time) <= len(b.sortedNodes) || back < 0 || returns[back].Peer != m.Peer {

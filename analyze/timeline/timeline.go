@@ -93,7 +93,8 @@ type Event struct {
 	Count    int  `json:"count"`
 	LastTime Time `json:"last_time"`
 
-	nodeNames []string // node names of all events merged into this one
+	reason    serverlog.Reason // of the failure, if the event is an episode of log messages
+	nodeNames []string         // node names of all events merged into this one
 }
 
 func (e Event) startTime() Time { return e.Time }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"fmt"
+	"path"
 	"strconv"
 	"strings"
 
@@ -41,6 +42,28 @@ func parsePort(word string) (uint16, error) {
 	return uint16(port), nil
 }
 
+// checkSnapshotLocation returns a usage error for the URL of a snapshot repository that the script
+// cannot list. The error says how to make a copy that it can list.
+func checkSnapshotLocation(location string) error {
+	scheme, rest, isURL := strings.Cut(location, "://")
+	if !isURL || scheme == "s3" || scheme == "file" {
+		return nil
+	}
+	bucket, prefix, _ := strings.Cut(strings.TrimRight(rest, "/"), "/")
+	copyCommand := "rclone copy REMOTE:BUCKET/PREFIX DIR"
+	switch strings.ToLower(scheme) {
+	case "s3", "s3a":
+		return usageErrorf("--snapshots: write the location as %s", wording.ShellQuote("s3://"+rest))
+	case "gs":
+		copyCommand = "gcloud storage rsync --recursive " + wording.ShellQuote("gs://"+rest) + " DIR"
+	case "az", "azure":
+		copyCommand = "az storage blob download-batch --source " + wording.ShellQuote(bucket) +
+			" --pattern " + wording.ShellQuote(path.Join(prefix, "*")) + " --destination DIR"
+	}
+	return usageErrorf("--snapshots: the script lists only s3:// URLs and directories, not %s://.\n"+
+		"Copy the repository into an empty directory, and pass --snapshots DIR:\n  %s", displayName(scheme), format.Sanitize(copyCommand))
+}
+
 func captureCommand() commandSpec {
 	port := uint16(defaultIngressPort)
 	flags := []cli.Flag{
@@ -53,6 +76,11 @@ func captureCommand() commandSpec {
 		flags = append(flags, &cli.StringSliceFlag{Name: files.name, Usage: files.usage})
 	}
 	return commandSpec{name: "capture", flags: flags, run: func(c *invocation) error {
+		for _, location := range c.StringSlice("snapshots") {
+			if err := checkSnapshotLocation(location); err != nil {
+				return err
+			}
+		}
 		var calls strings.Builder
 		for _, files := range captureFileFlags {
 			for _, name := range c.StringSlice(files.name) {

@@ -166,19 +166,37 @@ choose_node() {
 # time, duration, exit code and error output to the manifest. A query can succeed and still lack the
 # rows of some nodes.
 record() {
-	file=$work/capture/$1 at=$(now) started=$(date +%s) code=0 empty=''
+	file=$work/capture/$1 empty=''
 	shift
 	mkdir -p "${file%/*}"
-	timeout "$timeout_seconds" "$@" </dev/null >"$file" 2>"$file.error" || code=$?
-	error=$(grep -v 'Query took' "$file.error")
-	case $code in
-	124 | 143) error="no answer within $timeout_seconds seconds" ;;
-	esac
-	rm -f "$file.error"
+	run_into "$file" "$@"
 	if [ "$code" != 0 ]; then rm -f "$file"; elif [ ! -s "$file" ]; then empty=yes; fi
-	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s},\n' "$(json_string "${manifest_command:-$*}")" "$at" $(($(date +%s) - started)) "$code" \
-		"${via_node:+, \"through\": \"$via_node\"}" "${empty:+, \"empty\": true}" "${error:+, \"error\": $(json_string "$error")}" >>"$work/requests"
+	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s%s},\n' "$(json_string "${manifest_command:-$*}")" "$at" $(($(date +%s) - started)) "$code" \
+		"${via_node:+, \"through\": \"$via_node\"}" "${empty:+, \"empty\": true}" "${error:+, \"error\": $(json_string "$error")}" \
+		"${first_error:+, \"repeated_after\": $(json_string "$first_error")}" >>"$work/requests"
 	return "$code"
+}
+
+# run_into FILE COMMAND... writes the output of COMMAND to FILE, and sets $at, $started, $code and
+# $error. A node keeps sending a share of its requests to an etcd member that is down, so a read that
+# fails in the node's etcd client is tried up to 12 times, for up to 10 seconds. $first_error then
+# has the first error.
+run_into() {
+	output=$1 first_error='' attempts=0 last_attempt=$(($(date +%s) + 10))
+	shift
+	while :; do
+		at=$(now) started=$(date +%s) code=0 attempts=$((attempts + 1))
+		timeout "$timeout_seconds" "$@" </dev/null >"$output" 2>"$output.error" || code=$?
+		error=$(grep -v 'Query took' "$output.error")
+		rm -f "$output.error"
+		case $code:$error in
+		124:* | 143:*) error="no answer within $timeout_seconds seconds" && return ;;
+		0:* | *'too large'*) return ;;
+		*'grpc request error'*) if [ "$attempts" = 12 ] || [ "$(date +%s)" -ge "$last_attempt" ]; then return; fi ;;
+		*) return ;;
+		esac
+		first_error=${first_error:-$error}
+	done
 }
 
 record_metadata() (
@@ -191,8 +209,9 @@ record_metadata() (
 record_final_version() (
 	unset RESTATECTL_ADDRESS
 	if [ -z "$store" ]; then exit; fi
-	version=$(timeout 10 restatectl $single_address_flag "$store" metadata get --key "$1" </dev/null 2>/dev/null |
-		sed -n "s/^  \"version\": \([0-9]\{1,10\}\),\{0,1\}\$/\1/p")
+	timeout_seconds=10
+	run_into "$work/final-$1" restatectl $single_address_flag "$store" metadata get --key "$1"
+	version=$(sed -n "s/^  \"version\": \([0-9]\{1,10\}\),\{0,1\}\$/\1/p" "$work/final-$1")
 	printf '"%s": %s\n' "$1" "${version:-null}" >>"$work/versions"
 )
 

@@ -23,8 +23,8 @@ if [ "$1" = --single-address ]; then
 fi
 echo "$RESTATECTL_ADDRESS $*" | head -n 1 >>calls
 case "$RESTATECTL_ADDRESS $1" in http://dead*' sql' | *,*' sql') exit 1 ;; esac
-# Only the final read of a document writes to a pipe.
-if [ "$4" = schema_registry ] && [ -p /dev/stdout ]; then exit 1; fi
+# The second, final read of the schema registry fails.
+if [ "$4" = schema_registry ] && [ $(($(grep -c schema_registry calls) % 2)) = 0 ]; then exit 1; fi
 case "$*" in
 *"SELECT plain_node_id, address FROM nodes") cat <<'END' ;;
 [{"plain_node_id":"N1","address":"http://alone:5122/"},{"plain_node_id":"N2","address":"http://alive:5122/"},{"plain_node_id":"N3","address":"http://x/;touch run"},{"plain_node_id":"N4","address":"--run"},{"plain_node_id":"N5","address":"http://$(touch run)/"},{"plain_node_id":"N6","address":"http://dead:5122/"}]

@@ -46,7 +46,7 @@ const (
 	maxJSONDepth = 32
 	// padThreshold is the size in bytes above which a redacted document is padded to its original
 	// size, because the size itself may be a problem for Restate.
-	padThreshold = 512 << 10
+	padThreshold = 256 << 10
 	// maxMessageSize bounds how many bytes of a message are examined.
 	maxMessageSize = 64 << 10
 )
@@ -104,7 +104,7 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 		return nil, nil
 	case len(gaps) > 0 && gaps[0].KeyNotFound:
 		out.Content = []byte("null\n")
-	case len(s.Observations) > 0 || len(gaps) > 0 && !gaps[0].Damaged:
+	case len(s.Observations) > 0 || len(gaps) > 0 && !gaps[0].IsUnreadable():
 		out.Content = fmt.Appendln(nil, r.redactMessage(loadAllowlist().toolMessages, string(f.Content)))
 	case len(gaps) > 0:
 		out.Content = []byte("unreadable\n")

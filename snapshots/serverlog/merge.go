@@ -271,13 +271,19 @@ func (l *Log) subtractClockLead(ahead Time) {
 // does so again. Restate restarts the processor after at most half a minute.
 const maxCrashRecurrence = 5 * Minute
 
-// A failure of the snapshot repository counts as persistent once it has been logged
-// minRepositoryErrors times, the last time at most maxRepositoryErrorAge before the end of the log.
-// Restate 1.8.1 retries a failed read every second.
+// A failure of the snapshot repository, or a write that the metadata store rejects, counts as
+// persistent once it has been logged minRetriedErrors times, the last time at most
+// maxRetriedErrorAge before the end of the log. Restate 1.8.1 retries both every second.
 const (
-	minRepositoryErrors   = 3
-	maxRepositoryErrorAge = 30 * Second
+	minRetriedErrors   = 3
+	maxRetriedErrorAge = 30 * Second
 )
+
+// IsRejectedWrite reports whether m says that log ID gets no new segment, because the metadata store
+// rejects the write.
+func (m *Message) IsRejectedWrite() bool {
+	return m.Kind == ReconfigurationFailed && m.Reason.IsRejectedWrite()
+}
 
 // IsRepositoryError reports whether m is a failure to read or write the snapshot repository.
 func (m *Message) IsRepositoryError() bool {
@@ -286,9 +292,10 @@ func (m *Message) IsRepositoryError() bool {
 
 // UnresolvedErrors returns the errors that persist at the end of the merged logs, sorted by kind
 // and then time: a server exited, or exits at each start (FatalError), a partition does not start
-// (ProcessorFailed), a log server rejects writes (LogStoreDisabled), or the snapshot repository
-// fails (SnapshotFailed, RepositoryUnreadable). Each result is the latest message about its error,
-// counts the earlier ones, and has a Reason or a Quote.
+// (ProcessorFailed), a log server rejects writes (LogStoreDisabled), the snapshot repository fails
+// (SnapshotFailed, RepositoryUnreadable), or the metadata store rejects writes
+// (ReconfigurationFailed). Each result is the latest message about its error, counts the earlier
+// ones, and has a Reason or a Quote.
 func UnresolvedErrors(logs []*Log) (errs []Message) {
 	for _, log := range logs {
 		final := log.Processes[len(log.Processes)-1]
@@ -315,7 +322,7 @@ func (l *Log) unresolvedErrors(final *Process) []Message {
 			resolved[repetitionKey{kind: kind, id: m.ID}] = true
 		}
 		persists := m.Process == final && (m.Kind == ProcessorFailed || m.Kind == LogStoreDisabled || m.Kind == FatalError ||
-			m.IsRepositoryError() && m.Count >= minRepositoryErrors && final.LastTime-m.LastTime <= maxRepositoryErrorAge)
+			(m.IsRepositoryError() || m.IsRejectedWrite()) && m.Count >= minRetriedErrors && final.LastTime-m.LastTime <= maxRetriedErrorAge)
 		if neverWorked := m.Kind == FatalError && !m.Process.rolesStarted && !final.rolesStarted; !neverWorked && !persists {
 			continue
 		}

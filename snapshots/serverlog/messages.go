@@ -84,6 +84,8 @@ type messagePattern struct {
 	prefix, infix                 string // the pattern's key, split at "…"
 	// text that only the relevant messages of this pattern contain
 	requiredText string
+	// the message is relevant only if its reason IsRejectedWrite
+	needsRejectedWrite bool
 }
 
 // messagePatterns maps the beginning of each known message to its pattern; "…" stands for a
@@ -138,12 +140,15 @@ var messagePatterns = map[string]messagePattern{
 	"Failed to create partition snapshot":   {kind: SnapshotRequestFailed},
 	"Failed to refresh latest archived LSN": {kind: RepositoryUnreadable},
 
-	"Append wave failed":                               {kind: AppendWaveFailed, duration: "new wave after "},
-	"Failed to append this batch":                      {kind: AppendFailed},
-	"[Auto Recovery] Attempting to extend the chain":   {kind: ReconfigurationStarted, duration: "It has been "},
-	"[Auto Recovery] Reconfiguration complete":         {kind: LogReconfigured, number: "log_metadata_version"},
-	"Reconfiguration complete":                         {kind: LogReconfigured, number: "log_metadata_version"},
-	"Could not reconfigure the log":                    {kind: ReconfigurationFailed, number: "log_metadata_version"},
+	"Append wave failed":                             {kind: AppendWaveFailed, duration: "new wave after "},
+	"Failed to append this batch":                    {kind: AppendFailed},
+	"[Auto Recovery] Attempting to extend the chain": {kind: ReconfigurationStarted, duration: "It has been "},
+	"[Auto Recovery] Reconfiguration complete":       {kind: LogReconfigured, number: "log_metadata_version"},
+	"Reconfiguration complete":                       {kind: LogReconfigured, number: "log_metadata_version"},
+	"Could not reconfigure the log":                  {kind: ReconfigurationFailed, number: "log_metadata_version"},
+	// the first step of a new leader towards a new segment; seen with 1.8.1
+	"Failed to seal the chain": {kind: ReconfigurationFailed, needsRejectedWrite: true},
+
 	"[Auto Improvement] Bifrost will reconfigure logs": {kind: PlacementImproving},
 	"Seal task completed":                              {kind: SegmentSealed},
 	"Force-sealing log ":                               {kind: SealRequested}, // from 1.7.4 on
@@ -207,7 +212,13 @@ const (
 	ReasonCorruptFiles     Reason = "its files are damaged"
 	ReasonClusterName      Reason = "its cluster-name is not that of the cluster"
 	ReasonSkippedRelease   Reason = "its data directory is more than one minor release older than its binary"
+	ReasonWriteTooLarge    Reason = "the metadata store rejects the write as too large"
+	ReasonStoreFull        Reason = "the metadata store is full"
 )
+
+// IsRejectedWrite reports whether the reason is a limit of the metadata store, which no retry and no
+// restart overcomes.
+func (r Reason) IsRejectedWrite() bool { return r == ReasonWriteTooLarge || r == ReasonStoreFull }
 
 // reasonTable maps substrings of error messages to reasons. The first match wins, so causes are
 // listed before their symptoms.
@@ -216,6 +227,9 @@ var reasonTable = []struct {
 	reason   Reason
 }{
 	{"does not match expected", ReasonLostRace},
+	{"etcdserver: request is too large", ReasonWriteTooLarge},
+	{"exceeded the maximum allowed size", ReasonWriteTooLarge}, // DynamoDB's wording; not seen in a log
+	{"database space exceeded", ReasonStoreFull},               // etcd's alarm NOSPACE
 	{"No space left on device", ReasonDiskFull},
 	{"Read-only file system", "the disk can only be read"},
 	{"Input/output error", "the disk is broken"},

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/csv"
-	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 const (
 	maxLineLength     = 16 << 20 // also limits an entry that spans several lines
+	cutLineLength     = 64 << 10 // how much of a longer line is parsed
 	maxServersPerFile = 1 << 10  // per file
 	readBufferSize    = 4 << 20  // a larger buffer lets the prefilter skip more
 	sniffLength       = 64 << 10 // how much of a file IsLog examines
@@ -23,7 +23,8 @@ const (
 // Read parses the server log in source, ignoring any prefixes or wrappers that log collectors
 // added. It returns one Log for each server that wrote to the file. Memory use depends on the
 // number of known messages, not on the file size. After a read error, it returns the logs parsed so
-// far along with the error.
+// far along with the error. A line of more than 16 MiB is cut; that is an error only if the lost
+// part has known messages.
 func Read(source *text.Source) ([]*Log, error) {
 	f, err := source.OpenRegular()
 	if err != nil {
@@ -80,12 +81,14 @@ type reader struct {
 	*fileOutput
 	entryParser
 	prefilter
-	assemblers map[string]*assembler
-	current    *assembler
-	offset     int64           // byte offset of the current line
-	sawWarning bool            // a warning or error has been parsed
-	heading    string          // labels from the last heading, which apply to the lines below it
-	levels     [4]nestingLevel // state for each nesting level: the file, its entries, and so on
+	assemblers  map[string]*assembler
+	current     *assembler
+	offset      int64           // byte offset of the current line
+	inCutLine   bool            // the rest of an overlong line is being skipped
+	cutMessages bool            // a skipped part has the text of a known message
+	sawWarning  bool            // a warning or error has been parsed
+	heading     string          // labels from the last heading, which apply to the lines below it
+	levels      [4]nestingLevel // state for each nesting level: the file, its entries, and so on
 
 	partialLines map[string][]byte // incomplete CRI lines, by stream
 	pendingEntry []byte            // lines of the current multi-line entry
@@ -125,11 +128,14 @@ func readAll(log io.Reader, output *fileOutput) ([]*Log, error) {
 	for _, log := range r.logs {
 		r.assemblers[log.Labels].flushContinuations(header{})
 	}
-	if errors.Is(lines.Err(), bufio.ErrTooLong) {
-		return r.logs, errors.New("a line is longer than 16 MB: the rest was not read")
+	if lines.Err() == nil && r.cutMessages {
+		return r.logs, errMessagesCut
 	}
 	return r.logs, lines.Err()
 }
+
+var errMessagesCut = text.Unsupportedf("a line exceeds restate-lint's limit of %d MiB, and the server messages in it were not read: "+
+	"save the log with one entry per line", maxLineLength>>20)
 
 // split is the bufio.SplitFunc that returns the next line worth parsing. No line is skipped if the
 // caller wants all messages, or if a line may affect how later ones are parsed.
@@ -137,8 +143,12 @@ func readAll(log io.Reader, output *fileOutput) ([]*Log, error) {
 // Everything up to the last NUL byte of a line is dropped. NULs appear where a crash cut a line
 // off, where logrotate truncated an open file, and at the end of a length prefix in the journal
 // export format.
+//
+// Of a line that fills the buffer, only the beginning is returned. Restate 1.8.1 logs a journal
+// mismatch with the whole value, which made a line of 23 MB of a value of 4 MB.
 func (r *reader) split(text []byte, atEOF bool) (int, []byte, error) {
-	skipped := len(text) - len(bytes.TrimLeft(text, "\x00"))
+	skipped := r.skipCutLine(text)
+	skipped = len(text) - len(bytes.TrimLeft(text[skipped:], "\x00"))
 	if skipped == 0 && r.onLine == nil && r.pendingEntry == nil && r.heading == "" && len(r.partialLines) == 0 {
 		skipped = r.skip(text)
 		if !r.sawWarning { // the first warning proves that the log includes standard error
@@ -147,12 +157,32 @@ func (r *reader) split(text []byte, atEOF bool) (int, []byte, error) {
 		}
 	}
 	length, line, err := bufio.ScanLines(text[skipped:], atEOF)
+	if skipped+length == 0 && len(text) >= maxLineLength {
+		if skipped = bytes.LastIndexByte(text, 0) + 1; skipped == 0 {
+			length, line, r.inCutLine = cutLineLength, text[:cutLineLength], true
+		}
+	}
 	r.offset, r.nextLine = r.nextLine+int64(skipped), r.nextLine+int64(skipped+length)
 	if bytes.IndexByte(line, 0) >= 0 {
 		begin := bytes.LastIndexByte(line, 0) + 1
 		line, r.offset = line[begin:], r.offset+int64(begin)
 	}
 	return skipped + length, line, err
+}
+
+// skipCutLine returns how many bytes at the start of text belong to a line that split has cut.
+func (r *reader) skipCutLine(text []byte) int {
+	if !r.inCutLine {
+		return 0
+	}
+	end := len(text)
+	for _, terminator := range []byte("\n\x00") {
+		if i := bytes.IndexByte(text[:end], terminator); i >= 0 {
+			end, r.inCutLine = i+1, false
+		}
+	}
+	r.cutMessages = r.cutMessages || indexKnownText(text[:end]) < end
+	return end
 }
 
 // joinPartialLine reassembles a line that a container runtime split into "TIME stdout P begin" and

@@ -3,6 +3,7 @@ package serverlog
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -329,11 +330,29 @@ func TestDropOldMessages_BoundsTotal(t *testing.T) {
 	}
 }
 
-func TestRead_ReportsOverlongLine(t *testing.T) {
-	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2\n"
-	logs, err := Read(text.FromBytes("n1.log", []byte(message+strings.Repeat("x", maxLineLength+1))))
-	if len(logs) != 1 || err == nil || !strings.Contains(err.Error(), "the rest was not read") {
-		t.Errorf("%d logs, %v", len(logs), err)
+// An overlong line is cut, and the log goes on after it. The cut is an error only if it loses
+// messages.
+func TestRead_CutsOverlongLine(t *testing.T) {
+	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2 "
+	long := message + strings.Repeat("x", maxLineLength)
+	for name, test := range map[string]struct {
+		end      string
+		messages int
+		lost     bool
+	}{
+		"at the end":         {"", 1, false},
+		"before a message":   {"\n" + message, 2, false},
+		"before NUL bytes":   {"\x00\x00" + message, 2, false},
+		"containing another": {message + "\n" + message, 2, true},
+	} {
+		logs, err := Read(text.FromBytes("n1.log", []byte(long+test.end)))
+		if len(logs) != 1 || len(logs[0].Messages) != test.messages || errors.Is(err, errors.ErrUnsupported) != test.lost ||
+			err != nil && !test.lost {
+			t.Fatalf("%s: %d logs, %v", name, len(logs), err)
+		}
+		if want := int64(len(long+test.end) - len(message)); test.messages == 2 && logs[0].Messages[1].Offset != want {
+			t.Errorf("%s: the last message is at %d, want %d", name, logs[0].Messages[1].Offset, want)
+		}
 	}
 }
 

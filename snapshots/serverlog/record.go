@@ -83,6 +83,7 @@ func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
 		m.Reason, m.Subject = lookupReason(string(r)), strings.Clone(invocationIDPattern().FindString(string(r)))
 	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
 		m.Reason = lookupReason(string(r))
+		relevant = relevant && (!pattern.needsRejectedWrite || m.Reason.IsRejectedWrite())
 		if m.Reason == ReasonLostRace {
 			m.Kind = LogReconfigured
 		}
