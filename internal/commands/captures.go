@@ -83,7 +83,7 @@ func (c *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
 // path that cannot be used, and returns those paths, as the user typed them, as failures. It
 // returns a usage error if two loose files contain the same document.
 func (c *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure, err error) {
-	captures, err := load.FindWithStdin(c.Stdin, arguments...)
+	captures, err := c.loader().Find(arguments...)
 	if err := duplicateDocumentError(err); err != nil {
 		return nil, err
 	}

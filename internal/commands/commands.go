@@ -24,6 +24,7 @@ import (
 // recovered and reported as an internal error.
 func Run(arguments []string, env Environment) (code int) {
 	c := newInvocation(env)
+	defer func() { c.progress.stop() }()
 	defer func() {
 		if problem := recover(); problem != nil {
 			c.printError("internal error, please report it: %s", format.Sanitize(fmt.Sprint(problem)))

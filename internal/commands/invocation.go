@@ -39,6 +39,9 @@ type invocation struct {
 	stdout      *stickyErrorWriter
 	outputFiles []*stickyErrorWriter
 	exitCode    exitCode
+	// readProgress and progress are nil unless progress is shown; see loader.
+	readProgress *load.Progress
+	progress     *progressLine
 }
 
 // An output is a requested report format and its destination.
@@ -53,13 +56,17 @@ type output struct {
 // A stickyErrorWriter wraps standard output or an output file. It records the first write error and
 // discards later writes; invocation.finish reports the error.
 type stickyErrorWriter struct {
-	name string
-	dest io.Writer
-	err  error
+	name        string
+	dest        io.Writer
+	err         error
+	beforeWrite func() // may be nil
 }
 
 // Write implements io.Writer. It always reports success.
 func (s *stickyErrorWriter) Write(text []byte) (int, error) {
+	if s.beforeWrite != nil {
+		s.beforeWrite()
+	}
 	if s.err == nil {
 		_, s.err = s.dest.Write(text)
 	}
@@ -93,7 +100,7 @@ func (c *invocation) printError(text string, args ...any) {
 		lines[i] = format.Sanitize(lines[i])
 	}
 	// A failure to write to standard error cannot be reported anywhere.
-	_, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n"))
+	c.progress.interrupt(func() { _, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n")) })
 }
 
 // reportIOError prints a read or write error and raises the exit code to exitUnreadable, so that

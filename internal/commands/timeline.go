@@ -34,7 +34,7 @@ func runTimeline(c *invocation) error {
 	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
-	logs, captures, err := load.ReadAll(c.Stdin, paths...)
+	logs, captures, err := c.loader().ReadAll(paths...)
 	if err := duplicateDocumentError(err); err != nil {
 		return err
 	}

@@ -1,0 +1,105 @@
+package commands
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mattn/go-runewidth"
+	"golang.org/x/term"
+
+	"restate-lint/snapshots/load"
+)
+
+// A progressLine appears after progressDelay, and is redrawn every progressInterval.
+const progressDelay, progressInterval = 2 * time.Second, 500 * time.Millisecond
+
+// A progressLine shows on the last line of a terminal that long work advances. It uses no escape
+// sequences, and leaves nothing behind. A nil *progressLine shows nothing.
+type progressLine struct {
+	terminal io.Writer
+	width    int // of the terminal, in columns
+	// current returns how much has been read, and from which file; see load.Progress.
+	current func() (bytes int64, file string)
+
+	mu      sync.Mutex
+	timer   *time.Timer // nil once the line has been stopped
+	started time.Time
+	shown   int // columns of the line on the terminal
+}
+
+// loader returns the loader for the command's inputs. If standard error is a terminal, the first
+// call starts to show the progress of reading there.
+func (c *invocation) loader() load.Loader {
+	if c.readProgress == nil && isTerminal(c.Stderr) && !c.Bool("quiet") {
+		width, _, _ := term.GetSize(int(c.Stderr.(*os.File).Fd())) // 0 if the width is unknown
+		c.readProgress = new(load.Progress)
+		c.progress = startProgressLine(c.Stderr, width, c.readProgress.Current)
+		// A pipe may lead to the same terminal, through a pager.
+		if isTerminal(c.Stdout) || isPipe(c.Stdout) {
+			c.stdout.beforeWrite = c.progress.stop
+		}
+	}
+	return load.Loader{Stdin: c.Stdin, Progress: c.readProgress}
+}
+
+// startProgressLine returns a line that appears on terminal after progressDelay. A width of 0
+// stands for 80 columns.
+func startProgressLine(terminal io.Writer, width int, current func() (int64, string)) *progressLine {
+	if width <= 0 {
+		width = 80
+	}
+	p := &progressLine{terminal: terminal, width: width, current: current, started: time.Now()}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.timer = time.AfterFunc(progressDelay, p.tick)
+	return p
+}
+
+func (p *progressLine) tick() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.timer == nil {
+		return
+	}
+	p.timer.Reset(progressInterval)
+	// Before the first file, the program waits for standard input, where the user may be typing.
+	if bytes, file := p.current(); bytes > 0 {
+		p.draw(fmt.Sprintf("%s: working for %d s, %d MB read, last from %s",
+			Name, time.Since(p.started)/time.Second, bytes/1e6, displayName(file)))
+	}
+}
+
+// draw replaces the line with text, and leaves the cursor at its start. It avoids the last column,
+// where some terminals wrap.
+func (p *progressLine) draw(text string) {
+	text = runewidth.Truncate(text, p.width-1, "")
+	width := runewidth.StringWidth(text)
+	if width+p.shown > 0 {
+		_, _ = io.WriteString(p.terminal, text+strings.Repeat(" ", max(p.shown-width, 0))+"\r")
+	}
+	p.shown = width
+}
+
+// interrupt erases the line and calls write, which must write whole lines. The line then reappears.
+func (p *progressLine) interrupt(write func()) {
+	if p != nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.draw("")
+	}
+	write()
+}
+
+// stop erases the line for good.
+func (p *progressLine) stop() {
+	p.interrupt(func() {
+		if p != nil && p.timer != nil {
+			p.timer.Stop()
+			p.timer = nil
+		}
+	})
+}
