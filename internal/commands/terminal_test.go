@@ -321,3 +321,19 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 		t.Error(left, err)
 	}
 }
+
+// The program reads a file, and then waits for standard input until the progress has appeared.
+func TestTerminal_ShowsProgressOfLongWork(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the progress to appear")
+	}
+	t.Parallel()
+	term := runOnTerminal(t, agedDir+"/slow-start", nil, "timeline", "n1.log.gz", "-")
+	term.waitFor("MB read, last from n1.log.gz\r")
+	term.sendKeys("\x04\x04\x04")
+	term.waitFor("    \r")
+	term.waitFor("aged · ")
+	if _, report, _ := strings.Cut(term.fullOutput(), "aged · "); strings.Contains(report, "working for") {
+		t.Errorf("progress within the report:\n%s", report)
+	}
+}

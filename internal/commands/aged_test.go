@@ -1,0 +1,227 @@
+package commands_test
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"hash/crc32"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testrocksdb"
+)
+
+// agedDir holds inputs from old and full clusters; see its README.md.
+const agedDir = "testdata/aged"
+
+func TestAged_RealInputs(t *testing.T) {
+	const callsItDamage = `not (?i)capture-damaged|whole store again|with an empty one`
+	for _, check := range []struct {
+		command  string // "@" stands for agedDir
+		code     int
+		patterns []string
+	}{
+		{"check @/blob-files.tar.gz", 0, []string{callsItDamage, "not (?i)could not be read"}},
+		{"recover --lost N2 @/blob-files-recover.tar.gz", 0,
+			[]string{callsItDamage, "metadata-migration-mode", "keeps all data up to 27 December 2026, 09:57", `makes about \d+ writes`}},
+		{"check @/wal-dir-not-copied.tar.gz", 3, []string{callsItDamage, `"/data/wal"`, "rocksdb-wal-dir", `"n1/wal"`}},
+		{"recover @/wal-dir-not-copied.tar.gz", 3, []string{callsItDamage, `"/data/wal"`}},
+		{"check @/wal-dir-copied.tar.gz", 0, []string{callsItDamage, "not separate capture"}},
+		{"check @/wal-dir-copied.tar.gz/...", 0, []string{callsItDamage, "not 2 captures"}},
+		{"check @/dynamodb-item-limit.tar.gz", 1, []string{"metadata-oversize", "96% of DynamoDB's item size limit"}},
+		{"check @/log-metadata-refused.tar.gz", 1,
+			[]string{"^.* OUTAGE", "rejects the log metadata as too large", "max-request-bytes", "not downgraded|restart N1"}},
+		{"timeline @/log-metadata-refused.tar.gz", 0,
+			[]string{"Partitions 0 and 2-3 have been unavailable since 09:28:27", "rejects the write as too large"}},
+		{"check --all @/etcd-member-down.tar.gz", 0, []string{"etcd-member-unreachable", "127.0.0.1:22223"}},
+		{"capture --snapshots az://backup/prod", 2, []string{`az storage blob download-batch --source backup --pattern 'prod/\*'`}},
+		{"capture --snapshots gs://backup/prod", 2, []string{"gcloud storage rsync --recursive gs://backup/prod DIR"}},
+		{"capture --snapshots abfss://backup@a.dfs.core.windows.net/prod", 2, []string{"rclone copy"}},
+		{"timeline --all @/long-line.log.gz", 0, []string{"09:31:29 n3 shut down", "09:35:32"}},
+		{"timeline --all @/slow-start", 0, []string{"09:41:25 n1 crashed", "not exited|09:41:46"}},
+	} {
+		expectRun(t, strings.Fields(strings.ReplaceAll(check.command, " @", " "+agedDir)), check.code, check.patterns...)
+	}
+}
+
+func TestAged_RedactionKeepsFindings(t *testing.T) {
+	for _, name := range []string{"dynamodb-item-limit", "log-metadata-refused", "etcd-member-down"} {
+		expectRun(t, []string{"redact", "-o", filepath.Join(t.TempDir(), "shared.tar"), agedDir + "/" + name + ".tar.gz"}, 0)
+	}
+}
+
+// survivorFiles returns the files of the surviving node of a real cluster, by path.
+func survivorFiles(t *testing.T) map[string][]byte {
+	t.Helper()
+	packed, err := os.ReadFile(agedDir + "/blob-files-recover.tar.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	unpacked, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := make(map[string][]byte)
+	for members := tar.NewReader(unpacked); ; {
+		header, err := members.Next()
+		if err != nil {
+			return files
+		} else if header.Typeflag == tar.TypeReg {
+			files[filepath.Clean(header.Name)], _ = io.ReadAll(members)
+		}
+	}
+}
+
+// withUnknownRecord returns a copy of a short RocksDB log that ends with an intact record of a type
+// that RocksDB does not have yet.
+func withUnknownRecord(log []byte) []byte {
+	const unknownType = 77
+	sum := crc32.Checksum([]byte{unknownType}, crc32.MakeTable(crc32.Castagnoli))
+	return append(binary.LittleEndian.AppendUint32(slices.Clone(log), (sum>>15|sum<<17)+0xa282ead8), 0, 0, unknownType)
+}
+
+// Input that restate-lint cannot read, but that may be intact, exits with 3. It is not called
+// damage, no plan discards it, and what precedes it is not exported as the current metadata.
+func TestUnsupportedStore_IsNeitherDamagedNorDiscarded(t *testing.T) {
+	zeros := testrocksdb.Log{Compressed: true}.Encode(testrocksdb.EncodeBatch(1000,
+		testrocksdb.Write{Family: 1, Op: testrocksdb.Put, Value: string(make([]byte, 12<<20))}))
+	for name, test := range map[string]struct {
+		file                string
+		edit                func([]byte) []byte
+		checkCode, exported int
+	}{
+		"Raft manifest":    {"replicated-metadata-server/MANIFEST-000005", withUnknownRecord, 3, 0},
+		"Raft log":         {"replicated-metadata-server/000008.log", withUnknownRecord, 3, 0},
+		"Raft log's size":  {"replicated-metadata-server/000008.log", func([]byte) []byte { return zeros }, 3, 0},
+		"log store":        {"log-store/000008.log", withUnknownRecord, 3, 1},
+		"partition stores": {"db/MANIFEST-000005", withUnknownRecord, 0, 1}, // only recover reads them
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, out := t.TempDir(), t.TempDir()
+			for file, content := range survivorFiles(t) {
+				if filepath.ToSlash(file) == "n1/"+test.file {
+					content = test.edit(content)
+				}
+				addFile(t, filepath.Join(dir, file), content)
+			}
+			expectRun(t, []string{"check", "--format", "json", dir}, test.checkCode, `not "capture-damaged@|"damaged"`)
+			expectRun(t, []string{"recover", "--lost", "N2", dir}, 3, "not (?i)empty|corrupt|Recovery steps")
+			expectRun(t, []string{"export", "-o", out, dir}, test.checkCode)
+			if written, _ := filepath.Glob(filepath.Join(out, "nodes_config.json")); len(written) != test.exported {
+				t.Errorf("exported %v", written)
+			}
+		})
+	}
+}
+
+// The archive reaches its extraction limit before the newest writes of the Raft log.
+func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
+	server := new(testrocksdb.MetadataServer).Bootstrap(1, 1, 1, 1, 1)
+	var packed bytes.Buffer
+	compressor := gzip.NewWriter(&packed)
+	archive := tar.NewWriter(compressor)
+	add := func(name string, content []byte) {
+		_ = archive.WriteHeader(&tar.Header{Name: name, Size: int64(len(content))}) // a buffer cannot fail
+		_, _ = archive.Write(content)
+	}
+	for name, file := range server.Files("n1/replicated-metadata-server") {
+		add(name, file.Data)
+	}
+	add("n1/replicated-metadata-server/000005.log", make([]byte, 1<<20))
+	_, _ = archive.Close(), compressor.Close()
+	name := filepath.Join(t.TempDir(), "copy.tar.gz")
+	addFile(t, name, packed.Bytes())
+	for _, command := range [][]string{{"check"}, {"recover"}, {"export", "-o", t.TempDir()}} {
+		expectRun(t, append(command, name), 3, "restate-lint's limit", "not nodes_config.json: v|raft log|whole store")
+	}
+}
+
+func TestCheck_ReportsCauseOfUnreadInput(t *testing.T) {
+	_, report, _ := runCLI(t, nil, "check", "--format", "json", agedDir+"/wal-dir-not-copied.tar.gz")
+	if gap := gjson.Get(report, `@dig:gaps|0|#(source=="n1/log-store")`); gap.Get("cause").Str != "not-copied" || gap.Get("damaged").Bool() {
+		t.Errorf("the gap is %s", gap.Raw)
+	}
+}
+
+// A slowReader takes a minute to find that it is empty.
+type slowReader struct{}
+
+func (slowReader) Read([]byte) (int, error) {
+	time.Sleep(time.Minute)
+	return 0, io.EOF
+}
+
+func TestRun_ShowsNoProgressInRedirectedOutput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		output, err := os.Create(filepath.Join(t.TempDir(), "output"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer output.Close()
+		commands.Run([]string{"timeline", agedDir + "/slow-start/n1.log.gz", "-"},
+			commands.Environment{Stdin: slowReader{}, Stdout: output, Stderr: output, Getenv: func(string) string { return "" }})
+		if text, _ := os.ReadFile(output.Name()); !bytes.Contains(text, []byte("aged")) || bytes.Contains(text, []byte("\r")) {
+			t.Errorf("%q", text)
+		}
+	})
+}
+
+// flakyRestatectl imitates a node with a dead etcd member. Two of three reads of each key
+// fail, and so do all reads of schema_registry.
+const flakyRestatectl = `#!/bin/sh
+case "$*" in
+*--version) echo 'restatectl 1.8.1' ;;
+*"SELECT plain_node_id, address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://n1:5122/"}]' ;;
+*"metadata get --key "*)
+	for key; do :; done
+	echo >>"$key.calls"
+	if [ "$key" = schema_registry ] || [ $(($(wc -l <"$key.calls") % 3)) != 0 ]; then
+		echo 'Error: [terminal] grpc request error: ConnectError("tcp connect error", 10.0.0.7:2379, Os { code: 111 })' >&2
+		exit 1
+	fi
+	cat "$CAPTURE/metadata/$key.json" ;;
+*) echo '[]' ;;
+esac`
+
+func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
+	shell, err := exec.LookPath("sh")
+	if err != nil || testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
+	dir := t.TempDir()
+	for name, script := range map[string]string{"restatectl": flakyRestatectl, "sleep": "#!/bin/sh\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	original, _ := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
+	command := exec.Command(shell, "-s")
+	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
+	command.Dir, command.Stdin = dir, strings.NewReader(script)
+	archive, err := command.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := filepath.Join(dir, "capture.tar")
+	addFile(t, name, archive)
+	expectRun(t, []string{"export", "-o", t.TempDir(), name}, 3, "nodes_config.json: v", "bifrost_config.json: v", "pp_epoch_1.json: v",
+		`schema_registry \(capture.json\): restatectl failed`)
+	if _, report, _ := runCLI(t, nil, "check", "--all", name); !strings.Contains(report, "10.0.0.7:2379") {
+		t.Errorf("the member is not named:\n%s", report)
+	}
+	if bytes.Contains(archive, []byte(`"nodes_config": null`)) {
+		t.Error("the read of the final version was not repeated")
+	}
+}
