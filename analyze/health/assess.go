@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"sync"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
@@ -43,6 +44,7 @@ type captureFacts struct {
 	// sealedLogs need a new segment for their next write, and the sequencers of backoffLogs are
 	// waiting to retry one. Both are in ascending order.
 	sealedLogs, backoffLogs []cluster.LogID
+	copies                  func() *logCopies
 }
 
 func newCaptureFacts(e *sim.Evidence) *captureFacts {
@@ -52,6 +54,7 @@ func newCaptureFacts(e *sim.Evidence) *captureFacts {
 		failedRequests: slices.Concat(e.Snapshot.FailedRequests(), silentFailures(e)),
 		sealedLogs:     logsWhere(e.Snapshot, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
 		backoffLogs:    logsWhere(e.Snapshot, e.IsSequencerInBackoff),
+		copies:         sync.OnceValue(func() *logCopies { return findLogCopies(e) }),
 	}
 }
 

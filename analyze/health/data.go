@@ -2,39 +2,31 @@ package health
 
 import (
 	"slices"
+	"sync"
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverlog"
 )
 
-// assessData determines Status.Data, the snapshot coverage and the lost copies of records. It uses
-// the stored log metadata, and falls back to the nodes' cached copy for a log that cannot be
-// decoded.
+// assessData determines Status.Data, the snapshot coverage and the lost copies of records.
 func (a *assessor) assessData() {
-	loss, st := &a.status.details.DataLoss, a.status
+	loss, st, copies := &a.status.details.DataLoss, a.status, a.status.facts.copies()
 	st.Data = Safe
 	loss.PossiblyWiped = a.evidence.Durability.LogStores.PossiblyEmptied
-	lostNodes := make(nodeSet)
 	if len(loss.PossiblyWiped)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
-		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) {
+		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) || copies.hasUndecodable {
 		st.worsenData(DataUnknown)
 	}
-	unreadable := func(log *snapshots.Log) bool {
-		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
+	if len(copies.lostOn) > 0 {
+		st.worsenData(AtRisk)
 	}
-	for log := range a.snapshot.Logs.All() {
-		if used := a.snapshot.EffectiveMetadata().Logs.Get(log.ID); used != nil && unreadable(log) {
-			log = used
-		}
-		if unreadable(log) {
-			st.worsenData(DataUnknown)
-		}
-		a.assessLogCopies(log, lostNodes)
+	loss.HasUnknownMembers, loss.OpenLogs, st.dependsOnLostNodes = copies.hasUnknownMembers, copies.openLogs, copies.dependsOnLostNodes
+	if len(st.Unresponsive) > 0 {
+		st.untrimmable = sync.OnceValue(func() []cluster.LogID { return copies.untrimmableLogs(st.details.Scenarios[0]) })
 	}
 	if len(a.evidence.EffectivePartitions) > 0 { // otherwise a log may belong to no partition
 		for _, partition := range a.evidence.Durability.Partitions() {
@@ -49,9 +41,7 @@ func (a *assessor) assessData() {
 	if st.Data == DataUnknown {
 		a.explainUnknownData(corrupt)
 	}
-	loss.Nodes = sortedIDs(lostNodes)
-	slices.Sort(loss.OpenLogs)
-	slices.Sort(st.untrimmable)
+	loss.Nodes = sortedIDs(copies.lostOn)
 }
 
 // hasUnobservedSnapshots reports whether the cluster may have snapshots, and the query that shows
@@ -140,50 +130,4 @@ func (st *Status) describeDataRisks() {
 // worsenData sets Data to the given value, unless it is already worse.
 func (st *Status) worsenData(to Data) {
 	st.Data = dataBySeverity[max(slices.Index(dataBySeverity, st.Data), slices.Index(dataBySeverity, to))]
-}
-
-// assessLogCopies checks the untrimmed segments of a log for missing copies, and adds the nodes
-// that lost copies to lostNodes.
-func (a *assessor) assessLogCopies(log *snapshots.Log, lostNodes nodeSet) {
-	model := a.evidence.Durability
-	loss, st := &a.status.details.DataLoss, a.status
-	trimmed, untrimmable := a.evidence.TrimPoint(log.ID), false
-	for i, segment := range log.Segments {
-		end := cluster.MaxLSN
-		if i+1 < len(log.Segments) {
-			end = log.Segments[i+1].BaseLSN
-		}
-		if segment.Placement == nil {
-			continue
-		}
-		if !untrimmable && !log.IsOpen(i) && len(st.Unresponsive) > 0 &&
-			a.status.details.Scenarios[0].CanSeal(segment.Placement) == sim.No {
-			st.untrimmable, untrimmable = append(st.untrimmable, log.ID), true
-		}
-		if end <= segment.BaseLSN || end-1 <= trimmed {
-			continue
-		}
-		lostCount, count := 0, segment.Placement.MemberCounts
-		hasUnknownMembers := count.Unknown > 0
-		if count.Lost > count.Unknown || len(model.LogStores.Damaged) > 0 {
-			for _, id := range segment.Placement.Nodeset {
-				if model.HasLostCopies(id, &segment) {
-					lostNodes[id] = true
-					lostCount++
-				}
-			}
-		}
-		loss.HasUnknownMembers = loss.HasUnknownMembers || hasUnknownMembers
-		if log.IsOpen(i) && (lostCount > 0 || hasUnknownMembers) {
-			loss.OpenLogs = append(loss.OpenLogs, log.ID)
-		}
-		if lostCount == 0 {
-			continue
-		}
-		if checker := a.evidence.QuorumChecker(segment.Placement); checker != nil && !st.dependsOnLostNodes {
-			// a node that is only down can return
-			st.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return !model.IsMarkedLost(m.Node) })
-		}
-		st.worsenData(AtRisk)
-	}
 }

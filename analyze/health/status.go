@@ -82,9 +82,9 @@ type Status struct {
 	evidence           *sim.Evidence
 	facts              *captureFacts
 	details            Details
-	toleratesFailure   bool            // see ToleratesNodeFailure
-	untrimmable        []cluster.LogID // see UntrimmableLogs
-	dependsOnLostNodes bool            // see DependsOnLostNodes
+	toleratesFailure   bool                   // see ToleratesNodeFailure
+	untrimmable        func() []cluster.LogID // see UntrimmableLogs; nil if all nodes respond
+	dependsOnLostNodes bool                   // see DependsOnLostNodes
 	// impacts maps each critical node to the effect of its failure.
 	impacts map[cluster.NodeID]*Impact
 }
@@ -255,7 +255,12 @@ func (st *Status) SelfProvisioned() bool { return len(st.details.UnjoinedPeers) 
 // UntrimmableLogs returns, in ascending order, the logs with an old segment that has too few
 // responsive log servers to be trimmed. Restate retries the trim indefinitely, and restatectl
 // reports no error.
-func (st *Status) UntrimmableLogs() []cluster.LogID { return st.untrimmable }
+func (st *Status) UntrimmableLogs() []cluster.LogID {
+	if st.untrimmable == nil {
+		return nil
+	}
+	return st.untrimmable()
+}
 
 // DependsOnLostNodes reports whether some log can be neither written nor trimmed without nodes that
 // lost their data.
