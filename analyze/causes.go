@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"restate-lint/analyze/lint"
@@ -50,16 +51,20 @@ func findRule(rules []*lint.Rule, id string) *lint.Rule {
 	return nil
 }
 
-// linkCauses fills in CausedBy of every finding, from the explanations that rules declare. Each
-// finding must come from one of the rules, and must already have its fingerprint.
-func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []lint.Finding) {
+// A causeMap maps a finding to the findings that explain it. A cause can be listed twice.
+type causeMap map[*lint.Finding][]*lint.Finding
+
+// linkCauses returns the causes of findings, from the explanations that rules declare. Each finding
+// must come from one of the rules.
+func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []*lint.Finding) causeMap {
+	linked := make(causeMap)
 	if e.Snapshot.Nodes == nil || len(findings) < 2 {
-		return
+		return linked
 	}
 	scenarios := e.Scenarios()
 	byRule := make(map[string][]*lint.Finding)
-	for i := range findings {
-		byRule[findings[i].Rule] = append(byRule[findings[i].Rule], &findings[i])
+	for _, f := range findings {
+		byRule[f.Rule] = append(byRule[f.Rule], f)
 	}
 	findingsOf := func(ids []string) (causes []*lint.Finding) {
 		for _, id := range ids {
@@ -74,27 +79,24 @@ func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []lint.Finding) {
 			continue
 		}
 		if explanation.Link == lint.FixedByRepair {
-			linkByRepair(scenarios, rules, causes[:min(len(causes), maxCauses)], effects)
+			linked.linkByRepair(scenarios, rules, causes[:min(len(causes), maxCauses)], effects)
 			continue
 		}
-		causesByKey := make(map[any][]string)
+		causesByKey := make(map[any][]*lint.Finding)
 		for _, f := range causes {
 			for _, key := range linkKeys(scenarios, f, explanation.Link) {
 				if len(causesByKey[key]) < maxCauses {
-					causesByKey[key] = append(causesByKey[key], f.Fingerprint)
+					causesByKey[key] = append(causesByKey[key], f)
 				}
 			}
 		}
 		for _, f := range effects {
 			for _, key := range linkKeys(scenarios, f, explanation.Link) {
-				f.CausedBy = append(f.CausedBy, causesByKey[key]...)
+				linked[f] = append(linked[f], causesByKey[key]...)
 			}
 		}
 	}
-	for i := range findings {
-		slices.Sort(findings[i].CausedBy)
-		findings[i].CausedBy = slices.Compact(findings[i].CausedBy)
-	}
+	return linked
 }
 
 // linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
@@ -109,7 +111,6 @@ func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []
 	case link == lint.SameCluster:
 		return []any{lint.SameCluster}
 	case link == lint.SamePosition:
-		f.Complete()
 		for _, related := range slices.Concat(f.Related, []lint.Related{{Pos: f.Pos}}) {
 			keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
 		}
@@ -117,15 +118,17 @@ func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []
 		return []any{*subject.Node}
 	case link == lint.SameAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
 		return []any{s.Nodes.Get(*subject.Node).Address}
-	case link == lint.SameNode && subject.Segment != nil:
-		nodeset := segmentNodeset(s.Logs.Get(*log), *subject.Segment)
-		keys = make([]any, 0, len(nodeset))
-		for _, id := range nodeset {
+	case link == lint.SameNode && f.Affected.Unit == lint.SegmentUnit:
+		for _, id := range nodesetMembers(s.Logs, f.Affected) {
 			keys = append(keys, id)
+		}
+	case link == lint.SameLog && f.Affected.Unit == lint.SegmentUnit:
+		for log := range f.Affected.Logs().Elements {
+			keys = append(keys, cluster.LogID(log.First))
 		}
 	case link == lint.SameDocument && subject.Document != "":
 		return []any{documents.Kind(subject.Document)}
-	case link == lint.SameDocument && subject.Log != nil:
+	case link == lint.SameDocument && (subject.Log != nil || f.Affected.Unit == lint.SegmentUnit):
 		return []any{documents.BifrostConfig}
 	case link == lint.SameDocument && subject.Partition != nil:
 		return []any{documents.PartitionTable}
@@ -138,24 +141,27 @@ func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []
 	return keys
 }
 
-// segmentNodeset returns the nodeset of the segment with the given index, or nil if log is nil or
-// the segment is absent or has no placement.
-func segmentNodeset(log *snapshots.Log, index cluster.SegmentIndex) []cluster.NodeID {
-	if log == nil {
-		return nil
+// nodesetMembers returns the distinct members of the nodesets of a set of segments, in ascending
+// order.
+func nodesetMembers(logs *snapshots.Logs, segments lint.Set) []cluster.NodeID {
+	members := make(map[cluster.NodeID]bool)
+	for log := range logs.All() {
+		for i := range log.Segments {
+			if s := &log.Segments[i]; s.Placement != nil && segments.Find(&lint.Subject{Log: &log.ID, Segment: &s.Index}) != nil {
+				for _, id := range s.Placement.Nodeset {
+					members[id] = true
+				}
+			}
+		}
 	}
-	i := slices.IndexFunc(log.Segments, func(s snapshots.Segment) bool { return s.Index == index })
-	if i < 0 || log.Segments[i].Placement == nil {
-		return nil
-	}
-	return log.Segments[i].Placement.Nodeset
+	return slices.Sorted(maps.Keys(members))
 }
 
 // linkByRepair adds to each effect the causes whose simulated repair resolves that effect. A cause
 // is recorded if its repair alone is sufficient, or if the repair of all other causes is
 // insufficient. If no cause meets either test, all are recorded: for example, when any two of four
 // dead servers must return.
-func linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
+func (linked causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
 	allRepaired := scenarios.AfterRepair(combinedRepair(rules, causes...))
 	var onlyRepaired, othersRepaired []sim.Scenarios
 	for i := range causes {
@@ -166,17 +172,16 @@ func linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects [
 		if mayBeAvailable(scenarios, effect) || !mayBeAvailable(allRepaired, effect) {
 			continue
 		}
-		var decisive, all []string
+		var decisive []*lint.Finding
 		for i, f := range causes {
-			all = append(all, f.Fingerprint)
 			if mayBeAvailable(onlyRepaired[i], effect) || !mayBeAvailable(othersRepaired[i], effect) {
-				decisive = append(decisive, f.Fingerprint)
+				decisive = append(decisive, f)
 			}
 		}
 		if len(decisive) == 0 {
-			decisive = all
+			decisive = causes
 		}
-		effect.CausedBy = append(effect.CausedBy, decisive...)
+		linked[effect] = append(linked[effect], decisive...)
 	}
 }
 

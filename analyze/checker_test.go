@@ -1,7 +1,6 @@
 package analyze_test
 
 import (
-	"strings"
 	"testing"
 
 	"restate-lint/analyze"
@@ -30,15 +29,11 @@ func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 	}
 }
 
-func TestCheck_SurvivesPanicWhileDescribingAFinding(t *testing.T) {
+func TestCheck_SurvivesPanicWhileDescribingASegment(t *testing.T) {
 	rule := &lint.Rule{ID: "custom-panics", Severity: lint.Error, Run: func(pass *lint.Pass) {
-		pass.ReportNodeset(lint.Finding{Subject: lint.Subject{Log: new(cluster.LogID)}}, func(*lint.Finding) { panic("broken") })
+		pass.ReportSegments(lint.Finding{}, lint.Segments{Elements: []lint.Range{{}}, Describe: func(int) lint.Finding { panic("broken") }})
 	}}
-	result := analyze.Check(new(snapshots.Snapshot), []*lint.Rule{rule}, analyze.Options{Brief: true})
-	if len(result.Findings) != 1 {
-		t.Fatalf("got %d findings, want 1", len(result.Findings))
-	}
-	if result.Findings[0].Complete(); !strings.Contains(result.Findings[0].Title, "internal error, please report it: broken") {
-		t.Errorf("the title is %q", result.Findings[0].Title)
+	if o := analyze.Check(new(snapshots.Snapshot), []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; o.Crash != "broken" || !o.Incomplete {
+		t.Errorf("the outcome is %+v", o)
 	}
 }

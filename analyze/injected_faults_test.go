@@ -30,8 +30,6 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// raise the limit so that no finding is dropped
-			snapshot.Size = lint.MaxFindingsPerRule * lint.CaptureBytesPerFinding
 			result := analyze.Check(snapshot,
 				[]*lint.Rule{rules.Find("nodeset-unknown-node"), rules.Find("nodeset-removed-node")}, analyze.Options{})
 			injected := make(map[string][]string)
@@ -53,12 +51,19 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 				var got []string
 				want := injected[rule]
 				for _, f := range result.Findings {
-					if f.Rule == rule {
+					if f.Rule != rule {
+						continue
+					}
+					before := len(got)
+					for o := range f.Occurrences() {
 						var place int
-						if _, err := fmt.Sscanf(f.Pos.Pointer[len("/logs/"):], "%d/1/chain/%d/1/params", new(int), &place); err != nil {
+						if _, err := fmt.Sscanf(o.Pos.Pointer[len("/logs/"):], "%d/1/chain/%d/1/params", new(int), &place); err != nil {
 							t.Fatal(err)
 						}
-						got = append(got, fmt.Sprintf("%d/%d/%s", *f.Subject.Log, place, f.Subject.Node))
+						got = append(got, fmt.Sprintf("%d/%d/%s", *o.Subject.Log, place, o.Subject.Node))
+					}
+					if f.Affected.Len() != len(got)-before {
+						t.Errorf("%s affects %d segments, but has %d occurrences", f.Fingerprint, f.Affected.Len(), len(got)-before)
 					}
 				}
 				slices.Sort(want)

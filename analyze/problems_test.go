@@ -169,10 +169,10 @@ func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
 	}
 	var effects []string
 	for _, f := range problems[0].Effects {
-		effects = append(effects, f.Fingerprint)
+		effects = append(append(effects, f.Fingerprint), f.Affected.Lines()...)
 	}
-	want := "partition-not-working@partition/0 partition-not-working@partition/1 policy-frozen@partition/0/part/placement-freeze " +
-		"policy-frozen@partition/1/part/placement-freeze replication-drift@document/partition_table/part/frozen"
+	want := "partition-not-working@partitions partitions error: 0-1 policy-frozen@part/placement-freeze partitions warning: 0-1 " +
+		"replication-drift@document/partition_table/part/frozen"
 	if got := strings.Join(effects, " "); got != want {
 		t.Errorf("got %s", got)
 	}
@@ -302,7 +302,7 @@ func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 
 // The JSON form has no urgency, so the decoder must take it from the rules.
 func TestDecodeReport_RestoresOrderOfProblems(t *testing.T) {
-	const saved = `{"schema_version": 2, "captures": [{"name": "c", "findings": [
+	const saved = `{"schema_version": 3, "captures": [{"name": "c", "findings": [
 		{"severity": "error", "fingerprint": "a-retired-rule@cluster"},
 		{"severity": "error", "fingerprint": "log-server-data-loss@node/N2"},
 		{"severity": "error", "fingerprint": "node-dead@node/N1"},

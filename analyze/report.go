@@ -24,7 +24,7 @@ import (
 
 // SchemaVersion is the version of the JSON report format. Adding a field keeps the version; any
 // other change increments it.
-const SchemaVersion = 2
+const SchemaVersion = 3
 
 // A Report holds the results of one run on any number of captures. Its JSON form is deterministic:
 // it contains neither absolute paths nor the time of the run.
@@ -160,10 +160,12 @@ type Outcome struct {
 	Rule     string        `json:"rule"`
 	Severity lint.Severity `json:"severity"`
 	State    OutcomeState  `json:"state"`
-	// Findings is the total number of findings, including those that were dropped from the report
-	// because of limits such as lint.MaxFindingsPerLog.
+	// Findings counts the rule's findings, including the suppressed ones.
 	Findings   int `json:"findings"`
 	Suppressed int `json:"suppressed,omitempty"`
+	// Incomplete is true if the rule crashed or lacked a part of its input, so that the absence of a
+	// finding proves nothing. That is possible in every state.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Missing lists the documents that an undecided or crashed rule lacked.
 	Missing []documents.Kind `json:"missing"`
 	// Crash is the panic message of a crashed rule.
@@ -197,17 +199,20 @@ func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 func (r *Result) ResolvePositions() error {
 	var all []*text.Position
 	for i := range r.Findings {
-		r.Findings[i].Complete()
 		all = append(all, FindingPositions(&r.Findings[i])...)
 	}
 	_, err := ResolvePositions(all)
 	return err
 }
 
-// FindingPositions returns pointers to the primary and related positions of the findings.
+// FindingPositions returns pointers to the positions of the findings, of their examples and of
+// their related values.
 func FindingPositions(findings ...*lint.Finding) (all []*text.Position) {
 	for _, f := range findings {
 		all = append(all, &f.Pos)
+		for i := range f.Examples {
+			all = append(all, &f.Examples[i].Pos)
+		}
 		for i := range f.Related {
 			all = append(all, &f.Related[i].Pos)
 		}

@@ -100,6 +100,9 @@ func validateFindings(findings []lint.Finding) error {
 		if f.Rule == "" { // golden files store only the fingerprint
 			f.Rule, f.Subject = rule, parseOutermostEntity(entity)
 		}
+		if !f.Affected.IsZero() { // the ranges decide, whatever the file claims for the whole finding
+			f.SetAffected(f.Affected)
+		}
 		switch {
 		case !ok:
 			return fmt.Errorf("%q is not the fingerprint of a finding", f.Fingerprint)

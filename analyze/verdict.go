@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -161,25 +160,26 @@ func (r *Result) UpdateVerdict() {
 // Otherwise it is the title of the first finding.
 func verdictTitle(findings []*lint.Finding) string {
 	first := findings[0]
-	first.Complete()
-	var partitions []cluster.PartitionID
+	var partitions lint.Set
 	for _, f := range findings {
-		if f.Subject.Partition != nil && f.PluralPhrase == first.PluralPhrase {
-			partitions = append(partitions, *f.Subject.Partition)
+		if f.Affected.Unit == lint.PartitionUnit && f.PluralPhrase == first.PluralPhrase {
+			partitions = partitions.Union(f.Active())
 		}
 	}
-	slices.Sort(partitions)
-	partitions = slices.Compact(partitions)
-	if len(partitions) < 2 || first.PluralPhrase == "" {
+	if partitions.Len() < 2 {
 		return first.Title
 	}
-	return wording.Capitalize(wording.NounWithIDs("partition", partitions)) + " " + first.PluralPhrase
+	return wording.Capitalize(partitions.String()) + " " + first.PluralPhrase
 }
 
 // isInHeadline reports whether the headline of status already states the problem.
 func (p *Problem) isInHeadline(status *health.Status) bool {
 	cause := p.Causes[0]
-	switch partition := cause.Subject.Partition; {
+	partition := cause.Subject.Partition
+	if len(cause.Examples) > 0 {
+		partition = cause.Examples[0].Subject.Partition
+	}
+	switch {
 	case partition != nil && cause.Urgency.DataRisk:
 		return slices.ContainsFunc(status.DataRisks, func(risk health.DataRisk) bool { return risk.Partition == *partition })
 	case partition != nil && p.Outage && slices.Contains(status.Partitions.Unavailable, *partition):

@@ -31,7 +31,7 @@ type Difference struct {
 }
 
 // ClusterKey is the key by which Difference.Accept refers to all changes to the cluster's state.
-// The key of a changed finding is its fingerprint.
+// For the key of a changed finding, see statediff.FindingChange.Key.
 const ClusterKey = "cluster"
 
 // Compare returns the differences between the accepted golden and the current report. If accepted
@@ -83,6 +83,8 @@ func (d *Difference) Summary() string {
 	text := ""
 	if d.IdentityWarning != "" {
 		text = "a different cluster"
+	} else if d.IsOutage() {
+		text = "OUTAGE"
 	} else if len(d.Events) > 0 {
 		text = "the cluster changed"
 	} else if len(d.NoLongerCaptured) > 0 {
@@ -109,27 +111,30 @@ type ChangeFilter string
 
 // Change filters. The zero value keeps all changes.
 const (
-	// new or more severe findings, and cluster events if health got worse
+	// unsuppressed errors and warnings that are new or more severe, and cluster events if health got
+	// worse
 	OnlyNew  ChangeFilter = "new"
 	OnlyGone ChangeFilter = "gone" // resolved or less severe findings
 )
 
-var changeKindsByFilter = map[ChangeFilter][]statediff.ChangeKind{
-	OnlyNew:  {statediff.FindingNew, statediff.FindingEscalated},
-	OnlyGone: {statediff.FindingResolved, statediff.FindingDowngraded},
+var changeSelectors = map[ChangeFilter]func(statediff.FindingChange) bool{
+	OnlyNew: func(c statediff.FindingChange) bool { return c.IsRegression() && c.Severity > lint.Note },
+	OnlyGone: func(c statediff.FindingChange) bool {
+		return c.Kind == statediff.FindingResolved || c.Kind == statediff.FindingDowngraded
+	},
 }
 
 // ApplyFilter removes the changes that filter does not select. An empty or unknown filter removes
 // nothing.
 func (d *Difference) ApplyFilter(filter ChangeFilter) {
-	if kinds := changeKindsByFilter[filter]; kinds != nil {
+	if selects := changeSelectors[filter]; selects != nil {
 		d.filter = filter
 		if filter == OnlyGone || !d.clusterGotWorse() {
 			d.IdentityWarning = ""
 			d.Events = []statediff.Event{}
 			d.NoLongerCaptured = []string{}
 		}
-		d.Findings = slices.DeleteFunc(d.Findings, func(c statediff.FindingChange) bool { return !slices.Contains(kinds, c.Kind) })
+		d.Findings = slices.DeleteFunc(d.Findings, func(c statediff.FindingChange) bool { return !selects(c) })
 	}
 }
 
@@ -147,7 +152,7 @@ func (d *Difference) IsNewError(c statediff.FindingChange) bool {
 }
 
 // Accept returns a new golden: the accepted one with the changes applied for which isAccepted
-// returns true. The key is ClusterKey or a finding's fingerprint. If there is no accepted golden,
+// returns true. The key is ClusterKey or that of a changed finding. If there is no accepted golden,
 // Accept returns the current report.
 func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	if d.Accepted == nil {
@@ -158,9 +163,18 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 		!clusterChanged && d.filter == "" {
 		next.Facts = d.Current.Facts
 	}
+	accepted := slices.DeleteFunc(slices.Clone(d.Findings), func(c statediff.FindingChange) bool { return !isAccepted(c.Key()) })
+	next.Findings = append(d.acceptSingleFindings(accepted), d.acceptSets(accepted)...)
+	return next
+}
+
+// acceptSingleFindings returns the golden's findings without a set, after the changes.
+func (d *Difference) acceptSingleFindings(changes []statediff.FindingChange) []lint.Finding {
 	findings := make(map[string]lint.Finding)
 	for _, f := range d.Accepted.Findings {
-		findings[f.Fingerprint] = f
+		if f.Affected.IsZero() {
+			findings[f.Fingerprint] = f
+		}
 	}
 	for _, f := range d.Current.Findings {
 		// a reworded title is not a change, so always update it
@@ -169,17 +183,35 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 			findings[f.Fingerprint] = accepted
 		}
 	}
-	for _, c := range d.Findings {
+	for _, c := range changes {
 		switch {
-		case !isAccepted(c.Fingerprint):
+		case !c.Affected.IsZero():
 		case c.Kind.IsDisappearance():
 			delete(findings, c.Fingerprint)
 		default:
 			findings[c.Fingerprint] = *c.Finding
 		}
 	}
-	next.Findings = slices.Collect(maps.Values(findings))
-	return next
+	return slices.Collect(maps.Values(findings))
+}
+
+// acceptSets returns the golden's findings with a set, after the changes. An element that the
+// current report also has takes the wording of that report.
+func (d *Difference) acceptSets(changes []statediff.FindingChange) (findings []lint.Finding) {
+	sets := d.Accepted.AffectedSets()
+	for _, c := range changes {
+		identity := c.Finding.Identity()
+		if sets[identity] = sets[identity].Without(c.Affected); !c.Kind.IsDisappearance() {
+			sets[identity] = sets[identity].Union(c.Affected)
+		}
+	}
+	for _, f := range slices.Concat(d.Current.Findings, d.Accepted.Findings) {
+		if part := sets[f.Identity()].Intersect(f.Affected); !part.IsZero() {
+			part.Unit = f.Affected.Unit
+			findings, sets[f.Identity()] = append(findings, *f.Part(part)), sets[f.Identity()].Without(part)
+		}
+	}
+	return findings
 }
 
 // A VerdictState is the outcome of comparing a capture's report with its golden.

@@ -49,6 +49,12 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		{"a finding new", func(g *golden.Golden) {
 			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
 		}, "findings changed: 1 new", true, false},
+		{"a note new", func(g *golden.Golden) {
+			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Note})
+		}, "findings changed: 1 new", false, false},
+		{"a suppressed finding new", func(g *golden.Golden) {
+			g.Findings = append(g.Findings, lint.Finding{Rule: "r", Fingerprint: "r@cluster", Severity: lint.Error, Suppressed: suppressed})
+		}, "findings changed: 1 new", false, false},
 		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] },
 			"findings changed: 1 resolved", false, true},
 		{"a finding replaced by an error", func(g *golden.Golden) {
@@ -65,7 +71,7 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		{"a finding gone during an outage", func(g *golden.Golden) {
 			g.Findings = g.Findings[:1]
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
-		}, "the cluster changed; findings: 1 superseded", true, false},
+		}, "OUTAGE; findings: 1 superseded", true, false},
 		{"a finding more severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error },
 			"findings changed: 1 more severe", true, false},
 		{"a finding less severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
@@ -79,7 +85,7 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "the capture is less complete", true, false},
 		{"service worse", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
-		}, "the cluster changed", true, false},
+		}, "OUTAGE", true, false},
 		{"service better", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "available"}
 		}, "the cluster changed", false, false},
@@ -112,18 +118,25 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 }
 
 // A finding counts as gone only if its rule ran with sufficient evidence. It does not if the rule
-// was undecided or did not run.
+// lacked input or did not run, or if the capture is less complete.
 func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 	for _, test := range []struct {
-		outcomes []analyze.Outcome
+		outcome  analyze.Outcome
+		hasFacts bool
 		want     string
 	}{
-		{[]analyze.Outcome{{Rule: "finds", State: analyze.Undecided}}, "the capture is less complete; findings: 2 undecided"},
-		{[]analyze.Outcome{{Rule: "finds", State: analyze.Passed}}, "the capture is less complete; findings: 2 resolved"},
-		{[]analyze.Outcome{{Rule: "finds-better", State: analyze.Passed}}, "the capture is less complete"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Passed}, false, "the capture is less complete; findings: 2 undecided"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Undecided}, true, "findings changed: 2 undecided"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Found, Incomplete: true}, true, "findings changed: 2 undecided"},
+		{analyze.Outcome{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
 	} {
-		if got := golden.Compare(exampleGolden(), golden.FromResult(&analyze.Result{Name: "dump", Outcomes: test.outcomes})).Summary(); got != test.want {
-			t.Errorf("got %s, want %s", got, test.want)
+		current := golden.FromResult(&analyze.Result{Name: "dump", Outcomes: []analyze.Outcome{test.outcome}})
+		if test.hasFacts {
+			current.Facts = exampleGolden().Facts
+		}
+		if got := golden.Compare(exampleGolden(), current).Summary(); got != test.want {
+			t.Errorf("%+v: got %s, want %s", test, got, test.want)
 		}
 	}
 }
@@ -173,7 +186,46 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 			})
 		}
 	}
+	for _, fingerprint := range []string{"r@node/N4", "r@node/N5", "r@node/N5#2"} {
+		var ranges []lint.Range
+		for range rapid.IntRange(0, 4).Draw(t, label+" ranges") {
+			first := rapid.Uint32Range(0, 5).Draw(t, label+" first")
+			ranges = append(ranges, lint.Range{
+				Log: cluster.LogID(rapid.IntRange(0, 1).Draw(t, label+" log")), First: first,
+				Last:       first + rapid.Uint32Range(0, 3).Draw(t, label+" length"),
+				Severity:   lint.Severity(rapid.IntRange(1, 3).Draw(t, label+" severity")),
+				Suppressed: rapid.SampledFrom([]*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}}).Draw(t, label+" suppressed"),
+			})
+		}
+		set := lint.NewSet(lint.SegmentUnit, ranges...)
+		if last := len(g.Findings) - 1; last >= 0 && g.Findings[last].Fingerprint+"#2" == fingerprint {
+			set = set.Without(g.Findings[last].Affected)
+		}
+		if f := (lint.Finding{Rule: "r", Fingerprint: fingerprint, PluralPhrase: one("phrase", "are bad", "are ill")}); !set.IsZero() {
+			g.Findings = append(g.Findings, *f.Part(set))
+		}
+	}
 	return g
+}
+
+// changedElements returns a string for each changed element of the changes in d, other than those
+// with the skipped keys. It omits the kind, because accepting one change can alter that of another.
+func changedElements(d *golden.Difference, skipped ...string) (list []string) {
+	if len(d.Events)+len(d.NoLongerCaptured) > 0 && !slices.Contains(skipped, golden.ClusterKey) {
+		list = append(list, golden.ClusterKey)
+	}
+	for _, c := range d.Findings {
+		if slices.Contains(skipped, c.Key()) {
+			continue
+		} else if c.Affected.IsZero() {
+			list = append(list, c.Fingerprint)
+		}
+		for element := range c.Affected.Elements {
+			list = append(list, fmt.Sprint(c.Finding.Identity(), " ", element.Log, " ", element.First))
+		}
+	}
+	slices.Sort(list)
+	return list
 }
 
 func changeKeys(d *golden.Difference) (list []string) {
@@ -181,7 +233,7 @@ func changeKeys(d *golden.Difference) (list []string) {
 		list = append(list, golden.ClusterKey)
 	}
 	for _, c := range d.Findings {
-		list = append(list, c.Fingerprint)
+		list = append(list, c.Key())
 	}
 	return list
 }
@@ -192,7 +244,6 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		accepted, current := drawGolden(t, "accepted"), drawGolden(t, "current")
 		d := golden.Compare(accepted, current)
-		all := changeKeys(d)
 		d.ApplyFilter(rapid.SampledFrom([]golden.ChangeFilter{"", golden.OnlyNew, golden.OnlyGone}).Draw(t, "part"))
 		var taken []string
 		for _, key := range changeKeys(d) {
@@ -205,12 +256,9 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 		if err != nil || !bytes.Equal(read.Encode(), next.Encode()) {
 			t.Fatal(err, unifiedDiff(next, read))
 		}
-		want := slices.DeleteFunc(slices.Clone(all), func(key string) bool { return slices.Contains(taken, key) })
-		left := changeKeys(golden.Compare(read, current))
-		slices.Sort(want)
-		slices.Sort(left)
+		want, left := changedElements(golden.Compare(accepted, current), taken...), changedElements(golden.Compare(read, current))
 		if !slices.Equal(left, want) {
-			t.Fatalf("changes %v, accepted %v, remaining %v", all, taken, left)
+			t.Fatalf("after accepting %v, %v remain, want %v", taken, left, want)
 		}
 	})
 }

@@ -30,8 +30,8 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"trailing text", good + "{}", analyze.ErrNotReport, "after top-level value"},
 		{"a list", "[]", analyze.ErrNotReport, "it is of the type array"},
 		{"a capture", `{"version": 3, "logs": []}`, analyze.ErrNotReport, "it has no schema_version"},
-		{"a report without captures", `{"schema_version": 2, "captures": []}`, nil, "the report covers 0 captures"},
-		{"a newer schema", with(`"schema_version": 2`, `"schema_version": 3, "more": true`), nil, "schema_version 3 is not supported"},
+		{"a report without captures", `{"schema_version": 3, "captures": []}`, nil, "the report covers 0 captures"},
+		{"a newer schema", with(`"schema_version": 3`, `"schema_version": 4, "more": true`), nil, "schema_version 4 is not supported"},
 		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict,
 			"line 6: contains merge conflict markers"},
 		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict,
@@ -39,6 +39,10 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"an unknown severity", with(`"warning"`, `"fatal"`), analyze.ErrNotReport, `"fatal" is not a severity`},
 		{"no severity", with(`"severity": "warning",`, ``), analyze.ErrNotReport, "has no severity"},
 		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), analyze.ErrNotReport, `"log/2" is not the fingerprint of a finding`},
+		{"a reversed range", with(`"title"`, `"affected": ["log 1 error: 4-2"], "title"`), analyze.ErrNotReport, "ends before it starts"},
+		{"a malformed range", with(`"title"`, `"affected": ["log 1: 4"], "title"`), analyze.ErrNotReport, "is not a list of ranges"},
+		{"two units", with(`"title"`, `"affected": ["logs note: 1", "partitions note: 1"], "title"`), analyze.ErrNotReport, "is not a list"},
+		{"too many partitions", with(`"node N2"`, `"partitions 0-65535 7"`), nil, "is not a list of distinct partitions"},
 		{"a finding twice", with(`finds@log/10`, `finds@log/2`), analyze.ErrNotReport, `the finding "finds@log/2" is there twice`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -78,7 +82,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(good)
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
-	f.Add([]byte(`{"schema_version":2,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
+	f.Add([]byte(`{"schema_version":3,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
 	f.Add([]byte("<<<<<<< HEAD\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		g, err := golden.Decode(text)

@@ -75,11 +75,11 @@ func (r Redactions) Apply(g *Golden) *Golden {
 	taken := make(map[string]bool)
 	for i := range redacted.Findings {
 		f := &redacted.Findings[i]
-		f.Title = r.replace(f.Title)
+		f.Title, f.PluralPhrase = r.replace(f.Title), r.replace(f.PluralPhrase)
 		_, entity, _ := strings.Cut(f.Fingerprint, "@")
 		entity = fingerprintSuffixPattern.ReplaceAllString(entity, "")
 		if redactedEntity := r.replace(entity); redactedEntity != entity {
-			marked := fmt.Sprintf("%s@%s~%.2x", f.Rule, redactedEntity, sha256.Sum256([]byte(f.Fingerprint)))
+			marked := fmt.Sprintf("%s@%s~%.2x", f.Rule, redactedEntity, sha256.Sum256([]byte(f.Identity())))
 			f.Fingerprint = marked
 			for n := 2; taken[f.Fingerprint]; n++ {
 				f.Fingerprint = fmt.Sprintf("%s#%d", marked, n)

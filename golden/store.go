@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"restate-lint/analyze"
 	"restate-lint/golden/safefile"
@@ -25,6 +26,16 @@ type Store struct {
 	// Pending selects the reports that await review instead of the goldens. They have a different
 	// file suffix, so both kinds can share a directory.
 	Pending bool
+
+	// baselines returns the result of readBaselines. It is nil unless that result is cached.
+	baselines func() []*Golden
+}
+
+// WithCachedBaselines returns a store that searches for the baselines of dated captures only once,
+// for comparing many captures. It does not notice goldens that are written later.
+func (s Store) WithCachedBaselines() Store {
+	s.baselines = sync.OnceValue(s.readBaselines)
+	return s
 }
 
 // DefaultDir is the directory of the goldens, relative to the working directory, unless the user
@@ -118,12 +129,11 @@ var datePattern = regexp.MustCompile(`(19|20)\d\d([-_./]?)(0[1-9]|1[0-2])([-_./]
 func (s Store) Baseline(current *Golden) (*Golden, error) {
 	own, missing := s.Read(current.Capture)
 	if errors.Is(missing, fs.ErrNotExist) && datePattern.MatchString(current.Capture) {
-		names := s.BaselineNames()
-		for _, name := range names {
+		baselines := s.datedBaselines()
+		for _, earlier := range baselines {
 			// A capture taken while the metadata store is down may not identify its cluster. Assume
 			// that it is the same cluster if the store knows only one.
-			if earlier, err := s.Read(name); err == nil &&
-				(earlier.isSameCluster(current) || current.clusterID() == "" && len(names) == 1) {
+			if earlier.isSameCluster(current) || current.clusterID() == "" && len(baselines) == 1 {
 				return earlier, nil
 			}
 		}
@@ -134,6 +144,21 @@ func (s Store) Baseline(current *Golden) (*Golden, error) {
 // BaselineNames returns the name of the newest golden of each cluster, judged by the date in the
 // name. Goldens without a date are ignored.
 func (s Store) BaselineNames() (names []string) {
+	for _, g := range s.datedBaselines() {
+		names = append(names, g.Capture)
+	}
+	return names
+}
+
+func (s Store) datedBaselines() []*Golden {
+	if s.baselines != nil {
+		return s.baselines()
+	}
+	return s.readBaselines()
+}
+
+// readBaselines returns the goldens that BaselineNames names.
+func (s Store) readBaselines() (baselines []*Golden) {
 	all, _ := s.List() // an unreadable store has no baselines
 	all = slices.DeleteFunc(all, func(name string) bool { return !datePattern.MatchString(name) })
 	slices.SortStableFunc(all, func(a, b string) int { return strings.Compare(datePattern.FindString(b), datePattern.FindString(a)) })
@@ -141,10 +166,10 @@ func (s Store) BaselineNames() (names []string) {
 	for _, name := range all {
 		if g, err := s.Read(name); err == nil && !known[g.clusterID()] {
 			known[g.clusterID()] = true
-			names = append(names, name)
+			baselines = append(baselines, g)
 		}
 	}
-	return names
+	return baselines
 }
 
 func (g *Golden) isSameCluster(other *Golden) bool {

@@ -40,7 +40,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 	tail := log.Tail()
 	status := pass.Health
 	f := lint.Finding{
-		Subject:      lint.Subject{Log: &log.ID, Loglet: new(segmentLogletID(log, i))},
+		Subject:      lint.Subject{Log: &log.ID},
 		Phrase:       "is not writable",
 		PluralPhrase: "are not writable",
 		Expected:     "a log that accepts writes",

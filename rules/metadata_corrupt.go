@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -88,6 +89,7 @@ func reportNodeIDZero(pass *lint.Pass) {
 }
 
 func reportCorruptChains(pass *lint.Pass) {
+	var corrupt noderefs.Segments
 	for log := range pass.Snapshot.Logs.All() {
 		if log != pass.Snapshot.Logs.Get(log.ID) {
 			pass.Report(corruptLogFinding(pass, log, "duplicate", "a second entry for this log", "one entry for each log"))
@@ -96,22 +98,28 @@ func reportCorruptChains(pass *lint.Pass) {
 			pass.Report(corruptLogFinding(pass, log, "empty", "its chain has no segment", "at least one segment"))
 		}
 		for i := range log.Segments {
-			at, problems := validateSegment(pass, log, i)
-			if len(problems) == 0 || pass.SkipIfAtLimit(log, 1) {
-				continue
+			if _, problems := validateSegment(log, i); len(problems) > 0 {
+				corrupt = append(corrupt, noderefs.Segment{Log: log, ChainIndex: i})
 			}
-			pass.Report(lint.Finding{
-				Subject: segmentSubject(log, i),
-				Phrase:  "is corrupt: " + strings.Join(problems, ", and "),
-				Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", log.Segments[i].BaseLSN, log.Segments[i].Index,
-					log.Segments[i].Kind),
-				Expected: "a valid log chain",
-				Why:      corruptSegmentImpact(log, i),
-				Pos:      at(i),
-				SortKey:  i,
-				Steps:    chainRepairSteps(pass.Snapshot),
-			})
 		}
+	}
+	pass.ReportSegments(lint.Finding{PluralPhrase: "are corrupt"}, lint.Segments{
+		Elements: mapSlice(corrupt, func(s noderefs.Segment) lint.Range { return segmentElement(s.ID(), 0) }),
+		Describe: func(i int) lint.Finding { return describeCorruptSegment(corrupt[i].Log, corrupt[i].ChainIndex) },
+		Steps:    func(lint.Set) []lint.Step { return chainRepairSteps(pass.Snapshot) },
+	})
+}
+
+// describeCorruptSegment describes the invariants that segment i of the log violates.
+func describeCorruptSegment(log *snapshots.Log, i int) lint.Finding {
+	segment := &log.Segments[i]
+	at, problems := validateSegment(log, i)
+	return lint.Finding{
+		Phrase:   "is corrupt: " + strings.Join(problems, ", and "),
+		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", segment.BaseLSN, segment.Index, segment.Kind),
+		Expected: "a valid log chain",
+		Why:      corruptSegmentImpact(log, i),
+		Pos:      at(i),
 	}
 }
 
@@ -155,15 +163,12 @@ func corruptSegmentImpact(log *snapshots.Log, i int) string {
 
 // validateSegment returns a description of each invariant that segment i of the log violates, and a
 // function that returns the position of the first violation.
-func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) text.Position, problems []string) {
+func validateSegment(log *snapshots.Log, i int) (at func(int) text.Position, problems []string) {
 	report := func(where func(int) text.Position, format string, args ...any) {
 		if len(problems) == 0 {
 			at = where
 		}
-		if !pass.SkipIfAtLimit(log, 0) { // skip formatting if the finding will be dropped
-			format = fmt.Sprintf(format, args...)
-		}
-		problems = append(problems, format)
+		problems = append(problems, fmt.Sprintf(format, args...))
 	}
 	segment := &log.Segments[i]
 	if segment.BaseLSN == 0 {

@@ -22,30 +22,40 @@ import (
 func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 	return func(pass *lint.Pass) {
 		s := pass.Snapshot
+		byMember := make(map[cluster.NodeID][]*pasted.Loglet)
 		for _, loglet := range s.PastedLoglets() {
-			nodeset := "" // formatted on first use
 			for _, id := range loglet.Nodeset {
-				presence := s.Presence(id)
-				if !slices.Contains(presences, presence) {
-					continue
-				} else if nodeset == "" {
-					nodeset = formatPresences(s, loglet.Nodeset)
+				if slices.Contains(presences, s.Presence(id)) {
+					byMember[id] = append(byMember[id], loglet)
 				}
-				pass.Report(lint.Finding{
-					Subject:  lint.Subject{Log: new(loglet.ID.Log()), Segment: new(loglet.ID.Index()), Loglet: &loglet.ID, Node: &id},
-					Phrase:   fmt.Sprintf("references %v, which %s", id, absencePhrases[presence]),
-					Nodeset:  nodeset,
-					Clause:   nodesetClause(id, absenceMarks[presence]),
-					Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglet.ID),
-					Expected: "a nodeset of registered nodes",
-					Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
-						"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
-					Pos:   loglet.Pos,
-					Steps: exportMetadataSteps(),
-				})
 			}
 		}
+		for id, loglets := range sortedEntries(byMember) {
+			reportPastedMember(pass, id, loglets)
+		}
 	}
+}
+
+// reportPastedMember reports the loglets whose nodesets contain the absent node id.
+func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Loglet) {
+	presence := pass.Snapshot.Presence(id)
+	object := fmt.Sprintf("%v, which %s", id, absencePhrases[presence])
+	f := lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: nodesetClause(id, absenceMarks[presence])}
+	pass.ReportSegments(f, lint.Segments{
+		Elements: mapSlice(loglets, func(loglet *pasted.Loglet) lint.Range { return segmentElement(loglet.ID, 0) }),
+		Describe: func(i int) lint.Finding {
+			return lint.Finding{
+				Phrase:   "references " + object,
+				Nodeset:  formatPresences(pass.Snapshot, loglets[i].Nodeset),
+				Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglets[i].ID),
+				Expected: "a nodeset of registered nodes",
+				Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
+					"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
+				Pos: loglets[i].Pos,
+			}
+		},
+		Steps: func(lint.Set) []lint.Step { return exportMetadataSteps() },
+	})
 }
 
 // absenceMarks are the states of absent members, as the verdict words them.

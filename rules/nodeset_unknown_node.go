@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
@@ -21,29 +21,28 @@ var _ = register(lint.Rule{
 	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
 	Run: func(pass *lint.Pass) {
 		isUnknown := func(m cluster.Member) bool { return m.Class == cluster.Unknown }
-		for log, i := range replicatedSegments(pass) {
-			placement := log.Segments[i].Placement
-			if unknown := placement.MemberCounts.Unknown; unknown == 0 || pass.SkipIfAtLimit(log, unknown) {
-				continue
-			}
-			for _, member := range pass.Snapshot.Nodes.MembersWhere(placement.Nodeset, isUnknown) {
-				reportUnknownMember(pass, log, i, member.Node)
-			}
+		for id, segments := range segmentsByMember(pass, func(c *cluster.MemberCounts) int { return c.Unknown }, isUnknown) {
+			reportUnknownMember(pass, id, segments)
 		}
 	},
 })
 
-// reportUnknownMember reports a member of the nodeset of segment i that is not in the nodes
-// configuration.
-func reportUnknownMember(pass *lint.Pass, log *snapshots.Log, i int, id cluster.NodeID) {
-	reportMember(pass, log, i, id, func(f *lint.Finding) {
-		placement := log.Segments[i].Placement
+// reportUnknownMember reports the segments whose nodesets contain the node id, which is not in the
+// nodes configuration.
+func reportUnknownMember(pass *lint.Pass, id cluster.NodeID, segments *affectedSegments) {
+	object := id.String() + ", which is not in the nodes configuration"
+	f := lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: absentMemberClause(pass, id)}
+	segments.report(pass, f, func(segment noderefs.Segment) lint.Finding {
+		placement := segment.Metadata().Placement
 		responsive := pass.Snapshot.Nodes.MembersWhere(placement.Nodeset, cluster.Member.CanRespond)
-		f.Phrase = fmt.Sprintf("references %v, which is not in the nodes configuration", id)
-		f.Observed = fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
-			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)
-		f.Expected = "a nodeset of registered nodes"
-		f.Why = "The unknown member never responds, so the segment tolerates one failure fewer."
-		f.Steps = append([]lint.Step{recaptureNodesStep}, replaceSegmentSteps(pass, log, i)...)
-	})
+		return lint.Finding{
+			Phrase: "references " + object,
+			Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
+				wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
+			Expected: "a nodeset of registered nodes",
+			Why:      "The unknown member never responds, so the segment tolerates one failure fewer.",
+			Pos:      segment.MemberPos(id),
+			Related:  relatedNode(pass, id),
+		}
+	}, recaptureNodesStep)
 }

@@ -50,7 +50,7 @@ var _ = register(lint.Rule{
 				explainUnavailable(pass, partition, processors, &f)
 				addLogEvidence(pass, &f, 0, &partition.ID)
 			} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
-				f.Phrase = fmt.Sprintf("has %d leaders", len(leaders))
+				f.Phrase, f.PluralPhrase = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
 				f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
 				f.Why = "Only the newest leader can write. Requests that reach another leader hang."
 			} else {

@@ -38,8 +38,9 @@ var _ = register(lint.Rule{
 					on := epoch.Current.ReplicaSet
 					f.Severity = lint.Warning
 					one, several := pass.Health.DownPhrases(on...)
-					f.Phrase, f.PluralPhrase = fmt.Sprintf("is unavailable: its placement is frozen on %s, and %s", formatNodeIDs(on),
-						wording.Plural(len(on), formatNodeIDs(on)+" "+one, "they "+several)), ""
+					where := formatNodeIDs(on) + ", and " + wording.Plural(len(on), formatNodeIDs(on)+" "+one, "they "+several)
+					f.Phrase = "is unavailable: its placement is frozen on " + where
+					f.PluralPhrase = "are unavailable: their placement is frozen on " + where
 					f.Why = "The freeze keeps other nodes from taking over."
 					f.Steps[0].Do = message.New("If the nodes cannot be started, " +
 						"unfreeze the placement so that other nodes can run the partition.")

@@ -17,6 +17,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // Disable rapid's failure files, which would be written among the test cases. A failure still
@@ -298,14 +299,21 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 		}
 		var got []string
 		for _, f := range result.Findings {
-			got = append(got, fmt.Sprintf("%v %s", f.Severity, f.Fingerprint))
+			for element := range f.Affected.Elements {
+				got = append(got, fmt.Sprintf("%v %s@%s", element.Severity, f.Rule, f.Subject.WithElement(lint.SegmentUnit, element).Key()))
+			}
 			if f.Subject.Node == nil {
 				continue
 			}
-			text := string(files[string(f.Pos.File)].Data[f.Pos.Offset:])
-			id := strings.TrimPrefix(f.Subject.Node.String(), "N")
-			if rest, ok := strings.CutPrefix(text, id); !ok || rest[0] >= '0' && rest[0] <= '9' {
-				t.Errorf("%s points at %.20q", f.Fingerprint, text)
+			for o := range f.Occurrences() {
+				if _, err := analyze.ResolvePositions([]*text.Position{&o.Pos}); err != nil {
+					t.Fatal(err)
+				}
+				source := string(files[string(o.Pos.File)].Data[o.Pos.Offset:])
+				id := strings.TrimPrefix(f.Subject.Node.String(), "N")
+				if rest, ok := strings.CutPrefix(source, id); !ok || rest[0] >= '0' && rest[0] <= '9' {
+					t.Errorf("%s points at %.20q", o.Subject.Key(), source)
+				}
 			}
 		}
 		slices.Sort(got)

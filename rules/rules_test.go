@@ -33,7 +33,8 @@ import (
 // archive in testdata/<rule id>, whose comment describes the scenario. These files in the archive
 // are special:
 //
-//   - want: the rule's outcome, or one line "severity fingerprint" per finding.
+//   - want: the rule's outcome, or one line "severity fingerprint" per finding, followed by the
+//     ranges that it affects in parentheses.
 //   - target: the release of a planned upgrade.
 //   - options: option values for the rule, such as "max-segments: 4".
 //   - says: lines that the findings must contain, or must not contain if prefixed with "not ".
@@ -213,7 +214,9 @@ func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.R
 	}
 	var lines []string
 	for _, f := range result.Findings {
-		lines = append(lines, fmt.Sprintf("%v %s", f.Severity, f.Fingerprint))
+		if lines = append(lines, fmt.Sprintf("%v %s", f.Severity, f.Fingerprint)); !f.Affected.IsZero() {
+			lines[len(lines)-1] += " (" + strings.Join(f.Affected.Lines(), "; ") + ")"
+		}
 	}
 	if len(lines) == 0 {
 		outcome := result.Outcomes[0]
@@ -510,41 +513,20 @@ func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list
 	return list
 }
 
-// Findings beyond the limit per rule are dropped but counted. The limit grows with the size of the
-// capture.
-func TestReport_CountsFindingsBeyondRuleLimit(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reports thousands of findings")
-	}
-	const each = lint.MaxFindingsPerLog / 2
-	var logs []string
-	for id := range 2 * lint.MaxFindingsPerRule / each {
-		logs = append(logs, fmt.Sprintf(`[%d,{"chain":[%s]}]`, id, strings.Repeat(`,[]`, each)[1:]))
-	}
-	text := `{"version":1,"logs":[` + strings.Join(logs, ",") + `]}`
-	small, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
-	if most := 2*lint.MaxFindingsPerLog + len(text)/lint.CaptureBytesPerFinding; len(small.Findings) != most {
-		t.Errorf("%d findings are kept of %d bytes, want %d", len(small.Findings), len(text), most)
-	}
-	text += strings.Repeat(" ", lint.MaxFindingsPerRule*lint.CaptureBytesPerFinding)
-	result, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
-	if total := result.Outcomes[0].Findings; total != 2*lint.MaxFindingsPerRule || len(result.Findings) != lint.MaxFindingsPerRule {
-		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
-	}
-}
-
-// For a thoroughly corrupt log, the first findings are kept in chain order, and all are counted.
-func TestReport_CountsFindingsBeyondLogLimit(t *testing.T) {
-	const segments = 3 * lint.MaxFindingsPerLog
+// A thoroughly corrupt chain repeats one segment index. Its finding still has every position, in
+// the order of the logs and of their chains.
+func TestReportSegments_KeepsRepeatedSegments(t *testing.T) {
+	const segments = 300
 	chain := strings.Repeat(`,[]`, segments)[1:]
 	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}]]}`, chain)
 	result, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
-	if total := result.Outcomes[0].Findings; total != 2*segments || len(result.Findings) != 2*lint.MaxFindingsPerLog {
-		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
+	occurrences := slices.Collect(result.Findings[0].Occurrences())
+	if len(result.Findings) != 1 || len(occurrences) != 2*segments {
+		t.Fatalf("got %d findings, the first with %d occurrences", len(result.Findings), len(occurrences))
 	}
-	for i, f := range result.Findings {
-		if want := fmt.Sprintf("/logs/%d/1/chain/%d", 1-i/lint.MaxFindingsPerLog, i%lint.MaxFindingsPerLog); !strings.HasPrefix(f.Pos.Pointer, want) {
-			t.Errorf("finding %d is at %s, not %s", i, f.Pos.Pointer, want)
+	for i, o := range occurrences {
+		if want := fmt.Sprintf("/logs/%d/1/chain/%d", 1-i/segments, i%segments); !strings.HasPrefix(o.Pos.Pointer, want) {
+			t.Errorf("occurrence %d is at %s, not %s", i, o.Pos.Pointer, want)
 		}
 	}
 }

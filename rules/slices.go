@@ -2,6 +2,8 @@ package rules
 
 import (
 	"cmp"
+	"iter"
+	"maps"
 	"slices"
 )
 
@@ -60,4 +62,15 @@ func findFirst[T any](items []*T, want func(*T) bool) *T {
 		return items[i]
 	}
 	return nil
+}
+
+// sortedEntries yields the entries of m in ascending order of their keys.
+func sortedEntries[K cmp.Ordered, V any](m map[K]V) iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) {
+		for _, key := range slices.Sorted(maps.Keys(m)) {
+			if !yield(key, m[key]) {
+				return
+			}
+		}
+	}
 }

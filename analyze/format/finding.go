@@ -1,13 +1,13 @@
 package format
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -78,7 +78,7 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 		return joinSpans(faintStyle.terminalSpan("="), plainStyle.terminalSpan(" "), name)
 	}
 	const width = len("= caused by")
-	entity := f.Subject.Key()
+	entity := f.Entity()
 	// a finding read from a golden file has only part of its subject
 	if f.Fingerprint != f.Rule+"@"+entity {
 		entity = f.Fingerprint
@@ -100,6 +100,9 @@ func formatSuppression(s *lint.Suppression) string {
 	return "by " + string(s.By) + ": " + s.Reason + parenthesize(joinNonEmpty(", ", s.Owner, textIf(s.Expires != "", "until "+s.Expires)))
 }
 
+// maxRangeLinesShown limits the lines of ranges among the details of a finding.
+const maxRangeLinesShown = 12
+
 // findingDetails returns the non-empty details of a finding as (label, text) pairs, in display
 // order.
 func findingDetails(f *lint.Finding) (list [][2]string) {
@@ -111,11 +114,26 @@ func findingDetails(f *lint.Finding) (list [][2]string) {
 	if f.Suppressed != nil {
 		add("reason", formatSuppression(f.Suppressed))
 	}
+	if f.Affected.Len() > 1 {
+		lines := f.Affected.Lines()
+		for _, line := range lines[:min(len(lines), maxRangeLinesShown)] {
+			add("affects", line)
+		}
+		if more := len(lines) - maxRangeLinesShown; more > 0 {
+			add("affects", "… and "+wording.Count(more, "more line")+". The formats line and json list everything.")
+		}
+		if len(f.Examples) > 0 {
+			add("example", f.Examples[0].Title)
+		}
+	}
 	add("nodeset", f.Nodeset)
 	add("observed", f.Observed)
 	add("expected", f.Expected)
 	for _, related := range f.Related {
 		add("related", textIf(related.Pos.File != "", formatPos(&related.Pos)+": ")+related.Message)
+	}
+	for _, o := range f.Examples[min(len(f.Examples), 1):] {
+		add("also", joinNonEmpty(": ", formatPos(&o.Pos), o.Title+"; "+cmp.Or(textIf(o.Nodeset != "", "nodeset "+o.Nodeset), o.Observed)))
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
@@ -192,21 +210,18 @@ func effectLines(problem *analyze.Problem) (lines []string) {
 // ("N3 and N5 are dead"), a few titles joined, or the first title and a count.
 func combinedTitle(findings []*lint.Finding) string {
 	first, groups := findings[0], groupFindings(findings, func(f *lint.Finding) string { return f.PluralPhrase })
-	numbered := func(f *lint.Finding) bool { return f.Subject.Log != nil || f.Subject.Partition != nil }
+	numbered := func(f *lint.Finding) bool { return !elementsOf(f).IsZero() }
 	switch {
 	case len(findings) == 1:
 		return first.Title
 	case first.PluralPhrase != "" && len(groups) == 1:
 		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
-	case first.Subject.Partition != nil && len(groups) > 1 && len(groups) <= maxFindingsPerGroup:
+	case numbered(first) && len(groups) > 1 && len(groups) <= maxFindingsPerGroup:
 		titles := make([]string, len(groups))
 		for i, group := range groups {
 			titles[i] = combinedTitle(group)
 		}
 		return strings.Join(titles, ". ")
-	case first.Subject.Segment != nil:
-		return first.Title + ". " + wording.CountWithVerb(len(findings)-1, "more segment", "is", "are") +
-			" affected too, in " + formatSubjects(findings[1:])
 	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
 		others := slices.DeleteFunc(slices.Clone(findings[1:]), func(f *lint.Finding) bool {
 			return numbered(f) && formatSubjects([]*lint.Finding{f}) == formatSubjects(findings[:1])
@@ -223,24 +238,38 @@ func combinedTitle(findings []*lint.Finding) string {
 	return strings.Join(slices.Compact(titles), ". ")
 }
 
+// elementsOf returns the segments, logs or partitions that the finding f is about: its active set,
+// or its subject. The result is empty for a finding about anything else.
+func elementsOf(f *lint.Finding) lint.Set {
+	if unit, element := f.Subject.Element(); unit != "" {
+		element.Severity = f.Severity
+		return lint.NewSet(unit, element)
+	}
+	return f.Active()
+}
+
+// examplesOf returns a copy of the examples of f, or f itself if it has no set.
+func examplesOf(f *lint.Finding) []lint.Occurrence {
+	if f.Affected.IsZero() {
+		return []lint.Occurrence{f.AsOccurrence()}
+	}
+	return slices.Clone(f.Examples)
+}
+
 // formatSubjects lists the subjects of findings compactly: "logs 0-2 and 7", "partition 3" or "N4
 // (restate-3) and N5".
 func formatSubjects(findings []*lint.Finding) string {
-	var logs []cluster.LogID
-	var partitions []cluster.PartitionID
-	var others []string
+	ranges := make(map[lint.Unit][]lint.Range)
+	var parts, others []string
 	for _, f := range findings {
-		switch s := &f.Subject; {
-		case s.Log != nil:
-			logs = append(logs, *s.Log)
-		case s.Partition != nil:
-			partitions = append(partitions, *s.Partition)
-		default:
-			others = append(others, s.DisplayName())
+		if set := elementsOf(f); !set.IsZero() {
+			ranges[set.Unit] = append(ranges[set.Unit], set.Ranges...)
+		} else {
+			others = append(others, f.Subject.DisplayName())
 		}
 	}
-	slices.Sort(logs)
-	slices.Sort(partitions)
-	return joinNonEmpty("; ", wording.NounWithIDs("log", logs), wording.NounWithIDs("partition", partitions),
-		textIf(len(others) > 0, wording.JoinAnd(slices.Compact(others))))
+	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit, lint.PartitionUnit} {
+		parts = append(parts, lint.NewSet(unit, ranges[unit]...).String())
+	}
+	return joinNonEmpty("; ", append(parts, textIf(len(others) > 0, wording.JoinAnd(slices.Compact(others))))...)
 }

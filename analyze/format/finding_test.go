@@ -21,7 +21,7 @@ func TestCombinedTitle(t *testing.T) {
 		{"p0 p1", "Partition 0 is down: log 0 cannot be written|Partition 1 is down: log 1 cannot be written", "",
 			"Partition 0 is down: log 0 cannot be written. Also affected: partition 1"},
 		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "",
-			"Log 0, segment 1 has no copy. 1 more segment is affected too, in log 0"},
+			"Log 0, segment 1 has no copy. Also affected: log 0, segment 2"},
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead. Also affected: N1"},
 	} {
 		var findings []*lint.Finding
@@ -69,16 +69,16 @@ func scanMatches(text, format string, into ...any) bool {
 
 func TestFormatSubjects_UsesRanges(t *testing.T) {
 	tests := []struct{ subjects, want string }{
-		{"0/3 0/4 0/5 0/9", "log 0"},
-		{"0/1 1/1 2/1 5/1", "logs 0-2 and 5"},
+		{"0/3 0/4 0/5 0/9", "4 segments of log 0"},
+		{"0/1 1/1 2/1 5/1", "4 segments of logs 0-2 and 5"},
 		{"0 1 2 7", "logs 0-2 and 7"},
 		{"4", "log 4"},
 		{"p0 p1 p9", "partitions 0-1 and 9"},
 		{"N1 N2 N3 N7", "N1, N2, N3 and N7"},
 		{"N1 N2 N3 N7 N8", "N1, N2, N3, N7 and N8"},
 		{"nodes_config nodes_config bifrost_config", "document/nodes_config and document/bifrost_config"},
-		{"0 0/1 p3 N1", "log 0; partition 3; N1"},
-		{"0 2 4 6 8 10 12 14 16 18 20 22 24", "logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, …"},
+		{"0 0/1 p3 N1", "log 0, segment 1; log 0; partition 3; N1"},
+		{"0 2 4 6 8 10 12 14 16 18 20 22 24", "13 logs"},
 	}
 	for _, test := range tests {
 		var findings []*lint.Finding

@@ -44,10 +44,13 @@ func comprehensiveReport(t testing.TB) *analyze.Report {
 	}
 	captured := analyze.Check(s, fixedRuleSet(), analyze.Options{})
 	captured.Suppress(func(f *lint.Finding) *lint.Suppression {
-		if f.Subject.Log == nil || *f.Subject.Log != 3 {
-			return nil
-		}
-		return &lint.Suppression{By: lint.ByConfiguration, Reason: "log 3 is being trimmed", Owner: "storage", Expires: "2027-01-31"}
+		f.Suppress(func(element lint.Subject) *lint.Suppression {
+			if *element.Log != 3 {
+				return nil
+			}
+			return &lint.Suppression{By: lint.ByConfiguration, Reason: "log 3 is being trimmed", Owner: "storage", Expires: "2027-01-31"}
+		})
+		return nil
 	})
 	small := smallResult(t)
 	note := smallFinding(small, 1, 0)

@@ -69,7 +69,7 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"odd":            func(i int) bool { return i%2 == 1 },
 		"percent":        func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
 		"add":            func(a, b int) int { return a + b },
-		"position":       func(f *lint.Finding) string { return formatPos(&f.Pos) },
+		"position":       func(at text.Position) string { return formatPos(&at) },
 		"severities":     func() []lint.Severity { return []lint.Severity{lint.Error, lint.Warning, lint.Note} },
 		"splitCodeSpans": splitCodeSpans,
 		"splitHeadline":  splitHeadline,
@@ -161,9 +161,9 @@ type htmlProblem struct {
 	Findings        []*lint.Finding
 	Excerpts        map[*lint.Finding][]string
 	OmittedFindings int // number of findings beyond maxHTMLFindingsPerProblem
-	// Nodesets has one finding for each segment whose nodeset is shown while the problem is
-	// collapsed. OmittedNodesets is the number of segments beyond maxNodesetsShown.
-	Nodesets        []*lint.Finding
+	// Nodesets are the segments and logs whose nodesets are shown while the problem is collapsed.
+	// OmittedNodesets is the number of the others.
+	Nodesets        []lint.Occurrence
 	OmittedNodesets int
 }
 
@@ -260,14 +260,12 @@ const maxHTMLFindingsPerProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
 	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
-	listed := make(map[string]bool)
-	for _, f := range h.Findings {
-		if name := f.Subject.DisplayName(); f.Nodeset != "" && !listed[name] {
-			h.Nodesets, listed[name] = append(h.Nodesets, f), true
-		}
+	withNodesets := slices.DeleteFunc(slices.Clone(h.Findings), func(f *lint.Finding) bool { return f.Nodeset == "" })
+	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit} {
+		rows, rest := new(nodesetLister).next(withNodesets, unit, lint.Note)
+		shown := min(len(rows), maxNodesetsShown-len(h.Nodesets))
+		h.Nodesets, h.OmittedNodesets = append(h.Nodesets, rows[:shown]...), h.OmittedNodesets+len(rows)-shown+rest.Len()
 	}
-	h.OmittedNodesets = max(len(h.Nodesets)-maxNodesetsShown, 0)
-	h.Nodesets = h.Nodesets[:len(h.Nodesets)-h.OmittedNodesets]
 	h.OmittedFindings = max(len(h.Findings)-maxHTMLFindingsPerProblem, 0)
 	h.Findings = h.Findings[:len(h.Findings)-h.OmittedFindings]
 	lines := sourceLines(h.Findings)

@@ -3,7 +3,9 @@ package format
 import (
 	"fmt"
 	"io"
+	"iter"
 	"path"
+	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -11,13 +13,13 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// lineFormat writes "file:line:column: severity: message [rule]" for each unsuppressed finding, as
-// compilers do. The line and column are omitted where they are unknown, and for a file in an
-// archive. Notes that no finding covers, such as the verdict on an outage or an unreadable
-// document, have the same form.
+// lineFormat writes "file:line:column: severity: message [rule]", as compilers do, for each
+// unsuppressed finding, or for each segment, log or partition that it affects. The line and column
+// are omitted where they are unknown, and for a file in an archive. Notes that no finding covers,
+// such as the verdict on an outage or an unreadable document, have the same form.
 var lineFormat = Format{
 	Name:        "line",
-	Usage:       "one line per finding, for editors and grep",
+	Usage:       "one line per finding or reference, for editors and grep",
 	makePrinter: collectingPrinter(findingLines, writeFindingLines),
 }
 
@@ -38,12 +40,46 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 			add(text.Position{File: n.file}, n.severity, n.text, string(n.kind))
 		}
 	}
-	for f := range r.Unsuppressed {
-		if f.Severity >= options.Text.MinSeverity {
-			add(findingPos(r, f), f.Severity, f.Title+textIf(f.Nodeset != "", "; nodeset "+f.Nodeset)+archivePosSuffix(r, f), f.Rule)
+	for f, occurrences := range resolvedOccurrences(r) {
+		var described []lint.Range
+		for _, o := range occurrences {
+			one := &lint.Finding{Subject: o.Subject, Pos: o.Pos}
+			if o.Severity >= options.Text.MinSeverity {
+				add(findingPos(r, one), o.Severity, Sanitize(o.Title+textIf(o.Nodeset != "", "; nodeset "+o.Nodeset))+archivePosSuffix(r, one), f.Rule)
+			}
+			_, element := o.Subject.Element()
+			described = append(described, element)
+		}
+		// A saved report describes only its examples.
+		rest := f.Active().Without(lint.NewSet(f.Affected.Unit, described...))
+		if rest = rest.Filter(func(r lint.Range) bool { return r.Severity >= options.Text.MinSeverity }); !rest.IsZero() {
+			others := f.Part(rest)
+			add(text.Position{File: f.Pos.File}, others.Severity, others.Title+" ("+strings.Join(rest.Lines(), "; ")+")", f.Rule)
 		}
 	}
 	return lines
+}
+
+// resolvedOccurrences yields each unsuppressed finding of r with all its occurrences, whose
+// positions have lines and columns unless their source is unreadable.
+func resolvedOccurrences(r *analyze.Result) iter.Seq2[*lint.Finding, []lint.Occurrence] {
+	all := make(map[*lint.Finding][]lint.Occurrence)
+	var positions []*text.Position
+	for f := range r.Unsuppressed {
+		occurrences := slices.Collect(f.Occurrences())
+		for i := range occurrences {
+			positions = append(positions, &occurrences[i].Pos)
+		}
+		all[f] = occurrences
+	}
+	_, _ = analyze.ResolvePositions(positions) // Prepare has reported unreadable sources
+	return func(yield func(*lint.Finding, []lint.Occurrence) bool) {
+		for f := range r.Unsuppressed {
+			if !yield(f, all[f]) {
+				return
+			}
+		}
+	}
 }
 
 // editorPath returns the path of a file of the capture relative to the working directory, or its

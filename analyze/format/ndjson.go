@@ -38,8 +38,10 @@ type NDJSONRow struct {
 	Entity      string `json:"entity"`
 	Fingerprint string `json:"fingerprint"`
 	Title       string `json:"title"`
-	File        string `json:"file"`
-	Line        int64  `json:"line"`
+	// the number of segments, logs or partitions that a finding affects, or 0
+	Affected int    `json:"affected"`
+	File     string `json:"file"`
+	Line     int64  `json:"line"`
 	// the first remediation step, with the first warning of any step
 	Step string `json:"step"`
 }
@@ -52,8 +54,8 @@ func resultRows(r *analyze.Result) []NDJSONRow {
 			kind = "suppressed"
 		}
 		rows = append(rows, NDJSONRow{
-			Kind: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Subject.Key(), Fingerprint: f.Fingerprint,
-			Title: f.Title, File: string(f.Pos.File), Line: f.Pos.Line, Step: firstStepText(f.Steps),
+			Kind: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Entity(), Fingerprint: f.Fingerprint,
+			Title: f.Title, Affected: f.Active().Len(), File: string(f.Pos.File), Line: f.Pos.Line, Step: firstStepText(f.Steps),
 		})
 	}
 	for _, n := range captureNotes(r) {

@@ -42,10 +42,10 @@ type page struct {
 	blocks []*block
 	// the list item under which further indented blocks are nested, or nil
 	openItem *block
-	// shownSteps and listedSegments are the remediation steps and the segments, by display name,
-	// that the page already has. Problems do not repeat them.
+	// shownSteps and listedNodesets are the remediation steps, and the segments and logs with their
+	// nodesets, that the page already has. Problems do not repeat them.
 	shownSteps     []remediation.Step
-	listedSegments map[string]bool
+	listedNodesets nodesetLister
 	// status is the status whose remediation plan is on the page, or nil.
 	status *remediation.Diagnosis
 	// isComment is set for a report that will be posted, for example on a pull request. Such a page

@@ -37,8 +37,6 @@ type Format struct {
 	// needsFullResult is set if the format includes document hashes and the cluster layout, which
 	// Prepare then computes.
 	needsFullResult bool
-	// abridges is set if the format prints only a few findings of each problem by default.
-	abridges bool
 	// escapesItself is set if the format receives captured strings unchanged and escapes them
 	// itself. Other formats receive sanitized results, which they must not modify.
 	escapesItself bool

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -35,28 +36,6 @@ func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Findi
 	}
 }
 
-// printableFindings returns the findings whose text, position or steps addProblems may print for
-// problems or for some of them. It only counts the others.
-func printableFindings(problems []*analyze.Problem) (printable []*lint.Finding) {
-	rows := 0 // the most nodesets that the page can list up to the current group
-	for _, problem := range problems {
-		for _, group := range append([][]*lint.Finding{problem.Causes}, groupByRule(problem.Effects)...) {
-			// A group skips the nodesets that are already listed, so it may need this many.
-			rows += maxNodesetsShown
-			subjects := make(map[string]bool)
-			for i := 0; i < len(group) && len(subjects) < rows; i++ {
-				if group[i].HasNodeset() {
-					subjects[group[i].Subject.DisplayName()] = true
-				}
-				if group[i].HasNodeset() || i < maxNodesetsShown {
-					printable = append(printable, group[i])
-				}
-			}
-		}
-	}
-	return printable
-}
-
 // addProblem adds a problem's title, rule, position, nodesets, effects and first remediation step.
 func (p *page) addProblem(problem *analyze.Problem) {
 	first := problem.Causes[0]
@@ -68,8 +47,11 @@ func (p *page) addProblem(problem *analyze.Problem) {
 		// the title has no room for the other deployments, or the SDK, that the step refers to
 		p.addLabelled(problemIndent, "Found:", first.Observed).labelWidth = stepLabelWidth - 1
 	}
-	posIsListed := slices.ContainsFunc(problem.Effects[:min(len(problem.Effects), maxNodesetsShown)], func(f *lint.Finding) bool {
-		return isNodesetReference(f) && formatPos(&f.Pos) == formatPos(&first.Pos) && !p.listedSegments[f.Subject.DisplayName()]
+	posIsListed := slices.ContainsFunc(problem.Effects, func(f *lint.Finding) bool {
+		examples := examplesOf(f)
+		return isNodesetReference(f) && slices.ContainsFunc(examples[:min(len(examples), maxNodesetsShown)], func(o lint.Occurrence) bool {
+			return formatPos(&o.Pos) == formatPos(&first.Pos) && !p.listedNodesets.has(&o)
+		})
 	})
 	if !p.addNodesets(problemIndent, problem.Causes) && !posIsListed && first.Pos.File != "" {
 		p.addIndented(problemIndent, faintStyle.span("at "+formatPos(&first.Pos))).noWrap = true
@@ -93,7 +75,7 @@ func groupTitle(findings []*lint.Finding) string {
 
 // isNodesetReference reports whether the finding f is fully described by its verdict clause and the
 // marked members of its nodeset.
-func isNodesetReference(f *lint.Finding) bool { return f.HasNodeset() && !f.Clause.IsZero() }
+func isNodesetReference(f *lint.Finding) bool { return f.Nodeset != "" && !f.Clause.IsZero() }
 
 // ruleTag returns the id of the finding's rule in brackets, after a space.
 func ruleTag(f *lint.Finding) richText {
@@ -105,48 +87,77 @@ func (p *page) addSeverityItem(s textStyle, severity lint.Severity, title ...any
 	p.addItem(2, problemIndent-3, s.span(severity.String()), title...)
 }
 
-// addNodesets adds an aligned row with the subject, the nodeset and the position of each finding
-// that has a nodeset. It skips segments that the page already lists, and reports whether it added a
-// row.
-func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
-	if p.listedSegments == nil {
-		p.listedSegments = make(map[string]bool)
-	}
-	var shown, omitted []*lint.Finding
-	seen, nameWidth, nodesetWidth := make(map[string]bool, len(findings)), 0, 0
+// A nodesetLister selects the nodesets to list under findings, so that none is listed twice. It
+// holds the listed segments and logs by unit. The zero value has listed nothing.
+type nodesetLister struct{ listed map[lint.Unit]lint.Set }
+
+func (l *nodesetLister) has(o *lint.Occurrence) bool {
+	unit, _ := o.Subject.Element()
+	return l.listed[unit].Find(&o.Subject) != nil
+}
+
+// next returns up to maxNodesetsShown examples of findings that are not listed yet, the most severe
+// first, and the elements that remain unlisted. It considers only the elements of the given unit
+// that have at least minSeverity, or the severity of their finding.
+func (l *nodesetLister) next(findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity) (rows []lint.Occurrence, rest lint.Set) {
+	var examples []lint.Occurrence
+	var ranges []lint.Range
 	for _, f := range findings {
-		name := f.Subject.DisplayName()
-		switch {
-		case !f.HasNodeset() || p.listedSegments[name] || seen[name]:
-		case len(shown) == maxNodesetsShown:
-			omitted = append(omitted, f)
-		default:
-			shown, p.listedSegments[name] = append(shown, f), true
-			nameWidth, nodesetWidth = max(nameWidth, displayWidth(name)), max(nodesetWidth, displayWidth(f.Nodeset))
-		}
-		seen[name] = true
-	}
-	rows := shown
-	if len(shown) > 0 && len(findings) <= maxNodesetsShown {
-		// The rows look like a complete list, so a sealed log, which has no nodeset, needs one too.
-		rows = slices.DeleteFunc(slices.Clone(findings), func(f *lint.Finding) bool {
-			return !slices.Contains(shown, f) && (f.HasNodeset() || f.Subject.Log == nil)
-		})
-	}
-	for _, f := range rows {
-		name := f.Subject.DisplayName()
-		gap := columnGap(":", max(0, nameWidth-displayWidth(name)))
-		if f.HasNodeset() {
-			p.addItem(indent, 0, "", name, gap, markMembers(f.Nodeset),
-				columnGap("", nodesetWidth-displayWidth(f.Nodeset)), faintStyle.span(formatPos(&f.Pos)))
-		} else {
-			p.addItem(indent, 0, "", name, gap, f.Observed)
+		if elements, least := elementsOf(f), min(minSeverity, f.Severity); elements.Unit == unit {
+			examples = append(examples, slices.DeleteFunc(examplesOf(f), func(o lint.Occurrence) bool { return o.Severity < least })...)
+			ranges = append(ranges, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }).Ranges...)
 		}
 	}
-	if len(omitted) > 0 {
-		p.addItem(indent, 0, "", "… and ", wording.Count(len(omitted), "more nodeset"), ", of ", formatSubjects(omitted))
+	slices.SortStableFunc(examples, func(a, b lint.Occurrence) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), lint.CompareSubjects(&a.Subject, &b.Subject))
+	})
+	if l.listed == nil {
+		l.listed = make(map[lint.Unit]lint.Set)
 	}
-	return len(shown) > 0
+	for i := 0; i < len(examples) && len(rows) < maxNodesetsShown; i++ {
+		if o := &examples[i]; !l.has(o) {
+			_, element := o.Subject.Element()
+			rows, l.listed[unit] = append(rows, *o), l.listed[unit].Union(lint.NewSet(unit, element))
+		}
+	}
+	return rows, lint.NewSet(unit, ranges...).Without(l.listed[unit])
+}
+
+// nodesetUnit returns the unit of the first of findings that has a nodeset, or "" if none has.
+func nodesetUnit(findings []*lint.Finding) lint.Unit {
+	if i := slices.IndexFunc(findings, func(f *lint.Finding) bool { return f.Nodeset != "" }); i >= 0 {
+		return elementsOf(findings[i]).Unit
+	}
+	return ""
+}
+
+// addNodesets adds an aligned row with the name, the nodeset and the position of the first segments
+// or logs that findings affect, and the exact number of the others. It skips those that the page
+// already lists, and reports whether it added a row.
+func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
+	unit := nodesetUnit(findings)
+	if unit == "" {
+		return false
+	}
+	rows, rest := p.listedNodesets.next(findings, unit, p.MinSeverity)
+	nameWidth, nodesetWidth := 0, 0
+	for _, o := range rows {
+		nameWidth, nodesetWidth = max(nameWidth, displayWidth(o.Subject.DisplayName())), max(nodesetWidth, displayWidth(o.Nodeset))
+	}
+	for _, o := range rows {
+		name := o.Subject.DisplayName()
+		gap := columnGap(":", nameWidth-displayWidth(name))
+		if o.Nodeset != "" {
+			p.addItem(indent, 0, "", name, gap, markMembers(o.Nodeset),
+				columnGap("", nodesetWidth-displayWidth(o.Nodeset)), faintStyle.span(formatPos(&o.Pos)))
+		} else { // a sealed log
+			p.addItem(indent, 0, "", name, gap, o.Observed)
+		}
+	}
+	if !rest.IsZero() {
+		p.addItem(indent, 0, "", "… and ", wording.Count(rest.Len(), "more nodeset"), ", of ", rest.Logs().String())
+	}
+	return len(rows) > 0
 }
 
 // columnGap returns the separator of two columns: on a terminal, two spaces and padding more; in
@@ -173,7 +184,7 @@ func markMembers(nodeset string) (spans richText) {
 // isPlannedFor reports whether the remediation plan on the page replaces the problem's own steps.
 func (p *page) isPlannedFor(problem *analyze.Problem) bool {
 	f := problem.Causes[0]
-	if isNodesetReference(f) { // the plan covers all segments, and the finding only one
+	if isNodesetReference(f) { // the plan has the same commands, with explanations
 		return p.status != nil && len(p.status.Steps) > 0 && len(f.Steps) > 0 && f.Steps[0].Do == nil
 	}
 	return p.status != nil && len(p.status.Steps) > 0 && p.status.Service != health.ServiceAvailable &&

@@ -36,15 +36,28 @@ func notesInVerdict(r *analyze.Result) []*analyze.Problem {
 	})
 }
 
-// visibleSuppressed returns the suppressed findings of at least MinSeverity, or nil unless
-// ShowSuppressed is set.
+// visibleSuppressed returns the suppressed findings, and the suppressed parts of other findings, of
+// at least MinSeverity. It returns nil unless ShowSuppressed is set.
 func (t TextOptions) visibleSuppressed(r *analyze.Result) (list []*lint.Finding) {
-	for i := range r.Findings {
-		if f := &r.Findings[i]; t.ShowSuppressed && f.Suppressed != nil && f.Severity >= t.MinSeverity {
+	for i := 0; t.ShowSuppressed && i < len(r.Findings); i++ {
+		if f := suppressedPart(&r.Findings[i]); f != nil && f.Severity >= t.MinSeverity {
 			list = append(list, f)
 		}
 	}
 	return list
+}
+
+// suppressedPart returns f if it is suppressed, a finding without details for its suppressed ranges
+// if it has some, and otherwise nil.
+func suppressedPart(f *lint.Finding) *lint.Finding {
+	if f.Suppressed != nil {
+		return f
+	}
+	suppressed := f.Affected.Filter(func(r lint.Range) bool { return r.Suppressed != nil })
+	if suppressed.IsZero() {
+		return nil
+	}
+	return (&lint.Finding{Rule: f.Rule, Fingerprint: f.Fingerprint, Subject: f.Subject, PluralPhrase: f.PluralPhrase}).Part(suppressed)
 }
 
 // addResult adds the report on one capture: the verdict, the findings, the remediation plan, and

@@ -99,12 +99,19 @@ func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	if len(f.Steps) > 0 {
 		properties["steps"] = f.Steps
 	}
+	if !f.Affected.IsZero() {
+		properties["affected"] = sarifObject{"unit": f.Affected.Unit, "count": f.Active().Len()}
+	}
 	if len(f.CausedBy) > 0 {
 		properties["causedBy"] = f.CausedBy
 	}
 	message := escapeSARIFMessage(f.Message + archivePosSuffix(r, f))
 	var places []sarifObject
-	for i, related := range f.Related {
+	allRelated := slices.Clone(f.Related)
+	for _, o := range f.Examples[min(len(f.Examples), 1):] { // the first is the finding's own location
+		allRelated = append(allRelated, lint.Related{Message: "also " + o.Subject.DisplayName(), Pos: o.Pos})
+	}
+	for i, related := range allRelated {
 		if related.Pos.File == "" {
 			message += "; " + escapeSARIFMessage(related.Message)
 			continue
@@ -159,7 +166,7 @@ func sarifLocation(r *analyze.Result, at text.Position) sarifObject {
 }
 
 // sarifLogicalLocations returns the entities of a finding's subject from the outermost to the
-// innermost, for example log 0, segment 2, member N4.
+// innermost, for example partition 0, part affinity.
 func sarifLogicalLocations(s *lint.Subject) (list []sarifObject) {
 	path := ""
 	for _, step := range s.Path() {

@@ -113,7 +113,7 @@ func TestSavedReport_TextHasPositionsButNoExcerpts(t *testing.T) {
 const validResultJSON = `{"name": "a", "health": {"service": "available", "data": "safe"}, "outcomes": [{"rule": "r", "severity": "note", "state": "found"}], "findings": [{"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`
 
 func reportJSON(result string) string {
-	return `{"schema_version": 2, "tool": {"name": "restate-lint", "version": "9"}, "captures": [` + result + `], "new": true}`
+	return `{"schema_version": 3, "tool": {"name": "restate-lint", "version": "9"}, "captures": [` + result + `], "new": true}`
 }
 
 func TestReadReport_RejectsInvalidReports(t *testing.T) {
@@ -130,10 +130,10 @@ func TestReadReport_RejectsInvalidReports(t *testing.T) {
 		reportJSON(validResultJSON) + "x": "invalid character 'x'",
 		`{}`:                              "it has no schema_version",
 		`{"schema_version": "1"}`:         "schema_version is of the type string",
-		`{"schema_version": 0}`:           "schema_version 0 is not supported: this restate-lint reads version 2",
-		`{"schema_version": 2}`:           "it has no captures",
-		`{"schema_version": 2, "tool": {}, "captures": null, "capture": "x"}`:                                       "it has no captures",
-		`{"schema_version": 2, "captures": []}`:                                                                     "it names no tool",
+		`{"schema_version": 0}`:           "schema_version 0 is not supported: this restate-lint reads version 3",
+		`{"schema_version": 3}`:           "it has no captures",
+		`{"schema_version": 3, "tool": {}, "captures": null, "capture": "x"}`:                                       "it has no captures",
+		`{"schema_version": 3, "captures": []}`:                                                                     "it names no tool",
 		change("available", "fine"):                                                                                 "a condition that no cluster can have",
 		change(`"health"`, `"unknown"`):                                                                             "a condition that no cluster can have",
 		reportJSON("null"):                                                                                          "capture 0 is null",
@@ -165,7 +165,7 @@ func TestReadReport_RejectsInvalidReports(t *testing.T) {
 func TestReadReport_ExplainsOtherSchemaVersions(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"schema_version": 1, "snapshots": [{"name": "a", "condition": {}}]}`: "Check the capture again. For a golden file, delete it",
-		`{"schema_version": 3, "captures": {}}`:                                "reads version 2. Upgrade restate-lint",
+		`{"schema_version": 4, "captures": {}}`:                                "reads version 3. Upgrade restate-lint",
 	} {
 		if _, err := analyze.ReadReport(strings.NewReader(text), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)

@@ -20,6 +20,7 @@ type Tally struct {
 	Remarks  []analyze.ConfigNotice
 
 	problemsBySeverity [lint.Error + 1]int
+	partlySuppressed   int // findings
 	rulesByState       map[analyze.OutcomeState]int
 	hasUnreadable      bool // some captured document could not be read
 }
@@ -29,6 +30,11 @@ func (t *Tally) Add(r *analyze.Result) {
 	t.Summary.Add(r)
 	for _, problem := range r.Problems() {
 		t.problemsBySeverity[problem.Severity]++
+	}
+	for f := range r.Unsuppressed {
+		if suppressedPart(f) != nil {
+			t.partlySuppressed++
+		}
 	}
 	t.Captures++
 	t.Rules += len(r.Outcomes)
@@ -64,7 +70,8 @@ func (t *Tally) formatFindings(show lint.Severity) (found richText) {
 	grouped := findings > counts[lint.Error]+counts[lint.Warning]+counts[lint.Note]
 	suffix := joinNonEmpty(", ", textIf(grouped, "grouped from "+wording.Count(findings, "finding")),
 		textIf(hidden > 0, wording.GroupDigits(hidden)+" not shown"),
-		textIf(t.Suppressed > 0, wording.GroupDigits(t.Suppressed)+" suppressed"))
+		textIf(t.Suppressed > 0, wording.GroupDigits(t.Suppressed)+" suppressed"),
+		textIf(t.partlySuppressed > 0, wording.GroupDigits(t.partlySuppressed)+" partly suppressed"))
 	return joinSpans(found, parenthesize(suffix))
 }
 

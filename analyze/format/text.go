@@ -14,7 +14,6 @@ import (
 var textFormat = Format{
 	Name:        "text",
 	Usage:       "for people",
-	abridges:    true,
 	makePrinter: newPagePrinter(renderText, false),
 	WriteAnswer: func(w io.Writer, options Options, a Answer) error {
 		_, err := io.WriteString(w, options.Text.Render(a))
@@ -25,7 +24,6 @@ var textFormat = Format{
 var markdownFormat = Format{
 	Name:        "markdown",
 	Usage:       "a page for an incident or a pull request",
-	abridges:    true,
 	makePrinter: newPagePrinter(renderMarkdown, true),
 	WriteAnswer: func(w io.Writer, options Options, a Answer) (err error) {
 		if !a.skipComment {

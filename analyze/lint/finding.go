@@ -14,14 +14,16 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Finding is one diagnostic that a rule reports about one subject.
+// A Finding is one diagnostic about one cause. If the cause affects segments, logs or partitions,
+// the finding has the exact set of them in Affected. Nodeset, Observed, Expected, Why, Pos and
+// Related then describe the first of its Examples.
 type Finding struct {
 	// Rule is the id of the reporting rule. The engine sets it.
 	Rule string `json:"rule"`
 	// Severity defaults to the rule's severity if the rule leaves it zero.
 	Severity Severity `json:"severity"`
 	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
-	// cluster. The engine sets it.
+	// cluster. The engine sets it, and appends "#2", "#3" and so on where findings share an entity.
 	Fingerprint string  `json:"fingerprint"`
 	Subject     Subject `json:"subject"`
 	// Title names the subject and its problem in one line. If the rule leaves it empty, Pass.Report
@@ -30,8 +32,12 @@ type Finding struct {
 	// Phrase is the predicate of the title, such as "is dead".
 	Phrase string `json:"-"`
 	// PluralPhrase is Phrase for several subjects, such as "are dead". If it is empty, findings are
-	// not merged into one sentence.
+	// not merged into one sentence, nor findings about logs or partitions into one finding.
 	PluralPhrase string `json:"plural_phrase,omitempty"`
+	// Affected is empty for a finding that concerns only its subject. Change it with SetAffected.
+	Affected Set `json:"affected,omitzero"`
+	// Examples describe up to MaxExamples elements of Active, the most severe first.
+	Examples []Occurrence `json:"examples,omitempty"`
 	// Clause, if set, stands for the finding in the verdict.
 	Clause Clause `json:"verdict_clause,omitzero"`
 	// Message repeats the main fields as one paragraph. The engine sets it; see FullMessage.
@@ -46,9 +52,6 @@ type Finding struct {
 	// Why explains the consequences for the cluster and its data.
 	Why string        `json:"why,omitempty"`
 	Pos text.Position `json:"location"`
-	// SortKey orders findings with equal subjects, which occur when a corrupt chain repeats a
-	// segment index.
-	SortKey int `json:"-"`
 	// Urgency is copied from the rule by the engine, also when a saved report is decoded.
 	Urgency Urgency `json:"-"`
 	// CausedBy lists the fingerprints of the findings that explain this one. The engine sets it
@@ -59,39 +62,50 @@ type Finding struct {
 	// Steps are the remediation steps, in order. They never tell the operator to edit metadata by
 	// hand.
 	Steps []Step `json:"steps"`
-	// Suppressed is nil unless the finding is suppressed.
+	// Suppressed is nil unless the finding, and thus every range of Affected, is suppressed.
 	Suppressed *Suppression `json:"suppressed,omitempty"`
 
-	// describe and pass are set while a finding from Pass.ReportNodeset is incomplete.
-	describe func(*Finding)
-	pass     *Pass
+	source *source // nil without Affected, and in a saved report
 }
 
-// Complete fills in the text, the positions and the steps of a finding that a brief check left
-// incomplete. It does nothing for any other finding. If the rule's function panics, the title says
-// so. See Pass.ReportNodeset.
-func (f *Finding) Complete() {
-	if f.describe == nil {
-		return
+// Entity returns the part of the fingerprint after the "@", without any "#2". It is the key of the
+// subject or, for a set that has no narrower subject than the cluster, "segments", "logs" or
+// "partitions".
+func (f *Finding) Entity() string {
+	if f.Subject == (Subject{}) && !f.Affected.IsZero() {
+		return f.Affected.Unit.Plural()
 	}
-	describe, pass := f.describe, f.pass
-	f.describe, f.pass = nil, nil
-	defer func() {
-		if crash := recover(); crash != nil {
-			f.Title = fmt.Sprintf("%s cannot be described: internal error, please report it: %v", f.Subject.DisplayName(), crash)
-		}
-	}()
-	describe(f)
-	pass.finish(f)
+	return f.Subject.Key()
 }
 
-// HasNodeset reports whether the finding has a Nodeset, or will have one when it is complete.
-func (f *Finding) HasNodeset() bool { return f.Nodeset != "" || f.describe != nil }
+// Identity returns the key by which the findings of two captures are compared. It is the
+// fingerprint, except that findings with a set lose their "#2": a partition is affected by the
+// same problem even if another cause or another detail moves it to another finding.
+func (f *Finding) Identity() string {
+	if i := strings.LastIndexByte(f.Fingerprint, '#'); i >= 0 && !f.Affected.IsZero() {
+		return f.Fingerprint[:i]
+	}
+	return f.Fingerprint
+}
+
+// maxRelated limits the related positions of a finding.
+const maxRelated = 10
+
+// fillDefaults derives the title if the rule left it empty, and limits the related positions.
+func (f *Finding) fillDefaults() {
+	if f.Title == "" {
+		f.Title = wording.Capitalize(f.Subject.DisplayName()) + " " + f.Phrase
+	}
+	f.Related = append([]Related{}, f.Related[:min(len(f.Related), maxRelated)]...)
+}
 
 // FullMessage joins the title, the nodeset, the observed value and the explanation into one
 // paragraph.
 func (f *Finding) FullMessage() string {
-	parts := append(make([]string, 0, 7), f.Title)
+	parts := append(make([]string, 0, 9), f.Title)
+	if len(f.Examples) > 1 {
+		parts = append(parts, "; for example, ", f.Examples[0].Subject.DisplayName())
+	}
 	for _, part := range []struct{ before, text string }{{"; nodeset ", f.Nodeset}, {"; ", f.Observed}, {"; ", f.Why}} {
 		if part.text != "" {
 			parts = append(parts, part.before, part.text)
@@ -132,7 +146,6 @@ const ByConfiguration SuppressionSource = "configuration"
 type Subject struct {
 	Log     *cluster.LogID        `json:"log,omitempty"`
 	Segment *cluster.SegmentIndex `json:"segment,omitempty"`
-	Loglet  *cluster.LogletID     `json:"loglet,omitempty"`
 	Node    *cluster.NodeID       `json:"node,omitempty"`
 	// such as "restate-3"; for display only
 	NodeName   text.Untrusted       `json:"node_name,omitempty"`
@@ -141,6 +154,65 @@ type Subject struct {
 	Document   string               `json:"document,omitempty"` // such as "nodes_config"
 	// Part distinguishes several findings about one entity, for example by the affected field.
 	Part string `json:"part,omitempty"`
+}
+
+// Element returns the segment, log or partition that the subject is about, as a range of length 1.
+// The unit is empty for any other subject.
+func (s *Subject) Element() (Unit, Range) {
+	switch {
+	case s.Log != nil && s.Segment != nil:
+		return SegmentUnit, Range{Log: *s.Log, First: uint32(*s.Segment), Last: uint32(*s.Segment)}
+	case s.Log != nil:
+		return LogUnit, Range{First: uint32(*s.Log), Last: uint32(*s.Log)}
+	case s.Partition != nil:
+		return PartitionUnit, Range{First: uint32(*s.Partition), Last: uint32(*s.Partition)}
+	}
+	return "", Range{}
+}
+
+// WithElement returns the subject, narrowed to the first element of r, which is a range of the
+// given unit.
+func (s Subject) WithElement(unit Unit, r Range) Subject {
+	switch unit {
+	case SegmentUnit:
+		s.Log, s.Segment = new(r.Log), new(cluster.SegmentIndex(r.First))
+	case LogUnit:
+		s.Log = new(cluster.LogID(r.First))
+	case PartitionUnit:
+		s.Partition = new(cluster.PartitionID(r.First))
+	}
+	return s
+}
+
+func (s Subject) withoutElement() Subject {
+	s.Log, s.Segment, s.Partition = nil, nil, nil
+	return s
+}
+
+// CompareSubjects orders subjects by their ids numerically, so segment 2 precedes segment 10.
+func CompareSubjects(a, b *Subject) int {
+	return cmp.Or(
+		comparePointers(a.Log, b.Log),
+		comparePointers(a.Segment, b.Segment),
+		comparePointers(a.Partition, b.Partition),
+		cmp.Compare(a.Deployment, b.Deployment),
+		cmp.Compare(a.Document, b.Document),
+		comparePointers(a.Node, b.Node),
+		cmp.Compare(a.Part, b.Part),
+	)
+}
+
+// comparePointers compares the values that a and b point to. A nil pointer sorts first.
+func comparePointers[T cmp.Ordered](a, b *T) int {
+	switch {
+	case a == b:
+		return 0
+	case a == nil:
+		return -1
+	case b == nil:
+		return 1
+	}
+	return cmp.Compare(*a, *b)
 }
 
 // DisplayName returns the subject as it appears in a sentence: "log 0, segment 2", "partition 3" or

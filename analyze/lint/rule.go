@@ -16,7 +16,6 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // A Category groups rules by topic.
@@ -147,18 +146,6 @@ func (r *Rule) SeverityFor(reported Severity, settings Settings) Severity {
 	return settings.Severity
 }
 
-// Limits on the findings that a rule keeps per log and in total, and on the related positions per
-// finding.
-const (
-	MaxFindingsPerLog  = 100
-	MaxFindingsPerRule = 5_000
-	maxRelated         = 10
-)
-
-// CaptureBytesPerFinding ties the size of a report to the size of its capture. Beyond the first
-// 2*MaxFindingsPerLog findings, a rule keeps one finding per this many bytes of input.
-const CaptureBytesPerFinding = 256
-
 // A Pass is one run of a rule on one capture. It provides the input and collects the findings.
 type Pass struct {
 	Snapshot *snapshots.Snapshot
@@ -166,21 +153,17 @@ type Pass struct {
 	// themselves.
 	Health *remediation.Diagnosis
 
-	rule        *Rule
-	request     Request
-	usedTarget  bool
-	mismatch    func() *snapshots.Contradiction // caches Snapshot.ClusterMismatch
-	maxFindings int
+	rule       *Rule
+	request    Request
+	usedTarget bool
+	mismatch   func() *snapshots.Contradiction // caches Snapshot.ClusterMismatch
 	// Findings holds the reported findings in order, including those reported before a panic.
 	Findings []Finding
-	// Dropped counts the findings that were discarded because a limit was reached.
-	Dropped int
 	// MissingDocuments lists the documents that the rule needed and found absent or incomplete.
 	MissingDocuments []documents.Kind
 	// Crash is the panic message of the rule, or empty if the rule did not panic.
 	Crash string
 
-	findingsPerLog    map[cluster.LogID]int
 	ReportedPositions map[text.Position]bool // lets a rule report each setting's position only once
 }
 
@@ -190,16 +173,13 @@ type Request struct {
 	Target cluster.Release
 	// Options holds the configured values of the rule's options, by name.
 	Options map[string]int64
-	// Brief leaves the findings from Pass.ReportNodeset incomplete.
-	Brief bool
 }
 
 // Check runs the rule on a capture and returns the finished pass. status is the capture's assessed
 // health. If the rule panics, the pass records the panic and keeps the earlier findings.
 func (r *Rule) Check(snapshot *snapshots.Snapshot, status *remediation.Diagnosis, request Request) (pass *Pass) {
 	pass = &Pass{Snapshot: snapshot, Health: status, rule: r, request: request, mismatch: sync.OnceValue(snapshot.ClusterMismatch)}
-	pass.findingsPerLog, pass.ReportedPositions = make(map[cluster.LogID]int), make(map[text.Position]bool)
-	pass.maxFindings = min(2*MaxFindingsPerLog+int(snapshot.Size/CaptureBytesPerFinding), MaxFindingsPerRule)
+	pass.ReportedPositions = make(map[text.Position]bool)
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
 			pass.Crash = fmt.Sprint(panicValue)
@@ -224,80 +204,39 @@ func (p *Pass) Target() cluster.Release {
 // same for every target.
 func (p *Pass) DependsOnTarget() bool { return p.usedTarget }
 
-// Report adds a finding. Only the first MaxFindingsPerLog findings of each log and at most
-// MaxFindingsPerRule in total are kept, and the rest are counted, so rules should report segments
-// in chain order. Steps with a Downtime are simulated, and warn of what they make unavailable.
-func (p *Pass) Report(finding Finding) {
-	if p.admit(&finding) {
-		p.finish(&finding)
-		p.add(&finding)
-	}
-}
-
-// ReportNodeset is like Report for a finding about a nodeset. There can be thousands of these, of
-// which the default report prints a few, so a brief check calls describe only for those.
+// Report adds a finding. Steps with a Downtime are simulated, and warn of what they make
+// unavailable.
 //
-// finding must have its Subject, and any Severity, Clause, PluralPhrase and SortKey. describe fills
-// in Nodeset and the other fields. It may run after the rule has returned.
-func (p *Pass) ReportNodeset(finding Finding, describe func(*Finding)) {
-	if !p.request.Brief {
-		described := finding // a copy, so that only this branch allocates
-		describe(&described)
-		p.Report(described)
-	} else if p.admit(&finding) {
-		finding.describe, finding.pass = describe, p
-		p.add(&finding)
-	}
+// A rule about logs or partitions reports each of them, with a PluralPhrase. The engine finds the
+// causes of each, and then merges those that agree into one finding. For segments, see
+// ReportSegments.
+func (p *Pass) Report(finding Finding) {
+	finding.fillDefaults()
+	finding.Message, finding.Steps = finding.FullMessage(), p.checkSteps(finding.Steps)
+	p.Findings = append(p.Findings, finding)
 }
 
-// admit reports whether the finding f is within the limits, and counts it as kept or dropped.
-func (p *Pass) admit(f *Finding) bool {
-	log := f.Subject.Log
-	if len(p.Findings) == p.maxFindings || log != nil && p.findingsPerLog[*log] == MaxFindingsPerLog {
-		p.Dropped++
-		return false
-	}
-	if log != nil {
-		p.findingsPerLog[*log]++
-	}
-	return true
-}
+// maxDetailedFindings is the number of a rule's findings for which WantsDetails is true.
+const maxDetailedFindings = 256
 
-func (p *Pass) add(f *Finding) {
-	if len(p.Findings) == 2*MaxFindingsPerLog { // findings are large, and many more are likely
-		p.Findings = slices.Grow(p.Findings, p.maxFindings-len(p.Findings))
-	}
-	p.Findings = append(p.Findings, *f)
-}
+// WantsDetails reports whether the next finding should have steps and more than one example. Rules
+// whose findings are not bounded by the size of a real cluster ask it, because hostile input can
+// name thousands of unknown nodes. No limit applies to the findings, or to the sets they affect.
+func (p *Pass) WantsDetails() bool { return len(p.Findings) < maxDetailedFindings }
 
-// finish derives the title and the message of the finding f, and simulates its steps.
-func (p *Pass) finish(f *Finding) {
-	if f.Title == "" {
-		f.Title = wording.Capitalize(f.Subject.DisplayName()) + " " + f.Phrase
-	}
-	f.Message = f.FullMessage()
-	f.Related = append([]Related{}, f.Related[:min(len(f.Related), maxRelated)]...)
-	// a copy: rules share steps between findings and captures
-	f.Steps = p.Health.Simulate(f.Steps)
-	for i := range f.Steps {
-		f.Steps[i].Command = f.Steps[i].Command.SparingInputs(p.Snapshot)
+// checkSteps returns a copy of steps that is safe to follow for this capture, and is never nil.
+func (p *Pass) checkSteps(steps []Step) []Step {
+	steps = p.Health.Simulate(steps) // a copy: rules share steps between findings and captures
+	for i := range steps {
+		steps[i].Command = steps[i].Command.SparingInputs(p.Snapshot)
 	}
 	if p.mismatch() != nil { // a command could change the wrong one of two clusters
-		f.Steps = slices.DeleteFunc(f.Steps, func(step Step) bool { return step.Action != remediation.CaptureSeparately })
+		steps = slices.DeleteFunc(steps, func(step Step) bool { return step.Action != remediation.CaptureSeparately })
 	}
-	if f.Steps == nil {
-		f.Steps = []Step{}
+	if steps == nil {
+		return []Step{}
 	}
-}
-
-// SkipIfAtLimit reports whether further findings about the log would be dropped. If so, it adds
-// count to Dropped, so that the rule can skip building those findings.
-func (p *Pass) SkipIfAtLimit(log *snapshots.Log, count int) bool {
-	if len(p.Findings) < p.maxFindings && p.findingsPerLog[log.ID] < MaxFindingsPerLog {
-		return false
-	}
-	p.Dropped += count
-	return true
+	return steps
 }
 
 // MarkMissing records that the rule needs a document that is absent, incomplete or undecodable.

@@ -158,6 +158,15 @@ func (m Message) Key() (key string) {
 	return key
 }
 
+// AppendTemplates appends the templates of the message to list. Messages with the same templates
+// differ only in the nodes, logs and other values that they name.
+func (m Message) AppendTemplates(list []string) []string {
+	for _, s := range m {
+		list = append(list, string(s.template))
+	}
+	return list
+}
+
 // StartsWithNodes reports whether the rendered text begins with a list of nodes. The message must
 // not be empty.
 func (m Message) StartsWithNodes() bool { return strings.HasPrefix(string(m[0].template), "{nodes") }

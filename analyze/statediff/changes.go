@@ -11,7 +11,6 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -25,63 +24,6 @@ type Difference struct {
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
 	// earlier state has. It is unknown whether they changed.
 	NoLongerCaptured []string `json:"no_longer_captured"`
-}
-
-// A ChangeKind classifies how a finding differs between two states.
-type ChangeKind string
-
-// The kinds of finding changes, in display order.
-const (
-	FindingNew       ChangeKind = "new"
-	FindingEscalated ChangeKind = "escalated" // more severe than before, or no longer suppressed
-	// found now; the rule was undecided before, so the problem may be older
-	FindingNewlyVisible ChangeKind = "newly-visible"
-	FindingDowngraded   ChangeKind = "downgraded" // less severe than before, or newly suppressed
-	// no longer found, but the rule is undecided now, so the problem may persist
-	FindingUndecided ChangeKind = "undecided"
-	// no longer found, but the cluster got worse, so a more severe problem may have replaced it
-	FindingSuperseded ChangeKind = "superseded"
-	FindingResolved   ChangeKind = "resolved"
-)
-
-// ChangeKinds lists every ChangeKind in display order.
-var ChangeKinds = []ChangeKind{
-	FindingNew, FindingEscalated, FindingNewlyVisible, FindingDowngraded, FindingUndecided, FindingSuperseded, FindingResolved,
-}
-
-var changeKindLabels = map[ChangeKind]string{
-	FindingNew:          "new",
-	FindingEscalated:    "more severe",
-	FindingNewlyVisible: "newly visible",
-	FindingDowngraded:   "less severe",
-	FindingUndecided:    "undecided",
-	FindingSuperseded:   "superseded",
-	FindingResolved:     "resolved",
-}
-
-// Label returns the kind as it appears in text output, such as "more severe".
-func (k ChangeKind) Label() string { return changeKindLabels[k] }
-
-// IsDisappearance reports whether the kind describes a finding that only the earlier state has.
-func (k ChangeKind) IsDisappearance() bool {
-	return k == FindingUndecided || k == FindingSuperseded || k == FindingResolved
-}
-
-// A FindingChange is a finding that occurs in only one of two states, or in both with different
-// severity or suppression.
-type FindingChange struct {
-	Kind        ChangeKind    `json:"kind"`
-	Fingerprint string        `json:"fingerprint"`
-	Severity    lint.Severity `json:"severity"`
-	Title       string        `json:"title"`
-	// Finding is the finding from the later state, or from the earlier state if the later one lacks
-	// it.
-	Finding *lint.Finding `json:"-"`
-}
-
-// IsRegression reports whether the finding is unsuppressed, and is new or more severe than before.
-func (c FindingChange) IsRegression() bool {
-	return (c.Kind == FindingNew || c.Kind == FindingEscalated) && c.Finding.Suppressed == nil
 }
 
 // Compare returns the changes from before to after, the most significant events first. A fact that
@@ -102,7 +44,7 @@ func Compare(before, after *State) *Difference {
 		oldFacts, newFacts := before.Facts[e], after.Facts[e]
 		switch {
 		case e.Kind == "setting":
-			if from, to := settingChange(oldFacts, newFacts, nodes); from.Text != "" && to.Text != "" {
+			if from, to := settingChange(e, before, after, nodes); from.Text != "" && to.Text != "" {
 				changed(e, uniformValueFact, from, to)
 			} else if from.Text != to.Text {
 				changed(e, "", from, to)
@@ -114,6 +56,10 @@ func Compare(before, after *State) *Difference {
 			changed(e, "", present, analyze.FactValue{})
 		case newFacts == nil:
 			unseen[e.Kind] = true
+		}
+		if service := newFacts[serviceFact]; e == healthEntity && service.Text == string(health.Outage) && oldFacts[serviceFact].Text == "" &&
+			len(before.Facts) > 0 { // an outage is news, even if the earlier state did not observe the service
+			changed(e, serviceFact, analyze.FactValue{Text: string(health.ServiceUnknown)}, service)
 		}
 		for fact, value := range oldFacts {
 			if now, known := newFacts[fact]; known && !now.Equal(value) {
@@ -153,7 +99,7 @@ func (d *Difference) addLostFeatures(before, after *snapshots.NodesConfiguration
 		return
 	}
 	if f := upgrade.LostFeaturesFinding(before, after); f != nil {
-		d.Findings = slices.Insert(d.Findings, 0, FindingChange{FindingNew, f.Fingerprint, f.Severity, f.Title, f})
+		d.Findings = slices.Insert(d.Findings, 0, newChange(FindingNew, f))
 	}
 }
 
@@ -196,45 +142,6 @@ func identityWarning(before, after analyze.Facts) string {
 	return "This is a different cluster: the cluster fingerprint differs."
 }
 
-// comparableNodes returns the nodes that reported their settings in both states and ran the same
-// release. Settings are not compared across releases, because the defaults differ.
-func comparableNodes(before, after *State) []cluster.NodeID {
-	return slices.DeleteFunc(slices.Clone(before.Facts[analyze.WholeCluster]["settings"].Nodes), func(id cluster.NodeID) bool {
-		node := analyze.NumberedEntity("node", id)
-		return !slices.Contains(after.Facts[analyze.WholeCluster]["settings"].Nodes, id) ||
-			!before.Facts[node]["release"].Equal(after.Facts[node]["release"])
-	})
-}
-
-// settingChange returns the old and new value of a setting on the nodes where it changed: "200" and
-// "50", or "200 on N1" and "50 on N1" if only some of nodes changed. Both values are empty if none
-// did.
-func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (oldValue, newValue analyze.FactValue) {
-	valueOn := func(f analyze.Facts, node cluster.NodeID) analyze.FactValue {
-		if own := f[node.String()]; own.Text != "" {
-			return own
-		}
-		return f[uniformValueFact]
-	}
-	changed := slices.DeleteFunc(slices.Clone(nodes), func(node cluster.NodeID) bool {
-		return valueOn(before, node).Equal(valueOn(after, node))
-	})
-	summarize := func(f analyze.Facts) (value analyze.FactValue) {
-		for i, node := range changed {
-			if this := text.Untrusted(valueOn(f, node).Text).String(); i == 0 {
-				value.Text = this
-			} else if this != value.Text {
-				value.Text = "different"
-			}
-		}
-		if value.Text != "" && len(changed) < len(nodes) {
-			value.ChangedOn = changed
-		}
-		return value
-	}
-	return summarize(before), summarize(after)
-}
-
 // IsKnownAbsent reports whether the state proves that e does not exist: all entities of its kind
 // were captured, and e is not among them.
 func (state *State) IsKnownAbsent(e analyze.Entity) bool {
@@ -249,6 +156,17 @@ func (d *Difference) HasChanges() bool {
 	})
 }
 
+// ResolvePositions fills in the line and column of every position in the changed findings. It
+// returns the joined errors of reading their sources.
+func (d *Difference) ResolvePositions() error {
+	var positions []*text.Position
+	for _, c := range d.Findings {
+		positions = append(positions, analyze.FindingPositions(c.Finding)...)
+	}
+	_, err := analyze.ResolvePositions(positions)
+	return err
+}
+
 // FindingsOfKind returns the findings whose change is of the given kind.
 func (d *Difference) FindingsOfKind(kind ChangeKind) (findings []lint.Finding) {
 	for _, c := range d.Findings {
@@ -259,87 +177,11 @@ func (d *Difference) FindingsOfKind(kind ChangeKind) (findings []lint.Finding) {
 	return findings
 }
 
-// isUndecidedFor reports whether the rule of f is undecided in this state while the subject of f
-// may still exist.
-func (state *State) isUndecidedFor(f *lint.Finding) bool {
-	return state.outcomes[f.Rule].State == analyze.Undecided && !state.IsKnownAbsent(outermostEntity(f))
-}
-
-// outermostEntity returns the log, partition, deployment or node that f is about, or else the whole
-// cluster.
-func outermostEntity(f *lint.Finding) analyze.Entity {
-	switch s := &f.Subject; {
-	case s.Log != nil:
-		return analyze.NumberedEntity("log", *s.Log)
-	case s.Partition != nil:
-		return analyze.NumberedEntity("partition", *s.Partition)
-	case s.Deployment != "":
-		return analyze.NamedEntity("deployment", s.Deployment)
-	case s.Node != nil && s.Document == "":
-		return analyze.NumberedEntity("node", *s.Node)
-	}
-	return analyze.WholeCluster
-}
-
-func (d *Difference) addFindings(before, after *State) {
-	unmatched := make(map[string]*lint.Finding)
-	for i := range before.Findings {
-		unmatched[before.Findings[i].Fingerprint] = &before.Findings[i]
-	}
-	add := func(kind ChangeKind, f *lint.Finding) {
-		d.Findings = append(d.Findings, FindingChange{kind, f.Fingerprint, f.Severity, f.Title, f})
-	}
-	for i := range after.Findings {
-		f := &after.Findings[i]
-		old := unmatched[f.Fingerprint]
-		delete(unmatched, f.Fingerprint)
-		switch delta := effectiveSeverity(f) - effectiveSeverity(old); {
-		case old == nil && before.isUndecidedFor(f):
-			add(FindingNewlyVisible, f)
-		case old == nil:
-			add(FindingNew, f)
-		case delta > 0:
-			add(FindingEscalated, f)
-		case delta < 0:
-			add(FindingDowngraded, f)
-		}
-	}
-	isSuperseded := d.supersededTest()
-	for i := range before.Findings {
-		f := &before.Findings[i]
-		switch _, ran := after.outcomes[f.Rule]; {
-		case unmatched[f.Fingerprint] == nil: // the finding is in both states
-		// an undecided rule does not prove that the problem is resolved
-		case after.isUndecidedFor(f):
-			add(FindingUndecided, f)
-		case !ran && after.outcomes != nil: // a rule that did not run resolves nothing
-		case isSuperseded(f):
-			add(FindingSuperseded, f)
-		default:
-			add(FindingResolved, f)
-		}
-	}
-	slices.SortStableFunc(d.Findings, func(a, b FindingChange) int {
-		return cmp.Or(slices.Index(ChangeKinds, a.Kind)-slices.Index(ChangeKinds, b.Kind), -cmp.Compare(a.Severity, b.Severity))
+// IsOutage reports whether the later state is an outage, and the earlier one is not known to be.
+func (d *Difference) IsOutage() bool {
+	return slices.ContainsFunc(d.Events, func(e Event) bool {
+		return e.Kind == healthEntity.Kind && e.Fact == serviceFact && e.Entities[0].After.Text == string(health.Outage)
 	})
-}
-
-// supersededTest returns a function that reports whether a finding may have disappeared only
-// because of the regressions in d. Many rules report nothing once a worse fault is present: a node
-// that lost its log data is no longer reported after it was removed too early. Worse health or a
-// new error can hide any finding. Another regression can replace only a finding that is not more
-// severe, about the same node, log, partition or deployment.
-func (d *Difference) supersededTest() func(*lint.Finding) bool {
-	hidesAny, worstByEntity := d.HealthGotWorse(), make(map[analyze.Entity]lint.Severity)
-	for _, c := range d.Findings {
-		if c.IsRegression() {
-			entity := outermostEntity(c.Finding)
-			worstByEntity[entity] = max(worstByEntity[entity], c.Severity)
-			hidesAny = hidesAny || c.Severity == lint.Error
-		}
-	}
-	delete(worstByEntity, analyze.WholeCluster)
-	return func(f *lint.Finding) bool { return hidesAny || worstByEntity[outermostEntity(f)] >= f.Severity }
 }
 
 // HealthGotWorse reports whether the availability of the cluster or the safety of its data
@@ -366,33 +208,25 @@ func (state *State) isTransientFact(fact string) bool {
 	return state.recentRestart && fact == "replicas"
 }
 
-// DurableState returns a copy of the state with only the facts of SignificanceDurable. Golden files
-// store this subset.
+// DurableState returns a copy of the state with only the facts of SignificanceDurable, and without
+// the settings that have their release's default. Golden files store this subset.
 func (state *State) DurableState() *State {
 	lasting := state.WithContents(make(map[analyze.Entity]analyze.Facts), state.Findings)
 	for e, facts := range state.Facts {
 		kept := make(analyze.Facts)
 		for fact, value := range facts {
-			if isDurableFact(e.Kind, fact) && !state.isTransientFact(fact) {
+			if isDurableFact(e.Kind, fact) && !state.isTransientFact(fact) && !state.isDefaultSetting(e, fact) {
 				// golden files are committed, so drop even the hash of a secret
 				value.SecretHash = 0
 				kept[fact] = value
 			}
 		}
 		// if the number of these entities is durable, so is the existence of each
-		if len(kept) > 0 || isDurableFact("cluster", e.Kind+"s") {
+		if len(kept) > 0 || e.Kind != "setting" && isDurableFact("cluster", e.Kind+"s") {
 			lasting.Facts[e] = kept
 		}
 	}
 	return lasting
-}
-
-// effectiveSeverity returns the severity of f as an integer, or 0 if f is nil or suppressed.
-func effectiveSeverity(f *lint.Finding) int {
-	if f == nil || f.Suppressed != nil {
-		return 0
-	}
-	return int(f.Severity)
 }
 
 // A Diff is the result of the diff command: the status of a cluster in two captures and the changes

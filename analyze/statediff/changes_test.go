@@ -129,11 +129,14 @@ var increaseOnlyFacts = []string{"trim point", "snapshot lsn", "applied lsn"}
 
 // Comparing in the reverse direction must yield the inverse changes.
 func TestCompare_IsSymmetric(t *testing.T) {
-	count := func(d *statediff.Difference, kind statediff.ChangeKind) int {
-		if kind == statediff.FindingResolved { // both kinds are the inverse of a new finding
-			return len(d.FindingsOfKind(kind)) + len(d.FindingsOfKind(statediff.FindingSuperseded))
+	// count returns the number of findings, or of their elements, that changed in one of the ways.
+	count := func(d *statediff.Difference, kinds ...statediff.ChangeKind) (n int) {
+		for _, c := range d.Findings {
+			if slices.Contains(kinds, c.Kind) {
+				n += max(c.Affected.Len(), 1)
+			}
 		}
-		return len(d.FindingsOfKind(kind))
+		return n
 	}
 	for series, steps := range loadSeries(t) {
 		for _, a := range steps {
@@ -150,14 +153,12 @@ func TestCompare_IsSymmetric(t *testing.T) {
 				if !slices.Equal(got, want) {
 					t.Errorf("%s, %s to %s:\n%v\nand back:\n%v", series, a.name, b.name, want, got)
 				}
-				for kind, opposite := range map[statediff.ChangeKind]statediff.ChangeKind{
-					statediff.FindingNew:          statediff.FindingResolved,
-					statediff.FindingEscalated:    statediff.FindingDowngraded,
-					statediff.FindingNewlyVisible: statediff.FindingUndecided,
-				} {
-					if count(there, kind) != count(back, opposite) || count(there, opposite) != count(back, kind) {
-						t.Errorf("%s, %s to %s: findings are %s, and not %s on the way back", series, a.name, b.name, kind, opposite)
-					}
+				// Where evidence is lacking, a finding is rather called new, and rather undecided.
+				if count(there, statediff.FindingEscalated) != count(back, statediff.FindingDowngraded) ||
+					count(there, statediff.FindingNewlyVisible) > count(back, statediff.FindingUndecided) ||
+					count(there, statediff.FindingNew, statediff.FindingNewlyVisible) !=
+						count(back, statediff.FindingResolved, statediff.FindingSuperseded, statediff.FindingUndecided) {
+					t.Errorf("%s, %s to %s: the findings do not change in the opposite way on the way back", series, a.name, b.name)
 				}
 				if a.name == b.name && (there.HasChanges() || len(there.Events) > 0) {
 					t.Errorf("%s, %s differs from itself: %v", series, a.name, there.Events)

@@ -64,7 +64,7 @@ type changeDescriber func(level int, before, after analyze.FactValue) string
 // factSpecs lists the compared facts. Events of equal significance appear in this order. An empty
 // fact name stands for the existence of the entity.
 var factSpecs = []factSpec{
-	{"health", "service", SignificanceDurable, describeTransition("service")},
+	{"health", serviceFact, SignificanceDurable, describeTransition("service")},
 	{"health", configuredServiceFact, SignificanceDurable, describeTransition("availability if all nodes are up")},
 	{"health", "data", SignificanceDurable, describeTransition("data")},
 	{"health", "fault tolerance", SignificanceDurable, describeTransition("fault tolerance")},

@@ -7,7 +7,6 @@ package statediff
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +30,7 @@ type State struct {
 	// Chains holds each log with the nodesets of all its segments. A segment's nodeset changes only
 	// if an operator edits the metadata.
 	Chains map[cluster.LogID]*snapshots.Log
-	// Findings have unique fingerprints.
+	// Findings without a set have unique fingerprints.
 	Findings []lint.Finding
 
 	// outcomes maps rule ids to their outcomes. It is nil for a State read from a golden file.
@@ -66,7 +65,7 @@ func StateOf(r *analyze.Result) *State {
 	if s := r.Snapshot; s.IsFullyCaptured(documents.NodesConfig) && !s.IsFromCache(documents.NodesConfig) {
 		state.storedNodes = s.Nodes
 	}
-	state.addStatus(r.Health)
+	state.addStatus(r.Snapshot, r.Health)
 	state.addClusterFacts(r.Snapshot, &metadata)
 	if metadata.Nodes != nil {
 		state.addNodes(r.Snapshot, metadata.Nodes, r.Health)
@@ -89,15 +88,21 @@ func (state *State) factsFor(e analyze.Entity) analyze.Facts {
 	return state.Facts[e]
 }
 
+// healthEntity has the facts about availability and data safety.
+var healthEntity = analyze.Entity{Kind: "health"}
+
+// serviceFact names the observed availability.
+const serviceFact = "service"
+
 // configuredServiceFact names the availability that follows from the configuration if all nodes are
 // up. Its absence is not reported, because the observed availability replaces it.
 const configuredServiceFact = "service by configuration"
 
 // addStatus records availability, data safety and redundancy. Observed availability and
 // availability inferred from the configuration are separate facts.
-func (state *State) addStatus(c *remediation.Diagnosis) {
-	facts, service := state.factsFor(analyze.Entity{Kind: "health"}), "service"
-	if c.Basis == health.MetadataOnly {
+func (state *State) addStatus(s *snapshots.Snapshot, c *remediation.Diagnosis) {
+	facts, service := state.factsFor(healthEntity), serviceFact
+	if c.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // that no server responds is an observation
 		service = configuredServiceFact
 	}
 	if c.Service != health.ServiceUnknown {
@@ -186,46 +191,6 @@ func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfig
 		facts.AddIfNotEmpty("liveness", string(analyze.NodeLiveness(s, c, node.ID)))
 	}
 }
-
-// redundantSettings are server settings that are skipped, because other facts about the cluster and
-// its nodes already cover them.
-var redundantSettings = []string{"advertised-address", "cluster-name", "location", "node-name", "roles"}
-
-// addServerSettings records the settings that running nodes reported: one value if all nodes agree,
-// and otherwise one for each node.
-func (state *State) addServerSettings(live *snapshots.LiveState) {
-	if live == nil || len(live.Settings) == 0 {
-		return
-	}
-	var nodes []cluster.NodeID
-	for i := range live.Settings {
-		setting := &live.Settings[i]
-		nodes = append(nodes, setting.Node)
-		value := analyze.FactValue{Text: strings.ToValidUTF8(setting.Value, "\uFFFD")}
-		switch {
-		case slices.Contains(redundantSettings, setting.Key):
-			continue
-		case !setting.HasValue(setting.Value):
-			value.Text, value.SecretHash = cmp.Or(value.Text, "(secret)"), setting.Hash
-		// the order of the addresses is irrelevant
-		case setting.Key == snapshots.SettingMetadataAddresses:
-			value.Text = strings.ToValidUTF8(strings.Join(slices.Sorted(slices.Values(setting.StringList())), ", "), "\uFFFD")
-		}
-		state.factsFor(analyze.NamedEntity("setting", setting.Key))[setting.Node.String()] = value
-	}
-	reporting := analyze.NodeSetValue(nodes)
-	state.factsFor(analyze.WholeCluster)["settings"] = reporting
-	for e, facts := range state.Facts {
-		if e.Kind == "setting" && len(facts) == len(reporting.Nodes) {
-			if values := slices.CompactFunc(slices.Collect(maps.Values(facts)), analyze.FactValue.Equal); len(values) == 1 {
-				state.Facts[e] = analyze.Facts{uniformValueFact: values[0]}
-			}
-		}
-	}
-}
-
-// uniformValueFact is the fact name for the value of a setting that is the same on all nodes.
-const uniformValueFact = "value"
 
 func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
 	for log := range metadata.Logs.All() {

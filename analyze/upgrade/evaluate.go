@@ -53,7 +53,7 @@ type evaluator struct {
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
 // the request is neither an upgrade nor a rollback of this cluster.
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
-	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings, Brief: true})
+	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
 	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
 		request: request, nodes: registeredNodes(s), features: featureUsages(s), report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
@@ -314,7 +314,6 @@ func (e *evaluator) checkRules(target cluster.Release) {
 	}
 	for _, p := range atTarget.Problems() {
 		f := p.Causes[0]
-		f.Complete()
 		stopsReplica := slices.ContainsFunc(slices.Concat(p.Causes, p.Effects), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
 		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, Steps: f.Steps}

@@ -49,8 +49,7 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 	if err != nil {
 		return nil, err
 	}
-	// Findings about nodesets forbid no restart, so they need not be described.
-	result := analyze.Check(s, checks, analyze.Options{Brief: true})
+	result := analyze.Check(s, checks, analyze.Options{})
 	evidence := result.Health.Evidence()
 	w := &WhatIf{
 		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),

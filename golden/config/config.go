@@ -93,9 +93,10 @@ func (r *RuleConfig) UnmarshalYAML(node ast.Node) error {
 type Suppression struct {
 	// Rule is a path.Match pattern for rule ids. It must match at least one rule.
 	Rule string `json:"rule"`
-	// Entity is a doublestar.Match pattern for the part of a fingerprint after the "@". A bare node
-	// id such as "N4" is short for "**/node/N4".
-	Entity string `json:"entity"`
+	// Entity is a doublestar.Match pattern for the part of a fingerprint after the "@", or for one
+	// element of a finding's set, such as "log/0/segment/2/node/N4" or "partition/3". A bare node id
+	// such as "N4" is short for "**/node/N4". Empty and "*" match every finding.
+	Entity string `json:"entity,omitempty"`
 	// Capture is a doublestar.Match pattern for capture names. Empty matches all captures.
 	Capture string `json:"capture,omitempty"`
 	Reason  string `json:"reason"`
@@ -265,7 +266,6 @@ func requiredDocumentKinds() (kinds []string) {
 func (c *validator) checkSuppression(entry *Located[Suppression]) {
 	pos, s := entry.Position, &entry.Value
 	c.checkRequired(pos, "rule", s.Rule)
-	c.checkRequired(pos, "entity", s.Entity)
 	c.checkRequired(pos, "reason", s.Reason)
 	s.Reason, s.Owner = collapseWhitespace(s.Reason), collapseWhitespace(s.Owner)
 	if s.Rule != "" {

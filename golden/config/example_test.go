@@ -33,7 +33,7 @@ func Example() {
 		}
 	}
 	// Output:
-	// 2027-01-31 6 suppressed
+	// 2027-01-31 1 suppressed
 	// 2027-02-01 0 suppressed
-	// example.yaml:8: the suppression of * for N4 expired on 2027-01-31, so 6 findings are no longer suppressed
+	// example.yaml:8: the suppression of * for N4 expired on 2027-01-31, so 1 finding is no longer suppressed
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -22,11 +23,17 @@ import (
 // Matches reports whether the suppression covers a finding with this rule id and entity in the
 // named capture. It ignores the expiry date.
 func (s *Suppression) Matches(capture, rule, entity string) bool {
-	pattern := s.Entity
-	if _, err := cluster.ParseNodeID(pattern); err == nil {
-		pattern = "**/node/" + pattern // a bare node id matches that node in any entity
+	return s.coversRuleAndCapture(rule, capture) && matchGlob(s.entityPattern(), entity)
+}
+
+// entityPattern returns the doublestar pattern that Entity stands for.
+func (s *Suppression) entityPattern() string {
+	if s.Entity == "" || s.Entity == "*" {
+		return "**"
+	} else if _, err := cluster.ParseNodeID(s.Entity); err == nil {
+		return "**/node/" + s.Entity
 	}
-	return s.coversRuleAndCapture(rule, capture) && matchGlob(pattern, entity)
+	return s.Entity
 }
 
 // matchGlob reports whether path matches the doublestar pattern. "a/**" also matches "a" itself.
@@ -60,6 +67,9 @@ type trackedSuppression struct {
 	Suppression
 	line    int
 	expired bool
+	// pattern is the result of entityPattern. Every entity that it matches begins with prefix.
+	pattern, prefix string
+	mark            *lint.Suppression // for the findings that the entry suppresses
 	// matchedFindings counts the findings that the entry matches. reactivatedFindings counts those
 	// that are no longer suppressed because the entry expired.
 	matchedFindings, reactivatedFindings int
@@ -89,44 +99,40 @@ func Today(getenv func(string) string) (string, error) {
 func NewSuppressor(file *File, today string) *Suppressor {
 	a := &Suppressor{file: file}
 	for _, s := range file.Suppressions {
-		a.entries = append(a.entries, &trackedSuppression{Suppression: s.Value, line: s.Line, expired: s.Value.isExpired(today)})
+		e := &trackedSuppression{Suppression: s.Value, line: s.Line, expired: s.Value.isExpired(today), pattern: s.Value.entityPattern()}
+		e.prefix = strings.TrimSuffix(e.pattern[:strings.IndexAny(e.pattern+"*", `*?[{\`)], "/")
+		e.mark = &lint.Suppression{By: lint.ByConfiguration, Reason: e.Reason, Owner: e.Owner, Expires: e.Expires}
+		a.entries = append(a.entries, e)
 	}
 	return a
 }
 
-// Apply marks the findings of result that an unexpired entry matches as suppressed.
+// Apply marks the findings of result that an unexpired entry matches as suppressed. An entry that
+// matches only some of the segments, logs or partitions of a finding suppresses only those.
 func (a *Suppressor) Apply(result *analyze.Result) {
 	if len(a.entries) == 0 {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	entriesByRule := make(map[string][]*trackedSuppression)
 	result.Suppress(func(f *lint.Finding) *lint.Suppression {
-		entity := f.Subject.Key()
-		var active *trackedSuppression
-		var expired []*trackedSuppression
-		for _, e := range a.entries {
-			if !e.Matches(string(result.Name), f.Rule, entity) {
-				continue
-			}
-			e.matchedFindings++ // count shadowed entries too, so they are not reported as unused
-			if e.expired {
-				expired = append(expired, e)
-			} else if active == nil {
-				active = e
-			}
+		entries, known := entriesByRule[f.Rule]
+		if !known {
+			entries = slices.DeleteFunc(slices.Clone(a.entries), func(e *trackedSuppression) bool {
+				return !e.coversRuleAndCapture(f.Rule, string(result.Name))
+			})
+			entriesByRule[f.Rule] = entries
 		}
-		if active != nil {
-			return &lint.Suppression{By: lint.ByConfiguration, Reason: active.Reason, Owner: active.Owner, Expires: active.Expires}
-		}
-		for _, e := range expired {
-			e.reactivatedFindings++
-		}
-		return nil
+		return suppress(f, entries)
 	})
+	rulesByPattern := make(map[string][]*lint.Rule)
 	for _, e := range a.entries {
-		// empty for an unknown custom rule
-		covered, _ := rules.Matching(a.file.knownRules(), e.Rule)
+		covered, known := rulesByPattern[e.Rule]
+		if !known {
+			covered, _ = rules.Matching(a.file.knownRules(), e.Rule) // empty for an unknown custom rule
+			rulesByPattern[e.Rule] = covered
+		}
 		for _, rule := range covered {
 			if e.coversRuleAndCapture(rule.ID, string(result.Name)) {
 				e.captureChecked = true
@@ -135,6 +141,49 @@ func (a *Suppressor) Apply(result *analyze.Result) {
 			}
 		}
 	}
+}
+
+// suppress applies entries, which cover the rule of f, to the elements of f, and counts their use.
+// It returns the suppression of the whole finding, or nil.
+func suppress(f *lint.Finding, entries []*trackedSuppression) *lint.Suppression {
+	if len(entries) == 0 {
+		return nil
+	}
+	matched := make(map[*trackedSuppression]bool) // also shadowed entries, which are not unused
+	// match returns the first unexpired entry for the entity, and the expired ones.
+	match := func(entity string) (mark *lint.Suppression, expired []*trackedSuppression) {
+		for _, e := range entries {
+			if !strings.HasPrefix(entity, e.prefix) || !matchGlob(e.pattern, entity) {
+				continue
+			}
+			if matched[e] = true; e.expired {
+				expired = append(expired, e)
+			} else if mark == nil {
+				mark = e.mark
+			}
+		}
+		return mark, expired
+	}
+	reactivated := make(map[*trackedSuppression]bool)
+	whole, expiredForWhole := match(f.Entity())
+	f.Suppress(func(element lint.Subject) *lint.Suppression {
+		mark, expired := match(element.Key())
+		if mark = cmp.Or(whole, mark); mark == nil {
+			for _, e := range expired {
+				reactivated[e] = true
+			}
+		}
+		return mark
+	})
+	for _, e := range expiredForWhole {
+		reactivated[e] = whole == nil && f.Suppressed == nil
+	}
+	for e := range matched {
+		if e.matchedFindings++; reactivated[e] {
+			e.reactivatedFindings++
+		}
+	}
+	return whole
 }
 
 // isDecided reports whether a rule reached a conclusion, which includes being not applicable.
@@ -174,8 +223,11 @@ func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 			kind = analyze.UnusedEntry
 		}
 		remark := analyze.NewConfigNotice(kind, a.file.Name)
-		remark.Line, remark.Entry = e.line, e.Rule+"@"+e.Entity
-		remark.Message = fmt.Sprintf("the suppression of %s for %s %s", e.Rule, e.Entity, what)
+		remark.Line, remark.Entry = e.line, e.Rule+"@"+cmp.Or(e.Entity, "*")
+		if e.Entity != "" {
+			what = "for " + e.Entity + " " + what
+		}
+		remark.Message = "the suppression of " + e.Rule + " " + what
 		remarks = append(remarks, remark)
 	}
 	return remarks

@@ -107,6 +107,8 @@ func TestSuppressionMatches_AgreesWithEquivalentRegexp(t *testing.T) {
 		if _, err := cluster.ParseNodeID(pattern); err == nil {
 			// a bare node id matches that node in any entity
 			expression = "^([^/]*/)*node/" + pattern
+		} else if pattern == "*" {
+			expression = "^.*"
 		}
 		s := config.Suppression{Rule: "*", Entity: pattern}
 		if got, want := s.Matches("", "r", entity), regexp.MustCompile(expression+"$").MatchString(entity); got != want {

@@ -182,7 +182,7 @@ func (c *comparer) planFor(capture load.Capture) (_ *plan, err error) {
 // compareAll returns the verdict for each capture, and fills in c.reports. It returns an error for
 // an invalid configuration file, and for a redaction that matches nothing.
 func (c *comparer) compareAll(captures []load.Capture) (verdicts []*golden.Verdict, err error) {
-	allChecked := true
+	store, allChecked := c.store.WithCachedBaselines(), true
 	for _, capture := range captures {
 		p, err := c.planFor(capture)
 		if err != nil {
@@ -195,7 +195,13 @@ func (c *comparer) compareAll(captures []load.Capture) (verdicts []*golden.Verdi
 			allChecked = false
 			continue
 		}
-		verdicts = append(verdicts, c.store.CompareRedacted(current, c.redactions, ""))
+		verdict := store.CompareRedacted(current, c.redactions, "")
+		if verdict.Difference != nil {
+			if err := verdict.ResolvePositions(); err != nil {
+				return nil, err
+			}
+		}
+		verdicts = append(verdicts, verdict)
 		c.reports = append(c.reports, c.redactions.Apply(current))
 	}
 	if !allChecked { // a redaction may be meant for a capture that could not be checked
@@ -216,9 +222,6 @@ func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
 		if outcome.State == analyze.Crashed {
 			return nil, fmt.Errorf("the rule %s crashed: %s", outcome.Rule, outcome.Crash)
 		}
-	}
-	if err := result.ResolvePositions(); err != nil {
-		return nil, err
 	}
 	current := golden.FromResult(result)
 	current.Source = golden.SourceOf(capture)

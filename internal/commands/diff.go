@@ -27,6 +27,7 @@ func runDiff(c *invocation) error {
 		return err
 	}
 	d := statediff.NewDiff(Version, before, after)
+	c.reportIOError(d.ResolvePositions())
 	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
 	return c.writeAnswer(format.Diff(d))
 }
@@ -42,7 +43,5 @@ func checkDiffInput(c *invocation, argument string) (*analyze.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := checker.check(s)
-	c.reportIOError(result.ResolvePositions())
-	return result, nil
+	return checker.check(s), nil
 }

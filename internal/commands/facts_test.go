@@ -46,6 +46,9 @@ func (s *factSheet) addResult(r *analyze.Result) {
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		fmt.Fprintf(s, "%s %s%s\n", f.Severity, f.Fingerprint, listed("caused by", f.CausedBy))
+		for _, line := range f.Affected.Lines() {
+			fmt.Fprintf(s, "  affects %s\n", line)
+		}
 		if len(f.CausedBy) == 0 {
 			s.addSteps("  step ", f.Steps)
 		}

@@ -68,7 +68,8 @@ func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golde
 		run.printError("%s: not accepted, because the report has new errors: %s", name, strings.Join(errorRules, ", "))
 		return verdict
 	}
-	isAccepted := func(key string) bool { return len(keys) == 0 || isSelectedByKeys(keys, key, verdict) }
+	selected := selectChanges(keys, verdict)
+	isAccepted := func(key string) bool { return len(keys) == 0 || selected[key] }
 	rest := &golden.Verdict{Capture: verdict.Capture, Difference: golden.Compare(verdict.Accept(isAccepted), verdict.Current)}
 	switch wrote := run.updateGolden(verdict, isAccepted); {
 	case verdict.State != golden.Matching || wrote != "":
@@ -80,7 +81,7 @@ func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golde
 		return nil
 	}
 	run.raiseExitCodeIf(slices.ContainsFunc(verdict.Findings, func(c statediff.FindingChange) bool {
-		return verdict.IsNewError(c) && !isAccepted(c.Fingerprint)
+		return verdict.IsNewError(c) && !isAccepted(c.Key())
 	}), exitFindings)
 	run.printError("%s: left unaccepted: %s", name, describeUnaccepted(rest.Difference))
 	return rest
@@ -129,7 +130,7 @@ func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
 	for _, c := range verdict.Findings {
 		if !c.Kind.IsDisappearance() {
 			current.Findings = append(current.Findings, *c.Finding)
-			isNew[c.Fingerprint] = verdict.IsNewError(c)
+			isNew[c.Fingerprint] = isNew[c.Fingerprint] || verdict.IsNewError(c)
 		}
 	}
 	for _, problem := range current.Problems() {
@@ -141,22 +142,28 @@ func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// isSelectedByKeys reports whether keys, the values of --key, select the change with the given key:
-// by its fingerprint or rule id, or by those of one of its causes. A cause and its effects are
-// accepted together.
-func isSelectedByKeys(keys []string, key string, verdict *golden.Verdict) bool {
-	findings := slices.Concat(verdict.Current.Findings, verdict.Accepted.Findings)
-	for queue := []string{key}; len(queue) > 0; queue = queue[1:] {
-		i := slices.IndexFunc(findings, func(f lint.Finding) bool { return f.Fingerprint == queue[0] })
-		if slices.Contains(keys, queue[0]) || i >= 0 && slices.Contains(keys, findings[i].Rule) {
-			return true
-		} else if i >= 0 {
-			queue = append(queue, findings[i].CausedBy...)
-			// visit each finding once: causes may form a cycle
-			findings = slices.Delete(findings, i, i+1)
+// selectChanges returns the keys of the verdict's changes that keys, the values of --key, select. A
+// finding is selected by its fingerprint or rule id, or by those of one of its causes, so that a
+// cause and its effects are accepted together.
+func selectChanges(keys []string, verdict *golden.Verdict) map[string]bool {
+	effects, queue := make(map[string][]string), slices.Clone(keys)
+	for i := range verdict.Current.Findings {
+		f := &verdict.Current.Findings[i]
+		for _, cause := range append([]string{f.Rule}, f.CausedBy...) {
+			effects[cause] = append(effects[cause], f.Fingerprint)
 		}
 	}
-	return false
+	reached := make(map[string]bool)
+	for ; len(queue) > 0; queue = queue[1:] {
+		if !reached[queue[0]] {
+			reached[queue[0]], queue = true, append(queue, effects[queue[0]]...)
+		}
+	}
+	selected := map[string]bool{golden.ClusterKey: slices.Contains(keys, golden.ClusterKey)}
+	for _, c := range verdict.Findings {
+		selected[c.Key()] = reached[c.Fingerprint] || reached[c.Finding.Rule]
+	}
+	return selected
 }
 
 // validateKeys returns a usage error for each --key value that matches no change in verdicts.

@@ -83,7 +83,7 @@ func reviewQuestions(verdict *golden.Verdict) (questions []reviewQuestion) {
 		}}
 	}
 	for _, c := range verdict.Findings {
-		questions = append(questions, reviewQuestion{c.Fingerprint, "finding: " + c.Kind.Label(), format.Finding(c.Finding),
+		questions = append(questions, reviewQuestion{c.Key(), "finding: " + c.Kind.Label(), format.Finding(c.Finding),
 			c.Finding.Rule, verdict.IsNewError(c)})
 	}
 	return questions

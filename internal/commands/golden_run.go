@@ -30,7 +30,7 @@ func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
 			Usage: "keep the golden files in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
 		},
 		&cli.StringFlag{Name: "pending", Usage: pending},
-		newEnumFlag("only", verb+" only new or more severe findings (new), or only resolved or less severe findings (gone)", "all",
+		newEnumFlag("only", verb+" only new or more severe errors and warnings (new), or only resolved or less severe findings (gone)", "all",
 			string(golden.OnlyNew), string(golden.OnlyGone)),
 	)...)
 }
@@ -39,6 +39,7 @@ func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
 type goldenRun struct {
 	*invocation
 	store      golden.Store
+	baselines  golden.Store // store as it is before the command writes to it
 	redactions golden.Redactions
 	pending    *golden.Store // nil without --pending
 	// fromPending is true if reports are read from the pending store instead of being computed from
@@ -55,6 +56,7 @@ type goldenRun struct {
 func goldenAction(writesGoldens bool, step func(*goldenRun) error) func(*invocation) error {
 	return func(c *invocation) error {
 		run := &goldenRun{invocation: c, store: golden.Store{Dir: c.String("dir")}, fromPending: writesGoldens && c.IsSet("pending")}
+		run.baselines = run.store.WithCachedBaselines()
 		err := run.openStores()
 		switch {
 		case err != nil:
@@ -155,10 +157,13 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return comparison{crash: &result.Outcomes[i]}, nil
 		}
-		err := result.ResolvePositions()
 		current := golden.FromResult(result)
 		current.Source = golden.SourceOf(capture)
-		return comparison{verdict: run.compareWithGolden(current)}, err
+		verdict := run.compareWithGolden(current)
+		if verdict.Difference == nil {
+			return comparison{verdict: verdict}, nil
+		}
+		return comparison{verdict: verdict}, verdict.ResolvePositions()
 	}) {
 		verdict, crash := outcome.value.verdict, outcome.value.crash
 		switch {
@@ -188,7 +193,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 }
 
 func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Verdict {
-	return run.store.CompareRedacted(current, run.redactions, golden.ChangeFilter(run.String("only")))
+	return run.baselines.CompareRedacted(current, run.redactions, golden.ChangeFilter(run.String("only")))
 }
 
 // orphanedGoldens returns the names of the goldens whose captures have vanished from a directory

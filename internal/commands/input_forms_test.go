@@ -95,7 +95,7 @@ func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
 			wantCode, report, _ := runCLI(t, nil, "check", "--format=json", dir)
 			want := reportedFindings(t, report)
 			for _, id := range absent {
-				if !slices.ContainsFunc(want, func(finding string) bool { return strings.Contains(finding, "/node/"+id.String()+" ") }) {
+				if !slices.ContainsFunc(want, func(finding string) bool { return strings.Contains(finding, "@node/"+id.String()+" ") }) {
 					t.Errorf("no finding about %v in %q", id, want)
 				}
 			}

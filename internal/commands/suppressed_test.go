@@ -67,32 +67,43 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := 0
+			want, suppressesAny := 0, false
 			var expected []string
 			for i, result := range report.Captures {
 				if len(result.Findings) != len(plain.Captures[i].Findings) {
 					t.Fatalf("%v: %s has %d findings, %d without suppressions", test, result.Name,
 						len(result.Findings), len(plain.Captures[i].Findings))
 				}
-				for k, f := range result.Findings {
-					matches := doublestar.MatchUnvalidated(test.capture, string(result.Name)) &&
-						doublestar.MatchUnvalidated(test.rule, f.Rule) &&
-						doublestar.MatchUnvalidated(test.entity, f.Subject.Key())
+				for _, f := range result.Findings {
+					matches := func(entity string) bool {
+						return doublestar.MatchUnvalidated(test.capture, string(result.Name)) &&
+							doublestar.MatchUnvalidated(test.rule, f.Rule) && doublestar.MatchUnvalidated(test.entity, entity)
+					}
+					isWhollySuppressed := matches(f.Entity()) || !f.Affected.IsZero()
+					for element := range f.Affected.Elements {
+						entity := f.Subject.WithElement(f.Affected.Unit, element).Key()
+						if (element.Suppressed != nil) != (matches(f.Entity()) || matches(entity)) {
+							t.Errorf("%v: %s: %s is suppressed by %v", test, f.Fingerprint, entity, element.Suppressed)
+						}
+						isWhollySuppressed = isWhollySuppressed && element.Suppressed != nil
+						suppressesAny = suppressesAny || element.Suppressed != nil
+					}
 					switch {
-					case (f.Suppressed != nil) != matches:
+					case (f.Suppressed != nil) != isWhollySuppressed:
 						t.Errorf("%v: %s: suppressed is %v", test, f.Fingerprint, f.Suppressed)
-					case matches:
-						expected = append(expected, string(result.Name)+" "+f.Fingerprint)
+					case isWhollySuppressed:
+						expected, suppressesAny = append(expected, string(result.Name)+" "+f.Fingerprint), true
 					case f.Severity >= least:
 						want = 1
 					}
-					if f.Suppressed = nil; f.Fingerprint != plain.Captures[i].Findings[k].Fingerprint ||
-						f.Message != plain.Captures[i].Findings[k].Message {
+					if !slices.ContainsFunc(plain.Captures[i].Findings, func(other lint.Finding) bool {
+						return other.Fingerprint == f.Fingerprint && other.Affected.Len() == f.Affected.Len()
+					}) {
 						t.Errorf("%v: %s is another finding", test, f.Fingerprint)
 					}
 				}
 			}
-			if len(expected) == 0 {
+			if !suppressesAny {
 				t.Errorf("%v suppresses nothing", test)
 			}
 			slices.Sort(expected)

@@ -60,7 +60,11 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 		var want []byte
 		for _, f := range after.Findings {
 			if f.Rule == m.want.Rule {
-				want = fmt.Appendln(want, f.Severity, f.Fingerprint)
+				want = fmt.Appendf(want, "%v %s", f.Severity, f.Fingerprint)
+				if !f.Affected.IsZero() {
+					want = fmt.Appendf(want, " (%s)", strings.Join(f.Affected.Lines(), "; "))
+				}
+				want = append(want, '\n')
 			}
 		}
 		archive.Files = append(archive.Files, txtar.File{Name: "want", Data: want})
@@ -163,11 +167,8 @@ func (m *minimizer) stillReproduces() bool {
 		return false
 	}
 	now, before := analyze.Check(s, rules.All(), analyze.Options{}), m.baseline
-	same := func(a *lint.Finding) func(lint.Finding) bool {
-		return func(b lint.Finding) bool { return a.Fingerprint == b.Fingerprint && a.Severity == b.Severity }
-	}
-	for i := range now.Findings {
-		if !slices.ContainsFunc(before.Findings, same(&now.Findings[i])) {
+	for _, f := range now.Findings {
+		if !slices.ContainsFunc(before.Findings, func(whole lint.Finding) bool { return isPartOf(&f, &whole) }) {
 			return false
 		}
 	}
@@ -177,7 +178,15 @@ func (m *minimizer) stillReproduces() bool {
 	if m.want == nil {
 		return now.Health.Headline.Equal(before.Health.Headline)
 	}
-	return slices.ContainsFunc(now.Findings, same(m.want))
+	return slices.ContainsFunc(now.Findings, func(f lint.Finding) bool { return isPartOf(&f, m.want) && f.Severity == m.want.Severity })
+}
+
+// isPartOf reports whether the finding f is whole, or a part of its set with unchanged severities.
+func isPartOf(f, whole *lint.Finding) bool {
+	if f.Identity() != whole.Identity() || f.Affected.IsZero() {
+		return f.Fingerprint == whole.Fingerprint && f.Severity == whole.Severity
+	}
+	return slices.Equal(whole.Affected.Intersect(f.Affected).Ranges, f.Affected.Ranges)
 }
 
 func removalOrder(file *fragment) int {

@@ -12,85 +12,26 @@
     <testcase classname="4-tombstone" name="nodeset-removed-node">
       <skipped message="see the rules that found the cause"></skipped>
       <system-out><![CDATA[
-error: Log 0, segment 0 still references N4, which was removed
+error: 4 segments of logs 0-2 still reference N4, which was removed
   at         metadata/bifrost_config.json:90:110
+  affects    log 0 error: 0 8
+  affects    log 1 error: 0
+  affects    log 2 error: 0
+  affects    log 3 error suppressed: 0 5
+  example    Log 0, segment 0 still references N4, which was removed
   nodeset    [N3, N4 (removed), N1]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in the nodeset of an untrimmed segment
   related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
+  also       metadata/bifrost_config.json:99:108: Log 0, segment 8 still references N4, which was removed; nodeset [N4 (removed), N3, N1]
+  also       metadata/bifrost_config.json:124:121: Log 1, segment 0 still references N4, which was removed; nodeset [N1, N2, N4 (removed)]
+  also       metadata/bifrost_config.json:22:119: Log 2, segment 0 still references N4, which was removed; nodeset [N3, N4 (removed), N2]
   why        The copies of records on N4 are lost.
   caused by  removed-too-early@node/N4
-  fix        Run: restatectl snapshots create 0 --trim-log
-  fix        Run: restatectl snapshots create 0 --trim-log
-  fix        Run: restatectl logs describe 0
-
-error: Log 0, segment 8 still references N4, which was removed
-  at         metadata/bifrost_config.json:99:108
-  nodeset    [N4 (removed), N3, N1]
-  observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in the nodeset of an untrimmed segment
-  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
-  related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
-  why        The copies of records on N4 are lost.
-  caused by  removed-too-early@node/N4
-  fix        Run: restatectl snapshots create 0 --trim-log
-  fix        Run: restatectl snapshots create 0 --trim-log
-  fix        Run: restatectl logs describe 0
-
-error: Log 1, segment 0 still references N4, which was removed
-  at         metadata/bifrost_config.json:124:121
-  nodeset    [N1, N2, N4 (removed)]
-  observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in the nodeset of an untrimmed segment
-  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
-  related    restatectl/sql-loglet_workers.json: log 1 is trimmed up to LSN 0 only, according to N1 (1_0)
-  why        The copies of records on N4 are lost.
-  caused by  removed-too-early@node/N4
-  fix        Run: restatectl snapshots create 1 --trim-log
-  fix        Run: restatectl snapshots create 1 --trim-log
-  fix        Run: restatectl logs describe 1
-
-error: Log 2, segment 0 still references N4, which was removed
-  at         metadata/bifrost_config.json:22:119
-  nodeset    [N3, N4 (removed), N2]
-  observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in the nodeset of an untrimmed segment
-  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
-  related    restatectl/sql-loglet_workers.json: log 2 is trimmed up to LSN 0 only, according to N2 (2_0)
-  why        The copies of records on N4 are lost.
-  caused by  removed-too-early@node/N4
-  fix        Run: restatectl snapshots create 2 --trim-log
-  fix        Run: restatectl snapshots create 2 --trim-log
-  fix        Run: restatectl logs describe 2
-
-error: Log 3, segment 0 still references N4, which was removed
-  at         metadata/bifrost_config.json:56:120
-  reason     by configuration: log 3 is being trimmed (storage, until 2027-01-31)
-  nodeset    [N1, N4 (removed), N2]
-  observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in the nodeset of an untrimmed segment
-  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
-  related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, according to N1 (3_0)
-  why        The copies of records on N4 are lost.
-  caused by  removed-too-early@node/N4
-  fix        Run: restatectl snapshots create 3 --trim-log
-  fix        Run: restatectl snapshots create 3 --trim-log
-  fix        Run: restatectl logs describe 3
-
-error: Log 3, segment 5 still references N4, which was removed
-  at         metadata/bifrost_config.json:65:118
-  reason     by configuration: log 3 is being trimmed (storage, until 2027-01-31)
-  nodeset    [N4 (removed), N1, N2]
-  observed   2 of 3 members left for replication {node: 2}
-  expected   no removed node in the nodeset of an untrimmed segment
-  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
-  related    restatectl/sql-loglet_workers.json: log 3 is trimmed up to LSN 0 only, according to N1 (3_0)
-  why        The copies of records on N4 are lost.
-  caused by  removed-too-early@node/N4
-  fix        Run: restatectl snapshots create 3 --trim-log
-  fix        Run: restatectl snapshots create 3 --trim-log
-  fix        Run: restatectl logs describe 3
+  fix        Run: restatectl snapshots create 0-2 --trim-log
+  fix        Run: restatectl snapshots create 0-2 --trim-log
+  fix        Run: restatectl logs describe 0-2
 ]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="removed-too-early">
@@ -111,7 +52,7 @@ error: N4 was removed too early: 6 log segments still need it
   fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
   fix        Run: restatectl logs describe 0-3
 
-effect: nodeset-removed-node: Log 0, segment 0 still references N4, which was removed. 3 more segments are affected too, in logs 0-2
+effect: nodeset-removed-node: 4 segments of logs 0-2 still reference N4, which was removed
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>

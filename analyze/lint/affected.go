@@ -1,0 +1,263 @@
+package lint
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
+)
+
+// An Occurrence describes one element of the set that a finding affects.
+type Occurrence struct {
+	// Subject is the segment, log or partition, together with the subject of the finding.
+	Subject  Subject  `json:"subject"`
+	Severity Severity `json:"severity"`
+	// Title, Nodeset, Observed and Pos are as in a Finding about only this element.
+	Title    string        `json:"title"`
+	Nodeset  string        `json:"nodeset,omitempty"`
+	Observed string        `json:"observed"`
+	Pos      text.Position `json:"location"`
+}
+
+// AsOccurrence returns the finding's own subject and description as an occurrence.
+func (f *Finding) AsOccurrence() Occurrence {
+	return Occurrence{f.Subject, f.Severity, f.Title, f.Nodeset, f.Observed, f.Pos}
+}
+
+// MaxExamples limits Finding.Examples.
+const MaxExamples = 12
+
+// A source can describe each element of the set that a finding affects. It is immutable, so copies
+// of a finding share it.
+type source struct {
+	// elements has a range of length 1 for each element, in ascending order. A corrupt chain can
+	// repeat an element.
+	elements []Range
+	// describe returns the finding about only elements[i].
+	describe func(i int) Finding
+	// steps returns the remediation for the set active, whose first example is first.
+	steps func(active Set, first *Finding) []Step
+	// maxExamples is MaxExamples, or 1 for a finding without details.
+	maxExamples int
+}
+
+// Active returns the unsuppressed part of Affected, or all of it if the finding is suppressed.
+func (f *Finding) Active() Set {
+	return f.Affected.Filter(func(r Range) bool { return r.Suppressed == nil || f.Suppressed != nil })
+}
+
+// Occurrences yields an occurrence for each element of f.Active, in ascending order. A finding from
+// a saved report yields only its examples, and one without a set yields itself. The text of the
+// occurrences is not escaped for printing.
+func (f *Finding) Occurrences() iter.Seq[Occurrence] {
+	switch {
+	case f.Affected.IsZero():
+		return slices.Values([]Occurrence{f.AsOccurrence()})
+	case f.source == nil:
+		return slices.Values(slices.SortedStableFunc(slices.Values(f.Examples), func(a, b Occurrence) int {
+			return CompareSubjects(&a.Subject, &b.Subject)
+		}))
+	}
+	return func(yield func(Occurrence) bool) {
+		for one := range f.source.describeAll(f.Active()) {
+			if !yield(one.AsOccurrence()) {
+				return
+			}
+		}
+	}
+}
+
+// describeAll yields a finding for each element that is in set, with its severity in set.
+func (s *source) describeAll(set Set) iter.Seq[*Finding] {
+	return func(yield func(*Finding) bool) {
+		ranges := set.Ranges
+		for i, element := range s.elements {
+			for len(ranges) > 0 && ranges[0].end() < element.start() {
+				ranges = ranges[1:]
+			}
+			if len(ranges) == 0 {
+				return
+			} else if ranges[0].start() <= element.start() {
+				one := s.describe(i)
+				if one.Severity = ranges[0].Severity; !yield(&one) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// SetAffected replaces f.Affected with set, which must not be empty. The finding takes the severity
+// of the most severe unsuppressed range, and is suppressed if all ranges are. Its title, examples,
+// details and steps then describe the active part of set, as far as they can: a finding from a
+// saved report can only lose examples.
+func (f *Finding) SetAffected(set Set) {
+	worst := slices.MaxFunc(set.Ranges, compareWeight)
+	f.Affected, f.Severity, f.Suppressed = set, worst.Severity, worst.Suppressed
+	active := f.Active()
+	if f.source == nil {
+		f.Examples = slices.DeleteFunc(slices.Clone(f.Examples), func(o Occurrence) bool { return active.Find(&o.Subject) == nil })
+	} else {
+		f.describe(active)
+	}
+	switch {
+	case active.Len() == 1 && len(f.Examples) > 0:
+		f.Title = f.Examples[0].Title
+	case active.Len() == 1:
+		f.Title = wording.Capitalize(f.Affected.Unit.Plural()) + " " + f.PluralPhrase + ": " + active.String()
+	default:
+		f.Title = wording.Capitalize(active.String()) + " " + f.PluralPhrase
+	}
+	f.Message = f.FullMessage()
+}
+
+// Part returns a copy of the finding that affects only set, which must be a non-empty subset of
+// f.Affected, possibly with other severities.
+func (f *Finding) Part(set Set) *Finding {
+	part := *f
+	part.SetAffected(set)
+	return &part
+}
+
+// describe fills in the examples of the set active, the most severe first, and takes the details of
+// the finding from the first example.
+func (f *Finding) describe(active Set) {
+	f.Examples = nil
+	for severity := Error; severity >= Note; severity-- {
+		for one := range f.source.describeAll(active.Filter(func(r Range) bool { return r.Severity == severity })) {
+			if len(f.Examples) == 0 {
+				f.Nodeset, f.Observed, f.Expected, f.Why, f.Pos = one.Nodeset, one.Observed, one.Expected, one.Why, one.Pos
+				f.Related, f.Steps = one.Related, f.source.steps(active, one)
+			}
+			if f.Examples = append(f.Examples, one.AsOccurrence()); len(f.Examples) == f.source.maxExamples {
+				return
+			}
+		}
+	}
+}
+
+// Suppress suppresses each element of f.Affected for which match returns non-nil. The subject that
+// match receives is as in an Occurrence.
+func (f *Finding) Suppress(match func(Subject) *Suppression) {
+	marked, changed := Set{Unit: f.Affected.Unit}, false
+	for element := range f.Affected.Elements {
+		if element.Suppressed == nil {
+			element.Suppressed = match(f.Subject.WithElement(marked.Unit, element))
+			changed = changed || element.Suppressed != nil
+		}
+		marked.Append(element)
+	}
+	if changed {
+		f.SetAffected(marked)
+	}
+}
+
+// SetSeverity replaces the severity of the finding, or of each of its ranges, with the result of
+// change.
+func (f *Finding) SetSeverity(change func(Severity) Severity) {
+	if f.Affected.IsZero() {
+		f.Severity = change(f.Severity)
+	} else if changed := f.Affected.Map(func(r *Range) { r.Severity = change(r.Severity) }); !slices.Equal(changed.Ranges, f.Affected.Ranges) {
+		f.SetAffected(changed)
+	}
+}
+
+// MergeKey returns a key that is equal for the findings of one rule that say the same about
+// different logs or partitions, and recommend the same kind of remediation. ok is false if the
+// finding cannot be merged, because it has no PluralPhrase or is about something else.
+func (f *Finding) MergeKey() (key string, ok bool) {
+	unit, _ := f.Subject.Element()
+	if unit != LogUnit && unit != PartitionUnit || f.PluralPhrase == "" || !f.Affected.IsZero() {
+		return "", false
+	}
+	words := []string{f.Rule, string(unit), f.Subject.withoutElement().Key(), f.PluralPhrase}
+	for i := range f.Steps {
+		step := &f.Steps[i]
+		words = step.Warning.AppendTemplates(step.Command.AppendTemplates(step.Do.AppendTemplates(words)))
+	}
+	return strings.Join(words, "\x00"), true
+}
+
+// Merge returns one finding that affects the logs or partitions of members, which must have the
+// same MergeKey. It reorders members and keeps them, so the caller must not modify them afterwards.
+func Merge(members []*Finding) Finding {
+	slices.SortStableFunc(members, func(a, b *Finding) int { return CompareSubjects(&a.Subject, &b.Subject) })
+	merged, elements := *members[0], make([]Range, len(members))
+	var unit Unit
+	for i, member := range members {
+		unit, elements[i] = member.Subject.Element()
+		elements[i].Severity = member.Severity
+	}
+	merged.Subject, merged.Phrase = merged.Subject.withoutElement(), ""
+	merged.source = &source{
+		elements: elements, maxExamples: MaxExamples,
+		describe: func(i int) Finding { return *members[i] },
+		steps: func(active Set, first *Finding) []Step {
+			_, element := first.Subject.Element()
+			others := active.Without(Set{unit, []Range{element}})
+			if !slices.ContainsFunc(members, func(f *Finding) bool {
+				return others.Find(&f.Subject) != nil && !slices.EqualFunc(f.Steps, first.Steps, isSameStep)
+			}) {
+				return first.Steps
+			}
+			return append(slices.Clip(first.Steps), Step{Do: message.New("These steps are for {}. Repeat them for {}.",
+				first.Subject.DisplayName(), others.String())})
+		},
+	}
+	merged.SetAffected(unite(unit, elements))
+	return merged
+}
+
+func isSameStep(a, b Step) bool { return a.Do.Equal(b.Do) && a.Command.Equal(b.Command) }
+
+// Segments lists the segments that one cause affects, for Pass.ReportSegments.
+type Segments struct {
+	// Elements has a range of length 1 for each segment, in any order. A severity of 0 stands for
+	// the rule's severity.
+	Elements []Range
+	// Describe returns what applies to Elements[i] alone: Phrase, Nodeset, Observed, Expected, Why,
+	// Pos and Related. It is called only for segments that are printed, possibly after the rule has
+	// returned.
+	Describe func(i int) Finding
+	// Steps returns the remediation for a subset of the segments.
+	Steps func(Set) []Step
+}
+
+// ReportSegments adds one finding that affects the segments, unless there are none. finding must
+// have the cause as its Subject and a PluralPhrase, and may have a Clause.
+func (p *Pass) ReportSegments(finding Finding, segments Segments) {
+	if len(segments.Elements) == 0 {
+		return
+	}
+	order := make([]int, len(segments.Elements))
+	for i := range order {
+		order[i] = i
+	}
+	// only a corrupt chain is out of order
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(segments.Elements[a].start(), segments.Elements[b].start()) })
+	elements := make([]Range, len(order))
+	for i, k := range order {
+		elements[i] = segments.Elements[k]
+		elements[i].Severity = cmp.Or(elements[i].Severity, p.rule.Severity)
+	}
+	subject := finding.Subject
+	finding.source = &source{
+		elements: elements, maxExamples: MaxExamples,
+		describe: func(i int) Finding {
+			one := segments.Describe(order[i])
+			one.Subject = subject.WithElement(SegmentUnit, elements[i])
+			one.fillDefaults()
+			return one
+		},
+		steps: func(active Set, _ *Finding) []Step { return p.checkSteps(segments.Steps(active)) },
+	}
+	if !p.WantsDetails() {
+		finding.source.maxExamples, finding.source.steps = 1, func(Set, *Finding) []Step { return []Step{} }
+	}
+	finding.SetAffected(unite(SegmentUnit, elements))
+	p.Findings = append(p.Findings, finding)
+}

@@ -1,0 +1,276 @@
+package lint
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"sort"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
+)
+
+// A Unit is the kind of the elements of a Set.
+type Unit string
+
+// The units. Their values are also the names of the entities in a subject's path.
+const (
+	SegmentUnit   Unit = "segment"
+	LogUnit       Unit = "log"
+	PartitionUnit Unit = "partition"
+)
+
+// Plural returns "segments", "logs" or "partitions".
+func (u Unit) Plural() string { return string(u) + "s" }
+
+// A Range is a run of consecutive elements that a finding affects equally: segments of one log,
+// logs or partitions.
+type Range struct {
+	// Log is the log of a range of segments. It is 0 for the other units.
+	Log cluster.LogID
+	// First and Last are segment indexes, log ids or partition ids. Both are inclusive.
+	First, Last uint32
+	Severity    Severity
+	// Suppressed is nil unless the range is suppressed.
+	Suppressed *Suppression
+}
+
+// EffectiveSeverity returns the severity of the range, or 0 if it is suppressed.
+func (r Range) EffectiveSeverity() Severity {
+	if r.Suppressed != nil {
+		return 0
+	}
+	return r.Severity
+}
+
+// start and end map the ranges of all logs to one line of numbers.
+func (r Range) start() uint64 { return uint64(r.Log)<<32 | uint64(r.First) }
+func (r Range) end() uint64   { return uint64(r.Log)<<32 | uint64(r.Last) }
+
+// isContinuedBy reports whether next begins right after r, and is affected in the same way.
+func (r Range) isContinuedBy(next Range) bool {
+	return r.Log == next.Log && r.end()+1 == next.start() && r.Severity == next.Severity &&
+		(r.Suppressed == next.Suppressed || r.Suppressed != nil && next.Suppressed != nil && *r.Suppressed == *next.Suppressed)
+}
+
+// compareWeight orders ranges from the least to the most severe, with suppressed ranges first.
+func compareWeight(a, b Range) int {
+	return cmp.Or(cmp.Compare(a.EffectiveSeverity(), b.EffectiveSeverity()), cmp.Compare(a.Severity, b.Severity))
+}
+
+// A Set is the exact set of the segments, logs or partitions that a finding affects. The zero value
+// is empty. Sets are values: no method but Append modifies its receiver.
+type Set struct {
+	Unit Unit
+	// Ranges are sorted and disjoint. Adjacent ranges differ in severity or suppression.
+	Ranges []Range
+}
+
+// NewSet returns the union of ranges, which may be in any order and which it reorders. Where ranges
+// overlap, the most severe one counts.
+func NewSet(unit Unit, ranges ...Range) Set {
+	slices.SortFunc(ranges, func(a, b Range) int { return cmp.Compare(a.start(), b.start()) })
+	return unite(unit, ranges)
+}
+
+// unite returns the union of ranges that are sorted by their start. It takes linear time if they
+// are disjoint, and otherwise divides them.
+func unite(unit Unit, ranges []Range) Set {
+	s := Set{Unit: unit}
+	for i, r := range ranges {
+		if i > 0 && r.start() <= ranges[i-1].end() {
+			return unite(unit, ranges[:len(ranges)/2]).Union(unite(unit, ranges[len(ranges)/2:]))
+		}
+		s.Append(r)
+	}
+	return s
+}
+
+// Append adds r, which must lie after all elements of s.
+func (s *Set) Append(r Range) {
+	if n := len(s.Ranges); n > 0 && s.Ranges[n-1].isContinuedBy(r) {
+		s.Ranges[n-1].Last = r.Last
+	} else {
+		s.Ranges = append(s.Ranges, r)
+	}
+}
+
+// IsZero reports whether the set is empty.
+func (s Set) IsZero() bool { return len(s.Ranges) == 0 }
+
+// Len returns the number of elements.
+func (s Set) Len() (n int) {
+	for _, r := range s.Ranges {
+		n += int(r.Last-r.First) + 1
+	}
+	return n
+}
+
+// Find returns the range that contains the segment, log or partition that subject is about, or nil.
+func (s Set) Find(subject *Subject) *Range {
+	unit, element := subject.Element()
+	i := sort.Search(len(s.Ranges), func(i int) bool { return s.Ranges[i].end() >= element.start() })
+	if unit != s.Unit || i == len(s.Ranges) || s.Ranges[i].start() > element.start() {
+		return nil
+	}
+	return &s.Ranges[i]
+}
+
+// Elements yields each element as a range of its own. A set from a saved report is untrusted, and
+// can have billions of elements.
+func (s Set) Elements(yield func(Range) bool) {
+	for _, r := range s.Ranges {
+		for id, last := uint64(r.First), uint64(r.Last); id <= last; id++ {
+			if r.First, r.Last = uint32(id), uint32(id); !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// Map returns the ranges of s after edit has changed their severity or suppression.
+func (s Set) Map(edit func(*Range)) Set {
+	edited := Set{Unit: s.Unit}
+	for _, r := range s.Ranges {
+		edit(&r)
+		edited.Append(r)
+	}
+	return edited
+}
+
+// Filter returns the ranges for which keep returns true.
+func (s Set) Filter(keep func(Range) bool) Set {
+	return Set{s.Unit, slices.DeleteFunc(slices.Clone(s.Ranges), func(r Range) bool { return !keep(r) })}
+}
+
+// Union returns the elements that are in s or in other. For an element of both sets, the more
+// severe range counts.
+func (s Set) Union(other Set) Set {
+	union := Set{Unit: cmp.Or(s.Unit, other.Unit)}
+	for a, b := range Align(s, other) {
+		if a == nil || b != nil && compareWeight(*b, *a) > 0 {
+			a = b
+		}
+		union.Append(*a)
+	}
+	return union
+}
+
+// Without returns the elements of s that are not in other.
+func (s Set) Without(other Set) Set {
+	rest := Set{Unit: s.Unit}
+	for a, b := range Align(s, other) {
+		if b == nil {
+			rest.Append(*a)
+		}
+	}
+	return rest
+}
+
+// Intersect returns the elements of s that are also in other, as they are in s. It visits only the
+// ranges of s between the first and the last element of other.
+func (s Set) Intersect(other Set) Set {
+	common := Set{Unit: s.Unit}
+	if other.IsZero() {
+		return common
+	}
+	from, to := other.Ranges[0].start(), other.Ranges[len(other.Ranges)-1].end()
+	s.Ranges = s.Ranges[sort.Search(len(s.Ranges), func(i int) bool { return s.Ranges[i].end() >= from }):]
+	s.Ranges = s.Ranges[:sort.Search(len(s.Ranges), func(i int) bool { return s.Ranges[i].start() > to })]
+	for a, b := range Align(s, other) {
+		if a != nil && b != nil {
+			common.Append(*a)
+		}
+	}
+	return common
+}
+
+// Align cuts the sets a and b at each other's boundaries, and yields the pieces in ascending order,
+// as they are in a and in b. A piece is nil for the set that lacks it, and is valid only until the
+// next one. Both sets must have the same unit, unless one is empty.
+func Align(a, b Set) iter.Seq2[*Range, *Range] {
+	return func(yield func(*Range, *Range) bool) {
+		rest := [2][]Range{a.Ranges, b.Ranges}
+		var pieces [2]Range
+		for start := uint64(0); len(rest[0])+len(rest[1]) > 0; {
+			first := uint64(math.MaxUint64)
+			for _, ranges := range rest {
+				if len(ranges) > 0 {
+					first = min(first, ranges[0].start())
+				}
+			}
+			start = max(start, first)
+			// The piece ends where a range that contains it ends, or before the next range begins.
+			end := uint64(math.MaxUint64)
+			for _, ranges := range rest {
+				if len(ranges) > 0 && ranges[0].start() <= start {
+					end = min(end, ranges[0].end())
+				} else if len(ranges) > 0 {
+					end = min(end, ranges[0].start()-1)
+				}
+			}
+			var found [2]*Range
+			for i, ranges := range rest {
+				if len(ranges) > 0 && ranges[0].start() <= start {
+					pieces[i], found[i] = ranges[0], &pieces[i]
+					pieces[i].First, pieces[i].Last = uint32(start), uint32(end)
+					if ranges[0].end() == end {
+						rest[i] = ranges[1:]
+					}
+				}
+			}
+			if !yield(found[0], found[1]) {
+				return
+			}
+			start = end + 1
+		}
+	}
+}
+
+// Logs returns the logs of a set of segments, without severities. It returns any other set
+// unchanged.
+func (s Set) Logs() Set {
+	if s.Unit != SegmentUnit {
+		return s
+	}
+	logs := Set{Unit: LogUnit}
+	for i, r := range s.Ranges {
+		if i == 0 || r.Log != s.Ranges[i-1].Log {
+			logs.Append(Range{First: uint32(r.Log), Last: uint32(r.Log)})
+		}
+	}
+	return logs
+}
+
+// maxNamedRanges limits the ranges of ids that Set.String names.
+const maxNamedRanges = 12
+
+// String describes the set in a few words: "log 0, segment 2", "6 segments of logs 0-3",
+// "partitions 0-2 and 7" or, if the list would be long, "312 partitions". The empty set is "".
+func (s Set) String() string {
+	count := s.Len()
+	switch {
+	case count == 0:
+		return ""
+	case s.Unit == SegmentUnit && count == 1:
+		return fmt.Sprintf("log %d, segment %d", s.Ranges[0].Log, s.Ranges[0].First)
+	case s.Unit == SegmentUnit:
+		return wording.Count(count, "segment") + " of " + s.Logs().String()
+	}
+	runs := s.Map(func(r *Range) { r.Severity, r.Suppressed = 0, nil }).Ranges
+	if len(runs) > maxNamedRanges {
+		return wording.Count(count, string(s.Unit))
+	}
+	text := []byte(wording.Plural(count, string(s.Unit), s.Unit.Plural()))
+	for i, r := range runs {
+		if i > 0 && i == len(runs)-1 {
+			text = append(text, " and"...)
+		} else if i > 0 {
+			text = append(text, ',')
+		}
+		text = r.appendIDs(append(text, ' '))
+	}
+	return string(text)
+}

@@ -1,0 +1,201 @@
+package golden
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/golden/safefile"
+	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
+)
+
+// ErrConflict is wrapped by the error for a golden that contains git merge conflict markers.
+var ErrConflict = safefile.ErrConflict
+
+// Encode returns the golden as a JSON report with one entity, finding or log per line. The encoding
+// is deterministic, and escapes terminal control characters.
+func (g *Golden) Encode() []byte {
+	source := ""
+	if g.Source != "" {
+		source = ` "source": ` + quoteJSON(g.Source) + ","
+	}
+	return fmt.Appendf(nil, goldenFileTemplate, analyze.SchemaVersion, quoteJSON(g.Capture), source,
+		joinJSONLines(encodeFacts(g.Facts)), joinJSONLines(encodeFindings(g.Findings)))
+}
+
+// partitionGroup is the kind of the entity in a golden file that stands for several partitions with
+// equal facts. Its name lists their ids, as in "partitions 0-2 7".
+const partitionGroup = "partitions"
+
+// encodeFacts returns one JSON member for each entity, and for each group of equal partitions.
+func encodeFacts(all map[analyze.Entity]analyze.Facts) (members []string) {
+	values, partitions := make(map[analyze.Entity]string, len(all)), make(map[string][]uint32)
+	for entity, facts := range all {
+		var fields []string
+		for _, fact := range slices.Sorted(maps.Keys(facts)) {
+			if value := facts[fact].Text; value != "" {
+				fields = append(fields, quoteJSON(fact)+": "+quoteJSON(value))
+			}
+		}
+		if value := "{" + strings.Join(fields, ", ") + "}"; entity == analyze.NumberedEntity("partition", entity.ID) && entity.ID < maxPartitions {
+			partitions[value] = append(partitions[value], entity.ID)
+		} else {
+			values[entity] = value
+		}
+	}
+	for value, ids := range partitions {
+		slices.Sort(ids)
+		kind := wording.Plural(len(ids), "partition", partitionGroup)
+		values[analyze.NamedEntity(kind, strings.Join(cluster.FormatRanges(ids), " "))] = value
+	}
+	sortKey := func(e analyze.Entity) string {
+		if e.Kind == partitionGroup {
+			e.Kind = "partition"
+		}
+		return e.String()
+	}
+	for _, entity := range slices.SortedFunc(maps.Keys(values), func(a, b analyze.Entity) int {
+		return compareNatural(sortKey(a), sortKey(b))
+	}) {
+		members = append(members, quoteJSON(entity.String())+": "+values[entity])
+	}
+	return members
+}
+
+// maxPartitions bounds the partitions of all groups, and their ids. Restate's partition ids have 16
+// bits.
+const maxPartitions = 1 << 16
+
+// expandPartitionGroups replaces each group of partitions in facts with its members.
+func expandPartitionGroups(facts map[analyze.Entity]analyze.Facts) error {
+	count := uint64(0)
+	for _, group := range slices.Collect(maps.Keys(facts)) {
+		if group.Kind != partitionGroup {
+			continue
+		}
+		for word := range strings.FieldsSeq(group.Name) {
+			from, to, _ := strings.Cut(word, "-")
+			first, errFirst := strconv.ParseUint(from, 10, 16)
+			last, errLast := strconv.ParseUint(cmp.Or(to, from), 10, 16)
+			if count += last - first + 1; errFirst != nil || errLast != nil || first > last || count > maxPartitions {
+				return fmt.Errorf("%q is not a list of distinct partitions, such as \"partitions 0-2 7\"", group)
+			}
+			for id := first; id <= last; id++ {
+				facts[analyze.NumberedEntity("partition", uint32(id))] = facts[group]
+			}
+		}
+		delete(facts, group)
+	}
+	return nil
+}
+
+// encodeFindings returns one JSON object for each finding. A finding with a set has its phrase in
+// place of a title, whose counts would change with every trim. Such findings are united if they
+// differ only in their causes, which a golden does not store.
+func encodeFindings(findings []lint.Finding) (objects []string) {
+	type key struct{ identity, phrase string }
+	var keys []key
+	groups := make(map[key][]*lint.Finding)
+	for i := range findings {
+		k := key{findings[i].Identity(), findings[i].PluralPhrase}
+		if groups[k] = append(groups[k], &findings[i]); len(groups[k]) == 1 {
+			keys = append(keys, k)
+		}
+	}
+	slices.SortFunc(keys, func(a, b key) int {
+		return cmp.Or(compareNatural(a.identity, b.identity), cmp.Compare(a.phrase, b.phrase))
+	})
+	counts := make(map[string]int)
+	for _, k := range keys {
+		f, fingerprint := groups[k][0], k.identity
+		if counts[k.identity]++; counts[k.identity] > 1 {
+			fingerprint += "#" + strconv.Itoa(counts[k.identity])
+		}
+		if f.Affected.IsZero() {
+			suppressed := ""
+			if f.Suppressed != nil {
+				suppressed = `"suppressed": {"by": ` + quoteJSON(string(f.Suppressed.By)) + "}, "
+			}
+			objects = append(objects, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity,
+				suppressed, quoteJSON(fingerprint), quoteJSON(f.Title)))
+			continue
+		}
+		var ranges []lint.Range
+		for _, part := range groups[k] {
+			ranges = append(ranges, part.Affected.Ranges...)
+		}
+		lines := strings.Join(lint.NewSet(f.Affected.Unit, ranges...).Lines(), "\",\n      \"")
+		objects = append(objects, fmt.Sprintf("{\"fingerprint\": %s, \"plural_phrase\": %s, \"affected\": [\n      \"%s\"\n    ]}",
+			quoteJSON(fingerprint), quoteJSON(k.phrase), lines))
+	}
+	return objects
+}
+
+const goldenFileTemplate = `{"schema_version": %d, "captures": [{
+  "name": %s,%s
+  "facts": {%s},
+  "findings": [%s]
+}]}
+`
+
+func joinJSONLines(list []string) string {
+	if len(list) == 0 {
+		return ""
+	}
+	return "\n    " + strings.Join(list, ",\n    ") + "\n  "
+}
+
+func quoteJSON(text string) string {
+	quoted, _ := format.MarshalJSON(text, "", "") // marshaling a string cannot fail
+	return string(quoted)
+}
+
+// compareNatural compares strings with runs of digits in numeric order: "partition 2" sorts before
+// "partition 10".
+func compareNatural(a, b string) int {
+	digits := func(text string) int { return len(text) - len(strings.TrimLeft(text, "0123456789")) }
+	for x, y := a, b; x != "" && y != ""; x, y = x[1:], y[1:] {
+		if order := cmp.Or(digits(x)-digits(y), cmp.Compare(x[0], y[0])); order != 0 {
+			return order
+		}
+	}
+	return cmp.Or(len(a)-len(b), strings.Compare(a, b))
+}
+
+// Decode parses a JSON report of exactly one capture as a golden, regardless of whitespace and
+// order. The error wraps ErrConflict if text contains merge conflict markers.
+func Decode(text []byte) (*Golden, error) {
+	text = safefile.TrimBOM(text)
+	if line := safefile.FindConflictMarker(text); line > 0 {
+		return nil, fmt.Errorf("line %d: %w", line, ErrConflict)
+	}
+	report, err := analyze.DecodeReport(text, rules.All())
+	if err != nil {
+		return nil, err
+	}
+	if len(report.Captures) != 1 {
+		return nil, fmt.Errorf("the report covers %d captures, but a golden file must cover exactly one", len(report.Captures))
+	}
+	saved := report.Captures[0]
+	for _, f := range saved.Findings {
+		if f.Suppressed != nil {
+			f.Suppressed.Reason = cmp.Or(f.Suppressed.Reason, "see the configuration file for the reason")
+		}
+	}
+	if err := expandPartitionGroups(saved.Facts); err != nil {
+		return nil, err
+	}
+	state := &statediff.State{Facts: saved.Facts, Findings: saved.Findings}
+	return &Golden{Capture: string(saved.Name), Source: gjson.GetBytes(text, "captures.0.source").Str, State: state}, nil
+}
