@@ -85,6 +85,8 @@ func writeCapture(b *testing.B, files fs.FS) string {
 // A comparison measures one command relative to another.
 type comparison struct {
 	subject, reference command
+	// prepare, if not nil, runs before each run of the subject, and is not measured.
+	prepare func()
 	// maxTime is the highest allowed ratio of the subject's CPU time to the reference's. 0 means
 	// that the ratio is only reported.
 	maxTime float64
@@ -112,6 +114,9 @@ func (c comparison) run(b *testing.B) {
 			// The noise of a long run is small, and repeating it is expensive.
 			if reference.seconds < 5 {
 				reference = measure(b, c.reference)
+			}
+			if c.prepare != nil {
+				c.prepare()
 			}
 			subject := measure(b, c.subject)
 			times = append(times, subject.seconds/reference.seconds)

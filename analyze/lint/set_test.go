@@ -1,0 +1,117 @@
+package lint
+
+import (
+	"encoding/json"
+	"maps"
+	"math"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"restate-lint/internal/testing/property"
+	"restate-lint/snapshots/cluster"
+)
+
+// A setModel maps each element, as its log and its index, to its range of length 1.
+type setModel map[[2]uint32]Range
+
+func (m setModel) add(s Set) setModel {
+	for e := range s.Elements {
+		if old, known := m[[2]uint32{uint32(e.Log), e.First}]; !known || compareWeight(e, old) > 0 {
+			m[[2]uint32{uint32(e.Log), e.First}] = e
+		}
+	}
+	return m
+}
+
+// drawSet returns a set of overlapping ranges at both ends of the id space, and its model.
+func drawSet(t *rapid.T) (Set, setModel) {
+	var ranges []Range
+	for range rapid.IntRange(0, 8).Draw(t, "ranges") {
+		first := rapid.SampledFrom([]uint32{0, math.MaxUint32 - 9}).Draw(t, "base") + rapid.Uint32Range(0, 6).Draw(t, "first")
+		ranges = append(ranges, Range{
+			Log:   rapid.SampledFrom([]cluster.LogID{0, 1, math.MaxUint32}).Draw(t, "log"),
+			First: first, Last: first + rapid.Uint32Range(0, 3).Draw(t, "length"),
+			Severity:   Severity(rapid.IntRange(1, 3).Draw(t, "severity")),
+			Suppressed: rapid.SampledFrom([]*Suppression{nil, nil, unexplainedSuppression}).Draw(t, "suppressed"),
+		})
+	}
+	model := setModel{}.add(Set{Ranges: ranges})
+	return NewSet(SegmentUnit, ranges...), model
+}
+
+func TestSet_AgreesWithAMap(t *testing.T) {
+	property.Check(t, func(t *rapid.T) {
+		a, inA := drawSet(t)
+		b, inB := drawSet(t)
+		check := func(operation string, got Set, want setModel) {
+			if !maps.Equal(setModel{}.add(got), want) || got.Len() != len(want) {
+				t.Fatalf("%s of %v and %v is %v", operation, a.Lines(), b.Lines(), got.Lines())
+			}
+			for i := 1; i < len(got.Ranges); i++ {
+				if previous := got.Ranges[i-1]; previous.end() >= got.Ranges[i].start() || previous.isContinuedBy(got.Ranges[i]) {
+					t.Fatalf("%s is not in canonical form: %v", operation, got.Ranges)
+				}
+			}
+		}
+		common, rest := setModel{}, setModel{}
+		for key, e := range inA {
+			subject := Subject{}.WithElement(SegmentUnit, e)
+			_, isCommon := inB[key]
+			if map[bool]setModel{true: common, false: rest}[isCommon][key] = e; (b.Find(&subject) != nil) != isCommon {
+				t.Fatalf("Find(%s) in %v is wrong", subject.Key(), b.Lines())
+			}
+		}
+		check("NewSet", a, inA)
+		check("Union", a.Union(b), maps.Clone(inA).add(b))
+		check("Intersect", a.Intersect(b), common)
+		check("Without", a.Without(b), rest)
+	})
+}
+
+func TestSet_SurvivesBothEncodings(t *testing.T) {
+	property.Check(t, func(t *rapid.T) {
+		set, _ := drawSet(t)
+		for _, form := range []any{set, append([]string{}, set.Lines()...)} {
+			var decoded Set
+			encoded, err := json.Marshal(form)
+			if err == nil {
+				err = json.Unmarshal(encoded, &decoded)
+			}
+			if err != nil || !slices.Equal(decoded.Lines(), set.Lines()) {
+				t.Fatalf("%s decodes to %v: %v", encoded, decoded.Lines(), err)
+			}
+		}
+	})
+}
+
+func TestSet_String(t *testing.T) {
+	for lines, want := range map[string]string{
+		`["log 3 error: 7"]`:                                "log 3, segment 7",
+		`["log 3 error: 0-4 7", "log 4 note: 1"]`:           "7 segments of logs 3-4",
+		`["partitions error: 0-1 7", "partitions note: 2"]`: "partitions 0-2 and 7",
+		`["logs error: 0-4294967295"]`:                      "logs 0-4294967295",
+		`["logs error: 0 2 4 6 8 10 12 14 16 18 20 22 24"]`: "13 logs",
+	} {
+		var set Set
+		if err := json.Unmarshal([]byte(lines), &set); err != nil || set.String() != want {
+			t.Errorf("%s is %q, want %q: %v", lines, set, want, err)
+		}
+	}
+}
+
+func FuzzSet(f *testing.F) {
+	f.Add(`["log 3 error: 0-4 7", "log 3 note suppressed: 2-9"]`)
+	f.Add(`{"unit": "partition", "ranges": [{"first": 0, "last": 4294967295, "severity": "warning"}]}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		var set, again Set
+		if json.Unmarshal([]byte(text), &set) != nil {
+			return
+		}
+		lines, _ := json.Marshal(append([]string{}, set.Lines()...))
+		if err := json.Unmarshal(lines, &again); err != nil || again.String() != set.String() {
+			t.Errorf("%s decodes to %q, not %q: %v", lines, again, set, err)
+		}
+	})
+}

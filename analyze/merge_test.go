@@ -1,0 +1,88 @@
+package analyze_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// checkLogRules runs two rules. custom-cause reports logs 0 and 1, and explains custom-effect, which
+// reports logs 0 to 999. Its remediation is different in kind for log 5.
+func checkLogRules(t *testing.T) *analyze.Result {
+	t.Helper()
+	c := testcluster.Cluster{}
+	snapshot, err := load.Read("generated", c.FS(), c.MetadataFiles()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reportLogs := func(count cluster.LogID) func(*lint.Pass) {
+		return func(pass *lint.Pass) {
+			for log := range count {
+				step := lint.Step{Do: message.New("Repair log {}.", log)}
+				if log == 5 {
+					step.Do = message.New("Do not repair log {}.", log)
+				}
+				pass.Report(lint.Finding{Subject: lint.Subject{Log: &log}, Phrase: "is bad", PluralPhrase: "are bad", Steps: []lint.Step{step}})
+			}
+		}
+	}
+	return analyze.Check(snapshot, []*lint.Rule{
+		{ID: "custom-cause", Severity: lint.Error, Run: reportLogs(2), Explains: []lint.Explanation{lint.Explain(lint.SameLog, "custom-effect")}},
+		{ID: "custom-effect", Severity: lint.Error, Run: reportLogs(1000)},
+	}, analyze.Options{})
+}
+
+func summarizeFindings(r *analyze.Result) (lines []string) {
+	for _, f := range r.Findings {
+		line := fmt.Sprint(f.Fingerprint, " ", f.CausedBy, " ", f.Title, ".")
+		for _, step := range f.Steps {
+			line += " " + step.Do.String()
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func TestCheck_MergesFindingsWithTheSameCausesAndRemediation(t *testing.T) {
+	result := checkLogRules(t)
+	want := []string{
+		"custom-cause@logs [] Logs 0-1 are bad. Repair log 0. These steps are for log 0. Repeat them for log 1.",
+		"custom-effect@logs [custom-cause@logs] Logs 0-1 are bad. Repair log 0. These steps are for log 0. Repeat them for log 1.",
+		"custom-effect@logs#2 [] Logs 2-4 and 6-999 are bad. Repair log 2. These steps are for log 2. Repeat them for logs 3-4 and 6-999.",
+		"custom-effect@logs#3 [] Log 5 is bad. Do not repair log 5.",
+	}
+	if got := summarizeFindings(result); !slices.Equal(got, want) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+	large := &result.Findings[2]
+	if occurrences := len(slices.Collect(large.Occurrences())); occurrences != 997 || len(large.Examples) != lint.MaxExamples {
+		t.Errorf("got %d occurrences and %d examples", occurrences, len(large.Examples))
+	}
+}
+
+// The title, the examples and the steps of a finding never concern a suppressed element.
+func TestSuppress_DescribesTheRemainingElements(t *testing.T) {
+	result := checkLogRules(t)
+	result.Suppress(func(f *lint.Finding) *lint.Suppression {
+		f.Suppress(func(element lint.Subject) *lint.Suppression {
+			if *element.Log == 999 {
+				return nil
+			}
+			return &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
+		})
+		return nil
+	})
+	left := slices.Collect(result.Unsuppressed)
+	if got := summarizeFindings(result)[2]; len(left) != 1 || len(left[0].Examples) != 1 ||
+		got != "custom-effect@logs#2 [] Log 999 is bad. Repair log 999." {
+		t.Errorf("%d findings are left, and the third is %q", len(left), got)
+	}
+}

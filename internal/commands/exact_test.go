@@ -1,0 +1,244 @@
+package commands_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcluster"
+)
+
+const modelNodes, modelNodesetSize = 12, 5
+
+// A chainModel is a cluster whose nodesets reference absent nodes, with its own oracle.
+type chainModel struct {
+	random *rand.Rand
+	// absent maps a node to true if it is removed, and to false if it is unknown.
+	absent map[int]bool
+	chains [][]modelSegment // by log id
+	// order and indent determine only the text of the log metadata.
+	order  []int
+	indent string
+}
+
+type modelSegment struct {
+	index   int
+	nodeset []int
+}
+
+// newChainModel returns a cluster with the given numbers of logs and of segments per log. The first
+// segment of log 0 references all absent nodes and is never trimmed, so that no change removes the
+// last reference to a node.
+func newChainModel(random *rand.Rand, logs, segments int) *chainModel {
+	m := &chainModel{random: random, absent: make(map[int]bool), order: random.Perm(logs), indent: "    "}
+	for _, i := range random.Perm(modelNodes - 3)[:1+random.IntN(3)] {
+		m.absent[4+i] = random.IntN(3) > 0
+	}
+	for range logs {
+		var chain []modelSegment
+		first, nodeset := 7*random.IntN(2), m.nodeset(0.8)
+		for index := range 1 + segments/2 + random.IntN(segments/2+1) {
+			if random.IntN(5) == 0 {
+				nodeset = m.nodeset(0.8)
+			}
+			chain = append(chain, modelSegment{first + index, nodeset})
+		}
+		m.chains = append(m.chains, append(chain, modelSegment{first + len(chain), m.nodeset(0)}))
+	}
+	m.chains[0][0].nodeset = m.nodeset(1)
+	return m
+}
+
+// nodeset returns a random nodeset that contains each absent node with the given probability.
+func (m *chainModel) nodeset(probability float64) (ids []int) {
+	for _, id := range slices.Sorted(maps.Keys(m.absent)) {
+		if m.random.Float64() < probability {
+			ids = append(ids, id)
+		}
+	}
+	for _, i := range m.random.Perm(modelNodes) {
+		if _, isAbsent := m.absent[i+1]; !isAbsent && len(ids) < modelNodesetSize {
+			ids = append([]int{i + 1}, ids...)
+		}
+	}
+	return ids
+}
+
+func (m *chainModel) extend(log int, nodeset []int) {
+	chain := m.chains[log]
+	m.chains[log] = append(chain, modelSegment{chain[len(chain)-1].index + 1, nodeset})
+}
+
+// references is the oracle. It returns the sorted entities of all references to absent nodes.
+func (m *chainModel) references() (entities []string) {
+	for log, chain := range m.chains {
+		for _, segment := range chain {
+			for _, id := range segment.nodeset {
+				if _, isAbsent := m.absent[id]; isAbsent {
+					entities = append(entities, fmt.Sprintf("log/%d/segment/%d/node/N%d", log, segment.index, id))
+				}
+			}
+		}
+	}
+	slices.Sort(entities)
+	return entities
+}
+
+// write writes the two documents into a new directory named prod, and returns its path.
+func (m *chainModel) write(t *testing.T) string {
+	t.Helper()
+	var nodes, names, logs []string
+	for id := 1; id <= modelNodes; id++ {
+		if isRemoved, isAbsent := m.absent[id]; isRemoved {
+			nodes = append(nodes, fmt.Sprintf(`[%d,"Tombstone"]`, id))
+		} else if !isAbsent {
+			names = append(names, fmt.Sprintf(`"n%d":%[1]d`, id))
+			nodes = append(nodes, fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"address":"http://n%[1]d:5122/",`+
+				`"roles":["admin","worker","log-server"],"log_server_config":{"storage_state":"read-write"}}}]`, id))
+		}
+	}
+	for _, log := range m.order {
+		var chain []string
+		for _, s := range m.chains[log] {
+			nodeset, _ := json.Marshal(s.nodeset)
+			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":%s}`, log<<32|s.index, nodeset)
+			chain = append(chain, fmt.Sprintf(`%s[%d,{"index":%d,"kind":"replicated","params":%q}]`, m.indent, 1+1000*s.index, s.index, params))
+		}
+		logs = append(logs, fmt.Sprintf(`[%d,{"chain":[%s]}]`, log, strings.Join(chain, ",")))
+	}
+	dir := filepath.Join(t.TempDir(), "prod")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{
+		"nodes_config.json": fmt.Sprintf(`{"version":30,"cluster_name":"prod","name_lookup":{%s},"nodes":[%s]}`,
+			strings.Join(names, ","), strings.Join(nodes, ",")),
+		"bifrost_config.json": `{"version":9,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[` +
+			strings.Join(logs, ",") + `]}`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// chainChanges are the changes between two captures. They prefer the last log, which a limit on the
+// number of findings would hide first.
+var chainChanges = []struct {
+	name  string
+	apply func(m *chainModel, lastLog int)
+}{
+	{"other text", func(m *chainModel, _ int) { m.order, m.indent = m.random.Perm(len(m.chains)), "" }},
+	{"new clean segment", func(m *chainModel, log int) { m.extend(log, m.nodeset(0)) }},
+	{"new open segment", func(m *chainModel, log int) { m.extend(log, m.nodeset(1)) }},
+	{"new sealed segment", func(m *chainModel, log int) { m.extend(log, m.nodeset(1)); m.extend(log, m.nodeset(0)) }},
+	{"trim", func(m *chainModel, last int) {
+		for log := 1; log <= last; log++ {
+			if log == last || m.random.IntN(5) == 0 {
+				m.chains[log] = m.chains[log][1+m.random.IntN(len(m.chains[log])-1):]
+			}
+		}
+	}},
+	{"trim and new segment, with equal counts", func(m *chainModel, log int) {
+		m.extend(log, m.chains[log][0].nodeset)
+		m.extend(log, m.nodeset(0))
+		m.chains[log] = m.chains[log][1:]
+	}},
+	{"one more removed node", func(m *chainModel, log int) { m.absent[m.chains[log][0].nodeset[0]] = true }},
+}
+
+// Golden files and diff compare the exact set of references to absent nodes, whatever its size.
+func TestGolden_ComparesExactSets(t *testing.T) {
+	without := func(all, others []string) []string {
+		return slices.DeleteFunc(slices.Clone(all), func(s string) bool { _, found := slices.BinarySearch(others, s); return found })
+	}
+	for i, shape := range []struct{ logs, segments int }{{2, 2}, {8, 20}, {3, 500}, {280, 6}, {25, 40}} {
+		for k, change := range chainChanges {
+			t.Run(fmt.Sprintf("%d logs/%s", shape.logs, change.name), func(t *testing.T) {
+				if testing.Short() && shape.logs*shape.segments > 200 {
+					t.Skip("checks thousands of segments")
+				}
+				m := newChainModel(property.Rand(uint64(100*i+k)), shape.logs, shape.segments)
+				before, was := m.write(t), m.references()
+				change.apply(m, shape.logs-1)
+				after, now := m.write(t), m.references()
+				added, gone := without(now, was), without(was, now)
+
+				// The length of a long chain is a finding of its own.
+				config := filepath.Join(t.TempDir(), "config.yaml")
+				if err := os.WriteFile(config, []byte("version: 1\nrules:\n  log-not-trimmed: off\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				goldens := t.TempDir()
+				golden := func(fails bool, command string, arguments ...string) {
+					t.Helper()
+					code, stdout, stderr := runCLI(t, nil, append([]string{"golden", command, "--config", config, "--dir", goldens}, arguments...)...)
+					if code > 1 || (code == 1) != fails {
+						t.Errorf("%d new and %d gone: golden %s %v exits with %d:\n%s%s", len(added), len(gone), command, arguments, code, stdout, stderr)
+					}
+				}
+				golden(false, "accept", before)
+				golden(len(added)+len(gone) > 0, "check", after)
+				golden(len(added) > 0, "check", "--only", "new", after)
+				golden(false, "accept", "--allow-new-errors", after)
+				golden(false, "check", after)
+
+				_, report, _ := runCLI(t, nil, "diff", "--no-config", "--rule", "nodeset-*", "--format", "json", before, after)
+				got := changedReferences(t, report)
+				if want := map[statediff.ChangeKind][]string{statediff.FindingNew: added, statediff.FindingResolved: gone}; !slices.Equal(
+					got[statediff.FindingNew], added) || !slices.Equal(got[statediff.FindingResolved], gone) {
+					t.Errorf("diff reports\n%v, want\n%v", got, want)
+				}
+			})
+		}
+	}
+}
+
+// changedReferences returns the sorted entities of the changed segments in the JSON output of diff.
+func changedReferences(t *testing.T, report string) map[statediff.ChangeKind][]string {
+	t.Helper()
+	var d struct{ Findings []statediff.FindingChange }
+	if err := json.Unmarshal([]byte(report), &d); err != nil {
+		t.Fatal(err)
+	}
+	entities := make(map[statediff.ChangeKind][]string)
+	for _, c := range d.Findings {
+		_, node, _ := strings.Cut(c.Fingerprint, "@")
+		for element := range c.Affected.Elements {
+			entities[c.Kind] = append(entities[c.Kind], lint.Subject{}.WithElement(lint.SegmentUnit, element).Key()+"/"+node)
+		}
+		slices.Sort(entities[c.Kind])
+	}
+	return entities
+}
+
+// Golden files and the formats of CI systems stay small on a large broken cluster.
+func TestOutputs_StaySmall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("checks thousands of segments")
+	}
+	c := testcluster.Cluster{Nodes: 10, RemovedNodes: 2, Logs: 1024, Segments: 20, NodesetSize: 5, SegmentsPerNodeset: 5}
+	dir := t.TempDir()
+	capture := filepath.Join(dir, "prod")
+	if err := os.CopyFS(capture, c.FS()); err != nil {
+		t.Fatal(err)
+	}
+	runCLI(t, nil, "golden", "accept", "--no-config", "--dir", dir, capture)
+	runCLI(t, nil, "check", "--no-config", "--format", "sarif="+dir+"/sarif", "--format", "github="+dir+"/github", capture)
+	for _, name := range []string{"prod.golden.json", "sarif", "github"} {
+		if content, err := os.ReadFile(filepath.Join(dir, name)); err != nil || len(content) > 100_000 ||
+			!strings.Contains(string(content), "nodeset-removed-node") {
+			t.Errorf("%s has %d bytes, or lacks the finding: %v", name, len(content), err)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+//go:build bench && unix
+
+package benchmarks
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/internal/testing/testcluster"
+)
+
+// brokenCluster returns the two metadata documents of twelve log servers, of which removed are
+// tombstones that remain in the nodesets.
+func brokenCluster(logs, segments, removed int) fstest.MapFS {
+	c := testcluster.Cluster{Nodes: 12 - removed, RemovedNodes: removed, Logs: logs, Segments: segments, NodesetSize: 5, SegmentsPerNodeset: 5}
+	return fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "bifrost_config.json": {Data: c.LogsConfig()}}
+}
+
+// BenchmarkCommands compares the other commands and formats with check on the same broken cluster.
+func BenchmarkCommands(b *testing.B) {
+	files := fstest.MapFS{}
+	add := func(dir string, capture fstest.MapFS) {
+		for name, file := range capture {
+			files[dir+"/"+name] = file
+		}
+	}
+	add("broken/large", brokenCluster(1024, 20, 2))
+	add("healthy/large", brokenCluster(1024, 20, 0))
+	add("broken/medium", brokenCluster(128, 20, 2))
+	add("healthy/medium", brokenCluster(128, 20, 0))
+	add("broken/long", brokenCluster(24, 500, 2))
+	for day := range 40 {
+		add(fmt.Sprintf("old/2026-%02d-%02d", 1+day/20, 1+day%20), brokenCluster(8, 6, 1))
+		add(fmt.Sprintf("new/2026-%02d-%02d", 6+day/20, 1+day%20), brokenCluster(8, 6, 1))
+	}
+	config := []byte("version: 1\nsuppressions:\n")
+	for i := range 300 {
+		config = fmt.Appendf(config, "- {rule: nodeset-*, entity: log/%d/segment/*/node/N%d, reason: being trimmed}\n", i%128, 10+i/128)
+	}
+	files["suppressions.yaml"] = &fstest.MapFile{Data: config}
+	dir := writeCapture(b, files)
+
+	for _, work := range []struct {
+		name, arguments, capture string
+		// accepted is the capture whose golden files the command finds, if any.
+		accepted string
+		target   float64
+	}{
+		{"golden check", "golden check --dir goldens", "broken/large", "broken/large", 1.5},
+		{"golden check, all new", "golden check --dir goldens", "broken/large", "healthy/large", 2.5},
+		{"golden accept, first", "golden accept --force --dir goldens", "broken/large", "", 1.5},
+		{"golden accept, unchanged", "golden accept --force --dir goldens", "broken/large", "broken/large", 1.5},
+		{"golden accept --key", "golden accept --force --key removed-too-early --dir goldens", "broken/medium", "healthy/medium", 2},
+		{"golden check, dated", "golden check --dir goldens", "new/...", "old/...", 2},
+		{"diff", "diff broken/large", "broken/large", "", 2.5},
+		{"300 suppressions", "check --config suppressions.yaml", "broken/medium", "", 2},
+		{"github", "check --format github", "broken/large", "", 1.5},
+		{"sarif", "check --format sarif", "broken/large", "", 1.5},
+		{"json", "check --format json", "broken/large", "", 3.5},
+		{"html", "check --format html", "broken/large", "", 4.5},
+		{"survey, many logs", "whatif --survey", "broken/large", "", 15},
+		{"survey, long chains", "whatif --survey", "broken/long", "", 3},
+		{"redact", "redact", "broken/medium", "", 12},
+	} {
+		b.Run(work.name, func(b *testing.B) {
+			subject, reference := restateLint(b, append(strings.Fields(work.arguments), work.capture)...), restateLint(b, "check", work.capture)
+			accept := restateLint(b, "golden", "accept", "--force", "--dir", "goldens", work.accepted)
+			b.Chdir(dir)
+			comparison{subject: subject, reference: reference, maxTime: withNoise(work.target), prepare: func() {
+				if err := os.RemoveAll(filepath.Join(dir, "goldens")); err != nil {
+					b.Fatal(err)
+				} else if work.accepted != "" {
+					measure(b, accept)
+				}
+			}}.run(b)
+		})
+	}
+}
