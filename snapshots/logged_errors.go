@@ -49,9 +49,9 @@ func (s *Snapshot) ProcessorError(id cluster.PartitionID, node cluster.NodeID) *
 // state of the metadata store. The capture script copies logs after it has begun.
 const maxRejectedWriteAge = time.Minute
 
-// RejectedWrite returns the logged error that shows that the metadata store rejects the writes for a
-// new segment of one of logs, or of any log if none is given. It returns nil if there is none, or if
-// the error is older than the capture.
+// RejectedWrite returns the logged error that shows that the metadata store rejects the writes for
+// a new segment of one of logs, or of any log if none is given. It returns nil if there is none, or
+// if the error is older than the capture.
 func (s *Snapshot) RejectedWrite(logs ...cluster.LogID) *serverlog.Message {
 	return s.LoggedError(func(m *serverlog.Message) bool {
 		return m.IsRejectedWrite() && (len(logs) == 0 || slices.Contains(logs, cluster.LogID(m.ID))) &&

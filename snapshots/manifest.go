@@ -31,8 +31,8 @@ type Manifest struct {
 	StoreResponses []StoreResponse
 	// NoSnapshots is set if the snapshot repository was listed and found empty.
 	NoSnapshots bool
-	// EtcdConnectFailures lists the reads that failed because the node could not connect to a member
-	// of etcd, including those that succeeded when the capture script repeated them.
+	// EtcdConnectFailures lists the reads that failed because the node could not connect to a
+	// member of etcd, including those that succeeded when the capture script repeated them.
 	EtcdConnectFailures []EtcdConnectFailure
 
 	finalVersions map[string]cluster.Version // see finalVersion

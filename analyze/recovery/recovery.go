@@ -73,8 +73,9 @@ type Action struct {
 	// PreviousVersion is the version of the schema registry or rule book before the disaster, which
 	// the restored one must exceed; 0 if there was none.
 	PreviousVersion cluster.Version `json:"previous_version,omitempty"`
-	// Writes is about how many writes to the metadata store a FillStore action makes. A store accepts
-	// only the next version of a document, so a new store needs one write for each earlier version.
+	// Writes is about how many writes to the metadata store a FillStore action makes. A store
+	// accepts only the next version of a document, so a new store needs one write for each earlier
+	// version.
 	Writes uint64 `json:"writes,omitempty"`
 	// LogReplication and PartitionReplication are the replication factors after a
 	// RestoreReplication action.

@@ -200,8 +200,8 @@ func (n *nodeHistory) processAt(at Time) *serverlog.Process {
 	return nil
 }
 
-// startedOtherGeneration reports whether the node's log shows a start at the given time of a process
-// that never had the given generation.
+// startedOtherGeneration reports whether the node's log shows a start at the given time of a
+// process that never had the given generation.
 func (n *nodeHistory) startedOtherGeneration(at Time, generation uint32) bool {
 	return slices.ContainsFunc(startingBetween(n.processes, at, at+1), func(p process) bool {
 		return p.HasStart && p.Node.Generation != generation

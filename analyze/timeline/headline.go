@@ -276,8 +276,8 @@ func (o outage) span() Interval {
 	}
 }
 
-// withoutPrelude returns an ongoing outage without the intervals that ended before its first ongoing
-// one began, because they would date it too early.
+// withoutPrelude returns an ongoing outage without the intervals that ended before its first
+// ongoing one began, because they would date it too early.
 func (o outage) withoutPrelude() outage {
 	first := slices.IndexFunc(o, func(s unavailability) bool { return s.To == 0 })
 	return slices.DeleteFunc(slices.Clone(o), func(s unavailability) bool { return first >= 0 && s.end() < o[first].From })

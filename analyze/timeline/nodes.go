@@ -216,7 +216,8 @@ func (b *builder) handlePeerDead(m message, observer, peer *nodeHistory) {
 	// may only now notice that its predecessor is gone.
 	if last := peer.lastDowntime(endOfTime); last != nil && last.To != 0 && last.ReadyTime == 0 && at >= last.To &&
 		peer.startedOtherGeneration(last.To, m.Peer.Generation) {
-		if broke := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], last.To-timeTolerance, last.To); last.AtLeast && len(broke) > 0 {
+		broke := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], last.To-timeTolerance, last.To)
+		if last.AtLeast && len(broke) > 0 {
 			peer.beginDowntime(broke[0].Time, cause)
 		}
 		return

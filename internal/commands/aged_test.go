@@ -149,7 +149,8 @@ func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
 
 func TestCheck_ReportsCauseOfUnreadInput(t *testing.T) {
 	_, report, _ := runCLI(t, nil, "check", "--format", "json", agedDir+"/wal-dir-not-copied.tar.gz")
-	if gap := gjson.Get(report, `@dig:gaps|0|#(source=="n1/log-store")`); gap.Get("cause").Str != "not-copied" || gap.Get("damaged").Bool() {
+	gap := gjson.Get(report, `@dig:gaps|0|#(source=="n1/log-store")`)
+	if gap.Get("cause").Str != "not-copied" || gap.Get("damaged").Bool() {
 		t.Errorf("the gap is %s", gap.Raw)
 	}
 }

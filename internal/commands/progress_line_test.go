@@ -55,7 +55,8 @@ func TestProgressLine(t *testing.T) {
 		}
 		nothing := func() {}
 		expect(progressDelay-time.Millisecond, nothing, "")
-		expect(time.Millisecond, func() { bytes, file = 20e6, "a" }, `restate-lint: working for 2 s, 7 MB read, last from "n1/\x1b/log-stor`)
+		expect(time.Millisecond, func() { bytes, file = 20e6, "a" },
+			`restate-lint: working for 2 s, 7 MB read, last from "n1/\x1b/log-stor`)
 		expect(time.Second, nothing, "restate-lint: working for 3 s, 20 MB read, last from a")
 		p.interrupt(func() { _, _ = terminal.Write([]byte("an error\n")) })
 		expect(time.Second, nothing, "an error", "restate-lint: working for 4 s, 20 MB read, last from a")

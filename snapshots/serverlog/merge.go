@@ -279,8 +279,8 @@ const (
 	maxRetriedErrorAge = 30 * Second
 )
 
-// IsRejectedWrite reports whether m says that log ID gets no new segment, because the metadata store
-// rejects the write.
+// IsRejectedWrite reports whether m says that log ID gets no new segment, because the metadata
+// store rejects the write.
 func (m *Message) IsRejectedWrite() bool {
 	return m.Kind == ReconfigurationFailed && m.Reason.IsRejectedWrite()
 }
@@ -322,7 +322,8 @@ func (l *Log) unresolvedErrors(final *Process) []Message {
 			resolved[repetitionKey{kind: kind, id: m.ID}] = true
 		}
 		persists := m.Process == final && (m.Kind == ProcessorFailed || m.Kind == LogStoreDisabled || m.Kind == FatalError ||
-			(m.IsRepositoryError() || m.IsRejectedWrite()) && m.Count >= minRetriedErrors && final.LastTime-m.LastTime <= maxRetriedErrorAge)
+			(m.IsRepositoryError() || m.IsRejectedWrite()) && m.Count >= minRetriedErrors &&
+				final.LastTime-m.LastTime <= maxRetriedErrorAge)
 		if neverWorked := m.Kind == FatalError && !m.Process.rolesStarted && !final.rolesStarted; !neverWorked && !persists {
 			continue
 		}

@@ -216,8 +216,8 @@ const (
 	ReasonStoreFull        Reason = "the metadata store is full"
 )
 
-// IsRejectedWrite reports whether the reason is a limit of the metadata store, which no retry and no
-// restart overcomes.
+// IsRejectedWrite reports whether the reason is a limit of the metadata store, which no retry and
+// no restart overcomes.
 func (r Reason) IsRejectedWrite() bool { return r == ReasonWriteTooLarge || r == ReasonStoreFull }
 
 // reasonTable maps substrings of error messages to reasons. The first match wins, so causes are

@@ -179,7 +179,9 @@ func Obstacles(problems []Problem) []Problem {
 }
 
 // Is makes a problem that is not damage match errors.ErrUnsupported.
-func (p *Problem) Is(target error) bool { return target == errors.ErrUnsupported && p.Cause != "" } //nolint:errorlint // as errors.Is requires
+func (p *Problem) Is(target error) bool {
+	return p.Cause != "" && errors.Is(target, errors.ErrUnsupported)
+}
 
 // Error returns Reason, prefixed with the base name of Source if there is one.
 func (p *Problem) Error() string {

@@ -31,8 +31,8 @@ func compressibleValue(random *rand.ChaCha8, size, ratio int) []byte {
 	return value
 }
 
-// writeDatabase returns a database in dir that has the given SST files of the family "data", and the
-// writes in its WAL.
+// writeDatabase returns a database in dir that has the given SST files of the family "data", and
+// the writes in its WAL.
 func writeDatabase(dir string, tables map[uint64][]byte, writes ...testrocksdb.Write) fs.FS {
 	data := testrocksdb.Family{ID: dataFamily, Name: "data"}
 	for number := range tables {
@@ -72,7 +72,8 @@ func BenchmarkCheck_LargeRaftLog(b *testing.B) {
 func writeSurvivor(b *testing.B) string {
 	b.Helper()
 	const tableCount, recordsPerTable, recordSize = 4, 4 << 10, 32 << 10
-	original, _, err := archives.NewFS(os.DirFS("../../commands/testdata/aged"), new(archives.Cache)).OpenArchive("blob-files-recover.tar.gz")
+	fixtures := os.DirFS("../../commands/testdata/aged")
+	original, _, err := archives.NewFS(fixtures, new(archives.Cache)).OpenArchive("blob-files-recover.tar.gz")
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -99,8 +100,8 @@ func writeSurvivor(b *testing.B) string {
 	return dir
 }
 
-// An archive is decompressed once. The reference is the budget: three runs on the directory, and two
-// of `zstd -t`.
+// An archive is decompressed once. The reference is the budget: three runs on the directory, and
+// two of `zstd -t`.
 func BenchmarkRecover_Archive(b *testing.B) {
 	if _, err := exec.LookPath("zstd"); err != nil {
 		b.Skip("zstd is not installed")

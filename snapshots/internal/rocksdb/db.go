@@ -1,7 +1,7 @@
 // Package rocksdb is a read-only parser for RocksDB directories: the manifest, SST files, blob
 // files and write-ahead logs (WALs), as left by a stopped or killed process or by a file copy.
-// Package datadir uses it to read the data directories of Restate nodes. It takes no lock, and needs
-// the OPTIONS file only to find WALs in another directory.
+// Package datadir uses it to read the data directories of Restate nodes. It takes no lock, and
+// needs the OPTIONS file only to find WALs in another directory.
 //
 // Every checksum is verified. Corrupt, truncated, missing and unsupported parts are reported by
 // DB.Problems, and the rest of the database is still read. All input is untrusted: lengths are
@@ -381,7 +381,8 @@ func (db *DB) replayWALs(family *familyState, visit func(keyVersion) bool) {
 			var record []byte
 			for more && err == nil {
 				if record, err = records.next(); err == nil {
-					batch := &container{file: name, block: blockHandle{offset: uint64(records.recordOffset)}, compressedWAL: records.compressed}
+					at := blockHandle{offset: uint64(records.recordOffset)}
+					batch := &container{file: name, block: at, compressedWAL: records.compressed}
 					err = decodeWriteBatch(record, func(familyID uint32, v keyVersion) {
 						v.container = batch
 						more = more && (familyID != family.id || number < family.logNumber || visit(v))

@@ -67,7 +67,8 @@ func TestDB_TellsLimitsAndUnknownFormatsFromDamage(t *testing.T) {
 		if flip > 0 {
 			content[len(content)-flip] ^= 1
 		}
-		return testrocksdb.Database("db", map[uint64][]byte{9: nil}, map[uint64][]byte{20: content}, testrocksdb.Family{Tables: []uint64{20}})
+		return testrocksdb.Database("db", map[uint64][]byte{9: nil}, map[uint64][]byte{20: content},
+			testrocksdb.Family{Tables: []uint64{20}})
 	}
 	wal := func(content []byte) fs.FS {
 		return testrocksdb.Database("db", map[uint64][]byte{9: content}, nil, testrocksdb.Family{})
@@ -100,7 +101,8 @@ func FuzzBlobReference(f *testing.F) {
 	f.Add([]byte{1, 5, 63, 1, 0}, append(make([]byte, 62), "kv"...))
 	f.Add([]byte{1, 5, 63, 0xff, 0xff, 0xff, 0xff, 0x0f, 7}, make([]byte, 100))
 	f.Fuzz(func(t *testing.T, reference, blobFile []byte) {
-		table := testrocksdb.Table{Format: 6}.Encode([]testrocksdb.KeyVersion{{Key: "k", Op: byte(opBlobReference), Value: string(reference)}}, nil)
+		versions := []testrocksdb.KeyVersion{{Key: "k", Op: byte(opBlobReference), Value: string(reference)}}
+		table := testrocksdb.Table{Format: 6}.Encode(versions, nil)
 		checkBoundedRead(t, fstest.MapFS{"db/000001.sst": {Data: table}, "db/000005.blob": {Data: blobFile}}, len(table)+len(blobFile))
 	})
 }

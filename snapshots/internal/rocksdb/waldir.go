@@ -73,8 +73,8 @@ func pathSuffixes(name string) (suffixes []string) {
 	return suffixes
 }
 
-// isWALDir reports whether dir has WALs but no database of its own, or is empty. An operator creates
-// an empty directory to declare that the original is lost.
+// isWALDir reports whether dir has WALs but no database of its own, or is empty. An operator
+// creates an empty directory to declare that the original is lost.
 func isWALDir(fsys fs.FS, dir string) bool {
 	if info, err := fs.Stat(fsys, dir); err != nil || !info.IsDir() { // opening a named pipe would block
 		return false

@@ -176,7 +176,8 @@ func (r *reader) readFile(name string) {
 	case etcd.IsRangeResponse(head):
 		store, err = etcd.ReadRangeResponse(name, whole, size)
 	case isDynamoDBExport(head):
-		err = text.Unsupportedf("items of a DynamoDB table, which are not supported: use the output of `restatectl metadata get` from a running cluster")
+		err = text.Unsupportedf("items of a DynamoDB table, which are not supported: " +
+			"use the output of `restatectl metadata get` from a running cluster")
 	case encoding != objectstore.UnknownEncoding:
 		r.readObject(name, encoding, whole, size)
 	default:

@@ -56,8 +56,8 @@ func IsIntact(fsys fs.FS, name string) bool {
 	return err == nil && len(db.Problems()) == 0
 }
 
-// WALDir returns the directory of fsys with the write-ahead logs of the named database, or "" if they
-// are in the database's own directory or were not copied.
+// WALDir returns the directory of fsys with the write-ahead logs of the named database, or "" if
+// they are in the database's own directory or were not copied.
 func WALDir(fsys fs.FS, name string) string { return rocksdb.WALDir(fsys, name) }
 
 // ErrNoDatabase is returned for a directory without a RocksDB database.

@@ -61,7 +61,8 @@ func (m *replica) digestAt(index uint64) (entryDigest, bool) {
 
 func (m *replica) addProblem(key string, err error) {
 	if len(m.store.Problems) < maxProblems {
-		m.store.Problems = append(m.store.Problems, stores.Problem{Key: key, Source: m.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
+		m.store.Problems = append(m.store.Problems,
+			stores.Problem{Key: key, Source: m.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
 	}
 }
 
@@ -91,7 +92,8 @@ func readReplica(dir dbDir) *replica {
 		}
 	}
 	if unapplied > 0 {
-		m.addProblem("", fmt.Errorf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.LastEntry.Index+1, unapplied))
+		m.addProblem("", fmt.Errorf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied",
+			m.LastEntry.Index+1, unapplied))
 	}
 	m.ClusterName, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
 	m.store.Problems = slices.Concat(dir.db.Problems(), m.store.Problems)

@@ -48,7 +48,8 @@ func Render(key string, payload []byte) (*Value, error) {
 	case codec == codecBilrost:
 		return nil, fmt.Errorf("the value is encoded in bilrost, which Restate uses only for %s", ruleBookKey)
 	default:
-		return nil, text.Unsupportedf("the value is in codec %d, which restate-lint cannot decode: a newer Restate may have written it", codec)
+		return nil, text.Unsupportedf(
+			"the value is in codec %d, which restate-lint cannot decode: a newer Restate may have written it", codec)
 	}
 }
 
