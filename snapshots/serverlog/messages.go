@@ -146,8 +146,9 @@ var messagePatterns = map[string]messagePattern{
 	"[Auto Recovery] Reconfiguration complete":       {kind: LogReconfigured, number: "log_metadata_version"},
 	"Reconfiguration complete":                       {kind: LogReconfigured, number: "log_metadata_version"},
 	"Could not reconfigure the log":                  {kind: ReconfigurationFailed, number: "log_metadata_version"},
-	// the first step of a new leader towards a new segment; seen with 1.8.1
-	"Failed to seal the chain": {kind: ReconfigurationFailed, needsRejectedWrite: true},
+	// A chain is sealed before it gets a new segment, by a new leader or by a reader; seen with 1.8.1.
+	"Reader failed to seal the chain": {kind: ReconfigurationFailed, needsRejectedWrite: true},
+	"Failed to seal the chain":        {kind: ReconfigurationFailed, needsRejectedWrite: true},
 
 	"[Auto Improvement] Bifrost will reconfigure logs": {kind: PlacementImproving},
 	"Seal task completed":                              {kind: SegmentSealed},
