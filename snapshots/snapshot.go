@@ -186,6 +186,7 @@ func (s *Snapshot) pruneGaps() {
 		})
 	}
 	s.excuseEmptyFiles()
+	s.excuseUnsupportedFiles()
 	if s.NoResponseReason() != "" { // one cause explains all missing documents
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
 	}
@@ -243,6 +244,18 @@ func (s *Snapshot) excuseEmptyFiles() {
 		gap := &s.Gaps[i]
 		gap.Damaged = gap.Damaged && !(unresponsive && gap.Kind.IsStored() && gap.Empty)
 	}
+}
+
+// excuseUnsupportedFiles removes the gaps that report damage in a file that was cut off by a limit
+// of restate-lint, such as the extraction limit of its archive.
+func (s *Snapshot) excuseUnsupportedFiles() {
+	unsupported := make(map[text.Untrusted]bool)
+	for _, gap := range s.Gaps {
+		if gap.Cause == documents.Unsupported {
+			unsupported[gap.Source] = true
+		}
+	}
+	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Damaged && unsupported[gap.Source] })
 }
 
 // fillFromCachedMetadata substitutes the queried node's cached metadata for documents that were not

@@ -93,6 +93,8 @@ func (b *builder) analyzePartition(id uint32) Partition {
 				s := b.appendBackoffInterval(m, leaderships)
 				add(s, (s.To != 0 || s.From >= b.allLogsSince) && !b.mayHideLeader(s, l.nodeHistory) &&
 					(!b.logsCoverStart || next.epoch <= l.epoch+2))
+			case m.IsRejectedWrite():
+				add(b.rejectedWriteInterval(m, messages), true)
 			case (m.Kind == serverlog.LogReconfigured || m.Kind == serverlog.ReconfigurationFailed) && m.Duration > slowReconfiguration:
 				add(Interval{From: m.LastTime - m.Duration, To: m.LastTime, Explanation: "its log could not get a new segment"}, true)
 			}
@@ -364,6 +366,19 @@ func (b *builder) appendBackoffInterval(m message, leaderships []leadership) Int
 	s.From = cmp.Or(s.From, m.Time-firstAppendWaveTimeout)
 	if others := startingBetween(leaderships, s.From+1, s.end()); len(others) > 0 {
 		s.To, s.AtLeast = others[0].From, false
+	}
+	return s
+}
+
+// rejectedWriteInterval returns the outage of a sealed log whose new segment the metadata store
+// rejects, according to m. It lasts until the log is reconfigured.
+func (b *builder) rejectedWriteInterval(m message, messages []message) Interval {
+	s := Interval{From: min(m.Time, m.LastTime-m.Duration), Explanation: "its log could not get a new segment"}
+	later := startingBetween(messages, m.LastTime, m.LastTime+episodeGap)
+	if i := slices.IndexFunc(later, func(m message) bool { return m.Kind == serverlog.LogReconfigured }); i >= 0 {
+		s.To = later[i].Time
+	} else if m.LastTime+episodeGap < b.To { // the retries ended without a trace
+		s.To, s.AtLeast = m.LastTime, true
 	}
 	return s
 }

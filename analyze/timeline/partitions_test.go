@@ -95,3 +95,18 @@ func TestNew_DisabledSchedulerIsAnOutageUntilTheNextLeader(t *testing.T) {
 		}
 	}
 }
+
+// A log whose new segment the metadata store rejects is not writable, even though its leader runs.
+func TestNew_RejectedWriteIsOutage(t *testing.T) {
+	const rejected = ` WARN restate_bifrost::read_stream: Reader failed to seal the chain log_id=0 err=database space exceeded`
+	for last, wantLength := range map[string]serverlog.Time{
+		"32 INFO restate_bifrost::appender: [Auto Recovery] Reconfiguration complete log_id=0": 12 * serverlog.Second,
+		"90 INFO restate_worker: Rebalancing the memory budget":                                10 * serverlog.Second,
+		"31 INFO restate_worker: Rebalancing the memory budget":                                0, // ongoing
+	} {
+		outages := timeline.New(readLog(t, becameLeaderLine, "20"+rejected, "25"+rejected, "30"+rejected, last)).Partitions[0].Outages
+		if len(outages) != 1 || max(outages[0].To-outages[0].From, 0) != wantLength {
+			t.Errorf("before %q: %+v", last, outages)
+		}
+	}
+}

@@ -20,6 +20,7 @@ import (
 
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testrocksdb"
+	"restate-lint/snapshots/text"
 )
 
 // agedDir holds inputs from old and full clusters; see its README.md.
@@ -144,6 +145,24 @@ func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
 	addFile(t, name, packed.Bytes())
 	for _, command := range [][]string{{"check"}, {"recover"}, {"export", "-o", t.TempDir()}} {
 		expectRun(t, append(command, name), 3, "restate-lint's limit", "not nodes_config.json: v|raft log|whole store")
+	}
+}
+
+func TestDocumentBeyondLimit_IsNotDamaged(t *testing.T) {
+	const nodes = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`
+	const emptyLog = `[0,{"chain":[]}]`
+	var packed bytes.Buffer
+	compressor := gzip.NewWriter(&packed)
+	_, _ = io.WriteString(compressor, `{"version":1,"logs":[`+strings.Repeat(" ", 1<<20)+`]}`) // a buffer cannot fail
+	_ = compressor.Close()
+	for name, content := range map[string][]byte{
+		"bifrost_config.json.gz": packed.Bytes(), // beyond the extraction limit
+		"bifrost_config.json":    []byte(`{"version":1,"logs":[` + strings.Repeat(emptyLog+",", text.MaxElements) + emptyLog + `]}`),
+	} {
+		dir := t.TempDir()
+		addFile(t, filepath.Join(dir, "nodes_config.json"), []byte(nodes))
+		addFile(t, filepath.Join(dir, name), content)
+		expectRun(t, []string{"check", "--format", "json", "--rule", "capture-damaged", dir}, 3, `"cause": ?"unsupported"`, `not "damaged"`)
 	}
 }
 

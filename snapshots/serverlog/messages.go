@@ -146,7 +146,8 @@ var messagePatterns = map[string]messagePattern{
 	"[Auto Recovery] Reconfiguration complete":       {kind: LogReconfigured, number: "log_metadata_version"},
 	"Reconfiguration complete":                       {kind: LogReconfigured, number: "log_metadata_version"},
 	"Could not reconfigure the log":                  {kind: ReconfigurationFailed, number: "log_metadata_version"},
-	// A chain is sealed before it gets a new segment, by a new leader or by a reader; seen with 1.8.1.
+	// A chain is sealed before it gets a new segment, by a new leader or by a reader; seen with
+	// 1.8.1.
 	"Reader failed to seal the chain": {kind: ReconfigurationFailed, needsRejectedWrite: true},
 	"Failed to seal the chain":        {kind: ReconfigurationFailed, needsRejectedWrite: true},
 

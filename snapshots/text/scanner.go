@@ -26,8 +26,8 @@ const (
 var (
 	ErrTruncated = errors.New("truncated in the middle of a value")
 	ErrTooDeep   = errors.New("nested deeper than " + strconv.Itoa(maxDepth) + " levels")
-	ErrTooLarge  = errors.New("a single value is larger than 64 MiB")
-	ErrTooMany   = errors.New("a list or an object has more than " + strconv.Itoa(MaxElements) + " elements")
+	ErrTooLarge  = Unsupportedf("a single value is larger than 64 MiB")
+	ErrTooMany   = Unsupportedf("a list or an object has more than %d elements", MaxElements)
 )
 
 // A SyntaxError reports invalid JSON at a byte offset of the source.
