@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
 )
@@ -86,10 +87,28 @@ func (c *collector) readPath(arg string) error {
 	if loc.archivePath != "" || !isDir {
 		c.currentDir = path.Dir(cmp.Or(loc.archivePath, loc.absPath))
 	}
+	defer c.reportArchiveProblems(loc)
 	if isDir {
 		return c.readDir(loc)
 	}
 	return c.readFile(loc)
+}
+
+// reportArchiveProblems reports what could not be read of the archives and compressed files at,
+// above and below loc. A log in them would otherwise just seem to end early.
+func (c *collector) reportArchiveProblems(loc location) {
+	tree, ok := loc.fsys.(*archives.FS)
+	if !ok {
+		return
+	}
+	for _, problem := range tree.Problems() {
+		below, isBelow := strings.CutPrefix(path.Join("/", problem.Path), strings.TrimSuffix(path.Join("/", loc.dir), "/")+"/")
+		if isBelow {
+			c.reportError(filepath.Join(loc.displayPath, filepath.FromSlash(below)), problem.Err)
+		} else if problem.Path == "." || strings.HasPrefix(loc.dir+"/", problem.Path+"/") {
+			c.reportError(loc.displayPath, problem.Err)
+		}
+	}
 }
 
 // readFile reads the file at loc, which may be a server log, a document or a store.
