@@ -66,7 +66,7 @@ func ListGaps(s *snapshots.Snapshot) []Gap {
 func listDocuments(s *snapshots.Snapshot) []Document {
 	documents := make([]Document, len(s.Documents))
 	for i, d := range s.Documents {
-		documents[i] = Document{Kind: d.Key(), Source: d.Source.Name, Bytes: d.Source.Size, Version: uint32(d.Version)}
+		documents[i] = Document{Kind: d.Key(), Source: d.Source.Name, Bytes: d.Source.Original().Size, Version: uint32(d.Version)}
 	}
 	return documents
 }

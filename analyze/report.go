@@ -101,6 +101,8 @@ type Result struct {
 	Timeline  *timeline.Timeline `json:"timeline,omitempty"`
 	Documents []Document         `json:"documents"`
 	Gaps      []Gap              `json:"gaps"`
+	// Coverage says what was read from loose files, and what the nodeset check lacks.
+	Coverage Coverage `json:"coverage,omitzero"`
 	// Outcomes has one entry for every selected rule, sorted by rule id.
 	Outcomes []Outcome `json:"outcomes"`
 	// Findings is sorted by descending severity, then by rule and subject.

@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -115,17 +114,6 @@ const noProblemsLabel = "NO PROBLEMS FOUND"
 // documents that the nodeset check compares.
 const NotCheckedLabel = "NOT CHECKED"
 
-// IsPartialExport reports whether the capture consists of exported documents or pasted output, and
-// lacks the nodes configuration or the log metadata. Live captures and copied stores do not count,
-// because the report already explains why a document is missing from them. It returns false if
-// r.Snapshot is nil.
-func (r *Result) IsPartialExport() bool {
-	s := r.Snapshot
-	return s != nil && s.Live == nil && s.Manifest == nil && len(s.Stores) == 0 &&
-		(s.Pasted != nil || slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind.IsStored() })) &&
-		(s.Document(documents.BifrostConfig) == nil || s.Document(documents.NodesConfig) == nil)
-}
-
 // UpdateVerdict recomputes r.Verdict. Only callers that edit r.Findings directly need to call it. A
 // result without Health has no verdict.
 func (r *Result) UpdateVerdict() {
@@ -140,9 +128,8 @@ func (r *Result) UpdateVerdict() {
 	switch {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(problems)
-	case status.Service == health.ServiceUnknown && r.IsPartialExport() && r.Snapshot.Pasted == nil && !incomplete:
-		v = newVerdict(NotCheckedLabel, "nodesets need both nodes_config and bifrost_config")
-		v.Severity = lint.Note
+	case status.Service == health.ServiceUnknown && r.IsPartialExport() && !incomplete:
+		v = r.Coverage.verdict()
 	case v.Severity > 0:
 	case incomplete:
 		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.", status.Headline.String())

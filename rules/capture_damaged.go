@@ -29,7 +29,6 @@ var _ = register(lint.Rule{
 			text.DuplicateKey:     "duplicate key",
 			text.ControlCharacter: "unescaped control character in a string",
 			text.InvalidUTF8:      "invalid UTF-8",
-			text.ForeignText:      "unexpected text before the document",
 		}
 		var rounded []snapshots.Anomaly
 		forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
@@ -49,10 +48,7 @@ var _ = register(lint.Rule{
 				Pos:      anomaly.Pos,
 				Steps:    []lint.Step{{Command: recaptureCommand(anomaly.Document)}},
 			}
-			switch anomaly.Kind {
-			case text.ForeignText:
-				f.Expected = "only the document"
-			case text.DuplicateKey:
+			if anomaly.Kind == text.DuplicateKey {
 				f.Title += ": " + anomaly.Value
 				f.Expected = "unique keys"
 				f.Why += " restate-lint uses the first value; other tools may use the last."

@@ -14,12 +14,13 @@ import (
 )
 
 var _ = register(lint.Rule{
-	ID:       "log-server-data-loss",
-	Severity: lint.Error,
-	Category: lint.Nodes,
-	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Priority: 50, InHeadline: true},
-	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
+	ID:         "log-server-data-loss",
+	Severity:   lint.Error,
+	Category:   lint.Nodes,
+	Requires:   []documents.Kind{documents.NodesConfig},
+	Urgency:    lint.Urgency{Priority: 50, InHeadline: true},
+	Explains:   []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
+	RunPartial: reportPastedDataLoss,
 	Run: func(pass *lint.Pass) {
 		emptied := pass.Health.Evidence().Durability.LogStores.Damaged
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {

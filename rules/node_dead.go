@@ -25,6 +25,7 @@ var _ = register(lint.Rule{
 		nodeLossAffectsNodesets,
 		lint.Explain(lint.SameCluster, "log-trim-blocked"),
 	},
+	RunPartial: reportPastedDownNodes,
 	Run: func(pass *lint.Pass) {
 		live := pass.Snapshot.Live
 		if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {

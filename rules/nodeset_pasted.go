@@ -54,7 +54,7 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Lo
 				Pos: loglets[i].Pos,
 			}
 		},
-		Steps: func(lint.Set) []lint.Step { return exportMetadataSteps() },
+		Steps: func(lint.Set) []lint.Step { return exportMetadataSteps(pass.Snapshot) },
 	})
 }
 
@@ -82,11 +82,19 @@ func formatPresences(s *snapshots.Snapshot, nodeset []cluster.NodeID) string {
 	return "[" + strings.Join(members, ", ") + "]"
 }
 
-// exportMetadataSteps returns the steps that export both documents of the nodeset check. The nodes
-// configuration comes last, so that it includes every node that the log metadata references.
-func exportMetadataSteps() []lint.Step {
+// exportMetadataSteps returns the steps that export the documents for which pasted output stands
+// in. The nodes configuration comes last, so that it includes every node that the log metadata
+// references.
+func exportMetadataSteps(s *snapshots.Snapshot) []lint.Step {
+	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
+	if s.Logs != nil {
+		return []lint.Step{{
+			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
+			Command: metadataGetCommand(documents.NodesConfig),
+		}}
+	}
 	return []lint.Step{{
-		Do:      message.New("Export the log metadata. Pasted output is not enough to find all affected segments and a safe remediation."),
+		Do:      message.New("Export the log metadata. " + reason),
 		Command: metadataGetCommand(documents.BifrostConfig),
 	}, {
 		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),

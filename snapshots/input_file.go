@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -31,8 +32,6 @@ func explainUnrecognizedFile(f *inputFile) string {
 		return reasonUTF16
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
 		return "a single file of a RocksDB database: pass the database directory instead"
-	case bytes.Contains(start, []byte("EFF-NODESET")):
-		return "the output of `restatectl logs describe` omits removed nodes, so its nodesets cannot be checked"
 	case restatectlHeadingPattern().Match(text.StripColors(start)):
 		return reasonPartialOutput
 	case path.Ext(base) == ".toml" && f.Size <= maxAuxiliaryFileSize:
@@ -83,6 +82,12 @@ func textResemblance(head []byte) string {
 const ExportHint = "check the output of `restatectl metadata get -k nodes_config` and `restatectl metadata get -k bifrost_config`, " +
 	"or take a full capture with `restate-lint capture`"
 
+// missingLogsHint replaces ExportHint for input that lists the nodes, but has no nodeset.
+const missingLogsHint = "add the output of `restatectl metadata get -k bifrost_config`, or take a full capture with `restate-lint capture`"
+
+// reasonEffectiveNodesets describes output of `restatectl logs describe` that lacks PARAMS.
+const reasonEffectiveNodesets = "without --extra, `restatectl logs describe` omits removed nodes, so its nodesets cannot be checked"
+
 // restatectlHeadingPattern matches the headings of restatectl's human-readable tables. It is
 // unanchored because a shell prompt or color codes may precede a heading.
 var restatectlHeadingPattern = text.LazyRegexp(
@@ -91,16 +96,52 @@ var restatectlHeadingPattern = text.LazyRegexp(
 // reasonNotJSON is the reason of a gap for a file that does not start like a JSON document.
 const reasonNotJSON = "not JSON"
 
-// An inputFile is a source that is being read, with counts of what was found in it.
+// An Input is a file that was read, with what was recognized in it.
+type Input struct {
+	Source text.Untrusted `json:"source"`
+	// Contents lists each sort of content once, in the order of the file.
+	Contents []Content `json:"contents"`
+}
+
+// A Content is a sort of content in a file: a documents.Kind, a pasted.Command, or one of the
+// constants. The values appear in reports.
+type Content string
+
+// The contents that are neither documents nor tables of restatectl.
+const (
+	contentManifest       Content = "capture manifest"
+	contentDump           Content = "status dump"
+	contentEmptyResult    Content = "empty result"
+	contentWarnings       Content = "restatectl warnings"
+	contentServerLog      Content = "server log"
+	contentServerConfig   Content = "server configuration"
+	contentDeployment     Content = "deployment manifest"
+	contentVariables      Content = "environment variables"
+	contentDataDirListing Content = "data directory listing"
+)
+
+// An inputFile is a source that is being read, with what was found in it.
 type inputFile struct {
 	*text.Source
+	// scanner reads the file from its start. Detectors only look ahead.
+	scanner *text.Scanner
+	whole   []byte // see content
 	// key is the metadata key if the source is a value from a metadata store, and "" for a file.
 	key string
+	// named is set if the user named the file, and mounted if a compose file did. The format of a
+	// named file depends on its content alone. Other files were found in a directory, where names
+	// decide which formats are worth trying.
+	named, mounted bool
 	// expected is set if the source should contain a document, because the user named it or its
 	// name suggests one. Other unrecognized files are skipped silently, since exports contain many.
 	expected bool
 
-	documentCount, unrecognizedCount, nullCount int
+	contents   []Content
+	valueCount int // JSON values other than rows
+	// hasNull, hasEmptyArray and hasOtherJSON are set for JSON values that are not documents.
+	hasNull, hasEmptyArray, hasOtherJSON bool
+	// rejection is why the first JSON value that may have been meant as a document is none.
+	rejection *documents.Gap
 	// hasGap is set once a gap was created for the file.
 	hasGap bool
 	// isRepositoryListing is set once the file was read as a text listing of the snapshot
@@ -108,20 +149,54 @@ type inputFile struct {
 	isRepositoryListing bool
 }
 
-func newInputFile(source *text.Source, key string, explicit bool) *inputFile {
+func newInputFile(source *text.Source, key string, named bool) *inputFile {
 	name := string(source.Name)
 	return &inputFile{
 		Source:   source,
 		key:      key,
-		expected: explicit || key != "" || documents.IsDocumentFileName(name) || path.Ext(name) == ".json" || textFileKind(name) != "",
+		named:    named,
+		expected: named || key != "" || documents.IsDocumentFileName(name) || path.Ext(name) == ".json" || textFileKind(name) != "",
 	}
+}
+
+func (f *inputFile) addContent(content Content) {
+	if !slices.Contains(f.contents, content) {
+		f.contents = append(f.contents, content)
+	}
+}
+
+// isJSON reports whether the file starts like JSON.
+func (f *inputFile) isJSON() bool { return startsLikeJSON(f.scanner.Lookahead(manifestSniffSize)) }
+
+// mayBeText reports whether the formats other than JSON are worth trying.
+func (f *inputFile) mayBeText() bool {
+	return (f.named || path.Ext(string(f.Name)) != ".json") && !f.isJSON()
+}
+
+// content returns the whole file, which is read at most once. It returns nil if the file has more
+// than limit bytes.
+func (f *inputFile) content(limit int64) []byte {
+	if f.Size > limit {
+		return nil
+	} else if f.whole == nil {
+		f.whole = f.Head(f.Size)
+	}
+	return f.whole
+}
+
+// smallText returns the content of a file that may be text and can be parsed as a whole, or nil.
+func (f *inputFile) smallText() []byte {
+	if !f.mayBeText() {
+		return nil
+	}
+	return f.content(maxAuxiliaryFileSize)
 }
 
 // isCapturedOutput reports whether the file is a JSON file in one of the directories in which
 // `restate-lint capture` stores the output of restatectl. Such a file is not a server log.
 func (f *inputFile) isCapturedOutput() bool {
 	dir := path.Base(path.Dir(string(f.Name)))
-	return (dir == "metadata" || dir == "restatectl") && path.Ext(string(f.Name)) == ".json"
+	return !f.named && (dir == "metadata" || dir == "restatectl") && path.Ext(string(f.Name)) == ".json"
 }
 
 // textFileKind returns the kind of a non-JSON file, based on the path at which `restate-lint
@@ -162,7 +237,7 @@ func (f *inputFile) shouldHaveRows() bool {
 // isTruncatedText reports whether a listing of the snapshot repository, or a text file written by
 // the capture script, ends in the middle of a line.
 func (f *inputFile) isTruncatedText() bool {
-	if textFileKind(string(f.Name)) == "" && !f.isRepositoryListing || f.Size == 0 {
+	if (f.named || textFileKind(string(f.Name)) == "") && !f.isRepositoryListing || f.Size == 0 {
 		return false
 	}
 	end, err := f.Open(f.Size - 1)
@@ -177,6 +252,11 @@ func (f *inputFile) isTruncatedText() bool {
 // newGap returns a gap for the file with the given reason, and marks the file as having one.
 func (f *inputFile) newGap(reason string) documents.Gap {
 	f.hasGap = true
+	return f.describeGap(reason)
+}
+
+// describeGap returns a gap for the file with the given reason.
+func (f *inputFile) describeGap(reason string) documents.Gap {
 	if f.key != "" {
 		return documents.Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
 	}

@@ -144,7 +144,7 @@ func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResu
 	if t == nil {
 		return res, res != nil
 	}
-	if res == nil || res.table != t {
+	if res == nil || res.table != t || res.Source != r.source {
 		res = r.resultFor(t, start)
 	}
 	r.cells.document, r.cells.Columns = res.Document, t.columns
@@ -160,7 +160,7 @@ func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResu
 }
 
 func (r *resultReader) resultFor(t *tableSpec, start int64) *queryResult {
-	i := slices.IndexFunc(r.results, func(known *queryResult) bool { return known.table == t })
+	i := slices.IndexFunc(r.results, func(known *queryResult) bool { return known.table == t && known.Source == r.source })
 	if i < 0 {
 		i = len(r.results)
 		r.results = append(r.results, &queryResult{

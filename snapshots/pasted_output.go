@@ -1,31 +1,30 @@
 package snapshots
 
 import (
-	"bytes"
-	"cmp"
-	"path"
+	"slices"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
 )
 
-// readPasted adds the facts in content, the text of f, to Snapshot.Pasted. It reports whether f has
-// any and needs no further reading, which it does if a JSON document was pasted along with them.
-func (r *Reader) readPasted(f *inputFile, content []byte) (done bool) {
-	if s := r.snapshot; s.Nodes != nil && s.Logs != nil && path.Base(path.Dir(string(f.Name))) == "restatectl" && pasted.Resembles(content) {
-		return !bytes.Contains(content, []byte("\n{")) // the documents have all of its facts
+// HasPastedEvidence reports whether pasted restatectl output gives the rules something to check.
+func (s *Snapshot) HasPastedEvidence() bool {
+	return s.HasPastedNodesets() || len(s.Pasted.NodesWithLostData()) > 0
+}
+
+// ReportedDown returns one observation for each node that some observation shows as offline or
+// dead, and none as running. The result is sorted by node.
+func (s *Snapshot) ReportedDown() (down Observations) {
+	for rest := s.Observations; len(rest) > 0; {
+		own := rest.ForTarget(rest[0].Target.ID)
+		i := slices.IndexFunc(own, func(o Observation) bool { return o.State == Offline || o.State == Dead })
+		if i >= 0 && own[i].Target.ID != 0 && !slices.ContainsFunc(own, func(o Observation) bool { return o.State.IsRunning() }) {
+			down = append(down, own[i])
+		}
+		rest = rest[len(own):]
 	}
-	output := cmp.Or(r.snapshot.Pasted, new(pasted.Output))
-	wasTruncated := output.Truncated
-	if !output.Read(f.Source, content) {
-		return false
-	}
-	r.snapshot.Pasted = output
-	if output.Truncated && !wasTruncated {
-		r.addFileGap(f, "too many loglets or nodes for pasted text: export the metadata as JSON")
-	}
-	return !bytes.Contains(content, []byte("\n{"))
+	return down
 }
 
 // HasPastedNodesets reports whether nodesets can be checked or described with the help of pasted

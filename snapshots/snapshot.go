@@ -30,6 +30,9 @@ type Snapshot struct {
 	Name text.Untrusted
 	// Documents lists the documents in use, sorted by kind, then by partition.
 	Documents []*documents.Document
+	// Inputs lists the files in which something was recognized, in the order in which they were read.
+	// It is nil unless the capture consists of loose files.
+	Inputs []Input
 	// Size is the total size in bytes of the sources of Documents.
 	Size int64
 	// Gaps lists the data that is missing or unreadable.
@@ -384,7 +387,7 @@ func (s *Snapshot) NoResponseReason() FailureReason {
 // deployment files, which can be checked before a cluster exists.
 func (s *Snapshot) HasOnlySettings() bool {
 	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0 &&
-		!s.HasPastedNodesets()
+		!s.HasPastedEvidence()
 }
 
 // HasOnlyRepository reports whether all documents of the capture come from the partition snapshot
@@ -522,14 +525,19 @@ func (s *Snapshot) NoDocumentsError(oneFile bool, livenessSummary string) error 
 		}
 		seen[key] = true
 	}
-	if len(s.Observations) > 0 || s.Pasted != nil {
+	if s.Pasted != nil && s.Pasted.HasEffectiveNodesets {
+		reasons = append(reasons, reasonEffectiveNodesets)
+	}
+	if len(s.Observations) > 0 || s.Pasted != nil && !s.Pasted.HasEffectiveNodesets {
 		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput))
 	}
 	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
 		return errors.New("contains server logs but no capture: try restate-lint timeline")
 	}
 	message := cmp.Or(strings.Join(reasons, "; "), "contains no Restate metadata")
-	if needsHint {
+	if needsHint && s.Pasted.HasAllNodes() {
+		message += ". " + wording.Capitalize(missingLogsHint)
+	} else if needsHint {
 		message += ". " + wording.Capitalize(ExportHint)
 	}
 	return errors.New(message)

@@ -64,6 +64,7 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 // what could not be checked. An urgent plan precedes the findings.
 func (p *page) addResult(r *analyze.Result) {
 	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
+	p.addInputs(r.Coverage.Inputs)
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Health.Steps) > 0
 	if needsAttention || hasFindings {

@@ -78,7 +78,7 @@ func (p *pagePrinter) printResult(r *analyze.Result) error {
 		page.addHeading(2, boldStyle.terminalSpan("== "), boldStyle.span(r.Name.String()), boldStyle.terminalSpan(" =="))
 	}
 	page.addResult(r)
-	page.addMissingMetadata(r)
+	page.addMissingMetadata(r.Coverage)
 	if !p.MultipleCaptures && !p.isComment {
 		if p.Width > 0 && bytes.Count(p.render(page), []byte("\n")) > screenLines {
 			// the first verdict has scrolled out of view

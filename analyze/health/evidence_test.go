@@ -99,7 +99,7 @@ func TestAssess_UnparsableStandbyDoesNotVote(t *testing.T) {
 	const head = " NODE-ID  NAME  UPTIME  METADATA  ROLES\n N1:1     n1    24s     Member    admin\n N2:1     n2    24s     Member    admin\n"
 	for row, known := range map[string]bool{
 		" N3:1     узел  12s     Standby   admin\n":        true,
-		" N3:1     a long name  12s     Standby   admin\n": false,
+		" N3:1     a much longer name 12s Standby admin\n": false,
 	} {
 		c := remediation.Diagnose(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 			files["restatectl/status.txt"] = &fstest.MapFile{Data: []byte(head + row)}

@@ -37,7 +37,11 @@ func runExport(c *invocation) error {
 		return err
 	}
 	files := documentsToExport(s)
-	if err := checkOutsideCaptureDir(c.inputs[0], dir); err != nil {
+	names, outputs := slices.Sorted(maps.Keys(files)), []string{dir}
+	for _, name := range names {
+		outputs = append(outputs, filepath.Join(dir, name))
+	}
+	if err := checkOutsideCaptures(c.inputs, outputs...); err != nil {
 		return err
 	} else if len(files) == 0 {
 		return fmt.Errorf("%s: contains no metadata store documents", s.Name)
@@ -49,7 +53,6 @@ func runExport(c *invocation) error {
 		return fileError(dir, err)
 	}
 	defer func() { _ = root.Close() }()
-	names := slices.Sorted(maps.Keys(files))
 	var errs *multierror.Error
 	for _, name := range names {
 		if _, err := root.Lstat(name); err == nil && !c.Bool("force") {

@@ -97,16 +97,6 @@ func splitLooseCaptures(captures ...load.Capture) (split []load.Capture) {
 	return split
 }
 
-// checkOutsideCaptureDir is like checkOutsideCaptures, but also rejects the directory of a
-// single-file capture. It is for output that could later be mistaken for part of the capture.
-func checkOutsideCaptureDir(capture load.Capture, path string) error {
-	parts := splitLooseCaptures(capture)
-	for i := range parts {
-		parts[i].Path = captureDir(parts[i])
-	}
-	return checkOutsideCaptures(parts, path)
-}
-
 // resolvePath returns the absolute path with symlinks resolved, even if its last elements do not
 // exist yet.
 func resolvePath(path string) string {

@@ -99,7 +99,7 @@ func verifyRecovery(c *invocation, s *snapshots.Snapshot, dir string) error {
 // steps need into it.
 func writePlan(capture load.Capture, dir string, plan *recovery.Plan) error {
 	var saved bytes.Buffer
-	if err := cmp.Or(checkOutsideCaptureDir(capture, dir), format.EncodeJSON(&saved, plan)); err != nil {
+	if err := cmp.Or(checkOutsideCaptures([]load.Capture{capture}, dir), format.EncodeJSON(&saved, plan)); err != nil {
 		return err
 	}
 	plan.Files[recovery.PlanFile], plan.Files["plan.txt"] = saved.Bytes(), []byte(format.TextOptions{}.Render(format.RecoveryPlan(plan)))

@@ -120,7 +120,7 @@ func writePrivateFile(c *invocation, name string, text []byte) error {
 	if name == "" {
 		c.print(string(text))
 		return nil
-	} else if err := checkOutsideCaptureDir(c.inputs[0], name); err != nil {
+	} else if err := checkOutsideCaptures(c.inputs, name); err != nil {
 		return err
 	}
 	// a replaced file keeps its mode, so restrict it first

@@ -82,6 +82,12 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 	case repository.IsJSONListing(f.Content):
 		out.Name = strings.TrimSuffix(out.Name, ".json") + ".txt"
 		out.Content = r.redactListing(repository.JSONListingAsText(f.Content))
+	case slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Source != source }):
+		// The documents were quoted, or inside a JSON string.
+		for _, d := range s.Documents {
+			content, _ := d.Text() // verification notices a document that is lost
+			out.Content = append(out.Content, padToSizeOf(content, r.redactJSONStream(content))...)
+		}
 	case isJSON:
 		out.Content = r.redactJSONStream(f.Content)
 		out.Content = padToSizeOf(f.Content, out.Content)

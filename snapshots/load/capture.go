@@ -69,13 +69,14 @@ type Capture struct {
 	Parts []Capture
 
 	loc     location        // where Find found the capture; zero otherwise
+	isLoose bool            // Files were named one by one, and not found in a directory
 	skipped []documents.Gap // folders with evidence that is not among Files
 }
 
 // Read parses the capture's files into a snapshot. Unreadable and unrecognized files are recorded
 // as gaps.
 //
-// Read returns an error only if it finds no document, no server configuration, no pasted nodeset
+// Read returns an error only if it finds no document, no server configuration, no pasted evidence
 // and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
 // the name of the capture, nor that of its only file if the two are equal.
 func (c Capture) Read() (*snapshots.Snapshot, error) {
@@ -83,7 +84,11 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	for _, name := range c.possibleOrigins() {
 		r.AddInputFile(name)
 	}
+	if c.isLoose {
+		r.ListInputs()
+	}
 	onlyFile := len(c.Files) == 1
+	named := c.isLoose || onlyFile
 	var storeFiles []string
 	var summarized []*stores.Store // stores that are known only from a store summary
 	// bytes of small files to keep in memory; a typical capture has about 500 KB
@@ -111,24 +116,20 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 			r.AddGap(documents.Gap{Source: source.Name, Damaged: true,
 				Reason: "written by an older restate-lint: run `restate-lint redact` on the original capture again"})
 		} else {
-			r.ReadFile(source, "", onlyFile)
+			r.ReadFile(source, "", named)
 		}
 	}
 	siblingFS := c.FS
 	if file, ok := c.FS.(singleFileFS); ok {
 		siblingFS = rootedFS(filepath.Dir(file.path))
 	}
-	for _, name := range r.UnreadMounts() {
-		if info, err := fs.Stat(siblingFS, name); err == nil && info.Mode().IsRegular() {
-			r.ReadFile(text.NewSource(siblingFS, name), "", false)
-		}
-	}
+	r.ReadMounts(siblingFS)
 	if hasIncompleteArchive(c.loc, storeFiles) {
 		storeFiles = nil // the stores would seem damaged, and yield outdated values
 	}
 	scanned := storescan.Read(c.FS, storeFiles...)
 	for _, name := range scanned.OtherFiles {
-		r.ReadFile(text.NewSource(c.FS, name), "", onlyFile)
+		r.ReadFile(text.NewSource(c.FS, name), "", named)
 	}
 	for _, problem := range scanned.Unreadable {
 		r.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Cause: problem.Cause, Reason: problem.Reason})
@@ -140,8 +141,8 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	}
 	s := r.Snapshot()
 	// Three inputs are useful without documents: a restate.toml before the cluster exists, the
-	// error output of a cluster that did not respond, and pasted nodesets.
-	if len(s.Documents) == 0 && !s.HasOnlySettings() && s.NoResponseReason() == "" && !s.HasPastedNodesets() {
+	// error output of a cluster that did not respond, and pasted tables.
+	if len(s.Documents) == 0 && !s.HasOnlySettings() && s.NoResponseReason() == "" && !s.HasPastedEvidence() {
 		return s, s.NoDocumentsError(onlyFile, "")
 	}
 	return s, nil

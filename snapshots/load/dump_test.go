@@ -100,7 +100,6 @@ func (d *dumper) textAt(at text.Position) string {
 
 var anomalyNames = map[text.AnomalyKind]string{
 	text.DuplicateKey: "duplicate key", text.ControlCharacter: "control character", text.InvalidUTF8: "invalid UTF-8",
-	text.ForeignText:   "foreign text",
 	text.RoundedNumber: "rounded number", text.UnknownValue: "unknown value", text.InvalidValue: "invalid value",
 }
 

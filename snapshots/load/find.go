@@ -545,7 +545,7 @@ func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location,
 // newFileCapture returns the capture that consists of the single file at loc.
 func newFileCapture(loc location) Capture {
 	capture := newDirCapture(location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}, []string{path.Base(loc.dir)})
-	capture.Name = path.Base(loc.dir)
+	capture.Name, capture.isLoose = path.Base(loc.dir), true
 	return capture
 }
 

@@ -64,7 +64,7 @@ func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
 	if dir != "" && f.captures[dir] == nil {
 		loc = location{absPath: dir, namePath: dir}
 	}
-	capture.Name = path.Base(loc.namePath)
+	capture.Name, capture.isLoose = path.Base(loc.namePath), true
 	return loc, capture, true
 }
 

@@ -1,37 +1,43 @@
-// Package pasted parses the human-readable output of restatectl, as operators paste it into issues
-// and change records: several commands in one text, with prompts, color codes or quote markers.
+// Package pasted parses text as operators paste it from a terminal into issues and change records:
+// several commands in one text, with prompts, color codes or quote markers.
 //
-// It extracts only what the nodeset check needs, because the text proves less than the metadata:
+// JSONValues finds the JSON in such a text, and ReadTables the tables of restatectl. An Output
+// collects what the rows prove, which is less than the metadata does:
 //
-//   - `nodes list` shows the registered nodes and omits tombstones. A node that it does not list is
-//     either removed or unknown.
+//   - `status`, `nodes list` and the SQL table nodes show the registered nodes and omit tombstones.
+//     A node that they do not list is either removed or unknown.
 //   - `logs list` shows the whole nodeset of each log's open segment, and no sealed segment.
+//   - `logs describe --extra` and the SQL table logs show the whole nodesets of some or all
+//     segments. Without --extra, `logs describe` omits removed nodes, so it proves nothing.
 //   - `replicated-loglet info` shows the whole nodeset of one loglet. It reports a removed
 //     sequencer. It panics on an unknown member, and in Restate 1.2 also on a removed one.
-//   - `logs describe` omits removed nodes from nodesets, so it is ignored.
 //
 // The formats are those of restatectl 1.5 to 1.7.
 package pasted
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
-const (
-	// maxLineLength is the length in bytes above which a line is not parsed. A row with the largest
-	// nodeset, 128 members, has about 1,000.
-	maxLineLength = 4 << 10
-	// maxEntries limits both the loglets and the nodes that an Output keeps.
-	maxEntries = 1 << 14
-)
+// maxEntries limits both the loglets and the nodes that an Output keeps.
+const maxEntries = 1 << 14
+
+// A Node is a registered node that a table lists.
+type Node struct {
+	ID cluster.NodeID
+	// StorageState is "" if no table shows it. StorageStatePos is its position.
+	StorageState    cluster.StorageState
+	StorageStatePos text.Position
+}
 
 // A Loglet is a replicated loglet whose nodeset the text shows.
 type Loglet struct {
@@ -63,278 +69,190 @@ const (
 // IsAbsent reports whether the node is known not to be registered.
 func (p Presence) IsAbsent() bool { return p != Unverified && p != Registered }
 
-// An Output accumulates the facts in one or more texts. The zero value is empty and ready for Read.
+// An Output accumulates the facts in tables. The zero value is empty and ready for Add.
 type Output struct {
-	// Truncated is set if the text has more loglets or nodes than are kept.
+	// Truncated is set if the tables have more loglets or nodes than are kept.
 	Truncated bool
+	// LacksNodesets is set if a table of loglets was shortened, or has a nodeset that is unreadable.
+	LacksNodesets bool
+	// HasEffectiveNodesets is set if a table of LogsDescribe was ignored.
+	HasEffectiveNodesets bool
 
 	loglets map[cluster.LogletID]*Loglet
-	nodes   *nodeList                   // the list with the highest version, or nil
 	absent  map[cluster.NodeID]Presence // nodes that restatectl itself reported as absent
-}
 
-// A nodeList is the output of one `restatectl nodes list`.
-type nodeList struct {
-	version uint64
-	ids     map[cluster.NodeID]bool
-	// partial is set if rows may be missing, so that an unlisted node may be registered.
-	partial bool
+	// nodes holds the rows of the tables that show nodesVersion, the highest version of the nodes
+	// configuration. hasAllNodes is set if one of these tables lists every registered node.
+	nodes        map[cluster.NodeID]Node
+	nodesVersion uint64
+	hasAllNodes  bool
 }
 
 // Loglets returns the loglets, sorted by id.
 func (o *Output) Loglets() []*Loglet {
-	return slices.SortedFunc(maps.Values(o.loglets), func(a, b *Loglet) int { return cmp.Compare(a.ID, b.ID) })
+	loglets := slices.SortedFunc(maps.Values(o.loglets), func(a, b *Loglet) int { return cmp.Compare(a.ID, b.ID) })
+	for i := 1; i < len(loglets); i++ {
+		if previous := loglets[i-1]; previous.ID.Log() == loglets[i].ID.Log() {
+			previous.Sealed = true
+		}
+	}
+	return loglets
 }
+
+// NodesWithLostData returns the nodes in the storage state data-loss, sorted by id. The receiver
+// may be nil.
+func (o *Output) NodesWithLostData() (nodes []Node) {
+	if o == nil {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(o.nodes)) {
+		if o.nodes[id].StorageState == cluster.StorageDataLoss {
+			nodes = append(nodes, o.nodes[id])
+		}
+	}
+	return nodes
+}
+
+// HasAllNodes reports whether the tables list every registered node. The receiver may be nil.
+func (o *Output) HasAllNodes() bool { return o != nil && o.hasAllNodes }
 
 // Presence returns what the text proves about the node id. It never returns Unknown.
 func (o *Output) Presence(id cluster.NodeID) Presence {
-	switch {
+	switch _, listed := o.nodes[id]; {
 	case o.absent[id] != "":
 		return o.absent[id]
-	case o.nodes != nil && o.nodes.ids[id]:
+	case listed:
 		return Registered
-	case o.nodes != nil && !o.nodes.partial:
+	case o.hasAllNodes:
 		return RemovedOrUnknown
 	}
 	return Unverified
 }
 
-// markers are the strings of which a text needs at least one to be parsed.
-var markers = []string{"Node Configuration", "L-ID", "Loglet Id", "seem to exist in nodes"}
-
-// Resembles reports whether content has a title or message of the output that Read understands.
-func Resembles(content []byte) bool {
-	return slices.ContainsFunc(markers, func(marker string) bool { return bytes.Contains(content, []byte(marker)) })
-}
-
-// Read adds the facts in content, the text of source, and reports whether there were any. The
-// caller must bound the size of content.
-func (o *Output) Read(source *text.Source, content []byte) (found bool) {
-	if !Resembles(content) {
-		return false
-	}
+// Add adds the facts in t.
+func (o *Output) Add(t *Table) {
 	if o.loglets == nil {
-		o.loglets, o.absent = make(map[cluster.LogletID]*Loglet), make(map[cluster.NodeID]Presence)
+		o.loglets, o.absent, o.nodes = map[cluster.LogletID]*Loglet{}, map[cluster.NodeID]Presence{}, map[cluster.NodeID]Node{}
 	}
-	p := &parser{output: o}
-	offset := 0
-	for line := range bytes.Lines(content) {
-		p.nodesetPos = source.Pos(int64(offset+max(bytes.LastIndex(line, []byte("[N")), 0)), "")
-		offset += len(line)
-		if len(line) > maxLineLength {
-			p.markListPartial()
-		} else {
-			p.parseLine(strings.TrimSpace(strings.TrimLeft(string(text.StripColors(line)), "> \t")))
+	switch t.Command {
+	case Status, NodesList, SQLNodes, LogServers:
+		o.addNodes(t)
+	case LogsList, LogsDescribeExtra, SQLLogs, LogletInfo:
+		o.LacksNodesets = o.LacksNodesets || t.Partial && t.Command != LogletInfo
+		for _, row := range t.Rows {
+			o.addLogletRow(t.Source, row)
+		}
+	case LogsDescribe:
+		o.HasEffectiveNodesets = true
+	}
+}
+
+// addNodes adds a table of registered nodes, unless one of a newer nodes configuration was added.
+func (o *Output) addNodes(t *Table) {
+	if len(t.Rows) == 0 {
+		return
+	}
+	version, err := strconv.ParseUint(t.Rows[0].Cell("NODES_CONFIGURATION_VERSION"), 10, 32)
+	if err != nil {
+		version = cmp.Or(t.NodesVersion, o.nodesVersion)
+	}
+	if version < o.nodesVersion {
+		return
+	} else if version > o.nodesVersion {
+		o.nodes, o.nodesVersion, o.hasAllNodes = map[cluster.NodeID]Node{}, version, false
+	}
+	// Tables without names list only the log servers, or what a query or redaction left.
+	hasAll := !t.Partial && slices.Contains(t.Columns, "NAME")
+	for _, row := range t.Rows {
+		name, _, _ := strings.Cut(row.Cell("NODE", "NODE-ID", "PLAIN_NODE_ID"), ":")
+		id, err := cluster.ParseNodeID(name)
+		if full := len(o.nodes) == maxEntries; err != nil || full {
+			hasAll, o.Truncated = false, o.Truncated || full
+			continue
+		}
+		node := o.nodes[id]
+		node.ID = id
+		columns := []string{"STORAGE-STATE", "STORAGE_STATE"}
+		if state := cluster.StorageState(row.Cell(columns...)); state.Known() {
+			node.StorageState, node.StorageStatePos = state, t.Source.Pos(row.Offset(columns...), "")
+		}
+		o.nodes[id] = node
+		if o.absent[id] == RemovedOrUnknown {
+			delete(o.absent, id) // the node joined after restatectl missed it
 		}
 	}
-	if !bytes.HasSuffix(content, []byte("\n")) && p.lastLineIsRow {
-		p.markListPartial() // the text may have been truncated within the table
-	}
-	p.endSection()
-	return p.found
-}
-
-var (
-	nodesTitlePattern  = text.LazyRegexp(`^Node Configuration \(v(\d{1,10})\)$`)
-	nodesHeaderPattern = text.LazyRegexp(`^NODE +GEN +NAME\b`)
-	nodeRowPattern     = text.LazyRegexp(`^(N\d{1,9})(?:\s|$)`)
-	logsHeaderPattern  = text.LazyRegexp(`^L-ID .* NODESET$`)
-	logRowPattern      = text.LazyRegexp(`(?i)^\d+ .* replicated +(\d+_\d+) +(\{[^}]*\}) +(\S+) +\[([^\]]*)\]$`)
-	logletFieldPattern = text.LazyRegexp(`^(Loglet Id|Used in|Sequencer|Replication|Nodeset): +(.*)$`)
-	deletedNodePattern = text.LazyRegexp(`node (N\d{1,9}) has been permanently deleted`)
-	missingNodePattern = text.LazyRegexp(`Node (N\d{1,9}) doesn't seem to exist in nodes configuration`)
-	// otherSectionPattern matches the first line of other restatectl output: a title, or a table
-	// header in capitals.
-	otherSectionPattern = text.LazyRegexp(`^(?:Logs v\d|Log Id: |[A-Z][A-Z-]+ +[A-Z][A-Z-]+ )`)
-	// elisionPattern matches a line that a person put in place of omitted lines.
-	elisionPattern = text.LazyRegexp(`(?i)^[\[(<]?(?:\.\.\.|…|snip)`)
-)
-
-// A parser reads a text line by line. At most one of nodes, inLogsList and loglet is set; it is the
-// section that the previous line belongs to.
-type parser struct {
-	output *Output
-	found  bool
-
-	nodes      *nodeList
-	inLogsList bool
-	loglet     *Loglet
-
-	// interrupted is the node list that the last prompt ended, until another section starts. More
-	// rows after it show that the line was no prompt, and that the list is not complete.
-	interrupted *nodeList
-
-	nodesVersion  uint64        // from the last title of a node list
-	filtered      bool          // the last restatectl command was piped into another program
-	lastLineIsRow bool          // the previous line was a row of a node list
-	nodesetPos    text.Position // where a nodeset in the current line starts
-}
-
-// parseLine reads one line, from which color codes, quote markers and outer spaces are removed.
-func (p *parser) parseLine(line string) {
-	p.lastLineIsRow = false
-	if id := findMissingNode(line); id != "" {
-		p.addAbsent(id, RemovedOrUnknown)
-	} else if row := nodeRowPattern().FindStringSubmatch(line); row != nil {
-		p.addListedNode(row[1])
-	} else if title := nodesTitlePattern().FindStringSubmatch(line); title != nil {
-		p.endSection()
-		p.nodesVersion, _ = strconv.ParseUint(title[1], 10, 64) // ten digits always fit
-	} else if field := logletFieldPattern().FindStringSubmatch(line); field != nil {
-		p.parseLogletField(field[1], field[2])
-	} else if row := p.matchLogRow(line); row != nil {
-		p.parseLogRow(row[1], row[2], row[3], row[4])
-	} else {
-		p.parseBoundary(line)
-	}
-}
-
-// findMissingNode returns the node that an error message in line reports as missing, or "". Most
-// lines are long table rows, which the unanchored pattern is slow to reject.
-func findMissingNode(line string) string {
-	if !strings.Contains(line, "seem to exist") {
-		return ""
-	}
-	if match := missingNodePattern().FindStringSubmatch(line); match != nil {
-		return match[1]
-	}
-	return ""
-}
-
-// matchLogRow returns the submatches of logRowPattern, or nil if line is not a row of the logs
-// list.
-func (p *parser) matchLogRow(line string) []string {
-	if !p.inLogsList {
-		return nil
-	}
-	return logRowPattern().FindStringSubmatch(line)
-}
-
-// parseBoundary reads a line without data, which may start or end a section. Any other line, such
-// as the continuation of a wrapped row, is ignored.
-func (p *parser) parseBoundary(line string) {
-	_, command, isPrompt := strings.Cut(line, "restatectl ")
-	switch {
-	case nodesHeaderPattern().MatchString(line):
-		p.endSection()
-		p.nodes = &nodeList{version: p.nodesVersion, ids: make(map[cluster.NodeID]bool), partial: p.filtered}
-	case logsHeaderPattern().MatchString(line):
-		p.endSection()
-		p.inLogsList = true
-	case isPrompt:
-		list := cmp.Or(p.nodes, p.interrupted)
-		p.endSection()
-		p.interrupted = list
-		p.filtered = strings.Contains(command, "|")
-	case otherSectionPattern().MatchString(line):
-		p.endSection()
-	case elisionPattern().MatchString(line):
-		p.markListPartial()
-	}
-}
-
-// endSection ends the current section. A node list is kept unless a newer one was read before, or a
-// complete one of the same version.
-func (p *parser) endSection() {
-	if list, kept := p.nodes, p.output.nodes; list != nil && len(list.ids) > 0 {
-		p.found = true
-		if kept == nil || list.version > kept.version || list.version == kept.version && !list.partial {
-			p.output.nodes = list
-		}
-	}
-	p.nodes, p.inLogsList, p.loglet, p.interrupted = nil, false, nil, nil
-}
-
-func (p *parser) markListPartial() {
-	if p.nodes != nil {
-		p.nodes.partial = true
-	}
-}
-
-func (p *parser) addListedNode(name string) {
-	id, err := cluster.ParseNodeID(name)
-	switch {
-	case p.interrupted != nil:
-		p.interrupted.partial = true
-	case p.nodes == nil || err != nil:
-	case len(p.nodes.ids) == maxEntries:
-		p.nodes.partial, p.output.Truncated = true, true
-	default:
-		p.nodes.ids[id], p.lastLineIsRow = true, true
-		if p.output.absent[id] == RemovedOrUnknown {
-			delete(p.output.absent, id) // the node joined after restatectl missed it
-		}
-	}
+	o.hasAllNodes = o.hasAllNodes || hasAll
 }
 
 // addAbsent records that restatectl reported the named node as absent. Removed is final.
-func (p *parser) addAbsent(name string, presence Presence) {
-	id, err := cluster.ParseNodeID(name)
-	switch absent := p.output.absent; {
-	case err != nil || absent[id] == Removed:
-	case len(absent) == maxEntries:
-		p.output.Truncated = true
+func (o *Output) addAbsent(name string, presence Presence) {
+	switch id, err := cluster.ParseNodeID(name); {
+	case err != nil || o.absent[id] == Removed:
+	case len(o.absent) == maxEntries:
+		o.Truncated = true
 	default:
-		absent[id], p.found = presence, true
+		o.absent[id] = presence
 	}
 }
 
-// parseLogRow reads the cells of a row of `restatectl logs list`.
-func (p *parser) parseLogRow(logletID, replication, sequencer, members string) {
-	if id, err := cluster.ParseLogletID(logletID); err == nil {
-		loglet := &Loglet{ID: id}
-		// both stay zero if they are malformed
-		loglet.Replication, _ = cluster.ParseReplication(replication)
-		loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
-		p.addLoglet(loglet, members)
-	}
-}
+// deletedNodePattern matches the remark on a removed sequencer, without its spaces.
+var deletedNodePattern = text.LazyRegexp(`node(N\d{1,9})hasbeenpermanentlydeleted`)
 
-// parseLogletField reads a line "name: value" of `restatectl replicated-loglet info`.
-func (p *parser) parseLogletField(name, value string) {
-	firstWord, _, _ := strings.Cut(value, " ")
-	switch {
-	case name == "Loglet Id":
-		p.endSection()
-		if id, err := cluster.ParseLogletID(firstWord); err == nil {
-			p.loglet = &Loglet{ID: id}
-		}
-	case p.loglet == nil:
-	case name == "Used in":
-		p.loglet.Sealed = strings.Contains(value, "SEALED")
-	case name == "Sequencer":
-		p.loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(firstWord) // zero if malformed
-		if match := deletedNodePattern().FindStringSubmatch(value); match != nil {
-			p.addAbsent(match[1], Removed)
-		}
-	case name == "Replication":
-		p.loglet.Replication, _ = cluster.ParseReplication(value) // zero if malformed
-	case name == "Nodeset" && strings.HasPrefix(value, "[") && strings.HasSuffix(value, "]"):
-		p.addLoglet(p.loglet, value[1:len(value)-1])
-		p.endSection()
-	}
-}
-
-// addLoglet keeps loglet with the comma-separated members as its nodeset, unless the list is
-// malformed. A nodeset never changes, so a repeated loglet can only add that it is sealed by now.
-func (p *parser) addLoglet(loglet *Loglet, members string) {
-	if strings.Count(members, ",") >= cluster.MaxNodesetSize {
+// addLogletRow adds a row that describes a loglet or a segment.
+func (o *Output) addLogletRow(source *text.Source, row Row) {
+	if missing := row.Cell(missingNodeColumn); missing != "" {
+		o.addAbsent(missing, RemovedOrUnknown)
 		return
 	}
-	for member := range strings.SplitSeq(members, ",") {
-		id, err := cluster.ParseNodeID(strings.TrimSpace(member))
-		if err != nil || slices.Contains(loglet.Nodeset, id) {
-			return
-		}
-		loglet.Nodeset = append(loglet.Nodeset, id)
+	switch strings.ToLower(row.Cell("KIND")) {
+	case "sealed", "local", "memory", "in-memory", "inmemory":
+		return // the segment has no nodeset
 	}
-	loglet.Pos, p.found = p.nodesetPos, true
-	switch loglets := p.output.loglets; {
-	case loglets[loglet.ID] != nil:
-		loglets[loglet.ID].Sealed = loglets[loglet.ID].Sealed || loglet.Sealed
-	case len(loglets) == maxEntries:
-		p.output.Truncated = true
+	// Wrapping makes spaces unreliable, and none of these values needs them.
+	cell := func(columns ...string) string { return strings.ReplaceAll(row.Cell(columns...), " ", "") }
+	sequencer, remark, _ := strings.Cut(cell("SEQUENCER", "Sequencer"), "(")
+	if match := deletedNodePattern().FindStringSubmatch(remark); match != nil {
+		o.addAbsent(match[1], Removed)
+	}
+	nodesetColumns := []string{"NODESET", "Nodeset", "PARAMS"}
+	nodeset := cell(nodesetColumns...)
+	if strings.HasPrefix(nodeset, "{") {
+		nodeset = strings.ReplaceAll(gjson.Get(nodeset, "nodeset").Raw, `"`, "")
+	}
+	name, _, _ := strings.Cut(cmp.Or(cell("LOGLET-ID", "LOGLET_ID", logletIDField), cell("LOG_ID")+"_"+cell("SEGMENT_INDEX")), "(")
+	id, err := cluster.ParseLogletID(name)
+	loglet := &Loglet{
+		ID: id, Sealed: strings.Contains(cell("Used in"), "SEALED"),
+		Nodeset: parseNodeset(nodeset), Pos: source.Pos(row.Offset(nodesetColumns...), ""),
+	}
+	// both stay zero if they are malformed
+	loglet.Replication, _ = cluster.ParseReplication(cell("REPLICATION", "Replication"))
+	loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
+	switch known := o.loglets[id]; {
+	case err != nil || loglet.Nodeset == nil:
+		o.LacksNodesets = true
+	case known != nil: // a nodeset never changes
+		known.Sealed = known.Sealed || loglet.Sealed
+	case len(o.loglets) == maxEntries:
+		o.Truncated = true
 	default:
-		loglets[loglet.ID] = loglet
+		o.loglets[id] = loglet
 	}
+}
+
+// parseNodeset parses "[N1,N2]" or "[1,2]". It returns nil if list is malformed or truncated.
+func parseNodeset(list string) (nodeset []cluster.NodeID) {
+	list, hasStart := strings.CutPrefix(list, "[")
+	list, hasEnd := strings.CutSuffix(list, "]")
+	if !hasStart || !hasEnd || strings.Count(list, ",") >= cluster.MaxNodesetSize {
+		return nil
+	}
+	for member := range strings.SplitSeq(list, ",") {
+		id, err := cluster.ParseNodeID(member)
+		if err != nil || slices.Contains(nodeset, id) {
+			return nil
+		}
+		nodeset = append(nodeset, id)
+	}
+	return nodeset
 }

@@ -1,9 +1,12 @@
 package pasted
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,7 +25,10 @@ func readTestdata(t testing.TB, name string) string {
 
 func parse(content string) *Output {
 	output := new(Output)
-	output.Read(text.FromBytes("pasted", []byte(content)), []byte(content))
+	tables, _ := ReadTables(text.FromBytes("pasted", []byte(content)), []byte(content), 0)
+	for _, table := range tables {
+		output.Add(table)
+	}
 	return output
 }
 
@@ -44,7 +50,7 @@ func summarize(output *Output) string {
 	return strings.Join(loglets, ", ")
 }
 
-func TestRead_ProvesOnlyWhatTheTextShows(t *testing.T) {
+func TestOutput_ProvesOnlyWhatTheTextShows(t *testing.T) {
 	lists := readTestdata(t, "lists.txt")
 	nodes, logs, _ := strings.Cut(lists, "$ restatectl logs list\n")
 	edit := func(old, replacement string) string {
@@ -53,6 +59,11 @@ func TestRead_ProvesOnlyWhatTheTextShows(t *testing.T) {
 		}
 		return strings.ReplaceAll(lists, old, replacement)
 	}
+	query := func(from, count string) string {
+		return `$ restatectl sql "select plain_node_id, name from ` + from + "\"\n" +
+			" PLAIN_NODE_ID  NAME\n N1             n1\n N2             n3\n\n" + count + ". Query took 5ms\n"
+	}
+	withoutBottom := strings.Replace(readTestdata(t, "terminals/borders.txt"), "╰─", "", 1)
 	const (
 		absentN3   = "0_1, 1_1 (N3 removed or unknown), 2_2, 3_1 (N3 removed or unknown)"
 		noneAbsent = "0_1, 1_1, 2_2, 3_1"
@@ -72,11 +83,27 @@ func TestRead_ProvesOnlyWhatTheTextShows(t *testing.T) {
 		"wrapped node rows":              {edit("| log-server", "\n| log-server"), absentN3},
 		"a filtered node list":           {edit("nodes list", "nodes list | head -4"), noneAbsent},
 		"an elided node list":            {edit("worker \n\n", "worker\n ...\n"), noneAbsent},
+		"an indented elision":            {edit("worker \n\n", "worker\n            ...\n"), noneAbsent},
 		"a truncated node list":          {logs + strings.TrimSpace(nodes), noneAbsent},
 		"an overlong node row":           {edit("restate-2", strings.Repeat("x", maxLineLength)), noneAbsent},
 		"the newest node list wins":      {newerList + lists, noneAbsent},
 		"a remark inside the node list":  {edit(" N2    1 ", "restatectl was slow here\n N2    1 "), noneAbsent},
 		"a node that joined later":       {readTestdata(t, "issue-3081.txt") + newerList, "0_0 sealed"},
+		"spaces collapsed":               {regexp.MustCompile(` +`).ReplaceAllString(lists, " "), absentN3},
+		"lines trimmed":                  {regexp.MustCompile(`(?m)^ +| +$`).ReplaceAllString(lists, ""), absentN3},
+		"headers trimmed":                {strings.NewReplacer(" NODE ", "NODE ", " L-ID ", "L-ID ").Replace(lists), absentN3},
+		"a renamed node":                 {edit("n1 ", "a-longer-name "), absentN3},
+		"timestamps of a CI job":         {edit("\n", "\n2026-01-02T03:04:05.678Z "), absentN3},
+		"a pipe that keeps all rows":     {edit("nodes list", "nodes list | tee nodes.txt"), absentN3},
+		"a filter behind an alias":       {edit("$ restatectl nodes list", "ops@n1:~$ ctl nodes ls | grep -v n2"), noneAbsent},
+		"a remark that names the node":   {edit("worker \n\n", "worker \n\nN3 was removed just yesterday\n"), absentN3},
+		"nodes that responded directly":  {edit("Node Configuration (v19)", "The following node(s) responded directly"), noneAbsent},
+		"a list of log servers":          {"NODE  GEN   STORAGE-STATE\nN1    N1:2  read-write\n" + logs, noneAbsent},
+		"a query for all nodes":          {query("nodes", "2 rows") + logs, absentN3},
+		"a query for some nodes":         {query("nodes where state = 'alive'", "2 rows") + logs, noneAbsent},
+		"a query with a deleted row":     {query("nodes", "3 rows") + logs, noneAbsent},
+		"a list in two pages":            {strings.Replace(newerList, " N3", " NODE GEN NAME\n N3", 1) + logs, noneAbsent},
+		"borders without the bottom":     {withoutBottom, "0_0 sealed"},
 		"a truncated nodeset":            {edit("N2, N3]", "N2, N3"), "0_1, 2_2"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -87,13 +114,13 @@ func TestRead_ProvesOnlyWhatTheTextShows(t *testing.T) {
 	}
 }
 
-func TestRead_BoundsLogletsAndNodes(t *testing.T) {
+func TestOutput_BoundsLogletsAndNodes(t *testing.T) {
 	var nodes, logs strings.Builder
 	for i := range maxEntries + 1 {
 		fmt.Fprintf(&nodes, "N%d 1 a\n", i+1)
 		fmt.Fprintf(&logs, "%d 1 replicated %[1]d_0 {node: 1} N1:1 [N1]\n", i)
 	}
-	if o := parse("L-ID KIND NODESET\n" + logs.String()); !o.Truncated || len(o.Loglets()) != maxEntries {
+	if o := parse("L-ID FROM KIND LOGLET-ID REPLICATION SEQUENCER NODESET\n" + logs.String()); !o.Truncated || len(o.Loglets()) != maxEntries {
 		t.Errorf("kept %d loglets, truncated: %t", len(o.Loglets()), o.Truncated)
 	}
 	if o := parse("Node Configuration (v1)\nNODE GEN NAME\n" + nodes.String()); !o.Truncated || o.Presence(maxEntries+1) != Unverified {
@@ -101,8 +128,9 @@ func TestRead_BoundsLogletsAndNodes(t *testing.T) {
 	}
 }
 
-func FuzzRead(f *testing.F) {
-	for _, name := range []string{"lists.txt", "issue-3081.txt", "unknown-member.txt", "removed-sequencer.txt", "logs-describe.txt"} {
+func FuzzReadTables(f *testing.F) {
+	for _, name := range []string{"lists.txt", "issue-3081.txt", "unknown-member.txt", "removed-sequencer.txt", "logs-describe.txt",
+		"terminals/borders.txt", "terminals/wrapped.txt", "terminals/nodes-and-describe.txt", "terminals/nodes-and-sql.txt"} {
 		f.Add(readTestdata(f, name))
 	}
 	f.Fuzz(func(t *testing.T, content string) {
@@ -119,6 +147,54 @@ func FuzzRead(f *testing.F) {
 					t.Errorf("pasted text cannot prove that %v has no tombstone", id)
 				}
 			}
+		}
+	})
+}
+
+func TestJSONValues_FindsValuesBetweenText(t *testing.T) {
+	for content, want := range map[string]string{
+		"$ get\n{\"a\": {\"b\": 1}}\n$ get\n[{\"c\": 2}]\n": `{"a": {"b": 1}} | [{"c": 2}]`,
+		`[ops@n1 ~]$ echo {a,b} "c" null []`:                "",
+		"host => {\"a\": 1} done\nnull\n[]\n\"b\"":          `{"a": 1} | null | [] | "b"`,
+		"{\"a\": 1,\n{\"b\": 2}":                            "broken {\"a\": 1,\n | {\"b\": 2}",
+		`#{"a": 1}, {"a": 2}]`:                              "", // rows of an array without its start
+	} {
+		var got []string
+		for span := range JSONValues([]byte(content), 0) {
+			got = append(got, map[bool]string{true: "broken "}[span.Broken]+content[span.Start:span.End])
+		}
+		if strings.Join(got, " | ") != want {
+			t.Errorf("%q: got %q, want %q", content, got, want)
+		}
+	}
+}
+
+// The summary may come at any byte of the rows, also inside a string or after a number.
+func TestMask_RemovesQuerySummary(t *testing.T) {
+	const rows = `[{"id":12,"nodeset":"[N1, N2]"},{"id":3,"nodeset":"[N1]"}]`
+	for i := len(`[{"`); i < len(rows); i++ {
+		if rows[i-1:i+1] == `{"` {
+			continue // the row is not counted, so the result is reported as damaged
+		}
+		var got bytes.Buffer
+		if err := json.Compact(&got, Mask([]byte(rows[:i]+"2 rows. Query took 5ms\r\n"+rows[i:]))); err != nil || got.String() != rows {
+			t.Errorf("summary at byte %d: got %s, %v", i, &got, err)
+		}
+	}
+}
+
+func FuzzJSONValues(f *testing.F) {
+	f.Add([]byte("> $ get\n> {\"a\": \"{\\\"b\\\": 1}\"}\n\x1b[1m[{\"c\": 2}\nnull\n"))
+	f.Fuzz(func(t *testing.T, content []byte) {
+		if masked := Mask(content); masked != nil && len(masked) != len(content) {
+			t.Errorf("masking changed the length from %d to %d", len(content), len(masked))
+		}
+		end := 0
+		for span := range JSONValues(content, 0) {
+			if span.Start < end || span.End <= span.Start || !span.Broken && !json.Valid(content[span.Start:span.End]) {
+				t.Errorf("%+v after byte %d is not the next value", span, end)
+			}
+			end = span.End
 		}
 	})
 }

@@ -18,6 +18,9 @@ import (
 // all earlier ones.
 const maxKeyTokens = 1 << 13
 
+// maxTableNameLength bounds the name of the first table, so that a long JSON array is not decoded.
+const maxTableNameLength = 200
+
 // defaultFileName is the name of the configuration file in Restate's documentation.
 const defaultFileName = "restate.toml"
 
@@ -40,7 +43,7 @@ func ParseFile(source *text.Source, content []byte) *Server {
 func looksLikeTOML(content []byte) bool {
 	for line := range bytes.Lines(bytes.TrimPrefix(content, []byte("\ufeff"))) {
 		if line := bytes.TrimSpace(line); len(line) > 0 && line[0] != '#' {
-			return line[0] == '[' || bytes.IndexByte(line, '=') > 0
+			return line[0] == '[' && bytes.IndexByte(line, ']') <= maxTableNameLength || bytes.IndexByte(line, '=') > 0
 		}
 	}
 	return bytes.ContainsAny(content, "[=")

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -12,7 +13,7 @@ import (
 )
 
 var (
-	manifestKeyPattern = text.LazyRegexp(`^(apiVersion|kind|services|volumes|networks|configs|image|replicaCount)"?:`)
+	manifestKeyPattern = text.LazyRegexp(`^(apiVersion|kind|services|include|volumes|networks|configs|image|replicaCount)"?:`)
 	documentSeparator  = []byte("\n---")
 	// emptyDocumentPattern matches a YAML document that has only comments and document markers.
 	emptyDocumentPattern = text.LazyRegexp(`\A(?:\s|---|\.\.\.|#[^\n]*(?:\n|\z))*\z`)
@@ -23,12 +24,13 @@ var (
 var ErrNotManifest = errors.New("no manifest")
 
 // ParseManifest returns the Restate servers that a compose file, Kubernetes manifests or Helm
-// values start, which may be none. It returns ErrNotManifest for other files, and another error for
-// an unrendered template and for YAML that is invalid or too large.
+// values start, which may be none. It returns ErrNotManifest for other files, including other YAML,
+// and another error for an unrendered template and for YAML that is invalid or too large.
 func ParseManifest(source *text.Source, file []byte) (servers []*Server, err error) {
 	if len(file) > maxFileSize || !hasManifestKey(file) {
 		return nil, ErrNotManifest
 	}
+	isManifest := hasManifestStructure(file)
 	var objects []*yamlValue
 	var keys, weight int
 	offset := int64(0)
@@ -44,6 +46,8 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 			switch {
 			case bytes.Contains(document, []byte("{{")) && root == nil:
 				return nil, errors.New("a template: render it first, for example with helm template, and check the result")
+			case root == nil && !isManifest && !bytes.Contains(document, []byte("image")):
+				return nil, ErrNotManifest
 			case root == nil || keys > 2*maxKeys || weight > maxWeight:
 				return nil, errors.New("invalid or oversized YAML: check only the part that defines the Restate servers")
 			case root.get("items") != nil:
@@ -62,7 +66,42 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 	for _, w := range append(found, parseKubernetes(objects)...) {
 		servers = append(servers, w.buildServer(source))
 	}
+	if len(servers) == 0 && !isManifest {
+		return nil, ErrNotManifest
+	}
 	return servers, nil
+}
+
+// manifestStructures holds, for each sort of manifest, the patterns that such a file matches. They
+// work on the text, because documents that do not mention Restate are not worth parsing.
+var manifestStructures = [][]func() *regexp.Regexp{
+	{ // Kubernetes
+		text.LazyRegexp(`(?m)^apiVersion: *["']?(?:[\w.-]+/)?v\d`),
+		text.LazyRegexp(`(?m)^kind: *["']?[A-Z]`),
+	},
+	{ // Compose
+		text.LazyRegexp(`(?m)^services:(?:\s|#.*)*[ {]["']?[\w.-]+["']?:`),
+		text.LazyRegexp(`[ {,](?:image|build|extends|command|entrypoint|environment|env_file|ports|volumes|networks|` +
+			`depends_on|deploy|profiles|restart|container_name|healthcheck|labels|platform|mem_limit):\s`),
+	},
+	{ // a compose file without services
+		text.LazyRegexp(`(?m)^version: *["']?[23](?:\.\d+)?["']?\s*$`),
+		text.LazyRegexp(`(?m)^(?:services|volumes|networks|configs):`),
+	},
+	{ // a compose file that only includes others
+		text.LazyRegexp(`(?m)^include:(?:\s|#.*)*[-\[].*compose.*\.ya?ml`),
+	},
+	{ // Helm values
+		text.LazyRegexp(`(?m)^replicaCount: *\d`),
+		text.LazyRegexp(`(?m)^image:`),
+	},
+}
+
+// hasManifestStructure reports whether file is a manifest even if it starts no Restate server.
+func hasManifestStructure(file []byte) bool {
+	return slices.ContainsFunc(manifestStructures, func(patterns []func() *regexp.Regexp) bool {
+		return !slices.ContainsFunc(patterns, func(pattern func() *regexp.Regexp) bool { return !pattern().Match(file) })
+	})
 }
 
 // hasManifestKey reports whether some line of file starts with a top-level key of a manifest. Every
@@ -106,6 +145,11 @@ const envNameGroup = `((?:RESTATE|AWS|AZURE|MEMORY)_[A-Z0-9_]+)`
 var assignmentPattern = text.LazyRegexp(`'` + envNameGroup + `=([^'\n]*)'|"` + envNameGroup + `=((?:[^"\\\n]|\\.)*)"|` +
 	`\b` + envNameGroup + `=((?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.|[^\s"'\\])*)`)
 
+// assignmentStatementPattern matches an assignment to a RESTATE_ variable where a program would
+// evaluate it, and not in a sentence: at the start of a line, or after a keyword or flag.
+var assignmentStatementPattern = text.LazyRegexp(
+	`(?m)(?:^\x{feff}?[ \t]*(?:- +)?|\b(?:export|env|ENV|set) +|Environment=|(?:-e|--env)[ =]+)(?:\S+=\S* +)*["']?RESTATE_\w+=`)
+
 // imageReferencePattern matches a tagged Restate image in a script or a Dockerfile.
 var imageReferencePattern = text.LazyRegexp(`restatedev/restate:v?\d[\w.-]*`)
 
@@ -121,8 +165,8 @@ func ParseEnvironment(source *text.Source, content []byte, mounted bool) []*Serv
 	}
 	w := workload{Container: Container{Replicas: 1, HasExternalSettings: true}}
 	content = content[:min(len(content), maxFileSize)]
-	if !mounted && !bytes.Contains(content, []byte(envPrefix)) {
-		return nil // spares most text files the regular expression
+	if !mounted && !(bytes.Contains(content, []byte(envPrefix)) && assignmentStatementPattern().Match(content)) {
+		return nil
 	}
 	for _, match := range assignmentPattern().FindAllSubmatchIndex(content, maxKeys) {
 		groups := slices.DeleteFunc(match[2:], func(at int) bool { return at < 0 })

@@ -52,11 +52,10 @@ func VariableForSetting(setting string) string {
 // and returns the settings that they set. It returns nil for any other text.
 func ParseVariableNames(names []byte) (settings []string) {
 	for field := range bytes.FieldsSeq(names) {
-		name := string(field)
-		if !strings.HasPrefix(name, envPrefix) || strings.Contains(name, "=") {
+		if !bytes.HasPrefix(field, []byte(envPrefix)) || bytes.Contains(field, []byte("=")) {
 			return nil
 		}
-		settings = append(settings, settingForVariable(name))
+		settings = append(settings, settingForVariable(string(field)))
 	}
 	return settings
 }

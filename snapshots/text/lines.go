@@ -32,8 +32,17 @@ const (
 
 // Lines resolves positions to lines and columns in one pass over the source, and returns one Line
 // per position, in the same order. A position beyond the end yields the zero Line. If HasSecrets is
-// set, the lines have no Text.
+// set, the lines have no Text. The lines of a derived source are those of its Original.
 func (s *Source) Lines(positions []Position) ([]Line, error) {
+	lines, err := s.ownLines(positions)
+	if err != nil || s.derived == nil {
+		return lines, err
+	}
+	return s.derived.parentLines(lines)
+}
+
+// ownLines is Lines for the content of s itself.
+func (s *Source) ownLines(positions []Position) ([]Line, error) {
 	lines := make([]Line, len(positions))
 	if len(positions) == 0 {
 		return lines, nil

@@ -56,13 +56,18 @@ type Scanner struct {
 // Scanner.
 func (s *Scanner) Reset(r io.Reader) {
 	if memory, ok := r.(memoryReader); ok {
-		*s = Scanner{buf: memory.text, end: len(memory.text), err: io.EOF, ownBuf: s.ownBuf}
+		s.ResetToBytes(memory.text, 0)
 		return
 	}
 	if s.ownBuf == nil {
 		s.ownBuf = make([]byte, 64<<10)
 	}
 	*s = Scanner{r: r, buf: s.ownBuf, ownBuf: s.ownBuf}
+}
+
+// ResetToBytes makes the scanner read content from the byte offset start on, without copying it.
+func (s *Scanner) ResetToBytes(content []byte, start int) {
+	*s = Scanner{buf: content, pos: start, end: len(content), err: io.EOF, ownBuf: s.ownBuf}
 }
 
 // Offset returns the source offset of the next unread byte.

@@ -29,8 +29,9 @@ type Source struct {
 	HasSecrets bool
 
 	fsys    fs.FS
-	file    string // path in fsys
-	content []byte // the whole content if it is in memory, or nil
+	file    string      // path in fsys
+	content []byte      // the whole content if it is in memory, or nil
+	derived *derivation // nil unless the content was extracted from another source
 }
 
 // NewSource returns a source for the file name in fsys, without opening it.
@@ -154,8 +155,9 @@ func (s *Source) Head(limit int64) []byte {
 		return nil
 	}
 	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, limit))
-	return head
+	head := make([]byte, min(limit, s.Size))
+	n, _ := io.ReadFull(f, head)
+	return head[:n]
 }
 
 // UnwrapPathError returns the cause of an fs.PathError, and any other error unchanged. Dropping the
@@ -167,9 +169,9 @@ func UnwrapPathError(err error) error {
 	return err
 }
 
-// SHA256 reads the source and returns its hash in lower-case hexadecimal.
+// SHA256 reads the original source and returns its hash in lower-case hexadecimal.
 func (s *Source) SHA256() (string, error) {
-	f, err := s.Open(0)
+	f, err := s.Original().Open(0)
 	if err != nil {
 		return "", err
 	}

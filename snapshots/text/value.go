@@ -26,8 +26,6 @@ const (
 	ControlCharacter
 	// InvalidUTF8 means that the text is not valid UTF-8.
 	InvalidUTF8
-	// ForeignText means that text other than JSON, such as log lines, precedes a document.
-	ForeignText
 	// RoundedNumber means that an integer was rewritten by a tool that uses 64-bit floats, such as
 	// JavaScript or jq up to 1.6.
 	RoundedNumber

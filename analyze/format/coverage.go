@@ -1,0 +1,57 @@
+package format
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
+)
+
+// maxInputsNamed is the number of loose files up to which a report names each of them.
+const maxInputsNamed = 3
+
+// addInputs adds a line that says what was read from loose files. It adds nothing without inputs.
+func (p *page) addInputs(inputs []snapshots.Input) {
+	var perFile, all []string
+	for _, input := range inputs {
+		var contents []string
+		for _, content := range input.Contents {
+			name := Sanitize(string(content)) // a saved report may contain anything
+			if contents = append(contents, name); !slices.Contains(all, name) && len(all) < 100 {
+				all = append(all, name)
+			}
+		}
+		perFile = append(perFile, strings.Join(contents, ", ")+" from "+input.Source.String())
+	}
+	if len(inputs) > maxInputsNamed {
+		perFile = []string{strings.Join(all, ", ") + " from " + wording.Count(len(inputs), "file")}
+	}
+	if len(inputs) > 0 {
+		p.addLine("Read: ", strings.Join(perFile, "; ")).noWrap = p.Width == 0
+	}
+}
+
+// addMissingMetadata ends the report on exported documents or pasted output that lack the nodes
+// configuration or the log metadata. It names the missing documents and the commands that export
+// them, so that a report without findings is not mistaken for a passed nodeset check.
+func (p *page) addMissingMetadata(c analyze.Coverage) {
+	if len(c.Missing) == 0 {
+		return
+	}
+	var missing, commands []string
+	for _, export := range c.Missing {
+		kind := text.Untrusted(export.Kind).String()
+		command := message.New("restatectl metadata get -k {}", wording.ShellQuote(kind)).RedirectTo(text.Untrusted(export.File).String())
+		missing, commands = append(missing, kind), append(commands, command.String())
+	}
+	scope := "No nodeset was checked: "
+	if c.Nodesets == analyze.PastedNodesets {
+		scope = "Not checked: quorums, and anything that the pasted output omits. "
+	}
+	p.addLine(scope, wording.ListWithVerb(missing, "is missing", "are missing"), ". Run: ",
+		codeStyle.span(strings.Join(commands, "; "))).noWrap = true
+}

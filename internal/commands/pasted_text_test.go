@@ -1,0 +1,235 @@
+package commands_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+	"github.com/tidwall/gjson"
+	"pgregory.net/rapid"
+
+	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/documents"
+)
+
+// checkTexts runs check on loose files with the given contents, which it writes to dir. It returns
+// the exit code and the JSON report.
+func checkTexts(t *testing.T, dir string, contents ...string) (code int, report gjson.Result) {
+	t.Helper()
+	arguments := []string{"check", "--no-config", "--format=json"}
+	for i, content := range contents {
+		file := filepath.Join(dir, fmt.Sprint("input-", i))
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		arguments = append(arguments, file)
+	}
+	code, stdout, _ := runCLI(t, nil, arguments...)
+	return code, gjson.Parse(stdout)
+}
+
+// findingValues returns the value at path of each finding whose rule id starts with rulePrefix.
+func findingValues(report gjson.Result, rulePrefix, path string) (values []string) {
+	for _, finding := range report.Get("captures.0.findings").Array() {
+		if strings.HasPrefix(finding.Get("rule").Str, rulePrefix) {
+			values = append(values, finding.Get(path).String())
+		}
+	}
+	return values
+}
+
+// otherLines are lines that surround documents in terminals and logs.
+var otherLines = []string{
+	"", "$ restatectl metadata get -k nodes_config", "ops@node-1:~$ ctl meta get -k bifrost_config", "[root@n1 ~]# cat 'a.json",
+	"\x1b[01;32mops@n1\x1b[00m:~$ jq '{\"a\": .b' x", "```json", "```", "---", "services:", "kind: Pod", "cluster-name = \"orders\"",
+	"$ export RESTATE_CLUSTER_NAME=orders", "AUTHORIZED USERS ONLY", "Defaulted container \"restate\" out of: restate, init",
+	"[2026-01-02 03:04:05] connecting", `{"level":"info","message":"connected","log_id":3}`, `{"level": oops`, `{"nodes": [1, 2]}`,
+	"2026-01-02T03:04:05.678901Z  INFO restate_core::network: Connected", "5 rows. Query took 6.2ms", "null", `"a quote`, "{ set -x; }",
+	"try RESTATE_NODE_NAME=n1 next time",
+}
+
+// transports are the ways in which a whole text reaches a file.
+var transports = []func(string) string{
+	func(text string) string { return text },
+	func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") },
+	func(text string) string { return "> " + strings.ReplaceAll(text, "\n", "\n> ") },
+	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\n    ") },
+	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\n2026-01-02T03:04:05.678Z ") },
+	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\nJan  2 03:04:05 n1 sh[7]: ") },
+	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\nrestate-1  | ") },
+	func(text string) string { return strings.Repeat("a long banner\n", 5000) + text },
+	func(text string) string { return quoteJSON(text) },
+	func(text string) string {
+		return `{"Status": "Success", "StandardOutputContent": ` + quoteJSON(text) + "}\n"
+	},
+	func(text string) string {
+		return "n1 | CHANGED => {\n  \"results\": [{\"stdout\": " + quoteJSON(text) + "}]\n}\n"
+	},
+}
+
+func quoteJSON(text string) string {
+	quoted, _ := json.Marshal(text) // cannot fail for a string
+	return string(quoted)
+}
+
+func TestCheck_TextAroundDocumentsChangesNothing(t *testing.T) {
+	var exports [][]string
+	for _, s := range testcapture.FindAll(t, "../../snapshots/examples", "../../snapshots/testdata/captures") {
+		var texts []string
+		for _, d := range s.Documents {
+			if content, err := d.Text(); err == nil && (d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig ||
+				d.Kind == documents.PartitionTable || d.Kind == documents.LiveNodes) {
+				texts = append(texts, string(content)+"\n")
+			}
+		}
+		exports = append(exports, texts)
+	}
+	dir, withFindings := t.TempDir(), 0
+	property.Check(t, func(r *rapid.T) {
+		export := exports[rapid.IntRange(0, len(exports)-1).Draw(r, "capture")]
+		wantCode, want := checkTexts(t, dir, export...)
+		other := func() string {
+			return strings.Join(append(rapid.SliceOfN(rapid.SampledFrom(otherLines), 0, 4).Draw(r, "lines"), ""), "\n")
+		}
+		var files []string
+		for i, document := range export {
+			if i == 0 || rapid.Bool().Draw(r, "new file") {
+				files = append(files, other())
+			}
+			files[len(files)-1] += document + other()
+		}
+		for i := range files {
+			files[i] = transports[rapid.IntRange(0, len(transports)-1).Draw(r, "transport")](files[i])
+		}
+		code, got := checkTexts(t, dir, files...)
+		gotFindings, wantFindings := findingValues(got, "nodeset-", "fingerprint"), findingValues(want, "nodeset-", "fingerprint")
+		if code != wantCode || !slices.Equal(gotFindings, wantFindings) {
+			r.Fatalf("got exit code %d and %q, want %d and %q\n%s%s", code, gotFindings, wantCode, wantFindings,
+				got.Get("captures.0.gaps"), got.Get("failures"))
+		}
+		withFindings += min(len(wantFindings), 1)
+	})
+	if withFindings == 0 && !testing.Short() {
+		t.Error("no capture had a nodeset finding")
+	}
+}
+
+func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
+	terminal, err := os.ReadFile("../../snapshots/pasted/testdata/terminals/terminal.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, transport := range transports {
+		content := transport(string(terminal))
+		_, stdout, _ := runCLI(t, strings.NewReader(content), "check", "--rule=nodeset-removed-node", "--format=line", "-")
+		positions := regexp.MustCompile(`(?m)^stdin:(\d+):(\d+):`).FindAllStringSubmatch(stdout, -1)
+		if len(positions) != 8 {
+			t.Errorf("transport %d: want 8 references to N4, got\n%s", i, stdout)
+		}
+		for _, position := range positions {
+			line, column := gjson.Parse(position[1]).Int(), gjson.Parse(position[2]).Int()
+			if at := strings.Split(content, "\n")[line-1][column-2:][:3]; !regexp.MustCompile(`[\[,]4[,\]]`).MatchString(at) {
+				t.Errorf("transport %d: %s points at %q", i, position[0], at)
+			}
+		}
+	}
+}
+
+func TestCheck_TablesSurviveEveryTransport(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"wrapped-n4.txt", "borders.txt", "nodes-and-describe.txt"} {
+		content, err := os.ReadFile("../../snapshots/pasted/testdata/terminals/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, want := checkTexts(t, dir, string(content))
+		for i, transport := range transports {
+			code, got := checkTexts(t, dir, transport(string(content)))
+			if found := findingValues(got, "", "fingerprint"); code != 1 || !slices.Equal(found, findingValues(want, "", "fingerprint")) {
+				t.Errorf("%s, transport %d: exit code %d and %q", name, i, code, found)
+			}
+		}
+	}
+}
+
+// arbitraryValue generates JSON values from the field names of documents and manifests.
+// The names that make a file a manifest, such as apiVersion and image, are left out.
+func arbitraryValue(depth int) *rapid.Generator[any] {
+	names := rapid.SampledFrom([]string{
+		"version", "nodes", "logs", "config", "cluster_name", "partitions", "num_partitions", "services", "kind", "volumes", "current",
+		"log_id", "base_lsn", "plain_node_id", "state", "snapshot_id", "min_applied_lsn", "captured_at", "stdout", "restate", "name",
+	})
+	generators := []*rapid.Generator[any]{rapid.Just[any](1), rapid.Just[any](nil), rapid.Just[any]("N1"), names.AsAny()}
+	if depth > 0 {
+		inner := arbitraryValue(depth - 1)
+		generators = slices.Insert(generators, 0, rapid.MapOfN(names, inner, 1, 5).AsAny(), rapid.SliceOfN(inner, 0, 2).AsAny())
+	}
+	return rapid.OneOf(generators...)
+}
+
+func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
+	dir := t.TempDir()
+	// One setting alone is a server configuration.
+	lines := slices.DeleteFunc(slices.Clone(otherLines), func(line string) bool { return strings.HasPrefix(line, "cluster-name") })
+	property.Check(t, func(r *rapid.T) {
+		value := arbitraryValue(3).Draw(r, "value")
+		asJSON, _ := json.MarshalIndent(value, "", "  ") // both can encode every generated value
+		asYAML, _ := yaml.Marshal(value)
+		text := strings.Join(rapid.SliceOf(rapid.OneOf(rapid.SampledFrom(lines), rapid.String())).Draw(r, "text"), "\n")
+		for _, content := range []string{string(asJSON), string(asYAML), text, text + "\n" + string(asJSON)} {
+			code, report := checkTexts(t, dir, content)
+			if verdict := report.Get("captures.0.verdict"); code != 1 && code != 3 || verdict.Exists() && !verdict.Get("severity").Exists() {
+				r.Fatalf("exit code %d and verdict %s for\n%s", code, verdict, content)
+			}
+		}
+	})
+}
+
+// Each table of the real restatectl, at every width, is checked with the document that it lacks.
+func TestCheck_TablesProveTheSameAtEveryWidth(t *testing.T) {
+	dir := testcapture.Extract(t, "../../snapshots/pasted/testdata/widths.tar.zst")
+	const absent, removed, lost, down = "nodeset-unknown-node N4", "nodeset-removed-node N4", "log-server-data-loss N13", "node-dead N13"
+	for command, test := range map[string]struct {
+		document    documents.Kind
+		healthyCode int
+		broken      []string
+	}{
+		"status":              {documents.BifrostConfig, 0, []string{down, absent}},
+		"status-extra":        {documents.BifrostConfig, 0, []string{lost, down, absent}},
+		"nodes-list":          {documents.BifrostConfig, 0, []string{absent}},
+		"nodes-list-extra":    {documents.BifrostConfig, 0, []string{lost, down, absent}},
+		"sql-nodes":           {documents.BifrostConfig, 0, []string{lost, down, absent}},
+		"list-servers":        {documents.BifrostConfig, 0, []string{lost}},
+		"metadata-servers":    {documents.BifrostConfig, 3, []string{down}},
+		"logs-list":           {documents.NodesConfig, 0, []string{lost}},
+		"logs-describe":       {documents.NodesConfig, 3, []string{lost}},
+		"logs-describe-extra": {documents.NodesConfig, 0, []string{lost, removed}},
+		"loglet-info":         {documents.NodesConfig, 0, []string{lost, removed}},
+		"sql-logs":            {documents.NodesConfig, 0, []string{lost, removed}},
+	} {
+		for _, form := range []string{"compact.80", "compact.120", "compact.200", "borders.80", "borders.120", "borders.200"} {
+			check := func(state string) (code int, found []string) {
+				code, stdout, _ := runCLI(t, nil, "check", "--no-config", "--format=json",
+					filepath.Join(dir, state, command+"."+form+".txt"), filepath.Join(dir, state, string(test.document)+".json"))
+				for _, finding := range gjson.Get(stdout, `captures.0.findings.#(severity!="note")#`).Array() {
+					found = append(found, finding.Get("rule").Str+" "+finding.Get("subject.node").String())
+				}
+				slices.Sort(found)
+				return code, slices.Compact(found)
+			}
+			if code, found := check("healthy"); code != test.healthyCode || len(found) > 0 {
+				t.Errorf("%s.%s of a healthy cluster: exit code %d and %q", command, form, code, found)
+			}
+			if code, found := check("broken"); code == 0 || !slices.Equal(found, test.broken) {
+				t.Errorf("%s.%s: exit code %d and %q, want %q", command, form, code, found, test.broken)
+			}
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package pasted
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"iter"
+)
+
+// A Span is the location of a JSON value in a text.
+type Span struct {
+	// Start and End are the byte offsets of the value's first byte and after its last.
+	Start, End int
+	// Broken is set if the text stops being valid JSON at End, before the value is complete.
+	Broken bool
+}
+
+// JSONValues iterates over the JSON values in content, from the byte offset from on: objects and
+// arrays of objects anywhere, and strings, null and [] at the start of a line. It omits the values
+// inside them, and values that are followed by the rest of a larger one. It takes linear time.
+func JSONValues(content []byte, from int) iter.Seq[Span] {
+	return func(yield func(Span) bool) {
+		startsLine := true
+		for at := from; at < len(content); at++ {
+			switch char := content[at]; {
+			case char == ' ' || char == '\t' || char == '\r':
+			case startsValue(content[at:], startsLine):
+				span := measureValue(content, at)
+				if (span.Broken || !startsWithAny(content[span.End:], ",:]}")) && !yield(span) {
+					return
+				}
+				at, startsLine = span.End-1, false
+			default:
+				startsLine = char == '\n'
+			}
+		}
+	}
+}
+
+const jsonSpace = " \t\r\n"
+
+// startsWithAny reports whether the first byte of rest that is not white space is one of chars.
+func startsWithAny(rest []byte, chars string) bool {
+	rest = bytes.TrimLeft(rest, jsonSpace)
+	return len(rest) > 0 && bytes.ContainsAny(rest[:1], chars)
+}
+
+// startsValue reports whether rest starts like one of the values that JSONValues yields.
+func startsValue(rest []byte, startsLine bool) bool {
+	isWholeLine := func(value string) bool {
+		after, ok := bytes.CutPrefix(rest, []byte(value))
+		return ok && startsLine && (len(after) == 0 || after[0] == '\r' || after[0] == '\n')
+	}
+	switch rest[0] {
+	case '{':
+		return startsWithAny(rest[1:], `"`)
+	case '[':
+		return startsWithAny(rest[1:], "{") && startsValue(bytes.TrimLeft(rest[1:], jsonSpace), false) || isWholeLine("[]")
+	case '"':
+		return startsLine
+	}
+	return isWholeLine("null")
+}
+
+// ignoredValue lets a json.Decoder validate a value without building or copying it.
+type ignoredValue struct{}
+
+func (*ignoredValue) UnmarshalJSON([]byte) error { return nil }
+
+// measureValue returns the span of the value that starts at the byte offset start of content.
+func measureValue(content []byte, start int) Span {
+	decoder := json.NewDecoder(bytes.NewReader(content[start:]))
+	err := decoder.Decode(new(ignoredValue))
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return Span{start, start + max(int(syntax.Offset)-1, 1), true}
+	} else if err != nil {
+		return Span{start, len(content), true}
+	}
+	return Span{start, start + int(decoder.InputOffset()), false}
+}
+
+// JSONStrings iterates over the strings in value, which must be valid JSON. It yields the byte
+// offset of each string in value, and the string with its quotes.
+func JSONStrings(value []byte) iter.Seq2[int, []byte] {
+	return func(yield func(int, []byte) bool) {
+		start := -1
+		for i := 0; i < len(value); i++ {
+			switch {
+			case value[i] == '\\':
+				i++
+			case value[i] != '"':
+			case start < 0:
+				start = i
+			case !yield(start, value[start:i+1]):
+				return
+			default:
+				start = -1
+			}
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package pasted
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/mattn/go-runewidth"
+
+	"restate-lint/snapshots/text"
+)
+
+// maxLineLength is the length in bytes above which a line is neither a prompt nor part of a table.
+// A row with the largest nodeset, 128 members, has about 1,500.
+const maxLineLength = 4 << 10
+
+var (
+	// marginPattern matches what other programs put before each line: quote markers, the timestamps
+	// of CI, container and system logs, and the prefixes of `kubectl logs` and `docker compose`.
+	marginPattern = text.LazyRegexp(`^(?:> ?|\d{4}-\d\d-\d\dT[\d:.]+Z (?:std(?:out|err) F )?|` +
+		`[A-Z][a-z]{2} [ \d]\d [\d:]{8} \S+ \S+: |\[pod/[^\] ]+\] |[\w.-]+ +\| )+`)
+	// promptPattern matches a shell prompt, but not a comment.
+	promptPattern = text.LazyRegexp(`^(?:[$%❯➜] |\S*[\w~/][$#] |\[\S+@[^\]]+\][$#] )`)
+)
+
+// marginLength returns the length in bytes of the margin at the start of line.
+func marginLength(line []byte) int {
+	if len(line) == 0 || line[0] == ' ' {
+		return 0
+	}
+	return len(marginPattern().Find(line[:min(len(line), 200)]))
+}
+
+// HasPrompt reports whether a line of content starts with a shell prompt.
+func HasPrompt(content []byte) bool {
+	for line := range bytes.Lines(content) {
+		if len(line) <= maxLineLength && promptPattern().Match(bytes.TrimLeft(text.StripColors(line[marginLength(line):]), " ")) {
+			return true
+		}
+	}
+	return false
+}
+
+// Mask returns a copy of content in which margins, color codes and the summaries of queries are
+// replaced by spaces, so that the JSON in it can be parsed at its original offsets. It returns nil
+// if content has none of them.
+func Mask(content []byte) (masked []byte) {
+	offset := 0
+	blank := func(start, end int) {
+		if masked == nil && start < end {
+			masked = bytes.Clone(content)
+		}
+		for i := start; i < end; i++ {
+			masked[offset+i] = ' '
+		}
+	}
+	for line := range bytes.Lines(content) {
+		blank(0, marginLength(line))
+		for _, color := range text.FindColors(line[:min(len(line), maxLineLength)]) {
+			blank(color[0], color[1])
+		}
+		if start, rest, ok := findQuerySummary(line, content[offset+len(line):]); ok {
+			blank(start, len(line)+len(rest))
+			copy(masked[offset+start:], rest)
+		}
+		offset += len(line)
+	}
+	return masked
+}
+
+// QuerySummary is the constant part of the line that `restatectl sql` prints to standard error.
+const QuerySummary = " rows. Query took "
+
+// findQuerySummary reports whether line holds the rows of `restatectl sql --json` up to the index
+// start, and then the summary. On a terminal, restatectl 1.7.12 prints the summary before it flushes
+// the last rows. following is the text after line, and rest its part up to the next row.
+func findQuerySummary(line, following []byte) (start int, rest []byte, ok bool) {
+	const rowStart = `{"`
+	rows, _, found := bytes.Cut(line, []byte(QuerySummary))
+	if !found || !bytes.Contains(rows, []byte("["+rowStart)) {
+		return 0, nil, false
+	}
+	next, _, _ := bytes.Cut(following[:min(len(following), maxLineLength)], []byte("\n"))
+	if marginLength(next) > 0 {
+		return 0, nil, false
+	}
+	// The summary may follow a number, so only the count of the rows shows where it starts.
+	count := strconv.Itoa(bytes.Count(rows, []byte(rowStart)) + bytes.Count(next, []byte(rowStart)))
+	rest, _, _ = bytes.Cut(next, []byte(rowStart))
+	return len(rows) - len(count), rest, bytes.HasSuffix(rows, []byte(count)) && bytes.HasSuffix(bytes.TrimSpace(next), []byte("]"))
+}
+
+// A word is a run of visible characters in a line, or several such runs and the spaces between.
+type word struct {
+	text string
+	// start and end are the terminal columns of the first character and after the last.
+	start, end int
+	// offset is the byte offset of the first character in the text.
+	offset int
+}
+
+// terminalWidths measures character widths as restatectl does, independently of the current locale.
+var terminalWidths = &runewidth.Condition{StrictEmojiNeutral: true}
+
+// The characters of restatectl's table style "borders" that enclose and separate cells.
+const (
+	outerBorder = "│"
+	innerBorder = "┆"
+)
+
+// splitWords returns the words of line, which starts at the given byte offset, as a terminal shows
+// them. A border is a word of its own. width is the width of the whole line.
+func splitWords(line []byte, offset int) (words []word, width int) {
+	colors := text.FindColors(line)
+	var current word
+	var letters []byte
+	endWord := func() {
+		if len(letters) > 0 {
+			current.text, current.end = string(letters), width
+			words, letters = append(words, current), letters[:0]
+		}
+	}
+	for i := 0; i < len(line); {
+		if len(colors) > 0 && i >= colors[0][0] {
+			i, colors = colors[0][1], colors[1:]
+			continue
+		}
+		char, size := utf8.DecodeRune(line[i:])
+		switch isBorder := char == '│' || char == '┆'; {
+		case char == '\r' || char == '\n' || char == '\ufeff':
+		case char == '\t':
+			endWord()
+			width += 8 - width%8
+		case char == ' ' || char == '\u00a0':
+			endWord()
+			width++
+		default:
+			if isBorder {
+				endWord()
+			}
+			if len(letters) == 0 {
+				current = word{start: width, offset: offset + i}
+			}
+			letters = append(letters, line[i:i+size]...)
+			if char < utf8.RuneSelf {
+				width++
+			} else if char != '\ufe0e' { // a variation selector follows the marker of the tail segment
+				width += terminalWidths.RuneWidth(char)
+			}
+			if isBorder {
+				endWord()
+			}
+		}
+		i += size
+	}
+	endWord()
+	return words, width
+}
+
+// joinWords returns words as one word, with the spaces between them. words may be empty.
+func joinWords(words []word) word {
+	if len(words) == 0 {
+		return word{}
+	} else if len(words) == 1 {
+		return words[0]
+	}
+	var joined strings.Builder
+	for i, w := range words {
+		if i > 0 {
+			joined.WriteString(strings.Repeat(" ", w.start-words[i-1].end))
+		}
+		joined.WriteString(w.text)
+	}
+	return word{joined.String(), words[0].start, words[len(words)-1].end, words[0].offset}
+}
+
+// groupWords joins consecutive words. belongs reports whether next continues group, the words that
+// were joined so far.
+func groupWords(words []word, belongs func(group []word, next word) bool) (groups []word) {
+	start := 0
+	for i := 1; i <= len(words); i++ {
+		if i == len(words) || !belongs(words[start:i], words[i]) {
+			groups, start = append(groups, joinWords(words[start:i])), i
+		}
+	}
+	return groups
+}
+
+// trimMarkers returns words without the leading ones that have no letter and no digit, such as the
+// marker of a log's tail segment.
+func trimMarkers(words []word) []word {
+	first := slices.IndexFunc(words, func(w word) bool {
+		return strings.ContainsFunc(w.text, func(char rune) bool { return unicode.IsLetter(char) || unicode.IsDigit(char) })
+	})
+	if first < 0 {
+		return nil
+	}
+	return words[first:]
+}

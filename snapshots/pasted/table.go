@@ -1,0 +1,113 @@
+package pasted
+
+import (
+	"slices"
+
+	"restate-lint/snapshots/text"
+)
+
+// A Command is the restatectl command that printed a table. The values appear in reports.
+type Command string
+
+// The commands whose tables are recognized. `status --extra` prints the tables of NodesList,
+// LogsList, PartitionsList and MetadataServers.
+const (
+	Status          Command = "status"
+	NodesList       Command = "nodes list"
+	LogServers      Command = "replicated-loglet list-servers"
+	MetadataServers Command = "metadata-server list-servers"
+	PartitionsList  Command = "partitions list"
+	LogsList        Command = "logs list"
+	// LogsDescribe omits removed nodes from nodesets. Only LogsDescribeExtra has them, in PARAMS.
+	LogsDescribe      Command = "logs describe"
+	LogsDescribeExtra Command = "logs describe --extra"
+	LogletInfo        Command = "replicated-loglet info"
+	SQLNodes          Command = "sql nodes"
+	SQLLogs           Command = "sql logs"
+)
+
+// signatures recognizes a table by its columns, which vary between releases. The first entry whose
+// columns are all present applies. An entry without a command rules out the later ones.
+var signatures = []struct {
+	command Command
+	columns []string
+}{
+	{Status, []string{"NODE-ID", "UPTIME"}},
+	{NodesList, []string{"NODE", "GEN", "NAME"}},
+	{NodesList, []string{"NODE", "UPTIME"}},
+	{LogServers, []string{"NODE", "GEN", "STORAGE-STATE"}},
+	{MetadataServers, []string{"NODE", "MEMBERS"}},
+	{MetadataServers, []string{"NODE", "REASON"}},
+	{PartitionsList, []string{"NODE", "MODE", "APPLIED"}},
+	{PartitionsList, []string{"NODE", "LAST-SEEN"}},
+	{PartitionsList, []string{"NODE-ID", "LAST-SEEN"}},
+	{LogsList, []string{"L-ID", "NODESET"}},
+	{LogsDescribeExtra, []string{"IDX", "LOGLET-ID", "PARAMS"}},
+	{LogsDescribe, []string{"IDX", "EFF-NODESET"}},
+	{LogletInfo, []string{logletIDField}},
+	{LogletInfo, []string{missingNodeColumn}},
+	{SQLLogs, []string{"LOGLET_ID", "NODESET"}},
+	{SQLLogs, []string{"LOG_ID", "SEGMENT_INDEX", "NODESET"}},
+	{"", []string{"LOG_ID"}},
+	{"", []string{"LOGLET_ID"}},
+	{"", []string{"PARTITION_ID"}},
+	{SQLNodes, []string{"PLAIN_NODE_ID", "NAME"}},
+	{SQLNodes, []string{"PLAIN_NODE_ID", "STATE"}},
+	{SQLNodes, []string{"PLAIN_NODE_ID", "STORAGE_STATE"}},
+}
+
+const (
+	// logletIDField is the first field that `replicated-loglet info` prints.
+	logletIDField = "Loglet Id"
+	// missingNodeColumn is the only column of the table that stands for a panic of
+	// `replicated-loglet info`. It holds the node that restatectl did not find.
+	missingNodeColumn = "Missing node"
+)
+
+// recognize returns the command that prints a table with the given columns, or "".
+func recognize(columns []string) Command {
+	for _, signature := range signatures {
+		if !slices.ContainsFunc(signature.columns, func(name string) bool { return !slices.Contains(columns, name) }) {
+			return signature.command
+		}
+	}
+	return ""
+}
+
+// A Table is a table that restatectl printed. A list of fields, as `replicated-loglet info` prints
+// it, is a table with one row.
+type Table struct {
+	Command Command
+	// Source is the text that contains the table.
+	Source  *text.Source
+	Columns []string
+	Rows    []Row
+	// Partial is set if rows may be missing: the command was filtered, or the text was shortened,
+	// interrupted or truncated.
+	Partial bool
+	// NodesVersion is the version in the last title "Node Configuration" before the table, or 0.
+	NodesVersion uint64
+}
+
+// A Row is a row of a Table, with wrapped cells joined. restatectl wraps both at spaces and inside
+// words, so a space is lost where a line of a cell fills its column.
+type Row struct {
+	columns []string
+	cells   []word
+}
+
+// find returns the first non-empty cell in the named columns.
+func (r Row) find(columns []string) word {
+	for _, name := range columns {
+		if i := slices.Index(r.columns, name); i >= 0 && r.cells[i].text != "" {
+			return r.cells[i]
+		}
+	}
+	return word{}
+}
+
+// Cell returns the first non-empty cell in the named columns, or "".
+func (r Row) Cell(columns ...string) string { return r.find(columns).text }
+
+// Offset returns the byte offset in the table's source of the cell that Cell returns, or 0.
+func (r Row) Offset(columns ...string) int64 { return int64(r.find(columns).offset) }

@@ -1,0 +1,453 @@
+package pasted
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"restate-lint/snapshots/text"
+)
+
+const (
+	// maxColumns limits the columns of a table. restatectl's widest table has about 20.
+	maxColumns = 64
+	// maxCellLines limits the lines of all cells of all tables in one text.
+	maxCellLines = 1 << 19
+)
+
+// ReadTables returns the tables of restatectl in content, the text of source, from the byte offset
+// from on. They may be plain or have borders, and their cells may be wrapped. complete is false if
+// the text has more cells than are read.
+func ReadTables(source *text.Source, content []byte, from int) (tables []*Table, complete bool) {
+	if !mayHaveTable(content[from:]) {
+		return nil, true
+	}
+	r := &tableReader{source: source}
+	offset := from
+	for line := range bytes.Lines(content[from:]) {
+		if r.cellLines > maxCellLines {
+			r.markPartial()
+			break
+		}
+		r.readLine(line, offset)
+		offset += len(line)
+	}
+	// A JSON string, unlike a file, shows where it ends.
+	if g := r.grid; g != nil && !g.detached && !g.isFields && !bytes.HasSuffix(content, []byte("\n")) && source == source.Original() {
+		g.partial = true
+	}
+	r.endTable()
+	return r.tables, offset == len(content)
+}
+
+// mayHaveTable reports whether content has a line in capitals, as every header is, or the words of
+// `replicated-loglet info`. It spares logs and other long texts the reader.
+func mayHaveTable(content []byte) bool {
+	for line := range bytes.Lines(content) {
+		if len(line) <= maxLineLength && bytes.ContainsAny(line, "NIL") { // of NODE, ID and LOG
+			if plain := text.StripColors(line[marginLength(line):]); !bytes.ContainsFunc(plain, unicode.IsLower) {
+				return true
+			}
+		}
+	}
+	return bytes.Contains(content, []byte(logletIDField)) || bytes.Contains(content, []byte("seem to exist"))
+}
+
+// A tableReader reads a text line by line.
+type tableReader struct {
+	source    *text.Source
+	tables    []*Table
+	grid      *grid // the current table, or nil
+	cellLines int
+
+	nodesVersion uint64 // from the last title of a node list
+	filtered     bool   // the last command printed only some rows
+}
+
+// A grid is a table whose cells are still split into lines.
+type grid struct {
+	// rows starts with the header, unless isFields is set. Each row has the same number of cells.
+	rows [][]wrappedCell
+	// widths are the widths of the columns in terminal columns, as far as they are known.
+	widths []int
+	// isFields is set for a list of fields: each row has a name and a value.
+	isFields bool
+	partial  bool
+
+	// bordered is set for the table style "borders". rowEnded is set after a horizontal border.
+	bordered, rowEnded bool
+
+	// starts are the terminal columns at which the columns of a plain table start. It is nil if the
+	// spaces between the columns were collapsed, as on a web page.
+	starts []int
+	// blankLines counts the blank lines since the last line of the table, and spacing those after
+	// the header, which some programs insert after every line.
+	blankLines, spacing int
+	// detached is set if other text follows the last line of the table, and interrupted if that text
+	// has a command.
+	detached, interrupted bool
+}
+
+// A wrappedCell holds the non-empty lines of a cell.
+type wrappedCell []word
+
+var (
+	nodesTitlePattern  = text.LazyRegexp(`^Node [Cc]onfiguration \(?v(\d{1,10})\)?$`)
+	missingNodePattern = text.LazyRegexp(`Node (N\d{1,9}) doesn't seem to exist in nodes configuration`)
+	rowCountPattern    = text.LazyRegexp(`^(\d{1,9}) rows?\. Query took`)
+	fieldPattern       = text.LazyRegexp(`^([A-Z][A-Za-z ]{1,20}): `)
+	// idPattern matches the id of a node, log, segment or partition, with which rows begin.
+	idPattern = text.LazyRegexp(`^N?\d[\d:]*$`)
+	// elisionPattern matches a line that a person put in place of omitted lines.
+	elisionPattern = text.LazyRegexp(`(?i)^[\[(<]?(?:\.\.\.|…|snip)`)
+	// filterPattern matches a command that drops rows: a pipe, or a clause of SQL.
+	filterPattern = text.LazyRegexp(`(?i)\||\b(?:where|limit|offset|join|having|except)\b`)
+	// losslessPipePattern matches a pipe that keeps all rows.
+	losslessPipePattern = text.LazyRegexp(`\| *(?:tee|cat|pbcopy|xclip)\b`)
+)
+
+// readLine reads one line, which starts at the given byte offset.
+func (r *tableReader) readLine(line []byte, offset int) {
+	if len(line) > maxLineLength {
+		if r.grid != nil && !r.grid.detached {
+			r.markPartial()
+		}
+		return
+	}
+	margin := marginLength(line)
+	words, width := splitWords(line[margin:], offset+margin)
+	if len(words) == 0 {
+		if r.grid != nil {
+			r.grid.addBlankLine()
+		}
+		return
+	}
+	if !r.readBorderedLine(words) && !r.readField(words) && !r.readPlainLine(words, width) {
+		r.readOtherLine(joinWords(words))
+	}
+}
+
+// readOtherLine reads a line that is not part of a table, but may describe the table before or
+// after it.
+func (r *tableReader) readOtherLine(line word) {
+	g := r.grid
+	if title := nodesTitlePattern().FindStringSubmatch(line.text); title != nil {
+		r.endTable()
+		r.nodesVersion, _ = strconv.ParseUint(title[1], 10, 64) // ten digits always fit
+	} else if strings.Contains(line.text, "seem to exist") {
+		r.readPanic(line)
+	} else if strings.Contains(line.text, "responded directly") {
+		// Without the nodes configuration, restatectl lists the nodes at the addresses it was given.
+		r.filtered = true
+	} else if strings.Contains(line.text, "restatectl ") || promptPattern().MatchString(line.text) {
+		r.filtered = filterPattern().MatchString(losslessPipePattern().ReplaceAllString(line.text, ""))
+		if g != nil {
+			g.interrupted = true
+		}
+	} else if g == nil || g.interrupted {
+		return
+	} else if count := rowCountPattern().FindStringSubmatch(line.text); count != nil {
+		g.partial = g.partial || count[1] != strconv.Itoa(len(g.rows)-1)
+		r.endTable()
+	} else if first, _, _ := strings.Cut(line.text, " "); elisionPattern().MatchString(first) ||
+		!g.detached && idPattern().MatchString(first) { // omitted rows, or a row that cannot be split
+		g.partial = true
+	}
+	if g != nil {
+		g.detached = true
+	}
+}
+
+// readPanic adds a table for the message with which `replicated-loglet info` panics, if line has it.
+func (r *tableReader) readPanic(line word) {
+	if match := missingNodePattern().FindStringSubmatch(line.text); match != nil {
+		r.startTable(&grid{isFields: true}, 2)
+		r.addCells([]word{{text: missingNodeColumn}, {text: match[1], offset: line.offset}}, true)
+		r.endTable()
+	}
+}
+
+func (r *tableReader) markPartial() {
+	if r.grid != nil {
+		r.grid.partial = true
+	}
+}
+
+// startTable ends the current table, and makes g the current one.
+func (r *tableReader) startTable(g *grid, columns int) {
+	r.endTable()
+	g.partial, g.widths, r.grid = r.filtered, make([]int, columns), g
+}
+
+// addCells adds one line of each cell to the last row of the current table, or to a new row.
+func (r *tableReader) addCells(cells []word, isNewRow bool) {
+	g := r.grid
+	if isNewRow {
+		g.rows = append(g.rows, make([]wrappedCell, len(cells)))
+	}
+	row := g.rows[len(g.rows)-1]
+	for i, cell := range cells {
+		if cell.text != "" {
+			row[i], g.widths[i] = append(row[i], cell), max(g.widths[i], cell.end-cell.start)
+		}
+	}
+	r.cellLines += len(cells)
+	g.partial = g.partial || g.interrupted // the line that looked like a command was a remark
+	g.blankLines, g.detached, g.interrupted = 0, false, false
+}
+
+// endTable joins the wrapped cells of the current table, and keeps the table if it is restatectl's.
+func (r *tableReader) endTable() {
+	g := r.grid
+	r.grid = nil
+	if g == nil || len(g.rows) == 0 {
+		return
+	}
+	// A table with borders that is still current lacks its bottom border.
+	t := &Table{Source: r.source, Partial: g.partial || g.bordered, NodesVersion: r.nodesVersion}
+	if g.isFields {
+		var values []word
+		for _, field := range g.rows[:min(len(g.rows), maxColumns)] {
+			t.Columns = append(t.Columns, strings.TrimSuffix(field[0].join(g.widths[0]).text, ":"))
+			values = append(values, field[1].join(g.widths[1]))
+		}
+		t.Rows = []Row{{t.Columns, values}}
+	} else {
+		for _, name := range g.rows[0] {
+			t.Columns = append(t.Columns, name.join(0).text)
+		}
+		for _, row := range g.rows[1:] {
+			cells := make([]word, len(row))
+			for i := range row {
+				cells[i] = row[i].join(g.widths[i])
+			}
+			t.Rows = append(t.Rows, Row{t.Columns, cells})
+		}
+	}
+	if t.Command = recognize(t.Columns); t.Command != "" {
+		r.tables = append(r.tables, t)
+	}
+}
+
+// join returns the text of the cell. A line that is narrower than width was wrapped at a space.
+func (c wrappedCell) join(width int) word {
+	if len(c) <= 1 {
+		return joinWords(c)
+	}
+	var joined strings.Builder
+	for i, line := range c {
+		if i > 0 && c[i-1].end-c[i-1].start < width {
+			joined.WriteByte(' ')
+		}
+		joined.WriteString(line.text)
+	}
+	return word{text: joined.String(), offset: c[0].offset}
+}
+
+// readBorderedLine reads a line of a table in the style "borders", and reports whether it is one.
+func (r *tableReader) readBorderedLine(words []word) bool {
+	g, first := r.grid, words[0].text
+	inTable := g != nil && g.bordered
+	switch {
+	case strings.HasPrefix(first, "╭─"):
+		r.endTable()
+	case inTable && strings.HasPrefix(first, "╞═"):
+		g.isFields, g.rowEnded = false, true
+	case inTable && strings.HasPrefix(first, "├╌"):
+		g.rowEnded = true
+	case inTable && strings.HasPrefix(first, "╰─"):
+		g.bordered = false
+		r.endTable()
+	case first == outerBorder && slices.ContainsFunc(words, func(w word) bool { return w.text == innerBorder }):
+		r.readBorderedCells(words)
+	default:
+		return false
+	}
+	return true
+}
+
+// readBorderedCells reads a line of cells between borders. words starts with the left border.
+func (r *tableReader) readBorderedCells(words []word) {
+	var cells []word
+	var widths []int
+	left := 0
+	for i := 1; i < len(words); i++ {
+		if words[i].text == innerBorder || words[i].text == outerBorder {
+			const padding = 2
+			cells, widths = append(cells, joinWords(words[left+1:i])), append(widths, words[i].start-words[left].end-padding)
+			left = i
+		}
+	}
+	if len(cells) > maxColumns {
+		return
+	}
+	if r.grid == nil || !r.grid.bordered {
+		// Two columns are a list of fields, unless the border below a header follows.
+		r.startTable(&grid{bordered: true, rowEnded: true, isFields: len(cells) == 2}, len(cells))
+		copy(r.grid.widths, widths)
+	}
+	if g := r.grid; len(cells) == len(g.widths) {
+		r.addCells(cells, g.rowEnded)
+		g.rowEnded = false
+	} else {
+		g.partial = true
+	}
+}
+
+// readField reads a line of the plain list of fields that `replicated-loglet info` prints, and
+// reports whether it is one.
+func (r *tableReader) readField(words []word) bool {
+	if words[0].text == "Loglet" && strings.HasPrefix(joinWords(words).text, logletIDField+": ") {
+		r.startTable(&grid{isFields: true}, 2)
+	}
+	g := r.grid
+	if g == nil || !g.isFields || g.bordered {
+		return false
+	}
+	if name := fieldPattern().FindStringSubmatch(joinWords(words).text); name != nil {
+		nameLength := len(strings.Fields(name[0]))
+		r.addCells([]word{joinWords(words[:nameLength]), joinWords(words[nameLength:])}, true)
+		return true
+	}
+	if value := g.rows[len(g.rows)-1][1]; !g.detached && len(value) > 0 && words[0].start == value[0].start {
+		r.addCells([]word{{}, joinWords(words)}, false)
+		return true
+	}
+	return false
+}
+
+// readPlainLine reads a line of a table without borders, and reports whether it is one. width is
+// the width of the line, including trailing spaces.
+func (r *tableReader) readPlainLine(words []word, width int) bool {
+	if elisionPattern().MatchString(words[0].text) {
+		return false
+	}
+	g, all := r.grid, words
+	words = trimMarkers(all)
+	isHeader := len(words) > 0 && !slices.ContainsFunc(words, func(w word) bool { return strings.Trim(w.text, columnNameChars) != "" })
+	if g != nil && !g.bordered && !g.isFields {
+		// Inside a column, punctuation is the end of a wrapped cell.
+		if len(g.starts) > 0 && all[0].start < g.starts[0]+g.widths[0] {
+			all = words
+		}
+		cells := g.splitByPosition(all, true)
+		if cells != nil && !g.detached && g.continuesRow(cells, isHeader) {
+			r.addCells(cells, false)
+			return true
+		}
+		if cells == nil {
+			cells = g.splitUnaligned(words)
+		}
+		hasSeveralCells := cells != nil && (slices.ContainsFunc(cells[1:], hasText) || g.starts == nil && len(words) > 1)
+		if hasSeveralCells && hasText(cells[0]) && !isHeader {
+			r.addCells(cells, true)
+			return true
+		}
+	}
+	if !isHeader || len(words) < 2 || len(words) > maxColumns {
+		return false
+	}
+	r.startTable(new(grid), len(words))
+	r.grid.setColumns(words, width)
+	r.addCells(words, true)
+	return true
+}
+
+const columnNameChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZ_-"
+
+func hasText(w word) bool { return w.text != "" }
+
+// columnGap is the number of spaces between the columns of a plain table.
+const columnGap = 2
+
+// setColumns derives the starts and widths of the columns from the first line of the header, which
+// has the given width.
+func (g *grid) setColumns(names []word, width int) {
+	for i, name := range names {
+		next := width + 1 // the line ends in half a gap
+		if i+1 < len(names) {
+			next = names[i+1].start
+		}
+		if i > 0 && name.start-names[i-1].end < columnGap {
+			g.starts = nil
+			return
+		}
+		g.starts, g.widths[i] = append(g.starts, name.start), next-name.start-columnGap
+	}
+}
+
+func (g *grid) addBlankLine() {
+	g.blankLines++
+	if len(g.rows) == 1 && !g.isFields {
+		g.spacing = g.blankLines
+	}
+	g.detached = g.detached || g.blankLines > g.spacing
+}
+
+// splitByPosition returns one cell for each column. Node names can contain any text, so cells are
+// located by position. If strict is set, it returns nil unless words are aligned with the columns.
+// Even a faithful copy may be off by one, because it lacks the first space.
+func (g *grid) splitByPosition(words []word, strict bool) []word {
+	if g.starts == nil || len(words) == 0 {
+		return nil
+	}
+	cells := make([]word, len(g.starts))
+	for column := 0; len(words) > 0; column++ {
+		count := len(words)
+		if column+1 < len(g.starts) {
+			count, _ = slices.BinarySearchFunc(words, g.starts[column+1]-1, func(w word, start int) int { return w.start - start })
+		}
+		if count == 0 {
+			continue
+		}
+		offBy := words[0].start - g.starts[column]
+		overflows := count < len(words) && words[count].start-words[count-1].end < columnGap
+		if strict && (offBy < -1 || offBy > 1 || overflows) {
+			return nil
+		}
+		cells[column], words = joinWords(words[:count]), words[count:]
+	}
+	return cells
+}
+
+// splitUnaligned returns one cell for each column of a row whose spaces were changed, or nil if
+// words are not such a row. If the cells cannot be told apart, only the first is filled.
+func (g *grid) splitUnaligned(words []word) []word {
+	if len(words) == 0 || !idPattern().MatchString(words[0].text) || g.starts == nil && g.detached && !g.interrupted {
+		return nil
+	}
+	cells := groupWords(words, func(group []word, next word) bool {
+		last := group[len(group)-1]
+		if g.starts != nil {
+			return next.start-last.end < columnGap
+		}
+		return strings.ContainsAny(group[0].text[:1], "[{") && !strings.ContainsAny(last.text[len(last.text)-1:], "]}")
+	})
+	if len(cells) == len(g.widths) {
+		return cells
+	} else if g.starts == nil {
+		return append(cells[:1], make([]word, len(g.widths)-1)...)
+	} else if g.detached || cells[0] != words[0] { // a remark, or a sentence that starts with an id
+		return nil
+	}
+	return g.splitByPosition(words, false)
+}
+
+// continuesRow reports whether cells, those of the line after the last row, are the rest of that
+// row's wrapped cells. isHeader is set if all words of the line could be column names.
+func (g *grid) continuesRow(cells []word, isHeader bool) bool {
+	key, next := g.rows[len(g.rows)-1][0], cells[0].text
+	switch last := key[len(key)-1]; {
+	case next == "":
+		return true
+	case last.end-last.start < g.widths[0]: // the first cell had room for more
+		return false
+	case len(g.rows) == 1:
+		return isHeader
+	case key[0].text[0] == 'N': // a node id such as N13:1
+		return strings.Trim(next, "0123456789:") == ""
+	}
+	return cells[1].text == "" && strings.Trim(next, "0123456789_") == ""
+}
