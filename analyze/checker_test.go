@@ -31,7 +31,11 @@ func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 
 func TestCheck_SurvivesPanicWhileDescribingASegment(t *testing.T) {
 	rule := &lint.Rule{ID: "custom-panics", Severity: lint.Error, Run: func(pass *lint.Pass) {
-		pass.ReportSegments(lint.Finding{}, lint.Segments{Elements: []lint.Range{{}}, Describe: func(int) lint.Finding { panic("broken") }})
+		pass.ReportSegments(lint.Finding{}, lint.Segments{
+			Count:    1,
+			Segment:  func(int) (cluster.LogletID, lint.Severity) { return 0, 0 },
+			Describe: func(int) lint.Finding { panic("broken") },
+		})
 	}}
 	if o := analyze.Check(new(snapshots.Snapshot), []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; o.Crash != "broken" || !o.Incomplete {
 		t.Errorf("the outcome is %+v", o)

@@ -14,8 +14,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// checkLogRules runs two rules. custom-cause reports logs 0 and 1, and explains custom-effect, which
-// reports logs 0 to 999. Its remediation is different in kind for log 5.
+// checkLogRules runs two rules. custom-cause reports logs 0 and 1, and explains custom-effect,
+// which reports logs 0 to 999. Its remediation is different in kind for log 5.
 func checkLogRules(t *testing.T) *analyze.Result {
 	t.Helper()
 	c := testcluster.Cluster{}
@@ -30,12 +30,15 @@ func checkLogRules(t *testing.T) *analyze.Result {
 				if log == 5 {
 					step.Do = message.New("Do not repair log {}.", log)
 				}
-				pass.Report(lint.Finding{Subject: lint.Subject{Log: &log}, Phrase: "is bad", PluralPhrase: "are bad", Steps: []lint.Step{step}})
+				pass.Report(lint.Finding{
+					Subject: lint.Subject{Log: &log}, Phrase: "is bad", PluralPhrase: "are bad", Steps: []lint.Step{step},
+				})
 			}
 		}
 	}
+	explains := []lint.Explanation{lint.Explain(lint.SameLog, "custom-effect")}
 	return analyze.Check(snapshot, []*lint.Rule{
-		{ID: "custom-cause", Severity: lint.Error, Run: reportLogs(2), Explains: []lint.Explanation{lint.Explain(lint.SameLog, "custom-effect")}},
+		{ID: "custom-cause", Severity: lint.Error, Run: reportLogs(2), Explains: explains},
 		{ID: "custom-effect", Severity: lint.Error, Run: reportLogs(1000)},
 	}, analyze.Options{})
 }

@@ -150,7 +150,7 @@ func verdictTitle(findings []*lint.Finding) string {
 	var partitions lint.Set
 	for _, f := range findings {
 		if f.Affected.Unit == lint.PartitionUnit && f.PluralPhrase == first.PluralPhrase {
-			partitions = partitions.Union(f.Active())
+			partitions = lint.Union(partitions, f.Active())
 		}
 	}
 	if partitions.Len() < 2 {

@@ -202,13 +202,14 @@ func (d *Difference) acceptSets(changes []statediff.FindingChange) (findings []l
 	for _, c := range changes {
 		identity := c.Finding.Identity()
 		if sets[identity] = sets[identity].Without(c.Affected); !c.Kind.IsDisappearance() {
-			sets[identity] = sets[identity].Union(c.Affected)
+			sets[identity] = lint.Union(sets[identity], c.Affected)
 		}
 	}
 	for _, f := range slices.Concat(d.Current.Findings, d.Accepted.Findings) {
 		if part := sets[f.Identity()].Intersect(f.Affected); !part.IsZero() {
 			part.Unit = f.Affected.Unit
-			findings, sets[f.Identity()] = append(findings, *f.Part(part)), sets[f.Identity()].Without(part)
+			stored := lint.Finding{Rule: f.Rule, Fingerprint: f.Fingerprint, Subject: f.Subject, PluralPhrase: f.PluralPhrase}
+			findings, sets[f.Identity()] = append(findings, *stored.Part(part)), sets[f.Identity()].Without(part)
 		}
 	}
 	return findings

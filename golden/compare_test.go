@@ -165,6 +165,7 @@ func TestEncode_UsesNaturalOrder(t *testing.T) {
 func drawGolden(t *rapid.T, label string) *golden.Golden {
 	one := func(what string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label+" "+what) }
 	g := &golden.Golden{Capture: "a", State: &statediff.State{Facts: map[analyze.Entity]analyze.Facts{}}}
+	suppressions := rapid.SampledFrom([]*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}})
 	nodes := 0
 	for id := range 3 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s node %d", label, id)) {
@@ -182,7 +183,7 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 			g.Findings = append(g.Findings, lint.Finding{
 				Rule: "r", Fingerprint: fmt.Sprintf("r@log/%d", i*4),
 				Severity: lint.Severity(rapid.IntRange(1, 2).Draw(t, label+" severity")), Title: "t",
-				Suppressed: rapid.SampledFrom([]*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}}).Draw(t, label+" suppressed"),
+				Suppressed: suppressions.Draw(t, label+" suppressed"),
 			})
 		}
 	}
@@ -194,7 +195,7 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 				Log: cluster.LogID(rapid.IntRange(0, 1).Draw(t, label+" log")), First: first,
 				Last:       first + rapid.Uint32Range(0, 3).Draw(t, label+" length"),
 				Severity:   lint.Severity(rapid.IntRange(1, 3).Draw(t, label+" severity")),
-				Suppressed: rapid.SampledFrom([]*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}}).Draw(t, label+" suppressed"),
+				Suppressed: suppressions.Draw(t, label+" suppressed"),
 			})
 		}
 		set := lint.NewSet(lint.SegmentUnit, ranges...)

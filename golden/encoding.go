@@ -48,7 +48,8 @@ func encodeFacts(all map[analyze.Entity]analyze.Facts) (members []string) {
 				fields = append(fields, quoteJSON(fact)+": "+quoteJSON(value))
 			}
 		}
-		if value := "{" + strings.Join(fields, ", ") + "}"; entity == analyze.NumberedEntity("partition", entity.ID) && entity.ID < maxPartitions {
+		value := "{" + strings.Join(fields, ", ") + "}"
+		if entity == analyze.NumberedEntity("partition", entity.ID) && entity.ID < maxPartitions {
 			partitions[value] = append(partitions[value], entity.ID)
 		} else {
 			values[entity] = value
@@ -131,11 +132,11 @@ func encodeFindings(findings []lint.Finding) (objects []string) {
 				suppressed, quoteJSON(fingerprint), quoteJSON(f.Title)))
 			continue
 		}
-		var ranges []lint.Range
+		var sets []lint.Set
 		for _, part := range groups[k] {
-			ranges = append(ranges, part.Affected.Ranges...)
+			sets = append(sets, part.Affected)
 		}
-		lines := strings.Join(lint.NewSet(f.Affected.Unit, ranges...).Lines(), "\",\n      \"")
+		lines := strings.Join(lint.Union(sets...).Lines(), "\",\n      \"")
 		objects = append(objects, fmt.Sprintf("{\"fingerprint\": %s, \"plural_phrase\": %s, \"affected\": [\n      \"%s\"\n    ]}",
 			quoteJSON(fingerprint), quoteJSON(k.phrase), lines))
 	}

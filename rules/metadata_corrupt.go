@@ -104,7 +104,8 @@ func reportCorruptChains(pass *lint.Pass) {
 		}
 	}
 	pass.ReportSegments(lint.Finding{PluralPhrase: "are corrupt"}, lint.Segments{
-		Elements: mapSlice(corrupt, func(s noderefs.Segment) lint.Range { return segmentElement(s.ID(), 0) }),
+		Count:    len(corrupt),
+		Segment:  func(i int) (cluster.LogletID, lint.Severity) { return corrupt[i].ID(), 0 },
 		Describe: func(i int) lint.Finding { return describeCorruptSegment(corrupt[i].Log, corrupt[i].ChainIndex) },
 		Steps:    func(lint.Set) []lint.Step { return chainRepairSteps(pass.Snapshot) },
 	})

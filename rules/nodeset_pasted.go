@@ -40,9 +40,12 @@ func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Loglet) {
 	presence := pass.Snapshot.Presence(id)
 	object := fmt.Sprintf("%v, which %s", id, absencePhrases[presence])
-	f := lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: nodesetClause(id, absenceMarks[presence])}
+	f := lint.Finding{
+		Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: nodesetClause(id, absenceMarks[presence]),
+	}
 	pass.ReportSegments(f, lint.Segments{
-		Elements: mapSlice(loglets, func(loglet *pasted.Loglet) lint.Range { return segmentElement(loglet.ID, 0) }),
+		Count:   len(loglets),
+		Segment: func(i int) (cluster.LogletID, lint.Severity) { return loglets[i].ID, 0 },
 		Describe: func(i int) lint.Finding {
 			return lint.Finding{
 				Phrase:   "references " + object,

@@ -29,10 +29,11 @@ var _ = register(lint.Rule{
 
 // reportUnknownMember reports the segments whose nodesets contain the node id, which is not in the
 // nodes configuration.
-func reportUnknownMember(pass *lint.Pass, id cluster.NodeID, segments *affectedSegments) {
+func reportUnknownMember(pass *lint.Pass, id cluster.NodeID, segments noderefs.Segments) {
 	object := id.String() + ", which is not in the nodes configuration"
 	f := lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: absentMemberClause(pass, id)}
-	segments.report(pass, f, func(segment noderefs.Segment) lint.Finding {
+	f.Steps = []lint.Step{recaptureNodesStep}
+	reportSegments(pass, f, segments, func(segment noderefs.Segment) lint.Finding {
 		placement := segment.Metadata().Placement
 		responsive := pass.Snapshot.Nodes.MembersWhere(placement.Nodeset, cluster.Member.CanRespond)
 		return lint.Finding{
@@ -44,5 +45,5 @@ func reportUnknownMember(pass *lint.Pass, id cluster.NodeID, segments *affectedS
 			Pos:      segment.MemberPos(id),
 			Related:  relatedNode(pass, id),
 		}
-	}, recaptureNodesStep)
+	})
 }

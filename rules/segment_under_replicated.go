@@ -20,21 +20,21 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		intact := cluster.NewPool(nodes.Candidates(func(n *snapshots.Node) bool { return !nodes.Member(n.ID).IsLost() }))
-		var weakened, lost affectedSegments
+		var weakened, lost noderefs.Segments
 		for segment, placement := range replicatedSegments(pass) {
 			counts := placement.MemberCounts
 			switch copies := placement.Replication.Copies(); {
 			case !pass.Require(copies > 0, documents.BifrostConfig):
 			case counts.Distinct < copies: // the nodeset was always too small, which metadata-corrupt reports
 			case counts.Lost == counts.Distinct:
-				lost.add(segment, lint.Error)
+				lost = append(lost, segment)
 			case counts.Lost > 0 && intact.ToleratedFailures(placement.Nodeset, placement.Replication) < 0:
-				weakened.add(segment, lint.Warning)
+				weakened = append(weakened, segment)
 			}
 		}
 		describe := func(segment noderefs.Segment) lint.Finding { return describeUnderReplicated(pass, segment) }
-		lost.report(pass, lint.Finding{PluralPhrase: "have no usable copy left"}, describe)
-		weakened.report(pass, lint.Finding{PluralPhrase: "are under-replicated"}, describe)
+		reportSegments(pass, lint.Finding{Severity: lint.Error, PluralPhrase: "have no usable copy left"}, lost, describe)
+		reportSegments(pass, lint.Finding{PluralPhrase: "are under-replicated"}, weakened, describe)
 	},
 })
 

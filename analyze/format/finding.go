@@ -259,17 +259,17 @@ func examplesOf(f *lint.Finding) []lint.Occurrence {
 // formatSubjects lists the subjects of findings compactly: "logs 0-2 and 7", "partition 3" or "N4
 // (restate-3) and N5".
 func formatSubjects(findings []*lint.Finding) string {
-	ranges := make(map[lint.Unit][]lint.Range)
+	sets := make(map[lint.Unit][]lint.Set)
 	var parts, others []string
 	for _, f := range findings {
 		if set := elementsOf(f); !set.IsZero() {
-			ranges[set.Unit] = append(ranges[set.Unit], set.Ranges...)
+			sets[set.Unit] = append(sets[set.Unit], set)
 		} else {
 			others = append(others, f.Subject.DisplayName())
 		}
 	}
 	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit, lint.PartitionUnit} {
-		parts = append(parts, lint.NewSet(unit, ranges[unit]...).String())
+		parts = append(parts, lint.Union(sets[unit]...).String())
 	}
 	return joinNonEmpty("; ", append(parts, textIf(len(others) > 0, wording.JoinAnd(slices.Compact(others))))...)
 }

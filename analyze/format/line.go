@@ -45,7 +45,8 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 		for _, o := range occurrences {
 			one := &lint.Finding{Subject: o.Subject, Pos: o.Pos}
 			if o.Severity >= options.Text.MinSeverity {
-				add(findingPos(r, one), o.Severity, Sanitize(o.Title+textIf(o.Nodeset != "", "; nodeset "+o.Nodeset))+archivePosSuffix(r, one), f.Rule)
+				message := Sanitize(o.Title + textIf(o.Nodeset != "", "; nodeset "+o.Nodeset))
+				add(findingPos(r, one), o.Severity, message+archivePosSuffix(r, one), f.Rule)
 			}
 			_, element := o.Subject.Element()
 			described = append(described, element)

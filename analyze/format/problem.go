@@ -101,11 +101,11 @@ func (l *nodesetLister) has(o *lint.Occurrence) bool {
 // that have at least minSeverity, or the severity of their finding.
 func (l *nodesetLister) next(findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity) (rows []lint.Occurrence, rest lint.Set) {
 	var examples []lint.Occurrence
-	var ranges []lint.Range
+	var sets []lint.Set
 	for _, f := range findings {
 		if elements, least := elementsOf(f), min(minSeverity, f.Severity); elements.Unit == unit {
 			examples = append(examples, slices.DeleteFunc(examplesOf(f), func(o lint.Occurrence) bool { return o.Severity < least })...)
-			ranges = append(ranges, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }).Ranges...)
+			sets = append(sets, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }))
 		}
 	}
 	slices.SortStableFunc(examples, func(a, b lint.Occurrence) int {
@@ -117,10 +117,10 @@ func (l *nodesetLister) next(findings []*lint.Finding, unit lint.Unit, minSeveri
 	for i := 0; i < len(examples) && len(rows) < maxNodesetsShown; i++ {
 		if o := &examples[i]; !l.has(o) {
 			_, element := o.Subject.Element()
-			rows, l.listed[unit] = append(rows, *o), l.listed[unit].Union(lint.NewSet(unit, element))
+			rows, l.listed[unit] = append(rows, *o), lint.Union(l.listed[unit], lint.NewSet(unit, element))
 		}
 	}
-	return rows, lint.NewSet(unit, ranges...).Without(l.listed[unit])
+	return rows, lint.Union(sets...).Without(l.listed[unit])
 }
 
 // nodesetUnit returns the unit of the first of findings that has a nodeset, or "" if none has.

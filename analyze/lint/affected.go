@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/message"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -34,15 +35,25 @@ const MaxExamples = 12
 // A source can describe each element of the set that a finding affects. It is immutable, so copies
 // of a finding share it.
 type source struct {
-	// elements has a range of length 1 for each element, in ascending order. A corrupt chain can
-	// repeat an element.
-	elements []Range
-	// describe returns the finding about only elements[i].
+	// count is the number of elements, and element returns each as a range of length 1, in ascending
+	// order. A corrupt chain can repeat an element.
+	count   int
+	element func(i int) Range
+	// describe returns the finding about only element i.
 	describe func(i int) Finding
 	// steps returns the remediation for the set active, whose first example is first.
 	steps func(active Set, first *Finding) []Step
 	// maxExamples is MaxExamples, or 1 for a finding without details.
 	maxExamples int
+}
+
+// elements yields all elements.
+func (s *source) elements(yield func(Range) bool) {
+	for i := range s.count {
+		if !yield(s.element(i)) {
+			return
+		}
+	}
 }
 
 // Active returns the unsuppressed part of Affected, or all of it if the finding is suppressed.
@@ -75,13 +86,12 @@ func (f *Finding) Occurrences() iter.Seq[Occurrence] {
 func (s *source) describeAll(set Set) iter.Seq[*Finding] {
 	return func(yield func(*Finding) bool) {
 		ranges := set.Ranges
-		for i, element := range s.elements {
+		for i := 0; i < s.count && len(ranges) > 0; i++ {
+			element := s.element(i)
 			for len(ranges) > 0 && ranges[0].end() < element.start() {
 				ranges = ranges[1:]
 			}
-			if len(ranges) == 0 {
-				return
-			} else if ranges[0].start() <= element.start() {
+			if len(ranges) > 0 && ranges[0].start() <= element.start() {
 				one := s.describe(i)
 				if one.Severity = ranges[0].Severity; !yield(&one) {
 					return
@@ -161,7 +171,10 @@ func (f *Finding) Suppress(match func(Subject) *Suppression) {
 func (f *Finding) SetSeverity(change func(Severity) Severity) {
 	if f.Affected.IsZero() {
 		f.Severity = change(f.Severity)
-	} else if changed := f.Affected.Map(func(r *Range) { r.Severity = change(r.Severity) }); !slices.Equal(changed.Ranges, f.Affected.Ranges) {
+		return
+	}
+	changed := f.Affected.Map(func(r *Range) { r.Severity = change(r.Severity) })
+	if !slices.Equal(changed.Ranges, f.Affected.Ranges) {
 		f.SetAffected(changed)
 	}
 }
@@ -186,15 +199,16 @@ func (f *Finding) MergeKey() (key string, ok bool) {
 // same MergeKey. It reorders members and keeps them, so the caller must not modify them afterwards.
 func Merge(members []*Finding) Finding {
 	slices.SortStableFunc(members, func(a, b *Finding) int { return CompareSubjects(&a.Subject, &b.Subject) })
-	merged, elements := *members[0], make([]Range, len(members))
-	var unit Unit
-	for i, member := range members {
-		unit, elements[i] = member.Subject.Element()
-		elements[i].Severity = member.Severity
-	}
+	merged := *members[0]
+	unit, _ := merged.Subject.Element()
 	merged.Subject, merged.Phrase = merged.Subject.withoutElement(), ""
 	merged.source = &source{
-		elements: elements, maxExamples: MaxExamples,
+		count: len(members), maxExamples: MaxExamples,
+		element: func(i int) Range {
+			_, element := members[i].Subject.Element()
+			element.Severity = members[i].Severity
+			return element
+		},
 		describe: func(i int) Finding { return *members[i] },
 		steps: func(active Set, first *Finding) []Step {
 			_, element := first.Subject.Element()
@@ -208,7 +222,7 @@ func Merge(members []*Finding) Finding {
 				first.Subject.DisplayName(), others.String())})
 		},
 	}
-	merged.SetAffected(unite(unit, elements))
+	merged.SetAffected(collect(unit, merged.source.elements))
 	return merged
 }
 
@@ -216,10 +230,11 @@ func isSameStep(a, b Step) bool { return a.Do.Equal(b.Do) && a.Command.Equal(b.C
 
 // Segments lists the segments that one cause affects, for Pass.ReportSegments.
 type Segments struct {
-	// Elements has a range of length 1 for each segment, in any order. A severity of 0 stands for
-	// the rule's severity.
-	Elements []Range
-	// Describe returns what applies to Elements[i] alone: Phrase, Nodeset, Observed, Expected, Why,
+	// Count is the number of segments, which may be in any order.
+	Count int
+	// Segment returns the log and the index of segment i, and its severity, or 0 for the rule's.
+	Segment func(i int) (cluster.LogletID, Severity)
+	// Describe returns what applies to segment i alone: Phrase, Nodeset, Observed, Expected, Why,
 	// Pos and Related. It is called only for segments that are printed, possibly after the rule has
 	// returned.
 	Describe func(i int) Finding
@@ -230,26 +245,31 @@ type Segments struct {
 // ReportSegments adds one finding that affects the segments, unless there are none. finding must
 // have the cause as its Subject and a PluralPhrase, and may have a Clause.
 func (p *Pass) ReportSegments(finding Finding, segments Segments) {
-	if len(segments.Elements) == 0 {
+	if segments.Count == 0 {
 		return
 	}
-	order := make([]int, len(segments.Elements))
+	order := make([]int32, segments.Count)
 	for i := range order {
-		order[i] = i
+		order[i] = int32(i)
 	}
-	// only a corrupt chain is out of order
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(segments.Elements[a].start(), segments.Elements[b].start()) })
-	elements := make([]Range, len(order))
-	for i, k := range order {
-		elements[i] = segments.Elements[k]
-		elements[i].Severity = cmp.Or(elements[i].Severity, p.rule.Severity)
+	compare := func(a, b int32) int {
+		first, _ := segments.Segment(int(a))
+		second, _ := segments.Segment(int(b))
+		return cmp.Compare(first, second)
+	}
+	if !slices.IsSortedFunc(order, compare) { // a corrupt chain, or pasted output
+		slices.SortStableFunc(order, compare)
+	}
+	element := func(i int) Range {
+		id, severity := segments.Segment(int(order[i]))
+		return Range{Log: id.Log(), First: uint32(id.Index()), Last: uint32(id.Index()), Severity: cmp.Or(severity, p.rule.Severity)}
 	}
 	subject := finding.Subject
 	finding.source = &source{
-		elements: elements, maxExamples: MaxExamples,
+		count: segments.Count, element: element, maxExamples: MaxExamples,
 		describe: func(i int) Finding {
-			one := segments.Describe(order[i])
-			one.Subject = subject.WithElement(SegmentUnit, elements[i])
+			one := segments.Describe(int(order[i]))
+			one.Subject = subject.WithElement(SegmentUnit, element(i))
 			one.fillDefaults()
 			return one
 		},
@@ -258,6 +278,6 @@ func (p *Pass) ReportSegments(finding Finding, segments Segments) {
 	if !p.WantsDetails() {
 		finding.source.maxExamples, finding.source.steps = 1, func(Set, *Finding) []Step { return []Step{} }
 	}
-	finding.SetAffected(unite(SegmentUnit, elements))
+	finding.SetAffected(collect(SegmentUnit, finding.source.elements))
 	p.Findings = append(p.Findings, finding)
 }

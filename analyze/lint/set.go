@@ -61,31 +61,48 @@ func compareWeight(a, b Range) int {
 }
 
 // A Set is the exact set of the segments, logs or partitions that a finding affects. The zero value
-// is empty. Sets are values: no method but Append modifies its receiver.
+// is empty. Sets can share their ranges, so call Append only to build a new set. No other method
+// modifies its receiver.
 type Set struct {
 	Unit Unit
 	// Ranges are sorted and disjoint. Adjacent ranges differ in severity or suppression.
 	Ranges []Range
 }
 
-// NewSet returns the union of ranges, which may be in any order and which it reorders. Where ranges
-// overlap, the most severe one counts.
-func NewSet(unit Unit, ranges ...Range) Set {
-	slices.SortFunc(ranges, func(a, b Range) int { return cmp.Compare(a.start(), b.start()) })
-	return unite(unit, ranges)
+// NewSet returns the union of ranges, which may be in any order. Where ranges overlap, the most
+// severe one counts.
+func NewSet(unit Unit, ranges ...Range) Set { return collect(unit, slices.Values(ranges)) }
+
+// collect is NewSet for a sequence. It takes linear time if the ranges are sorted and disjoint.
+func collect(unit Unit, ranges iter.Seq[Range]) Set {
+	runs := []Set{{Unit: unit}} // each is a maximal run of sorted and disjoint ranges
+	for r := range ranges {
+		if last := runs[len(runs)-1].Ranges; len(last) > 0 && r.start() <= last[len(last)-1].end() {
+			runs = append(runs, Set{Unit: unit})
+		}
+		runs[len(runs)-1].Append(r)
+	}
+	return Union(runs...)
 }
 
-// unite returns the union of ranges that are sorted by their start. It takes linear time if they
-// are disjoint, and otherwise divides them.
-func unite(unit Unit, ranges []Range) Set {
-	s := Set{Unit: unit}
-	for i, r := range ranges {
-		if i > 0 && r.start() <= ranges[i-1].end() {
-			return unite(unit, ranges[:len(ranges)/2]).Union(unite(unit, ranges[len(ranges)/2:]))
-		}
-		s.Append(r)
+// Union returns the elements that are in any of sets. For an element of several sets, the most
+// severe range counts.
+func Union(sets ...Set) Set {
+	switch len(sets) {
+	case 0:
+		return Set{}
+	case 1:
+		return sets[0]
 	}
-	return s
+	left, right := Union(sets[:len(sets)/2]...), Union(sets[len(sets)/2:]...)
+	union := Set{cmp.Or(left.Unit, right.Unit), make([]Range, 0, len(left.Ranges)+len(right.Ranges))}
+	for a, b := range Align(left, right) {
+		if a == nil || b != nil && compareWeight(*b, *a) > 0 {
+			a = b
+		}
+		union.Append(*a)
+	}
+	return union
 }
 
 // Append adds r, which must lie after all elements of s.
@@ -142,25 +159,24 @@ func (s Set) Map(edit func(*Range)) Set {
 
 // Filter returns the ranges for which keep returns true.
 func (s Set) Filter(keep func(Range) bool) Set {
-	return Set{s.Unit, slices.DeleteFunc(slices.Clone(s.Ranges), func(r Range) bool { return !keep(r) })}
-}
-
-// Union returns the elements that are in s or in other. For an element of both sets, the more
-// severe range counts.
-func (s Set) Union(other Set) Set {
-	union := Set{Unit: cmp.Or(s.Unit, other.Unit)}
-	for a, b := range Align(s, other) {
-		if a == nil || b != nil && compareWeight(*b, *a) > 0 {
-			a = b
-		}
-		union.Append(*a)
+	if !slices.ContainsFunc(s.Ranges, func(r Range) bool { return !keep(r) }) {
+		return s
 	}
-	return union
+	kept := Set{Unit: s.Unit}
+	for _, r := range s.Ranges {
+		if keep(r) {
+			kept.Ranges = append(kept.Ranges, r)
+		}
+	}
+	return kept
 }
 
 // Without returns the elements of s that are not in other.
 func (s Set) Without(other Set) Set {
-	rest := Set{Unit: s.Unit}
+	if other.IsZero() {
+		return s
+	}
+	rest := Set{s.Unit, make([]Range, 0, len(s.Ranges))}
 	for a, b := range Align(s, other) {
 		if b == nil {
 			rest.Append(*a)
@@ -175,6 +191,8 @@ func (s Set) Intersect(other Set) Set {
 	common := Set{Unit: s.Unit}
 	if other.IsZero() {
 		return common
+	} else if slices.Equal(s.Ranges, other.Ranges) { // the usual case when nothing has changed
+		return s
 	}
 	from, to := other.Ranges[0].start(), other.Ranges[len(other.Ranges)-1].end()
 	s.Ranges = s.Ranges[sort.Search(len(s.Ranges), func(i int) bool { return s.Ranges[i].end() >= from }):]

@@ -64,7 +64,7 @@ func TestSet_AgreesWithAMap(t *testing.T) {
 			}
 		}
 		check("NewSet", a, inA)
-		check("Union", a.Union(b), maps.Clone(inA).add(b))
+		check("Union", Union(a, b), maps.Clone(inA).add(b))
 		check("Intersect", a.Intersect(b), common)
 		check("Without", a.Without(b), rest)
 	})

@@ -57,8 +57,9 @@ func Compare(before, after *State) *Difference {
 		case newFacts == nil:
 			unseen[e.Kind] = true
 		}
-		if service := newFacts[serviceFact]; e == healthEntity && service.Text == string(health.Outage) && oldFacts[serviceFact].Text == "" &&
-			len(before.Facts) > 0 { // an outage is news, even if the earlier state did not observe the service
+		// An outage is a change even if the earlier state did not observe the service.
+		if service := newFacts[serviceFact]; e == healthEntity && service.Text == string(health.Outage) &&
+			oldFacts[serviceFact].Text == "" && len(before.Facts) > 0 {
 			changed(e, serviceFact, analyze.FactValue{Text: string(health.ServiceUnknown)}, service)
 		}
 		for fact, value := range oldFacts {

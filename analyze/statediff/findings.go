@@ -86,14 +86,14 @@ func (c FindingChange) IsRegression() bool {
 // state affect. A finding without a set counts as a set of one element with its severity, so that
 // all findings can be compared in the same way.
 func (state *State) AffectedSets() map[string]lint.Set {
-	sets := make(map[string]lint.Set, len(state.Findings))
+	parts := make(map[string][]lint.Set, len(state.Findings))
 	for i := range state.Findings {
 		f := &state.Findings[i]
-		own := setOf(f)
-		sets[f.Identity()] = lint.Set{Unit: own.Unit, Ranges: append(sets[f.Identity()].Ranges, own.Ranges...)}
+		parts[f.Identity()] = append(parts[f.Identity()], setOf(f))
 	}
-	for identity, set := range sets {
-		sets[identity] = lint.NewSet(set.Unit, set.Ranges...)
+	sets := make(map[string]lint.Set, len(parts))
+	for identity, list := range parts {
+		sets[identity] = lint.Union(list...)
 	}
 	return sets
 }
@@ -165,9 +165,9 @@ func (d *Difference) addFindings(before, after *State) {
 }
 
 // isUnchecked reports whether the state after may lack the finding f only because it lacks the
-// evidence. A rule knows if a document that it needs is incomplete. But most rules also use optional
-// evidence, so a capture that is less complete in any way resolves only findings about segments,
-// which rest on the nodes configuration and the log metadata alone.
+// evidence. A rule knows if a document that it needs is incomplete. But most rules also use
+// optional evidence, so a capture that is less complete in any way resolves only findings about
+// segments, which rest on the nodes configuration and the log metadata alone.
 func (d *Difference) isUnchecked(f *lint.Finding, after *State) bool {
 	outcome := after.outcomes[f.Rule]
 	return !after.lacksSubjectOf(f) && (outcome.Incomplete || outcome.State == analyze.Undecided ||
@@ -209,18 +209,18 @@ type regressionIndex struct {
 
 func (d *Difference) regressions() regressionIndex {
 	index := regressionIndex{d.HealthGotWorse(), make(map[analyze.Entity]lint.Severity), make(map[lint.Unit]lint.Set)}
-	ranges := make(map[lint.Unit][]lint.Range)
+	sets := make(map[lint.Unit][]lint.Set)
 	for _, c := range d.Findings {
 		if c.IsRegression() {
 			entity := outermostEntity(c.Finding)
 			index.byEntity[entity] = max(index.byEntity[entity], c.Severity)
 			index.hidesAny = index.hidesAny || c.Severity == lint.Error
-			ranges[c.Affected.Unit] = append(ranges[c.Affected.Unit], c.Finding.Active().Ranges...)
+			sets[c.Affected.Unit] = append(sets[c.Affected.Unit], c.Finding.Active())
 		}
 	}
 	delete(index.byEntity, analyze.WholeCluster)
-	for unit, list := range ranges {
-		index.byUnit[unit] = lint.NewSet(unit, list...)
+	for unit, list := range sets {
+		index.byUnit[unit] = lint.Union(list...)
 	}
 	return index
 }

@@ -13,6 +13,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 )
 
 // ErrConflict indicates that a file contains git merge conflict markers.
@@ -25,6 +26,10 @@ var conflictMarkerPattern = regexp.MustCompile(`(?m)^(<{7}|>{7}|\|{7})([ \r]|$)|
 // FindConflictMarker returns the 1-based line number of the first git merge conflict marker in
 // text, or 0 if there is none.
 func FindConflictMarker(text []byte) int {
+	// The pattern is slow on a large file.
+	if !slices.ContainsFunc([]byte("<>|="), func(c byte) bool { return bytes.Contains(text, bytes.Repeat([]byte{c}, 7)) }) {
+		return 0
+	}
 	if at := conflictMarkerPattern.FindIndex(text); at != nil {
 		return 1 + bytes.Count(text[:at[0]], []byte("\n"))
 	}

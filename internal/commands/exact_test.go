@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -111,7 +112,8 @@ func (m *chainModel) write(t *testing.T) string {
 		for _, s := range m.chains[log] {
 			nodeset, _ := json.Marshal(s.nodeset)
 			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":%s}`, log<<32|s.index, nodeset)
-			chain = append(chain, fmt.Sprintf(`%s[%d,{"index":%d,"kind":"replicated","params":%q}]`, m.indent, 1+1000*s.index, s.index, params))
+			chain = append(chain, fmt.Sprintf(`%s[%d,{"index":%d,"kind":"replicated","params":%q}]`,
+				m.indent, 1+1000*s.index, s.index, params))
 		}
 		logs = append(logs, fmt.Sprintf(`[%d,{"chain":[%s]}]`, log, strings.Join(chain, ",")))
 	}
@@ -182,9 +184,9 @@ func TestGolden_ComparesExactSets(t *testing.T) {
 				goldens := t.TempDir()
 				golden := func(fails bool, command string, arguments ...string) {
 					t.Helper()
-					code, stdout, stderr := runCLI(t, nil, append([]string{"golden", command, "--config", config, "--dir", goldens}, arguments...)...)
-					if code > 1 || (code == 1) != fails {
-						t.Errorf("%d new and %d gone: golden %s %v exits with %d:\n%s%s", len(added), len(gone), command, arguments, code, stdout, stderr)
+					arguments = append([]string{"golden", command, "--config", config, "--dir", goldens}, arguments...)
+					if code, stdout, stderr := runCLI(t, nil, arguments...); code > 1 || (code == 1) != fails {
+						t.Errorf("%d new and %d gone: %v exits with %d:\n%s%s", len(added), len(gone), arguments, code, stdout, stderr)
 					}
 				}
 				golden(false, "accept", before)
@@ -195,12 +197,32 @@ func TestGolden_ComparesExactSets(t *testing.T) {
 
 				_, report, _ := runCLI(t, nil, "diff", "--no-config", "--rule", "nodeset-*", "--format", "json", before, after)
 				got := changedReferences(t, report)
-				if want := map[statediff.ChangeKind][]string{statediff.FindingNew: added, statediff.FindingResolved: gone}; !slices.Equal(
-					got[statediff.FindingNew], added) || !slices.Equal(got[statediff.FindingResolved], gone) {
-					t.Errorf("diff reports\n%v, want\n%v", got, want)
+				if !slices.Equal(got[statediff.FindingNew], added) || !slices.Equal(got[statediff.FindingResolved], gone) {
+					t.Errorf("diff reports\n%v\nwant new\n%v\nand resolved\n%v", got, added, gone)
 				}
 			})
 		}
+	}
+}
+
+// The format line prints every reference with its position. From a saved report, it prints the
+// examples, and one line with the ranges of all others.
+func TestFormatLine_PrintsEveryReference(t *testing.T) {
+	m := newChainModel(property.Rand(0), 3, 500)
+	capture, saved := m.write(t), filepath.Join(t.TempDir(), "report.json")
+	_, lines, _ := runCLI(t, nil, "check", "--no-config", "--rule", "nodeset-*", "--format", "line", "--format", "json="+saved, capture)
+	var got []string
+	pattern := regexp.MustCompile(`json:1:\d+: error: Log (\d+), segment (\d+) .*?references (N\d+)`)
+	for _, match := range pattern.FindAllStringSubmatch(lines, -1) {
+		got = append(got, fmt.Sprintf("log/%s/segment/%s/node/%s", match[1], match[2], match[3]))
+	}
+	if slices.Sort(got); !slices.Equal(got, m.references()) {
+		t.Errorf("got %d references, want %d", len(got), len(m.references()))
+	}
+	_, rendered, _ := runCLI(t, nil, "render", "--format", "line", saved)
+	if strings.Count(rendered, "error: Log ") != len(m.absent)*lint.MaxExamples ||
+		strings.Count(rendered, " segments of ") != len(m.absent) {
+		t.Errorf("for %d absent nodes, render prints:\n%s", len(m.absent), rendered)
 	}
 }
 

@@ -70,8 +70,9 @@ func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golde
 	}
 	selected := selectChanges(keys, verdict)
 	isAccepted := func(key string) bool { return len(keys) == 0 || selected[key] }
-	rest := &golden.Verdict{Capture: verdict.Capture, Difference: golden.Compare(verdict.Accept(isAccepted), verdict.Current)}
-	switch wrote := run.updateGolden(verdict, isAccepted); {
+	next := verdict.Accept(isAccepted)
+	rest := &golden.Verdict{Capture: verdict.Capture, Difference: golden.Compare(next, verdict.Current)}
+	switch wrote := run.updateGolden(verdict, next); {
 	case verdict.State != golden.Matching || wrote != "":
 		run.print(formatChanges(run.textStyle(), verdict) + wrote)
 	case !rest.HasChanges():

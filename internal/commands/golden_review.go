@@ -50,7 +50,7 @@ func runGoldenReview(run *goldenRun) error {
 		}
 		run.raiseExitCodeIf(len(accepted) < len(questions), exitFindings)
 		if len(accepted) > 0 {
-			text += run.updateGolden(verdict, func(key string) bool { return accepted[key] })
+			text += run.updateGolden(verdict, verdict.Accept(func(key string) bool { return accepted[key] }))
 		}
 		run.print(text)
 	}

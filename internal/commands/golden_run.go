@@ -30,8 +30,8 @@ func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
 			Usage: "keep the golden files in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
 		},
 		&cli.StringFlag{Name: "pending", Usage: pending},
-		newEnumFlag("only", verb+" only new or more severe errors and warnings (new), or only resolved or less severe findings (gone)", "all",
-			string(golden.OnlyNew), string(golden.OnlyGone)),
+		newEnumFlag("only", verb+" only new or more severe errors and warnings (new), "+
+			"or only resolved or less severe findings (gone)", "all", string(golden.OnlyNew), string(golden.OnlyGone)),
 	)...)
 }
 
@@ -241,11 +241,9 @@ func formatChanges(style format.TextOptions, verdicts ...*golden.Verdict) string
 	return text.String()
 }
 
-// updateGolden writes the golden with the changes for which isAccepted returns true, and removes
-// the pending report if no changes remain. It returns a "wrote PATH" line, or "" if no file was
-// written.
-func (run *goldenRun) updateGolden(verdict *golden.Verdict, isAccepted func(key string) bool) (text string) {
-	next := verdict.Accept(isAccepted)
+// updateGolden writes next, the verdict's golden with the accepted changes, and removes the pending
+// report if no changes remain. It returns a "wrote PATH" line, or "" if no file was written.
+func (run *goldenRun) updateGolden(verdict *golden.Verdict, next *golden.Golden) (text string) {
 	d := golden.Compare(verdict.Accepted, next)
 	if d.HasChanges() || len(d.AddedFacts) > 0 ||
 		verdict.Accepted.Capture == next.Capture && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {

@@ -75,7 +75,8 @@ func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
 	stalled := extractProgressCapture(t, "healthy", func(data []byte) []byte {
 		return regexp.MustCompile(`("sampled_by".*"log_id":0,.*"local_tail":)`).ReplaceAll(data, []byte("${1}9"))
 	})
-	assertPrints(t, []string{"minimize", "--finding", "partition-not-working", stalled}, `"sampled_by"`, "error partition-not-working@partitions (partitions error: 0)")
+	assertPrints(t, []string{"minimize", "--finding", "partition-not-working", stalled}, `"sampled_by"`,
+		"error partition-not-working@partitions (partitions error: 0)")
 }
 
 // Which states are observed depends on the traffic during the capture, and on whether curl exists.

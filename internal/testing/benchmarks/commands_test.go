@@ -13,20 +13,20 @@ import (
 	"restate-lint/internal/testing/testcluster"
 )
 
-// brokenCluster returns the two metadata documents of twelve log servers, of which removed are
-// tombstones that remain in the nodesets.
-func brokenCluster(logs, segments, removed int) fstest.MapFS {
-	c := testcluster.Cluster{Nodes: 12 - removed, RemovedNodes: removed, Logs: logs, Segments: segments, NodesetSize: 5, SegmentsPerNodeset: 5}
-	return fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "bifrost_config.json": {Data: c.LogsConfig()}}
+// brokenCluster returns twelve log servers, of which removed are tombstones that remain in the
+// nodesets of sealed segments.
+func brokenCluster(logs, segments, removed int) testcluster.Cluster {
+	return testcluster.Cluster{
+		Nodes: 12 - removed, RemovedNodes: removed, Logs: logs, Segments: segments, NodesetSize: 5, SegmentsPerNodeset: 5, IntactTails: true,
+	}
 }
 
 // BenchmarkCommands compares the other commands and formats with check on the same broken cluster.
 func BenchmarkCommands(b *testing.B) {
 	files := fstest.MapFS{}
-	add := func(dir string, capture fstest.MapFS) {
-		for name, file := range capture {
-			files[dir+"/"+name] = file
-		}
+	add := func(dir string, c testcluster.Cluster) {
+		files[dir+"/nodes_config.json"] = &fstest.MapFile{Data: c.NodesConfig()}
+		files[dir+"/bifrost_config.json"] = &fstest.MapFile{Data: c.LogsConfig()}
 	}
 	add("broken/large", brokenCluster(1024, 20, 2))
 	add("healthy/large", brokenCluster(1024, 20, 0))
@@ -43,6 +43,9 @@ func BenchmarkCommands(b *testing.B) {
 	}
 	files["suppressions.yaml"] = &fstest.MapFile{Data: config}
 	dir := writeCapture(b, files)
+	if err := os.CopyFS(filepath.Join(dir, "broken/partitions"), brokenCluster(128, 20, 2).FS()); err != nil {
+		b.Fatal(err)
+	}
 
 	for _, work := range []struct {
 		name, arguments, capture string
@@ -57,17 +60,18 @@ func BenchmarkCommands(b *testing.B) {
 		{"golden accept --key", "golden accept --force --key removed-too-early --dir goldens", "broken/medium", "healthy/medium", 2},
 		{"golden check, dated", "golden check --dir goldens", "new/...", "old/...", 2},
 		{"diff", "diff broken/large", "broken/large", "", 2.5},
-		{"300 suppressions", "check --config suppressions.yaml", "broken/medium", "", 2},
+		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2},
 		{"github", "check --format github", "broken/large", "", 1.5},
 		{"sarif", "check --format sarif", "broken/large", "", 1.5},
 		{"json", "check --format json", "broken/large", "", 3.5},
 		{"html", "check --format html", "broken/large", "", 4.5},
 		{"survey, many logs", "whatif --survey", "broken/large", "", 15},
 		{"survey, long chains", "whatif --survey", "broken/long", "", 3},
-		{"redact", "redact", "broken/medium", "", 12},
+		{"redact", "redact", "broken/partitions", "", 12},
 	} {
 		b.Run(work.name, func(b *testing.B) {
-			subject, reference := restateLint(b, append(strings.Fields(work.arguments), work.capture)...), restateLint(b, "check", work.capture)
+			subject := restateLint(b, append(strings.Fields(work.arguments), work.capture)...)
+			reference := restateLint(b, "check", work.capture)
 			accept := restateLint(b, "golden", "accept", "--force", "--dir", "goldens", work.accepted)
 			b.Chdir(dir)
 			comparison{subject: subject, reference: reference, maxTime: withNoise(work.target), prepare: func() {

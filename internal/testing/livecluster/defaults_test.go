@@ -62,6 +62,7 @@ func TestDefaultsOfAllReleases(t *testing.T) {
 // configured, apart from machineSettings.
 func askDefaults(t *testing.T, version string) map[string]string {
 	t.Helper()
+	restatectl := installBinary(t, "restatectl", restatectlVersion)
 	server := guard(installBinary(t, "restate-server", version), "--no-logo")
 	server.Dir, server.Env = t.TempDir(), []string{}
 	_, err := server.StdinPipe()
@@ -74,7 +75,7 @@ func askDefaults(t *testing.T, version string) map[string]string {
 	defer func() { _, _ = server.Process.Kill(), server.Wait() }()
 	var rows []struct{ Key, Value string }
 	for deadline := time.Now().Add(time.Minute); len(rows) == 0; time.Sleep(time.Second) {
-		output, err := exec.Command(installBinary(t, "restatectl", restatectlVersion), "sql", "--json", "SELECT key, value FROM config").Output()
+		output, err := exec.Command(restatectl, "sql", "--json", "SELECT key, value FROM config").Output()
 		if err == nil {
 			err = json.Unmarshal(output, &rows)
 		}

@@ -89,7 +89,7 @@ var networkFaults = map[string]func(b *networkTrial) string{
 		id, ahead := 1+b.IntN(len(b.nodes)), []time.Duration{3, 8, 40, -5, -60, 600}[b.IntN(6)]*time.Second
 		b.node(id).clockSkew = ahead
 		if err := b.SetClockSkew(id, ahead); err != nil {
-			skipMissing(b, "%v", err)
+			skipMissing(b.T, "%v", err)
 		}
 		return fmt.Sprintf("the clock of N%d is %v ahead", id, ahead)
 	},

@@ -38,6 +38,9 @@ type Cluster struct {
 	NodesetSize int
 	// SegmentsPerNodeset is the number of consecutive segments that share a nodeset (default 1).
 	SegmentsPerNodeset int
+	// IntactTails gives the last segment of every log a nodeset of registered nodes, as Restate
+	// does after a node has left. Nodes must be at least NodesetSize.
+	IntactTails bool
 	// SealedEvery, if positive, appends a seal marker to every log whose id is a multiple of it.
 	SealedEvery int
 	// UnknownNodeSegments is the number of segments in which one nodeset member is replaced by an
@@ -181,8 +184,10 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 			var nodeset []int
 			next := segment{base: 1}
 			for i := range c.Segments {
-				if i%c.SegmentsPerNodeset == 0 {
-					nodeset = c.randomNodeset(random)
+				if c.IntactTails && i == c.Segments-1 {
+					nodeset = c.randomNodeset(random, c.Nodes)
+				} else if i%c.SegmentsPerNodeset == 0 {
+					nodeset = c.randomNodeset(random, c.candidates())
 				}
 				next.nodeset = slices.Clone(nodeset)
 				if unknown[log*c.Segments+i] {
@@ -201,8 +206,9 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 	}
 }
 
-func (c Cluster) randomNodeset(random *rand.Rand) []int {
-	nodes := random.Perm(c.candidates())[:c.NodesetSize]
+// randomNodeset returns NodesetSize distinct ids from 1 to maxID.
+func (c Cluster) randomNodeset(random *rand.Rand, maxID int) []int {
+	nodes := random.Perm(maxID)[:c.NodesetSize]
 	for i := range nodes {
 		nodes[i]++
 	}
