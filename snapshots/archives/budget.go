@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// Limits on extraction. They are variables so that tests can lower them.
-var (
+// Limits on extraction.
+const (
 	baseSizeLimit       int64 = 128 << 10 // extracted bytes allowed for an archive of up to 2 KiB
 	largeSizeLimit      int64 = 1 << 30   // extracted bytes allowed for a large archive
 	maxCompressionRatio int64 = 50        // raises largeSizeLimit for very large archives

@@ -112,12 +112,13 @@ func TestFS_ReportsFlippedBits(t *testing.T) {
 	}
 }
 
-// setLimits overrides the extraction limits until the test ends.
-func setLimits(t *testing.T, size, ratio, members int64) {
-	t.Helper()
-	a, b, c, d := baseSizeLimit, largeSizeLimit, maxCompressionRatio, maxMembers
-	t.Cleanup(func() { baseSizeLimit, largeSizeLimit, maxCompressionRatio, maxMembers = a, b, c, d })
-	baseSizeLimit, largeSizeLimit, maxCompressionRatio, maxMembers = size, size, ratio, members
+// newLimitedFS returns an FS with the file x, from which so many bytes and members may be extracted.
+func newLimitedFS(x []byte, bytes, members int64) *FS {
+	tree := newTestFS(map[string][]byte{"x": x})
+	tree.budget = new(extractionBudget)
+	tree.budget.bytesLeft.Store(bytes)
+	tree.budget.membersLeft.Store(members)
+	return tree
 }
 
 func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
@@ -126,7 +127,6 @@ func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
 	}
 	const sizeLimit = 1 << 20
 	zeros := compressibleText(300) + strings.Repeat("\x00", 16<<20)
-	setLimits(t, sizeLimit, 50, 1000)
 	first := fileMap{"1": "fine", "2": zeros, "3": "behind"}
 	large := errSizeLimit.Error()
 	for name, test := range map[string]struct {
@@ -140,7 +140,7 @@ func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
 		"zst zip": {makeZip(t, zstd.ZipMethodWinZip, first), true, "bytes can be read: " + large},
 		"in zip":  {makeZip(t, zip.Store, fileMap{"1": "fine", "y.gz": string(makeGzip(t, []byte(zeros)))}), true, "x/y: " + large},
 	} {
-		tree := newTestFS(map[string][]byte{"x": test.packed})
+		tree := newLimitedFS(test.packed, sizeLimit, 1000)
 		got := readAllFiles(t, tree)
 		total := 0
 		for _, text := range got {
@@ -156,7 +156,6 @@ func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
 }
 
 func TestFS_SizeLimitCoversAllMembers(t *testing.T) {
-	setLimits(t, 300_000, 1, 1000)
 	text := strings.Repeat("some text ", 7_000)
 	each := fileMap{"1": text, "2": text, "3": text, "4": text, "5": text}
 	nested := make(fileMap)
@@ -167,7 +166,7 @@ func TestFS_SizeLimitCoversAllMembers(t *testing.T) {
 		"tar.gz": makeGzip(t, makeTar(t, each)), "zip": makeZip(t, zip.Deflate, each), "gz in tar": makeTar(t, nested),
 		"gz in zip": makeZip(t, zip.Store, nested),
 	} {
-		tree := newTestFS(map[string][]byte{"x": packed})
+		tree := newLimitedFS(packed, 300_000, 1000)
 		whole, total := 0, 0
 		for _, got := range readAllFiles(t, tree) {
 			total += len(got)
@@ -182,7 +181,6 @@ func TestFS_SizeLimitCoversAllMembers(t *testing.T) {
 }
 
 func TestFS_LimitsMemberCount(t *testing.T) {
-	setLimits(t, 1<<30, 50, 20)
 	many := make(fileMap)
 	for i := range 30 {
 		many[fmt.Sprintf("%02d", i)] = "x"
@@ -191,7 +189,7 @@ func TestFS_LimitsMemberCount(t *testing.T) {
 		"tar": makeTar(t, many), "tar.gz": makeGzip(t, makeTar(t, many)), "zip": makeZip(t, zip.Store, many),
 		"directories": makeTar(t, fileMap{strings.Repeat("d/", 30) + "x": ""}),
 	} {
-		tree := newTestFS(map[string][]byte{"x": packed})
+		tree := newLimitedFS(packed, 1<<30, 20)
 		if got := len(readAllFiles(t, tree)); got > 20 ||
 			formatProblems(tree) != "x: the archive has more than 100,000 files: the rest was not read" {
 			t.Errorf("%s: %d files; %s", name, got, formatProblems(tree))
@@ -219,10 +217,9 @@ func sparseArchives(t testing.TB) map[string][]byte {
 }
 
 func TestFS_ReadsSparseFiles(t *testing.T) {
-	setLimits(t, 2<<20, maxCompressionRatio, maxMembers)
 	whole := strings.Repeat("\x00", 1<<20) + "end\n"
 	for name, packed := range sparseArchives(t) {
-		for _, tree := range []*FS{newTestFS(map[string][]byte{"x": packed}), newTestFS(map[string][]byte{"x": gunzip(t, packed)})} {
+		for _, tree := range []*FS{newLimitedFS(packed, 2<<20, maxMembers), newLimitedFS(gunzip(t, packed), 2<<20, maxMembers)} {
 			got := readAllFiles(t, tree)
 			if strings.HasPrefix(name, "hole") {
 				checkFiles(t, got, fileMap{"x/hole": whole})
@@ -283,9 +280,9 @@ func FuzzFS(f *testing.F) {
 	for _, sparse := range sparseArchives(f) {
 		f.Add(sparse)
 	}
+	const sizeLimit = 8 << 20
 	f.Fuzz(func(t *testing.T, text []byte) {
-		setLimits(t, 8<<20, 50, 1000)
-		tree := newTestFS(map[string][]byte{"x": text})
+		tree := newLimitedFS(text, sizeLimit, 1000)
 		first := readAllFiles(t, tree)
 		total := 0
 		for name, content := range first {
@@ -295,7 +292,7 @@ func FuzzFS(f *testing.F) {
 			}
 			break
 		}
-		if int64(total) > 2*largeSizeLimit {
+		if total > 2*sizeLimit {
 			t.Fatalf("%d bytes", total)
 		}
 	})
