@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -30,7 +31,7 @@ func TestCheck_ServiceRulesNotApplicableWithoutDeployments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			outcome := analyze.Check(snapshot, []*lint.Rule{rules.Find("deployment-address-local")}, analyze.Options{}).Outcomes[0]
+			outcome := invariant.Check(t, snapshot, []*lint.Rule{rules.Find("deployment-address-local")}, analyze.Options{}).Outcomes[0]
 			if outcome.State != test.want {
 				t.Errorf("got %s, want %s", outcome.State, test.want)
 			}

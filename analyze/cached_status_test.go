@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -41,7 +42,7 @@ func readSampledCapture(t *testing.T, name, part, from, to string) *snapshots.Sn
 func TestCheck_OutdatedStatusesAreNoTrimGap(t *testing.T) {
 	for column, want := range map[string]durability.Verdict{"archived_log_lsn": durability.Safe, "omitted": durability.Undecided} {
 		s := readSampledCapture(t, "just-trimmed", "sample-2", "archived_log_lsn", column)
-		result := analyze.Check(s, rules.All(), analyze.Options{})
+		result := invariant.Check(t, s, rules.All(), analyze.Options{})
 		if got := result.Health.Evidence().Durability.Partition(0).Verdict(); got != want {
 			t.Errorf("with the column %s, the verdict of partition 0 is %d, want %d", column, got, want)
 		}
@@ -55,7 +56,7 @@ func TestCheck_OutdatedStatusesAreNoTrimGap(t *testing.T) {
 // That does not mean that the cluster was restored from a backup.
 func TestCheck_SampledSnapshotIsNotAheadOfLog(t *testing.T) {
 	s := readSampledCapture(t, "just-trimmed", "sample-2", `_log_lsn":19`, `_log_lsn":80`)
-	p := analyze.Check(s, rules.All(), analyze.Options{}).Health.Evidence().Durability.Partition(1)
+	p := invariant.Check(t, s, rules.All(), analyze.Options{}).Health.Evidence().Durability.Partition(1)
 	if p.SnapshotLSN != 80 || p.SnapshotAheadOfLog {
 		t.Errorf("the snapshot is at LSN %d, and the log ends at LSN %d", p.SnapshotLSN, p.Tail)
 	}
@@ -64,11 +65,11 @@ func TestCheck_SampledSnapshotIsNotAheadOfLog(t *testing.T) {
 func TestCheck_AcceptsCachedSecondLeaderOfSampledPartition(t *testing.T) {
 	s := readSampledCapture(t, "healthy", "sql-partition_state", `"effective_mode":"follower"`, `"effective_mode":"leader"`)
 	isAboutLeaders := func(f lint.Finding) bool { return strings.Contains(f.Title, " leaders") }
-	if result := analyze.Check(s, rules.All(), analyze.Options{}); slices.ContainsFunc(result.Findings, isAboutLeaders) {
+	if result := invariant.Check(t, s, rules.All(), analyze.Options{}); slices.ContainsFunc(result.Findings, isAboutLeaders) {
 		t.Errorf("with samples: %s", result.Verdict.Text)
 	}
 	s.Progress = nil
-	if result := analyze.Check(s, rules.All(), analyze.Options{}); !slices.ContainsFunc(result.Findings, isAboutLeaders) {
+	if result := invariant.Check(t, s, rules.All(), analyze.Options{}); !slices.ContainsFunc(result.Findings, isAboutLeaders) {
 		t.Errorf("without samples: %s", result.Verdict.Text)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -284,7 +285,7 @@ func (r *Result) Problems() (problems []*Problem) {
 		}
 		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
-			p.Outage = p.Outage || f.Severity == lint.Error && f.Urgency.Outage
+			p.Outage = p.Outage || f.Severity == lint.Error && f.Urgency.Topic == health.TopicOutage
 		}
 		problems = append(problems, p)
 	}

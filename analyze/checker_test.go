@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -37,7 +38,7 @@ func TestCheck_SurvivesPanicWhileDescribingASegment(t *testing.T) {
 			Describe: func(int) lint.Finding { panic("broken") },
 		})
 	}}
-	if o := analyze.Check(new(snapshots.Snapshot), []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; o.Crash != "broken" || !o.Incomplete {
+	if o := invariant.Check(t, new(snapshots.Snapshot), []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; o.Crash != "broken" || !o.Incomplete {
 		t.Errorf("the outcome is %+v", o)
 	}
 }

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze/lint"
@@ -22,7 +23,14 @@ type Coverage struct {
 	// Inconclusive is set if the absence of findings means nothing: no nodeset was checked, a pasted
 	// table is incomplete, or nodes are down and the effect is unknown.
 	Inconclusive bool `json:"inconclusive,omitempty"`
+	// NextCaptureFile is set if an input has the default name of a capture. See Result.CaptureFile.
+	NextCaptureFile string `json:"next_capture_file,omitempty"`
 }
+
+const defaultCaptureFile = "capture.tar"
+
+// CaptureFile returns a name under which a new capture can be saved without overwriting an input.
+func (r *Result) CaptureFile() string { return cmp.Or(r.Coverage.NextCaptureFile, defaultCaptureFile) }
 
 // A NodesetCoverage says which nodesets were compared with the nodes.
 type NodesetCoverage string
@@ -47,6 +55,9 @@ func (r *Result) IsPartialExport() bool { return len(r.Coverage.Missing) > 0 }
 
 func newCoverage(s *snapshots.Snapshot) Coverage {
 	c := Coverage{Inputs: s.Inputs}
+	if name := s.OutputFileName(defaultCaptureFile); name != defaultCaptureFile {
+		c.NextCaptureFile = name
+	}
 	if !isManualExport(s) || s.Nodes != nil && s.Logs != nil {
 		return c
 	}

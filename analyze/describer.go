@@ -129,7 +129,7 @@ func (w *describer) describeReplicas(ids []cluster.NodeID) []MemberDescription {
 	for i, id := range ids {
 		class, node := w.lookupMember(id).Class, w.snapshot.Nodes.Get(id)
 		described[i] = MemberDescription{Node: id, Class: class, Label: class.String()}
-		if class == cluster.Registered && node.WorkerState != cluster.WorkerActive {
+		if class == cluster.Registered && !node.WorkerState.IsActive() {
 			described[i].Label = "worker " + string(node.WorkerState)
 		}
 	}

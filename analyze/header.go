@@ -3,12 +3,14 @@ package analyze
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 const toolName = "restate-lint"
@@ -76,6 +78,10 @@ func countInventory(s *snapshots.Snapshot) Inventory {
 	if s.Nodes != nil {
 		counts.Nodes = s.Nodes.Len()
 		for node := range s.Nodes.All() {
+			if node.Name != "" && wording.NodeLabel(node.ID, node.Name) != node.ID.String() {
+				name := text.Untrusted(strings.ToValidUTF8(string(node.Name), "\uFFFD")) // as a saved report has it
+				counts.NodeNames = append(counts.NodeNames, NodeName{node.ID, name})
+			}
 			switch {
 			case node.Removed:
 				counts.Removed++

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -30,7 +31,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result := analyze.Check(snapshot,
+			result := invariant.Check(t, snapshot,
 				[]*lint.Rule{rules.Find("nodeset-unknown-node"), rules.Find("nodeset-removed-node")}, analyze.Options{})
 			injected := make(map[string][]string)
 			for log := range snapshot.Logs.All() {

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -24,7 +25,7 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			snapshot := readEditedCapture(t, path)
-			result := analyze.Check(snapshot, nil, analyze.Options{})
+			result := invariant.Check(t, snapshot, nil, analyze.Options{})
 			if result.FillLayout(); result.Layout == nil {
 				t.Fatal("no layout")
 			}
@@ -69,7 +70,7 @@ func timeLayout(t testing.TB, c testcluster.Cluster) (took time.Duration, foreca
 	if err != nil {
 		t.Fatal(err)
 	}
-	result := analyze.Check(s, nil, analyze.Options{})
+	result := invariant.Check(t, s, nil, analyze.Options{})
 	start := time.Now()
 	if result.FillLayout(); len(result.Layout.Partitions) != c.Logs {
 		t.Errorf("the layout has %d of %d partitions", len(result.Layout.Partitions), c.Logs)

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -37,7 +38,7 @@ func checkLogRules(t *testing.T) *analyze.Result {
 		}
 	}
 	explains := []lint.Explanation{lint.Explain(lint.SameLog, "custom-effect")}
-	return analyze.Check(snapshot, []*lint.Rule{
+	return invariant.Check(t, snapshot, []*lint.Rule{
 		{ID: "custom-cause", Severity: lint.Error, Run: reportLogs(2), Explains: explains},
 		{ID: "custom-effect", Severity: lint.Error, Run: reportLogs(1000)},
 	}, analyze.Options{})

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -82,7 +83,7 @@ func TestProblems_TwoInjectedFaultsAreTwoProblems(t *testing.T) {
 				want, edits = append(want, other.rule), slices.Concat(one.edits, other.edits)
 			}
 			t.Run(strings.Join(want, " and "), func(t *testing.T) {
-				result := analyze.Check(readEditedCapture(t, healthy, edits...), rules.All(), analyze.Options{})
+				result := invariant.Check(t, readEditedCapture(t, healthy, edits...), rules.All(), analyze.Options{})
 				got := significantCauses(result)
 				slices.Sort(want)
 				slices.Sort(got)
@@ -150,7 +151,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 		{"two nodes have one name", "node-name-conflict", health.ServiceAvailable, []edit{{`"name":"n3"`, `"name":"n2"`}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := analyze.Check(readEditedCapture(t, "health/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
+			result := invariant.Check(t, readEditedCapture(t, "health/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
 			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Health.Service != test.service {
 				t.Errorf("got %s, %s: %s", got, result.Health.Service, result.Health.Headline)
 			}
@@ -163,7 +164,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
 	snapshot := readEditedCapture(t, "health/testdata/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
 		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""}, edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
-	problems := analyze.Check(snapshot, rules.All(), analyze.Options{}).Problems()
+	problems := invariant.Check(t, snapshot, rules.All(), analyze.Options{}).Problems()
 	if problems[0].Rule() != "node-dead" || problems[0].Severity != lint.Error || len(problems[0].Causes) != 1 {
 		t.Errorf("got %+v", problems[0])
 	}
@@ -287,7 +288,7 @@ func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 	all := testcapture.ReadAll(t, "..")
 	for name, s := range all {
 		t.Run(name, func(t *testing.T) {
-			result := analyze.Check(s, rules.All(), analyze.Options{})
+			result := invariant.Check(t, s, rules.All(), analyze.Options{})
 			if got := strings.Join(significantCauses(result), ", "); got != wantCausesByCapture[name] {
 				t.Errorf("got %q, want %q", got, wantCausesByCapture[name])
 			}

@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -123,14 +124,14 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		original := analyze.Check(testcapture.ReadArchive(t, "original", archive), rules.All(), analyze.Options{})
+		original := invariant.Check(t, testcapture.ReadArchive(t, "original", archive), rules.All(), analyze.Options{})
 		if usesOrderAsAge(original) {
 			continue
 		}
 		for i, file := range archive.Files {
 			archive.Files[i] = txtar.File{Name: reverseNodeIDs(file.Name), Data: []byte(reverseNodeIDs(string(file.Data)))}
 		}
-		renumbered := analyze.Check(testcapture.ReadArchive(t, "renumbered", archive), rules.All(), analyze.Options{})
+		renumbered := invariant.Check(t, testcapture.ReadArchive(t, "renumbered", archive), rules.All(), analyze.Options{})
 		want, got := conclusions(original, reversed), conclusions(renumbered, func(id cluster.NodeID) cluster.NodeID { return id })
 		if !slices.Equal(want, got) {
 			t.Errorf("%s, with the new ids:\nonly originally: %s\nonly renumbered: %s", path, linesNotIn(want, got), linesNotIn(got, want))

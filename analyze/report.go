@@ -20,6 +20,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 // SchemaVersion is the version of the JSON report format. Adding a field keeps the version; any
@@ -185,6 +186,23 @@ type Inventory struct {
 	Releases []cluster.Release `json:"releases,omitempty"`
 	// a registered node does not report its release
 	ReleasesUnknown bool `json:"releases_unknown,omitempty"`
+	// NodeNames holds the names that a report shows beside the ids of registered nodes.
+	NodeNames []NodeName `json:"node_names,omitempty"`
+}
+
+// A NodeName is the node-name of a node.
+type NodeName struct {
+	Node cluster.NodeID `json:"node"`
+	Name text.Untrusted `json:"name"`
+}
+
+// Mentions returns a new editor that names each of the nodes once.
+func (counts *Inventory) Mentions() *wording.NodeMentions {
+	names := make(map[cluster.NodeID]text.Untrusted)
+	for _, node := range counts.NodeNames {
+		names[node.Node] = node.Name
+	}
+	return wording.NewNodeMentions(names)
 }
 
 // Unsuppressed yields the findings that are not suppressed, in report order.

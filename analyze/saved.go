@@ -165,8 +165,8 @@ func (v *FactValue) UnmarshalText(content []byte) error {
 
 // ReadReport reads a saved report for rendering. In addition to the checks of DecodeReport, to
 // which it passes rules, it requires the report to be complete and consistent, so it rejects golden
-// files. Positions have a line and a column but no source. The summary and the verdicts are
-// recomputed.
+// files. Positions have a line and a column but no source. The summary is recomputed, and
+// each verdict is the saved one.
 func ReadReport(r io.Reader, rules []*lint.Rule) (*Report, error) {
 	content, err := io.ReadAll(io.LimitReader(r, maxSavedReportBytes+1))
 	if err != nil {
@@ -210,6 +210,8 @@ func extractEmbeddedReport(content []byte) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(unpacker, maxSavedReportBytes+1))
 }
 
+var verdictLabelPattern = text.LazyRegexp(`^[A-Z0-9][A-Za-z0-9, ]{0,80}$`)
+
 var ruleIDPattern = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // validateAndNormalize checks a decoded result for impossible values and cyclic causes, and
@@ -225,6 +227,9 @@ func (r *Result) validateAndNormalize() error {
 	}
 	if r.Health == nil || !r.Health.IsValid() {
 		return errors.New("a condition that no cluster can have")
+	}
+	if !verdictLabelPattern().MatchString(r.Verdict.Label) || !strings.HasPrefix(r.Verdict.Text, r.Verdict.Label) {
+		return errors.New("it has no verdict")
 	}
 	seen := make(map[string]bool)
 	for i := range r.Outcomes {
@@ -265,6 +270,5 @@ func (r *Result) validateAndNormalize() error {
 			return fmt.Errorf("the finding %q is among its own causes", f.Fingerprint)
 		}
 	}
-	r.UpdateVerdict()
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -54,11 +55,12 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result := analyze.Check(snapshot, rules.All(), analyze.Options{})
+			result := invariant.Check(t, snapshot, rules.All(), analyze.Options{})
 			// only an exported capture has a timestamp
 			result.Name, result.CapturedAt = "", time.Time{}
 			// data directories suggest that the cluster may be down
-			result.Health.Headline, result.Health.Topic, result.Health.Steps = nil, "", nil
+			result.Health.Headline, result.Health.Conditions, result.Health.Steps = nil, nil, nil
+			result.Health.FaultTolerance = ""
 			result.UpdateVerdict()
 			if err := result.HashSources(); err != nil {
 				t.Fatal(err)

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,6 +21,8 @@ type Verdict struct {
 	// are notes do not count: lint.Note means that the status is unknown or that the check is
 	// incomplete. Severity is 0 only for an all-clear.
 	Severity lint.Severity `json:"severity,omitzero"`
+	// Conditions are the kinds of the conditions that Text states, in that order.
+	Conditions []health.Kind `json:"conditions,omitempty"`
 }
 
 // Explanation returns the part of Text after Label, beginning with its punctuation.
@@ -28,13 +31,44 @@ func (v Verdict) Explanation() string { return strings.TrimPrefix(v.Text, v.Labe
 // StatusVerdict returns the verdict on a status for which no rules were run, such as a simulated
 // one.
 func StatusVerdict(status *health.Status) Verdict {
-	label := serviceLabel(status)
-	if data := dataLabels[status.Data]; data != "" && isAssumedAvailable(status) {
-		label = data
-	} else if data != "" {
-		label += ", " + data
+	stated := statedConditions(status)
+	v := Verdict{Label: statusLabel(status), Severity: StatusSeverity(status), Conditions: kindsOf(stated)}
+	headline := status.Headline.String()
+	switch {
+	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
+		stated[0].Kind == health.FaultTolerant, stated[0].Kind == health.AllAvailable, stated[0].Kind == health.OnlyDataDirs:
+		v.Text = v.Label + ": " + headline
+	case len(stated) == 1 && stated[0].Kind == health.SingleNode:
+		v.Text = v.Label + " on its only node."
+	default:
+		v.Text = v.Label + ", but " + wording.Uncapitalize(headline)
 	}
-	return Verdict{Label: label, Text: label + headlineSuffix(status), Severity: StatusSeverity(status)}
+	return v
+}
+
+// statedConditions returns the conditions that the headline of status states. There is at least
+// one.
+func statedConditions(status *health.Status) []health.Condition {
+	return slices.DeleteFunc(slices.Clone(status.Conditions), func(c health.Condition) bool { return !c.IsStated() })
+}
+
+func kindsOf(conditions []health.Condition) (kinds []health.Kind) {
+	for i := range conditions {
+		kinds = append(kinds, conditions[i].Kind)
+	}
+	return slices.Compact(kinds)
+}
+
+// statusLabel returns the label for the availability and the data of a cluster.
+func statusLabel(status *health.Status) string {
+	switch data := dataLabels[status.Data]; {
+	case data == "":
+		return serviceLabel(status)
+	case isAssumedAvailable(status):
+		return data
+	default:
+		return serviceLabel(status) + ", " + data
+	}
 }
 
 // StatusSeverity ranks the status of a cluster: 0 if it is healthy, lint.Note if it is unknown,
@@ -68,8 +102,8 @@ var (
 func serviceLabel(status *health.Status) string {
 	label := serviceLabels[status.Service]
 	switch {
-	case status.Service == health.ServiceAvailable && status.Topic == health.TopicDataDirs,
-		status.Service == health.ServiceUnknown && status.Topic == health.TopicMissingDataDirs:
+	case status.Service == health.ServiceAvailable && status.Has(health.OnlyDataDirs),
+		status.Service == health.ServiceUnknown && status.Has(health.DataDirsMissing):
 		label = "LIVE STATE UNKNOWN"
 	case isAssumedAvailable(status):
 		label = "ASSUMED AVAILABLE"
@@ -88,23 +122,7 @@ func serviceLabel(status *health.Status) string {
 // count, because they usually come from a stopped cluster.
 func isAssumedAvailable(status *health.Status) bool {
 	return status.Basis == health.ConfigFilesOnly ||
-		status.Basis == health.MetadataOnly && status.Service == health.ServiceAvailable && status.Topic != health.TopicDataDirs
-}
-
-// headlineSuffix returns the headline with the punctuation that joins it to a label: ": No log can
-// be written." or ", but N1 is the only metadata server."
-func headlineSuffix(status *health.Status) string {
-	headline := status.Headline.String()
-	switch {
-	case status.Service != health.ServiceAvailable || dataLabels[status.Data] != "":
-	case status.Topic == health.TopicSingleNode:
-		return " on its only node."
-	case status.Topic == health.TopicNodes:
-		return ", but " + headline
-	case status.Topic == health.TopicOther:
-		return ", but " + wording.Uncapitalize(headline)
-	}
-	return ": " + headline
+		status.Basis == health.MetadataOnly && status.Service == health.ServiceAvailable && !status.Has(health.OnlyDataDirs)
 }
 
 // noProblemsLabel is the all-clear on a capture without liveness data.
@@ -139,6 +157,7 @@ func (r *Result) UpdateVerdict() {
 	case isAssumedAvailable(status):
 		v = newVerdict(noProblemsLabel, status.Headline.String())
 	}
+	r.Inventory.Mentions().NameOnce(&v.Text)
 	r.Verdict = v
 }
 
@@ -159,75 +178,85 @@ func verdictTitle(findings []*lint.Finding) string {
 	return wording.Capitalize(partitions.String()) + " " + first.PluralPhrase
 }
 
-// isInHeadline reports whether the headline of status already states the problem.
-func (p *Problem) isInHeadline(status *health.Status) bool {
-	cause := p.Causes[0]
-	partition := cause.Subject.Partition
-	if len(cause.Examples) > 0 {
-		partition = cause.Examples[0].Subject.Partition
-	}
-	switch {
-	case partition != nil && cause.Urgency.DataRisk:
-		return slices.ContainsFunc(status.DataRisks, func(risk health.DataRisk) bool { return risk.Partition == *partition })
-	case partition != nil && p.Outage && slices.Contains(status.Partitions.Unavailable, *partition):
-		return true
-	case cause.Subject.Node != nil && p.Severity < lint.Error && status.IsImpaired(*cause.Subject.Node):
-		return true
-	}
-	// The headline of an available cluster describes only risks, so it cannot stand for an error.
-	return cause.Urgency.InHeadline && (status.Service != health.ServiceAvailable || p.Severity < lint.Error)
-}
-
 // verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
 // the order of Result.Problems, and must not be empty.
-func (r *Result) verdictWithProblems(problems []*Problem) (v Verdict) {
+func (r *Result) verdictWithProblems(problems []*Problem) Verdict {
 	status, worst := &r.Health.Status, problems[0]
-	equallySevere := slices.DeleteFunc(slices.Clone(problems), func(p *Problem) bool { return p.Severity != worst.Severity })
-	count := strings.ToUpper(wording.Count(len(equallySevere), worst.Severity.String()))
-	statusOnly, headline := StatusVerdict(status), status.Headline.String()
-	available := status.Service == health.ServiceAvailable
-	if isAssumedAvailable(status) || available && (status.Topic == health.TopicFaultTolerant || status.Topic == health.TopicSingleNode) {
-		headline = "" // reassurance does not belong next to a problem
+	conditions := conditionsBesideProblems(status)
+	sentences := r.findingSentences(worst, kindsOf(conditions))
+	for i := range conditions {
+		sentences = append(sentences, sentence{topic: conditions[i].Kind.Topic(), text: conditions[i].Text.String()})
 	}
-	inHeadline := headline != "" && worst.isInHeadline(status)
-	var sentences []string
-	if i := slices.IndexFunc(worst.Causes, func(f *lint.Finding) bool { return f.Clause.IsZero() }); i >= 0 && !inHeadline {
-		sentences = append(sentences, verdictTitle(worst.Causes[i:]))
+	if status.Data == health.AtRisk && isAssumedAvailable(status) {
+		sentences = append(sentences, sentence{topic: health.TopicScope, text: "Data is at risk."})
 	}
-	sentences = append(sentences, lint.MergeClauses(slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool {
-		return f.Severity < lint.Warning
-	}))...)
-	switch {
-	// The headline already describes the worst problem: "OUTAGE: … N2 and N3 are down."
-	case len(sentences) == 0 && (worst.Severity < lint.Error || statusOnly.Severity == lint.Error):
-		v = statusOnly
-	// Without liveness data, the verdict is the lint result: "2 ERRORS: nodesets reference …"
-	case status.Data == health.Lost && isAssumedAvailable(status):
-		v = newVerdict(count+", "+dataLabels[health.Lost], sentences...)
-	case status.Data == health.AtRisk && isAssumedAvailable(status):
-		v = newVerdict(count, append(sentences, "Data is at risk.")...)
-	case isAssumedAvailable(status),
-		status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst.Severity == lint.Error:
-		v = newVerdict(count, append(sentences, headline)...)
-	// The count covers only the warning, so the headline must not read as a part of it.
-	case available && statusOnly.Severity == 0 && worst.Severity == lint.Warning && len(sentences) > 0 && headline != "" &&
-		status.Topic == health.TopicOther:
-		v = newVerdict(statusOnly.Label+", "+count, append(sentences, "Also, "+wording.Uncapitalize(headline))...)
-	// With liveness data, it gives both: "AVAILABLE, 1 ERROR: …"
-	case available && status.Topic != health.TopicDataDirs:
-		v = newVerdict(statusOnly.Label+", "+count, append(sentences, headline)...)
-	// The error of a degraded cluster is usually the cause of its status.
-	case status.Service == health.Degraded && worst.Severity == lint.Error && statusOnly.Severity < lint.Error:
-		v = newVerdict(statusOnly.Label+", "+count, append(sentences, headline)...)
-	// Any other unhealthy status comes first. The count follows only if the findings are more
-	// severe.
-	case statusOnly.Severity < worst.Severity:
-		v = newVerdict(statusOnly.Label+", "+count, append([]string{headline}, sentences...)...)
-	default:
-		v = newVerdict(statusOnly.Label, append([]string{headline}, sentences...)...)
+	slices.SortStableFunc(sentences, func(a, b sentence) int { return cmp.Compare(a.topic, b.topic) })
+	var texts []string
+	for i, s := range sentences {
+		if s.topic == health.TopicHousekeeping && i > 0 { // or it would read as a consequence
+			s.text = "Also, " + wording.Uncapitalize(s.text)
+		}
+		texts = append(texts, s.text)
 	}
-	v.Severity = max(statusOnly.Severity, worst.Severity)
+	v := newVerdict(problemLabel(status, problems), texts...)
+	v.Severity, v.Conditions = max(StatusSeverity(status), worst.Severity), kindsOf(conditions)
 	return v
+}
+
+// problemLabel returns the label of the status, and the number of the worst problems if they are
+// more severe than the status. Without liveness data, that number replaces the availability.
+func problemLabel(status *health.Status, problems []*Problem) string {
+	worst := problems[0].Severity
+	equallySevere := slices.DeleteFunc(slices.Clone(problems), func(p *Problem) bool { return p.Severity != worst })
+	count := strings.ToUpper(wording.Count(len(equallySevere), worst.String()))
+	switch {
+	case isAssumedAvailable(status) && status.Data == health.Lost:
+		return count + ", " + dataLabels[health.Lost]
+	case isAssumedAvailable(status), status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst == lint.Error:
+		return count
+	case worst > StatusSeverity(status):
+		return statusLabel(status) + ", " + count
+	}
+	return statusLabel(status)
+}
+
+// conditionsBesideProblems returns the conditions that a verdict states together with errors or
+// warnings. Reassurance does not belong next to a problem, and without liveness data or a fault,
+// the findings say all.
+func conditionsBesideProblems(status *health.Status) []health.Condition {
+	return slices.DeleteFunc(statedConditions(status), func(c health.Condition) bool {
+		reassures := c.Kind == health.FaultTolerant || c.Kind == health.SingleNode || c.Kind == health.AllAvailable
+		return isAssumedAvailable(status) || reassures && status.Service == health.ServiceAvailable
+	})
+}
+
+// A sentence is a part of a verdict. Its topic determines its place.
+type sentence struct {
+	topic health.Topic
+	text  string
+}
+
+// findingSentences returns the title of the worst problem, unless one of the stated conditions or a
+// clause stands for it, and the clauses of all errors and warnings.
+func (r *Result) findingSentences(worst *Problem, stated []health.Kind) (sentences []sentence) {
+	// An error is often the cause of the faults, so only an outage precedes it.
+	topicOf := func(severity lint.Severity, f *lint.Finding) health.Topic {
+		if severity == lint.Error {
+			return health.TopicUnknown
+		}
+		return max(cmp.Or(f.Urgency.Topic, health.TopicHousekeeping), health.TopicFault)
+	}
+	unnamed := slices.DeleteFunc(slices.Clone(worst.Causes), func(f *lint.Finding) bool { return !f.Clause.IsZero() })
+	if len(unnamed) > 0 && !slices.Contains(stated, unnamed[0].Condition) {
+		sentences = append(sentences, sentence{topicOf(worst.Severity, unnamed[0]), verdictTitle(unnamed)})
+	}
+	withClause := slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool {
+		return f.Severity < lint.Warning || f.Clause.IsZero()
+	})
+	for _, clause := range lint.MergeClauses(withClause) { // the first finding is the most severe one
+		sentences = append(sentences, sentence{topicOf(withClause[0].Severity, withClause[0]), clause})
+	}
+	return sentences
 }
 
 // newVerdict returns a verdict whose text is the label, a colon and the non-empty sentences. It

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/golden"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -39,7 +40,7 @@ func checkCapture(t *testing.T, capture load.Capture) *analyze.Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result := analyze.Check(snapshot, rules.All(), analyze.Options{})
+	result := invariant.Check(t, snapshot, rules.All(), analyze.Options{})
 	for _, o := range result.Outcomes {
 		if o.State == analyze.Crashed {
 			t.Errorf("%s: rule %s crashed: %s", capture.Name, o.Rule, o.Crash)

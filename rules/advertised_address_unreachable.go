@@ -30,7 +30,7 @@ var _ = register(lint.Rule{
 		var local []*snapshots.Node
 		readable := 0
 		for _, node := range nodes {
-			address, ok := parseEndpoint(node.Address)
+			address, ok := cluster.ParseEndpoint(node.Address)
 			if strings.ContainsAny(string(node.Address), "$<>{}%") {
 				f := addressFinding(node, 0, "The address contains an unexpanded placeholder.")
 				if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
@@ -46,13 +46,13 @@ var _ = register(lint.Rule{
 			}
 			readable++
 			switch {
-			case address.isLoopback():
+			case address.IsLoopback():
 				local = append(local, node)
-			case address.ip.IsUnspecified():
+			case address.IP.IsUnspecified():
 				pass.Report(addressFinding(node, 0, "With this address, each peer connects to itself and considers the node dead."))
-			case address.ip.IsLinkLocalUnicast():
+			case address.IP.IsLinkLocalUnicast():
 				pass.Report(addressFinding(node, lint.Warning, "Only machines on the same link can reach a link-local address."))
-			case address.scheme == "http" && address.port == "80":
+			case address.Scheme == "http" && address.Port == "80":
 				pass.Report(addressFinding(node, lint.Warning,
 					"The address uses port 80, the default for http. Nodes listen on port 5122 by default."))
 			}

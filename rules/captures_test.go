@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -24,7 +25,7 @@ func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result := analyze.Check(snapshot, rules.All(), analyze.Options{})
+			result := invariant.Check(t, snapshot, rules.All(), analyze.Options{})
 			if err := result.ResolvePositions(); err != nil {
 				t.Fatal(err)
 			}
@@ -47,7 +48,7 @@ func TestTrimGap_CountsMissingRecordsExactly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result := analyze.Check(snapshot, []*lint.Rule{rules.Find("trim-gap")}, analyze.Options{})
+	result := invariant.Check(t, snapshot, []*lint.Rule{rules.Find("trim-gap")}, analyze.Options{})
 	const want = "137 records are neither in the log nor in the latest snapshot. "
 	if len(result.Findings) != 1 || !strings.HasPrefix(result.Findings[0].Why, want) {
 		t.Errorf("got %+v, want %q", result.Findings, want)

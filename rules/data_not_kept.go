@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
@@ -14,6 +15,7 @@ var _ = register(lint.Rule{
 	ID:       "data-not-kept",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
+	Urgency:  lint.Urgency{Topic: health.TopicData},
 	Run: func(pass *lint.Pass) {
 		for _, configs := range plannedClusters(pass) {
 			for _, config := range configs {

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/text"
@@ -21,7 +22,10 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.SchemaRegistry, documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
-		isRemote := func(node *snapshots.Node) bool { e, ok := parseEndpoint(node.Address); return ok && !e.isLoopback() }
+		isRemote := func(node *snapshots.Node) bool {
+			e, ok := cluster.ParseEndpoint(node.Address)
+			return ok && !e.IsLoopback()
+		}
 		local := filter(pass.Snapshot.Registry.Deployments, hasHostLocalEndpoint)
 		if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, isRemote) {
 			return
@@ -45,6 +49,6 @@ var _ = register(lint.Rule{
 })
 
 func hasHostLocalEndpoint(d schema.Deployment) bool {
-	e, ok := parseEndpoint(d.Endpoint)
-	return ok && (e.isHostLocal() || strings.HasSuffix(e.host, ".docker.internal"))
+	e, ok := cluster.ParseEndpoint(d.Endpoint)
+	return ok && (e.IsHostLocal() || strings.HasSuffix(e.Host, ".docker.internal"))
 }

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/text"
@@ -69,14 +70,14 @@ var _ = register(lint.Rule{
 						deployment.ID),
 					Command: message.New("restate deployments register URI"),
 				}}
-			case deployment.MaxProtocol >= minServiceProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
+			case deployment.MaxProtocol >= minServiceProtocol || !release.MayHave(cluster.DiscoveryNeedsProtocolV5):
 				continue
 			default:
 				f.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
 				f.Expected = fmt.Sprintf("protocol V%d or higher", minServiceProtocol)
 				public := slices.ContainsFunc(services, func(s *schema.ServiceRevision) bool { return s.Public })
 				switch {
-				case !release.AtLeast(1, 6, 0):
+				case !release.Has(cluster.RejectsOldProtocols):
 					f.Severity = lint.Warning
 					f.Title = fmt.Sprintf("The SDK of deployment %s is too old for Restate 1.6", deployment.ID)
 					f.Why = "The deployment still works, but cannot be registered again."

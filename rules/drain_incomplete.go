@@ -3,12 +3,12 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -17,22 +17,22 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Priority: 20},
+	Urgency:  lint.Urgency{Topic: health.TopicRedundancy, Priority: 20},
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
 	Run: func(pass *lint.Pass) {
 		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-			return node.StorageState == cluster.StorageReadOnly || isWorkerLeaving(node)
+			return node.StorageState.IsDraining() || node.IsWorkerLeaving()
 		})
 		index := referencesTo(pass, leaving)
 		for _, node := range leaving {
 			references, uses := index.Lookup(node.ID), &noderefs.NodeRefs{ID: node.ID}
-			if isWorkerLeaving(node) {
+			if node.IsWorkerLeaving() {
 				uses.CurrentReplicaOf, uses.NextReplicaOf = references.CurrentReplicaOf, references.NextReplicaOf
 				uses.PartitionPos = references.PartitionPos
 				// the table lists the expected epochs
 				pass.RequireDocuments(documents.EpochMetadata, documents.PartitionTable)
 			}
-			if node.StorageState == cluster.StorageReadOnly {
+			if node.StorageState.IsDraining() {
 				uses.Nodesets = references.Nodesets.Filter(noderefs.Untrimmed)
 				pass.RequireDocuments(documents.BifrostConfig)
 			}

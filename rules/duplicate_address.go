@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -18,14 +19,14 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Explains: []lint.Explanation{lint.Explain(lint.SameAddress, "node-dead", "ghost-node")},
 	Run: func(pass *lint.Pass) {
-		endpointOf := func(node *snapshots.Node) endpoint {
-			address, _ := parseEndpoint(node.Address)
-			address.scheme = ""
+		endpointOf := func(node *snapshots.Node) cluster.Endpoint {
+			address, _ := cluster.ParseEndpoint(node.Address)
+			address.Scheme = ""
 			return address
 		}
 		for _, same := range groupBy(registeredNodes(pass), endpointOf) {
 			// Unix sockets are local to each machine
-			if len(same) < 2 || endpointOf(same[0]).host == "" {
+			if len(same) < 2 || endpointOf(same[0]).Host == "" {
 				continue
 			}
 			f := lint.Finding{

@@ -85,7 +85,7 @@ func findAbandonedNodes(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.No
 // isActiveDataNode reports whether node is a log server or a worker that is not being
 // decommissioned and is not a member of the metadata store.
 func isActiveDataNode(node *snapshots.Node) bool {
-	leaving := isWorkerLeaving(node) || node.StorageState != cluster.StorageReadWrite && node.StorageState != cluster.StorageProvisioning
+	leaving := node.Lifecycle() != snapshots.InService || node.StorageState.HasLostData()
 	return (node.HasRole(cluster.RoleLogServer) || isWorker(node)) && !leaving && !node.IsMetadataMember()
 }
 

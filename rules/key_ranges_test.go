@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
@@ -46,7 +47,7 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 			t.Fatal(err)
 		}
 		var hole, overlap bool
-		for _, f := range analyze.Check(s, selected, analyze.Options{}).Findings {
+		for _, f := range invariant.Check(t, s, selected, analyze.Options{}).Findings {
 			hole = hole || strings.HasPrefix(f.Title, "No partition owns")
 			overlap = overlap || strings.Contains(f.Title, "both own")
 		}
@@ -83,7 +84,7 @@ func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, o := range analyze.Check(s, selected, analyze.Options{}).Outcomes {
+		for _, o := range invariant.Check(t, s, selected, analyze.Options{}).Outcomes {
 			if o.State != analyze.Passed {
 				t.Errorf("%d partitions: %s %s", n, o.Rule, o.State)
 			}

@@ -19,7 +19,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
-	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicOutage},
+	Reports:  faults{health.LogsUnwritable: lint.Error, health.LogsSealed: lint.Warning},
 	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		status := pass.Health
@@ -60,7 +61,10 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 	switch {
 	case tail.Kind != snapshots.SealMarker:
 		release := pass.Snapshot.Release()
-		isUnwritable := func(m cluster.Member) bool { return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) }
+		isUnwritable := func(m cluster.Member) bool {
+			return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
+				slices.Contains(status.NodesWithFault(health.FaultWritesRejected), m.Node) || slices.Contains(status.NodesWithFault(health.FaultNoLogServerRole), m.Node)
+		}
 		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)
 		ids := cluster.IDs(writable)
@@ -72,6 +76,10 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 			f.Why = fmt.Sprintf("The write quorum is %s, but no member is writable.", needed)
 		} else if len(missing) > 0 {
 			f.Why = fmt.Sprintf("The write quorum is %s, but only %s writable.", needed, wording.ListWithVerb(ids, "is", "are"))
+		} else if slices.Contains(status.Details().BackoffLogs, log.ID) {
+			f.Why = "An append has failed, and the sequencer is waiting to retry it."
+		} else {
+			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."
 		}
 		f.Related = relatedMembers(pass, members, isUnwritable)
 		restartable := filter(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && status.IsUnresponsive(m.Node) })

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -17,7 +18,8 @@ var _ = register(lint.Rule{
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig},
 	Explains: []lint.Explanation{delaysReplica},
-	Urgency:  lint.Urgency{DataRisk: true},
+	Urgency:  lint.Urgency{Topic: health.TopicData},
+	Reports:  faults{health.RecordsLost: lint.Error},
 	Run: func(pass *lint.Pass) {
 		if !pass.Require(pass.Snapshot.ClusterMismatch() == nil, documents.NodesConfig) {
 			return // the rows and the chains may describe different logs

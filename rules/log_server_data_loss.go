@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -18,13 +19,14 @@ var _ = register(lint.Rule{
 	Severity:   lint.Error,
 	Category:   lint.Nodes,
 	Requires:   []documents.Kind{documents.NodesConfig},
-	Urgency:    lint.Urgency{Priority: 50, InHeadline: true},
+	Urgency:    lint.Urgency{Topic: health.TopicData, Priority: 50},
+	Reports:    faults{health.NodesLostData: lint.Error, health.PossiblyWiped: lint.Note},
 	Explains:   []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	RunPartial: reportPastedDataLoss,
 	Run: func(pass *lint.Pass) {
 		emptied := pass.Health.Evidence().Durability.LogStores.Damaged
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-			return node.StorageState == cluster.StorageDataLoss || node.StorageState == cluster.StorageGone || emptied[node.ID] != nil
+			return node.StorageState.HasLostData() || emptied[node.ID] != nil
 		})
 		index := referencesTo(pass, lost)
 		for _, node := range lost {
@@ -39,14 +41,14 @@ var _ = register(lint.Rule{
 				Pos:          node.StorageStatePos,
 			}
 			actions := replaceSegmentsActions(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
-			switch node.StorageState {
-			case cluster.StorageGone:
+			switch state := node.StorageState; {
+			case state.HasLostData() && state.IsRetired():
 				if !slices.Contains(pass.Health.Details().DataLoss.Nodes, node.ID) {
 					f.Severity = lint.Warning // no untrimmed record had a copy on the node
 				}
 				f.Why = "Every segment with the node in its nodeset has lost a copy."
 				actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
-			case cluster.StorageDataLoss:
+			case state.AwaitsRepair():
 				actions.AddEmptyDisk(pass.Health, node)
 				if len(named) > 0 {
 					actions[remediation.RestoreOldDisk] = message.Nodes(node.ID)

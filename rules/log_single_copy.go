@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
@@ -16,6 +17,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:  lint.Urgency{Topic: health.TopicData},
 	Run: func(pass *lint.Pass) {
 		var single, local, inMemory noderefs.Segments
 		for log := range pass.Snapshot.Logs.All() {

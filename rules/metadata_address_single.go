@@ -61,7 +61,7 @@ var _ = register(lint.Rule{
 
 // isSameEndpoint reports whether two addresses are valid and have the same host and port.
 func isSameEndpoint(a, b text.Untrusted) bool {
-	first, ok := parseEndpoint(a)
-	second, both := parseEndpoint(b)
-	return ok && both && first.host == second.host && first.port == second.port
+	first, ok := cluster.ParseEndpoint(a)
+	second, both := cluster.ParseEndpoint(b)
+	return ok && both && first.Host == second.Host && first.Port == second.Port
 }

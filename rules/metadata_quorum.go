@@ -17,7 +17,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicOutage},
+	Reports:  faults{health.MetadataUnavailable: lint.Error, health.RemovedVoters: lint.Warning},
 	Explains: []lint.Explanation{blocksReconfiguration},
 	SimulateRepair: func(_ *lint.Finding, repair *sim.Repair) {
 		repair.MetadataQuorum = true

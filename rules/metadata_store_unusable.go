@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -14,7 +15,8 @@ var _ = register(lint.Rule{
 	ID:       "metadata-store-unusable",
 	Severity: lint.Error,
 	Category: lint.Metadata,
-	Urgency:  lint.Urgency{InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicFault},
+	Reports:  faults{health.StoreDefective: lint.Error},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "node-id-reused")},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot

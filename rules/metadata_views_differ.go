@@ -43,7 +43,7 @@ func reportOutdatedViews(pass *lint.Pass) {
 		document, view := s.Document(pair.stored), s.Live.ReportedVersion(pair.stored)
 		stored := pass.Require(document != nil && document.Version > 0, pair.stored)
 		if pass.Require(view != nil, pair.asked) && stored && document.Version > view.Version &&
-			pass.Require(!changedDuringCapture(s, pair.stored), pair.asked) {
+			pass.Require(!mayHaveChangedDuringCapture(s, pair.stored), pair.asked) {
 			pass.Report(outdatedViewFinding(document, view, s.IsUndecodable(pair.stored)))
 		}
 	}
@@ -53,35 +53,30 @@ func reportOutdatedViews(pass *lint.Pass) {
 // the capture was taken.
 const maxRecordsOfNewSegment = 100
 
-// changedDuringCapture reports whether the capture shows that a document was changing while it was
-// read. A table that was queried at the same time may then have an older version. The log metadata
-// has no timestamp, so it counts as changing if the segments that the cached copy lacks are all
-// nearly empty, but already in use.
-func changedDuringCapture(s *snapshots.Snapshot, kind documents.Kind) bool {
-	if s.Manifest == nil || s.Manifest.CapturedAt.IsZero() || s.IsUndecodable(kind) {
+// mayHaveChangedDuringCapture reports whether a document may have changed while the capture script
+// read it. A table that was queried at the same time then has an older version. The log metadata
+// has no timestamp, so its change is older than the capture only if a segment that the cached copy
+// lacks has many records.
+func mayHaveChangedDuringCapture(s *snapshots.Snapshot, kind documents.Kind) bool {
+	switch {
+	case s.Manifest == nil || s.Manifest.CapturedAt.IsZero() || s.IsUndecodable(kind):
 		return false
-	}
-	if kind == documents.NodesConfig && s.Nodes != nil {
+	case s.ChangedDuringCapture(kind):
+		return true
+	case kind == documents.NodesConfig && s.Nodes != nil:
 		modified, known := s.Nodes.ModifiedAt.Time()
-		return known && !modified.Before(s.Manifest.CapturedAt)
-	}
-	if kind != documents.BifrostConfig {
+		return !known || !modified.Before(s.Manifest.CapturedAt)
+	case kind != documents.BifrostConfig:
 		return false
 	}
-	changed := false
 	for log := range s.Logs.All() {
 		cached, tail := s.Live.CachedMetadata.Logs.Get(log.ID), log.Tail()
-		if cached == nil || cached.Tail() == nil || tail == nil || tail.Index <= cached.Tail().Index {
-			continue
-		}
-		servers := s.Live.LogletWorkers(tail)
-		if len(servers) == 0 || tail.Index > cached.Tail().Index+1 ||
-			slices.ContainsFunc(servers, func(w *snapshots.LogletWorker) bool { return w.LocalTail > maxRecordsOfNewSegment }) {
+		if cached != nil && cached.Tail() != nil && tail != nil && tail.Index > cached.Tail().Index &&
+			slices.ContainsFunc(s.Live.LogletWorkers(tail), func(w *snapshots.LogletWorker) bool { return w.LocalTail > maxRecordsOfNewSegment }) {
 			return false
 		}
-		changed = true
 	}
-	return changed
+	return true
 }
 
 func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedVersion, unreadable bool) lint.Finding {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -12,7 +13,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.PartitionTable},
-	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicOutage},
+	Reports:  faults{health.NoPartitions: lint.Error},
 	Run: func(pass *lint.Pass) {
 		if !pass.Snapshot.HasNoPartitions() {
 			return

@@ -9,10 +9,6 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// lastReleaseWithoutDefaultInterval is the last release in which both snapshot intervals are unset
-// by default.
-var lastReleaseWithoutDefaultInterval = cluster.Release{Major: 1, Minor: 8, Patch: 1}
-
 var _ = register(lint.Rule{
 	ID:       "no-snapshot-interval",
 	Severity: lint.Warning,
@@ -20,14 +16,14 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Priority: -10},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
-		s, last := pass.Snapshot, lastReleaseWithoutDefaultInterval
-		if s.Release().AtLeast(last.Major, last.Minor, last.Patch+1) {
+		s := pass.Snapshot
+		if s.Release().Has(cluster.DefaultSnapshotInterval) {
 			return
 		}
 		f := lint.Finding{
 			Title:    "No snapshots are created automatically, because no snapshot-interval is set",
 			Expected: "snapshot-interval or snapshot-interval-num-records",
-			Why: "Up to Restate " + last.String() + ", a destination alone creates no snapshots. " +
+			Why: "Before Restate " + cluster.DefaultSnapshotInterval.Since().String() + ", a destination alone creates no snapshots. " +
 				"Logs that are trimmed only up to a snapshot grow until the disks are full.",
 			Steps: manualStep("Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime,
 				snapshots.SettingSnapshotIntervalRecords),

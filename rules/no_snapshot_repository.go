@@ -17,7 +17,7 @@ var _ = register(lint.Rule{
 	ID:       "no-snapshot-repository",
 	Severity: lint.Note,
 	Category: lint.Partitions,
-	Since:    cluster.Release{Major: 1, Minor: 7},
+	Since:    cluster.NodeTables.Since(),
 	Requires: []documents.Kind{documents.LiveConfig, documents.NodesConfig},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
@@ -52,6 +52,11 @@ var _ = register(lint.Rule{
 		case len(without) > 0 && len(with) > 0:
 			f.Title = "No snapshot repository is configured on " + formatNodes(without)
 			f.Observed = fmt.Sprintf("a destination on %s, none on %s", formatNodes(with), formatNodes(without))
+			f.Why = "A worker without a repository can neither create a snapshot nor start from one."
+		case len(without) > 0 && len(without) < len(workers):
+			f.Severity = lint.Note
+			f.Title = "No snapshot repository is configured on " + formatNodes(without)
+			f.Observed = "no destination on " + formatNodes(without) + "; the settings of the other workers are unknown"
 			f.Why = "A worker without a repository can neither create a snapshot nor start from one."
 		case len(without) > 0:
 			f.Severity = lint.Note

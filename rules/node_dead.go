@@ -10,7 +10,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{
@@ -19,7 +18,9 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
-	Urgency:  lint.Urgency{Priority: 60, InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicFault, Priority: 60},
+	Reports:  faults{health.NodesDown: lint.Warning},
+	Details:  []health.Kind{health.NodesLostData},
 	Explains: []lint.Explanation{
 		nodeLossCausesOutage,
 		nodeLossAffectsNodesets,
@@ -38,7 +39,7 @@ var _ = register(lint.Rule{
 			case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
 				pass.MarkMissing(documents.LiveNodes)
 			case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
-				!isDecommissioned(node) && !pass.Health.IsImpaired(node.ID):
+				node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID):
 				dead = append(dead, node)
 			case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
 				pass.MarkMissing(documents.LiveNodes)
@@ -66,10 +67,10 @@ var _ = register(lint.Rule{
 				f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
 			}
 			switch {
-			case node.StorageState == cluster.StorageDataLoss:
+			case node.StorageState.AwaitsRepair():
 				f.Why = "The node's log server lost its data and refuses to start."
 				f.Steps = []lint.Step{{Command: message.New("restate-lint explain log-server-data-loss")}}
-			case node.StorageState == cluster.StorageDisabled:
+			case node.StorageState.HoldsNoData():
 				f.Steps = stepsFor(pass, remediation.RemoveDisabledNode, message.Nodes(node.ID))
 			default:
 				actions := remediation.ActionSet{remediation.VerifyNodesOnline: {}}
@@ -86,18 +87,22 @@ var _ = register(lint.Rule{
 	},
 })
 
-// nodeLossImpact returns a sentence that describes whether the cluster works without its failed
-// nodes, and which further failure would cause an outage.
+// nodeLossImpact returns what the status says about the cluster without its failed nodes, and
+// about a further failure.
 func nodeLossImpact(pass *lint.Pass) string {
-	switch critical := criticalNodes(pass); {
-	case pass.Health.Service == health.Outage:
+	switch pass.Health.Service {
+	case health.Outage:
 		return "Part of the cluster is unavailable."
-	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Health.ImpactOfLosing(n.ID).IsCertain() }):
-		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well may cause an outage."
-	case len(critical) > 0:
-		return "The cluster is still available. Losing " + wording.JoinOr(critical) + " as well would cause an outage."
+	case health.ServiceUnknown:
+		return "The capture does not show whether the rest of the cluster is available."
 	}
-	return "The cluster is still available."
+	impact := message.New("The cluster is still available.")
+	for _, c := range pass.Health.Conditions {
+		if c.Kind == health.CriticalNodes {
+			impact = impact.Append(c.Text)
+		}
+	}
+	return impact.String()
 }
 
 // failedZoneOf returns the name of the node's zone if that zone has several nodes and all are dead.
@@ -109,10 +114,4 @@ func failedZoneOf(pass *lint.Pass, node *snapshots.Node, dead []*snapshots.Node)
 		return ""
 	}
 	return zone.String()
-}
-
-// isDecommissioned reports whether node has given up all its work and only awaits removal.
-func isDecommissioned(node *snapshots.Node) bool {
-	out := node.StorageState == cluster.StorageGone || node.StorageState == cluster.StorageDisabled
-	return out && node.WorkerState != cluster.WorkerActive && !node.IsMetadataMember()
 }

@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
-	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
@@ -19,7 +19,7 @@ var _ = register(lint.Rule{
 				_, shared := describeServers(c)
 				return c.AutoProvisions() && !shared
 			})
-			owners := make(map[endpoint]int)
+			owners := make(map[cluster.Endpoint]int)
 			for _, config := range configs {
 				for _, at := range settingEndpoints(config, "advertised-address") {
 					owners[at]++
@@ -68,7 +68,7 @@ func lacksMetadataSource(config *serverconfig.Server) bool {
 		settingMatches(config, snapshots.SettingMetadataAddresses, "^none$")
 }
 
-func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[endpoint]int) bool {
+func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[cluster.Endpoint]int) bool {
 	if !config.Has(snapshots.SettingMetadataAddresses) {
 		return config.Container != nil && !config.Container.HasExternalSettings
 	}
@@ -79,16 +79,16 @@ func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[en
 // isOwnAddress reports whether address refers to the server that config describes. shared is true
 // if several nodes use config, in which case a host name can resolve to any of them. owners counts
 // the servers that advertise each endpoint; an endpoint with several owners identifies none.
-func isOwnAddress(config *serverconfig.Server, address string, shared bool, owners map[endpoint]int) bool {
-	at, ok := parseEndpoint(text.Untrusted(address))
+func isOwnAddress(config *serverconfig.Server, address string, shared bool, owners map[cluster.Endpoint]int) bool {
+	at, ok := cluster.ParseEndpoint(address)
 	port := "5122"
 	for _, own := range slices.Concat(config.Strings("bind-address"), config.Strings("advertised-address")) {
-		if own, ok := parseEndpoint(text.Untrusted(own)); ok {
-			port = own.port
-			if own.host == at.host && own.port == at.port && !shared && owners[own] < 2 {
+		if own, ok := cluster.ParseEndpoint(own); ok {
+			port = own.Port
+			if own.Host == at.Host && own.Port == at.Port && !shared && owners[own] < 2 {
 				return true
 			}
 		}
 	}
-	return ok && at.port == port && (at.isLoopback() || !shared && config.Container != nil && at.host == string(config.Container.Name))
+	return ok && at.Port == port && (at.IsLoopback() || !shared && config.Container != nil && at.Host == string(config.Container.Name))
 }

@@ -67,7 +67,8 @@ var _ = register(lint.Rule{
 			}
 		}
 		for id, f := range ahead {
-			if !reused[id] && !pass.Snapshot.Observations.RestartedDuringCapture(id) {
+			if !reused[id] && !pass.Snapshot.Observations.RestartedDuringCapture(id) &&
+				pass.Require(!pass.Snapshot.ChangedDuringCapture(documents.NodesConfig), documents.NodesConfig) {
 				pass.Report(f)
 			}
 		}

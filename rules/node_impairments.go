@@ -29,23 +29,38 @@ var _ = []*lint.Rule{
 		health.FaultGenerationReused, health.FaultConsideredDead),
 }
 
+// relatedConditions maps a fault to the condition that the same rule reports, because it has the
+// same kind of cause and is only seen in another way.
+var relatedConditions = map[health.Fault]health.Kind{
+	health.FaultHanging:     health.IngressHangs,
+	health.FaultPartitioned: health.SequencersIsolated,
+}
+
 // registerImpairment registers the rule with the given id, which reports each node that has one of
-// the faults. expected describes a healthy node, for Finding.Expected.
-func registerImpairment(id, expected string, faults ...health.Fault) *lint.Rule {
+// nodeFaults. expected describes a healthy node, for Finding.Expected.
+func registerImpairment(id, expected string, nodeFaults ...health.Fault) *lint.Rule {
+	reports := make(faults)
+	for _, fault := range nodeFaults {
+		reports[health.Kind(fault)] = lint.Warning
+		if kind, related := relatedConditions[fault]; related {
+			reports[kind] = lint.Warning
+		}
+	}
 	return register(lint.Rule{
 		ID:       id,
 		Severity: lint.Warning,
 		Category: lint.Nodes,
 		Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
-		Urgency:  lint.Urgency{Priority: 10, InHeadline: true},
+		Urgency:  lint.Urgency{Topic: health.TopicFault, Priority: 10},
+		Reports:  reports,
 		Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 		Run: func(pass *lint.Pass) {
 			for i := range pass.Health.Impaired {
-				if impairment := &pass.Health.Impaired[i]; slices.Contains(faults, impairment.Fault) {
+				if impairment := &pass.Health.Impaired[i]; slices.Contains(nodeFaults, impairment.Fault) {
 					reportImpairment(pass, impairment, expected)
 				}
 			}
-			if slices.Contains(faults, health.FaultHanging) {
+			if slices.Contains(nodeFaults, health.FaultHanging) {
 				reportHangingIngresses(pass, expected)
 			}
 		},

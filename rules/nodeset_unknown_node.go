@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots/cluster"
@@ -19,6 +20,7 @@ var _ = register(lint.Rule{
 	Category:   lint.Logs,
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
+	Urgency:    lint.Urgency{Topic: health.TopicData},
 	Run: func(pass *lint.Pass) {
 		isUnknown := func(m cluster.Member) bool { return m.Class == cluster.Unknown }
 		for id, segments := range segmentsByMember(pass, func(c *cluster.MemberCounts) int { return c.Unknown }, isUnknown) {

@@ -20,7 +20,9 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig},
-	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicOutage},
+	Reports:  faults{health.PartitionsUnavailable: lint.Error},
+	Details:  []health.Kind{health.OneSidedOutage, health.ReplicasAhead},
 	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
 	Run: func(pass *lint.Pass) {
 		pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)

@@ -42,11 +42,11 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 	for _, config := range all {
 		own := append(settingEndpoints(config, "advertised-address"), settingEndpoints(config, "bind-address")...)
 		for _, at := range own {
-			ports[at.port] = true
+			ports[at.Port] = true
 		}
 		ports[config.FormatValue("bind-port")] = true
 		for _, at := range append(own, metadataServerEndpoints(config)...) {
-			hosts[at.host] = !at.isHostLocal()
+			hosts[at.Host] = !at.IsHostLocal()
 		}
 	}
 	maps.DeleteFunc(hosts, func(_ string, known bool) bool { return !known })
@@ -72,9 +72,9 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 	for _, config := range all {
 		name, several := describeServers(config)
 		for _, at := range settingEndpoints(config, "advertised-address") {
-			if at.isHostLocal() && len(hosts) > 1 {
+			if at.IsHostLocal() && len(hosts) > 1 {
 				reportSetting(pass, config, "advertised-address", lint.Finding{
-					Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.host).String(),
+					Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.Host).String(),
 					Expected: "an address that the other nodes can reach",
 					Why:      "With this address, each peer connects to itself and considers the node dead.",
 					Steps:    manualStep("Set {} to an address that the other nodes can reach.", config.Spelling("advertised-address")),
@@ -82,10 +82,10 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 			}
 		}
 		for _, at := range metadataServerEndpoints(config) {
-			if (at.port == "8080" || at.port == "9070") && !ports[at.port] {
+			if (at.Port == "8080" || at.Port == "9070") && !ports[at.Port] {
 				written := config.Spelling(snapshots.SettingMetadataAddresses)
 				reportSetting(pass, config, snapshots.SettingMetadataAddresses, lint.Finding{
-					Title:    written + " uses port " + at.port + ", which is not the node-to-node port",
+					Title:    written + " uses port " + at.Port + ", which is not the node-to-node port",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node cannot find the cluster at this port, and waits indefinitely.",
 					Steps:    manualStep("In {}, use the port of advertised-address, which is 5122 by default.", written),

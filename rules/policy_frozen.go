@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -17,15 +18,20 @@ var _ = register(lint.Rule{
 	ID:       "policy-frozen",
 	Severity: lint.Note,
 	Category: lint.Partitions,
-	Since:    cluster.Release{Major: 1, Minor: 7},
+	Since:    cluster.LeadershipPolicy.Since(),
 	Requires: []documents.Kind{documents.EpochMetadata, documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: health.TopicRedundancy},
+	Details:  []health.Kind{health.PartitionsUnavailable},
 	Explains: []lint.Explanation{
 		lint.Explain(lint.FixedByRepair, "partition-not-working"),
 		lint.Explain(lint.SamePosition, "replication-drift"),
 	},
 	Run: func(pass *lint.Pass) {
 		for _, epoch := range pass.Snapshot.Epochs {
-			id := epoch.Partition
+			id, is, are := epoch.Partition, "may be unavailable", "may be unavailable"
+			if isPartitionDown(pass, id) {
+				is, are = "is unavailable", "are unavailable"
+			}
 			if freeze := epoch.PlacementFreeze; freeze != nil {
 				f := freezeFinding(pass, id, freeze, "placement-freeze", remediation.UnfreezePlacement)
 				f.Phrase = "is pinned to its current nodes, because its placement is frozen"
@@ -39,8 +45,8 @@ var _ = register(lint.Rule{
 					f.Severity = lint.Warning
 					one, several := pass.Health.DownPhrases(on...)
 					where := formatNodeIDs(on) + ", and " + wording.Plural(len(on), formatNodeIDs(on)+" "+one, "they "+several)
-					f.Phrase = "is unavailable: its placement is frozen on " + where
-					f.PluralPhrase = "are unavailable: their placement is frozen on " + where
+					f.Phrase = is + ": its placement is frozen on " + where
+					f.PluralPhrase = are + ": their placement is frozen on " + where
 					f.Why = "The freeze keeps other nodes from taking over."
 					f.Steps[0].Do = message.New("If the nodes cannot be started, " +
 						"unfreeze the placement so that other nodes can run the partition.")
@@ -54,8 +60,7 @@ var _ = register(lint.Rule{
 				f.Why = "If the leader fails, no other node can take over."
 				if why := leaderLossReason(pass, epoch); why != "" {
 					f.Severity = lint.Warning
-					f.Phrase = "is unavailable: leader election is frozen, and " + why
-					f.PluralPhrase = "are unavailable: leader election is frozen, and " + why
+					f.Phrase, f.PluralPhrase = is+": leader election is frozen, and "+why, are+": leader election is frozen, and "+why
 					f.Why = "The freeze keeps other nodes from taking over."
 				}
 				pass.Report(f)

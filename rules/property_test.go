@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -269,9 +270,9 @@ func (s modelSegment) params(log uint32, indent string) string {
 	return string(text)
 }
 
-func runRules(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*lint.Rule) *analyze.Result {
+func runRules(t rapid.TB, files fstest.MapFS, selected []*lint.Rule) *analyze.Result {
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
-	result := analyze.Check(snapshot, selected, analyze.Options{})
+	result := invariant.Check(t, snapshot, selected, analyze.Options{})
 	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}

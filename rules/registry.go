@@ -18,6 +18,7 @@ import (
 	"path"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/spelling"
 )
@@ -26,6 +27,9 @@ var registry []*lint.Rule
 
 //go:embed docs
 var docs embed.FS
+
+// faults is the type of lint.Rule.Reports.
+type faults = map[health.Kind]lint.Severity
 
 // register loads the rule's documentation and adds the rule to the list that All returns.
 func register(rule lint.Rule) *lint.Rule {
@@ -36,6 +40,11 @@ func register(rule lint.Rule) *lint.Rule {
 // All returns every rule, sorted by id.
 func All() []*lint.Rule {
 	return slices.SortedFunc(slices.Values(registry), func(a, b *lint.Rule) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// Except returns every rule that is not among selected, sorted by id.
+func Except(selected []*lint.Rule) []*lint.Rule {
+	return slices.DeleteFunc(All(), func(rule *lint.Rule) bool { return slices.Contains(selected, rule) })
 }
 
 // Find returns the rule with the given id, or nil.

@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
@@ -18,11 +19,11 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Since:    cluster.Release{Major: 1, Minor: 2, Patch: 2},
-	Urgency:  lint.Urgency{Priority: 40},
+	Urgency:  lint.Urgency{Topic: health.TopicData, Priority: 40},
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		left := filter(slices.Collect(pass.Snapshot.Nodes.All()), func(n *snapshots.Node) bool {
-			return n.Removed || n.StorageState == cluster.StorageDisabled
+			return n.Removed || n.StorageState.HoldsNoData()
 		})
 		index := referencesTo(pass, left)
 		for _, node := range left {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
@@ -19,13 +20,14 @@ var _ = register(lint.Rule{
 	ID:       "replica-not-ready",
 	Severity: lint.Warning,
 	Category: lint.Partitions,
-	Since:    cluster.Release{Major: 1, Minor: 4},
+	Since:    cluster.ReplicaSets.Since(),
 	Requires: []documents.Kind{documents.EpochMetadata},
 	Options: []lint.Option{{
 		Name: "max-minutes", Default: 10, Min: 1, Max: 60 * 24 * 365,
 		Doc: "How many minutes new replicas may take to catch up.",
 	}},
-	Urgency: lint.Urgency{InHeadline: true},
+	Urgency: lint.Urgency{Topic: health.TopicRedundancy},
+	Reports: faults{health.ReplicasUnready: lint.Warning},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
@@ -43,7 +45,7 @@ var _ = register(lint.Rule{
 			pass.Report(f)
 		}
 		hasReplicaSet := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }
-		recordsReplicaSets := s.Release().AtLeast(1, 4, 0) || slices.ContainsFunc(s.Epochs, hasReplicaSet)
+		recordsReplicaSets := s.Release().Has(cluster.ReplicaSets) || slices.ContainsFunc(s.Epochs, hasReplicaSet)
 		for _, epoch := range s.Epochs {
 			id := epoch.Partition
 			if recordsReplicaSets && (!hasReplicaSet(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
@@ -79,7 +81,7 @@ var _ = register(lint.Rule{
 				}
 				report(id, p.Node.ID, fmt.Sprintf("has a replica on %v that is not ready", p.Node.ID),
 					fmt.Sprintf("have replicas on %v that are not ready", p.Node.ID), state,
-					"The partition is available, but has one replica fewer.", p.Pos())
+					"The partition has one ready replica fewer.", p.Pos())
 			}
 		}
 	},

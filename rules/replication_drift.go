@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -18,6 +19,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: health.TopicRedundancy},
 	Run: func(pass *lint.Pass) {
 		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
 		if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {

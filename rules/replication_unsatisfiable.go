@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -20,7 +21,9 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicFault},
+	Reports:  faults{health.ReplicationTooHigh: lint.Error},
+	Details:  []health.Kind{health.TooFewLogServers},
 	Explains: []lint.Explanation{blocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
 	SimulateRepair: func(f *lint.Finding, repair *sim.Repair) {
 		if f.Subject.Document == string(documents.BifrostConfig) {
@@ -71,7 +74,7 @@ func checkLogReplication(pass *lint.Pass) {
 		Steps:    eitherOrSteps(remedies...),
 	}
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
-		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState == cluster.StorageProvisioning
+		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
 	})
 	if cluster.SelectNodeset(withProvisioning, replication, 0).Possible() {
 		f.Severity = lint.Warning
@@ -129,9 +132,9 @@ func checkPartitionReplication(pass *lint.Pass) {
 	takes := pass.Snapshot.Nodes.ReplicaCandidateFilter()
 	candidates := pass.Snapshot.Nodes.Registered(takes)
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
-		return takes(node) || isWorker(node) && node.WorkerState == cluster.WorkerProvisioning
+		return takes(node) || isWorker(node) && node.WorkerState.IsProvisioning()
 	})
-	left := pass.Snapshot.Nodes.Registered(isWorkerLeaving)
+	left := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsWorkerLeaving)
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	shortage := formatShortage(selection.Shortfalls, "has an active worker", "have an active worker")
 	f := lint.Finding{

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -18,6 +19,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Reports:  faults{health.MigratingMetadata: lint.Error},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
@@ -44,7 +46,7 @@ var _ = register(lint.Rule{
 			why    string
 		}{
 			{cluster.RoleAdmin, true, "No cluster controller runs, so failed leaders and replicas are not replaced."},
-			{cluster.RoleHTTPIngress, newest.AtLeast(1, 5, 0), "The cluster cannot accept requests."},
+			{cluster.RoleHTTPIngress, newest.Has(cluster.IngressNeedsRole), "The cluster cannot accept requests."},
 			{cluster.RoleWorker, true, "No requests are processed."},
 			{cluster.RoleLogServer, defaultReplication(pass).Copies() > 0, "No log can get a new segment."},
 		} {

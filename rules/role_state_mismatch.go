@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -15,6 +16,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: health.TopicRedundancy},
+	Reports:  faults{health.Kind(health.FaultNoLogServerRole): lint.Warning},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if pass.Health.Evidence().MigratingMetadata {
@@ -43,16 +46,16 @@ var _ = register(lint.Rule{
 			const provisioning = "is still in the provisioning state, so not all of its roles are in use"
 			mayBeUp := !pass.Health.IsUnresponsive(node.ID)
 			switch {
-			case logServer && node.StorageState == cluster.StorageProvisioning && isInNodeset(pass, node):
+			case logServer && node.StorageState.IsProvisioning() && isInNodeset(pass, node):
 				report("is not used for new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
 					restart("If {} still has its original disk, restart the node now to make its log server read-write. "+
 						"If the disk was replaced, do not restart the node until you have trimmed the logs."))
-			case logServer && node.StorageState == cluster.StorageProvisioning && mayBeUp:
+			case logServer && node.StorageState.IsProvisioning() && mayBeUp:
 				report(provisioning, "storage state provisioning",
 					"The node has the log-server role, but no log writes to it.", node.StorageStatePos, read)
-			case logServer && node.StorageState == cluster.StorageDisabled &&
-				(node.WorkerState == cluster.WorkerActive || node.IsMetadataMember()):
+			case logServer && node.StorageState.HoldsNoData() &&
+				(node.WorkerState.IsActive() || node.IsMetadataMember()):
 				phrase := "cannot restart: its log server is disabled"
 				if pass.Health.IsUnresponsive(node.ID) {
 					phrase = "cannot be brought back by a restart, because its log server is disabled"
@@ -60,12 +63,12 @@ var _ = register(lint.Rule{
 				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",
 					node.StorageStatePos, manualStep("Remove log-server from the roles of {} before its next restart.", node))
-			case !logServer && node.StorageState == cluster.StorageReadWrite:
+			case !logServer && node.StorageState.IsActive():
 				report("lacks the log-server role, but Restate still selects it for nodesets", "storage state read-write",
 					"The node never responds to log server requests.",
 					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
-			if isWorker(node) && node.WorkerState == cluster.WorkerProvisioning && workers && mayBeUp {
+			if isWorker(node) && node.WorkerState.IsProvisioning() && workers && mayBeUp {
 				report(provisioning, "worker state provisioning",
 					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 			}

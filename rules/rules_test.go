@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -207,7 +208,7 @@ func paddingOf(t *testing.T, size string) []byte {
 func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*analyze.Result, []string) {
 	t.Helper()
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
-	result := analyze.Check(snapshot, []*lint.Rule{rule},
+	result := invariant.Check(t, snapshot, []*lint.Rule{rule},
 		analyze.Options{Target: target, Settings: map[string]lint.Settings{rule.ID: {Options: set}}})
 	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
@@ -403,6 +404,9 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 				}
 				result, _ := runRule(t, rule, without, c.target, c.options)
 				outcome := result.Outcomes[0]
+				if rule.HasFaultIn(&result.Health.Status) {
+					return // other evidence shows the fault
+				}
 				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, kind) {
 					t.Errorf("got %s, missing %q; want undecided for lack of %s", outcome.State, outcome.Missing, kind)
 				}

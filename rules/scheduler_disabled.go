@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -14,8 +15,9 @@ var _ = register(lint.Rule{
 	ID:       "scheduler-disabled",
 	Severity: lint.Error,
 	Category: lint.Partitions,
-	Since:    cluster.Release{Major: 1, Minor: 7, Patch: 6},
-	Urgency:  lint.Urgency{Outage: true, InHeadline: true},
+	Since:    cluster.DisableSchedulerOption.Since(),
+	Urgency:  lint.Urgency{Topic: health.TopicOutage},
+	Reports:  faults{health.SchedulerDisabled: lint.Error},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		const setting = snapshots.SettingDisableScheduler

@@ -3,8 +3,10 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -14,7 +16,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Services,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{InHeadline: true},
+	Urgency:  lint.Urgency{Topic: health.TopicFault},
+	Details:  []health.Kind{health.PartitionsUnavailable},
 	Explains: []lint.Explanation{
 		lint.Explain(lint.SameCluster, "partition-not-working", "log-not-writable", "replica-not-ready"),
 	},
@@ -37,12 +40,12 @@ var _ = register(lint.Rule{
 			}
 			f.Observed, f.Expected = "the compact encoding of Restate 1.8", "an encoding that all nodes can read"
 			f.Why = "Restate 1.8 wrote the schema registry in a new encoding."
-		case s.Registry != nil && s.Registry.Legacy && release.AtLeast(1, 7, 0):
+		case s.Registry != nil && s.Registry.Legacy && release.Has(cluster.ConvertsLegacySchema):
 			f.Title = "Restate 1.8 cannot read the schema registry, which is in the format of Restate 1.4"
 			f.Observed, f.Expected = "services and deployments", "deployments_v2"
 			f.Why = "The schema registry has not been rewritten since Restate 1.4."
 			f.Steps = manualStep("Start a node with Restate 1.7 once, which converts the schema registry.")
-			if !release.AtLeast(1, 8, 0) {
+			if !release.Has(cluster.RejectsLegacySchema) {
 				f.Severity = lint.Warning
 			}
 		default:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
@@ -16,6 +17,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:  lint.Urgency{Topic: health.TopicData},
 	Explains: []lint.Explanation{lint.Explain(lint.SameLog, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes

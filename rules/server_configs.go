@@ -96,7 +96,7 @@ func plannedClusters(pass *lint.Pass) (clusters [][]*serverconfig.Server) {
 			keys = append(keys, config.ClusterName)
 		}
 		for _, at := range metadataServerEndpoints(config) {
-			if config.Container != nil && !at.isHostLocal() {
+			if config.Container != nil && !at.IsHostLocal() {
 				keys = append(keys, discoveryAddress{deploymentUnitOf(config), at})
 			}
 		}
@@ -136,7 +136,7 @@ func deploymentUnitOf(c *serverconfig.Server) deploymentUnit {
 // find their cluster.
 type discoveryAddress struct {
 	deploymentUnit
-	address endpoint
+	address cluster.Endpoint
 }
 
 // usesExternalMetadataStore reports whether the configuration selects a metadata store other than
@@ -153,7 +153,7 @@ func isBuiltinMetadataStore(kind string) bool {
 
 // metadataServerEndpoints returns the configured addresses of the metadata servers, or nil if the
 // server uses an external metadata store.
-func metadataServerEndpoints(c *serverconfig.Server) []endpoint {
+func metadataServerEndpoints(c *serverconfig.Server) []cluster.Endpoint {
 	if usesExternalMetadataStore(c) {
 		return nil
 	}
@@ -164,10 +164,10 @@ func metadataServerEndpoints(c *serverconfig.Server) []endpoint {
 // long list.
 const maxAddresses = 100
 
-func settingEndpoints(c *serverconfig.Server, setting string) (list []endpoint) {
+func settingEndpoints(c *serverconfig.Server, setting string) (list []cluster.Endpoint) {
 	texts := c.Strings(setting)
 	for _, address := range texts[:min(len(texts), maxAddresses)] {
-		if at, ok := parseEndpoint(text.Untrusted(address)); ok {
+		if at, ok := cluster.ParseEndpoint(address); ok {
 			list = append(list, at)
 		}
 	}

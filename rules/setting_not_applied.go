@@ -121,10 +121,10 @@ func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known 
 var comparableStringSettings = []string{snapshots.SettingSnapshotDestination, snapshots.SettingMetadataClientType, "metadata-client.path",
 	"bifrost.default-provider"}
 
-func endpointSet[T any](addresses []T) map[endpoint]bool {
-	set := make(map[endpoint]bool)
+func endpointSet[T any](addresses []T) map[cluster.Endpoint]bool {
+	set := make(map[cluster.Endpoint]bool)
 	for _, address := range addresses {
-		at, _ := parseEndpoint(text.Untrusted(fmt.Sprint(address)))
+		at, _ := cluster.ParseEndpoint(fmt.Sprint(address))
 		set[at] = true
 	}
 	return set

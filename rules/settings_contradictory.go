@@ -299,7 +299,7 @@ var healthPathPattern = regexp.MustCompile(`^/(?:restate/)?(?:[\w-]*(?:health|re
 // like a health check is assumed to work.
 func (l listener) servesProbePath(path string, release cluster.Release) bool {
 	path, _, _ = strings.Cut(path, "?")
-	more := l.settingPrefix == "admin." && (path == "/" || path == "/cluster-health" && !release.AtLeast(1, 8, 0))
+	more := l.settingPrefix == "admin." && (path == "/" || path == "/cluster-health" && !release.Has(cluster.NoClusterHealthPath))
 	return path == l.healthPath || more || !healthPathPattern.MatchString(path)
 }
 

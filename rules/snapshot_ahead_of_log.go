@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
 )
@@ -13,7 +14,8 @@ var _ = register(lint.Rule{
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveProcessors},
 	Explains: []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap", "log-records-lost")},
-	Urgency:  lint.Urgency{DataRisk: true},
+	Urgency:  lint.Urgency{Topic: health.TopicData},
+	Reports:  faults{health.SnapshotsAhead: lint.Error},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		for _, p := range pass.Health.Evidence().Durability.Partitions() {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -18,6 +19,7 @@ var _ = register(lint.Rule{
 	Severity:   lint.Error,
 	Category:   lint.Partitions,
 	Requires:   []documents.Kind{documents.SnapshotRepository},
+	Urgency:    lint.Urgency{Topic: health.TopicData},
 	Explains:   []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap")},
 	RunPartial: reportRepositoryErrors,
 	Run: func(pass *lint.Pass) {

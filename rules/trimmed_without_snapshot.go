@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
 )
@@ -13,6 +14,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:  lint.Urgency{Topic: health.TopicData},
 	Run: func(pass *lint.Pass) {
 		model := pass.Health.Evidence().Durability
 		for _, p := range model.Partitions() {

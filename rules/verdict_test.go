@@ -14,11 +14,13 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
 )
 
 // TestReport checks properties of the reports on all real captures and all rule test cases. They
@@ -27,7 +29,14 @@ func TestReport(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	captures := testcapture.FindAll(t, "../snapshots/testdata/captures", "../analyze/health/testdata/*/*.txtar")
+	var captures []*snapshots.Snapshot
+	for _, set := range testcapture.RealSets {
+		for _, capture := range set.Find(t, "..") {
+			if s, err := capture.Read(); err == nil {
+				captures = append(captures, s)
+			}
+		}
+	}
 	for _, c := range loadCases(t) {
 		if s, _ := load.Read(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
 			captures = append(captures, s)
@@ -35,11 +44,16 @@ func TestReport(t *testing.T) {
 	}
 	var results []*analyze.Result
 	for _, s := range captures {
-		r := analyze.Check(s, rules.All(), analyze.Options{})
+		r := invariant.Check(t, s, rules.All(), analyze.Options{})
 		if err := format.Prepare(r); err != nil {
 			t.Fatal(err)
 		}
 		results = append(results, r)
+	}
+	for _, claim := range invariant.Claims {
+		if !slices.ContainsFunc(results, func(r *analyze.Result) bool { return strings.Contains(invariant.Statements(r), claim.Phrase) }) {
+			t.Errorf("no report contains %q any more: update invariant.Claims", claim.Phrase)
+		}
 	}
 	for _, property := range []struct {
 		name string
@@ -51,6 +65,9 @@ func TestReport(t *testing.T) {
 		{"NoAllClearWithError", checkNoAllClearWithError, 200},
 		{"VerdictNamesAbsentNodes", checkVerdictNamesAbsentNodes, 20},
 		{"NodesetRulesFailLikeFullRun", checkNodesetRulesFailLikeFullRun, 20},
+		{"SavedReportRendersTheSame", checkSavedReportRendersTheSame, 1000},
+		{"SkippingRulesKeepsTheState", checkSkippingRulesKeepsTheState, 50},
+		{"NodesAreNamedOnce", checkNodesAreNamedOnce, 20},
 		{"CountsAgree", checkCountsAgree, 200},
 		{"NothingIsPrintedTwice", checkNothingIsPrintedTwice, 200},
 	} {
@@ -165,7 +182,7 @@ func checkNodesetRulesFailLikeFullRun(t *testing.T, full *analyze.Result) bool {
 		t.Fatal(err)
 	}
 	faulty := len(absentMembers(full.Snapshot)) > 0
-	if fails := hasError(analyze.Check(full.Snapshot, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full) {
+	if fails := hasError(invariant.Check(t, full.Snapshot, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full) {
 		t.Errorf("%s: absent members: %t, nodeset rules fail: %t, full run fails: %t", full.Name, faulty, fails, hasError(full))
 	}
 	return faulty
@@ -211,4 +228,62 @@ func checkNothingIsPrintedTwice(t *testing.T, r *analyze.Result) bool {
 		}
 	}
 	return len(details) > 0
+}
+
+// Only the text with --all and the HTML page show excerpts of the source files. The format line
+// lists every occurrence with its position, of which a saved report has only the examples.
+func checkSavedReportRendersTheSame(t *testing.T, r *analyze.Result) bool {
+	var saved bytes.Buffer
+	if err := format.EncodeJSON(&saved, analyze.NewReport("1", r)); err != nil {
+		t.Fatal(err)
+	}
+	read, err := analyze.ReadReport(&saved, rules.All())
+	if err != nil {
+		t.Errorf("%s: %v", r.Name, err)
+		return true
+	}
+	isAbridged := slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Affected.Len() > len(f.Examples) })
+	for _, f := range format.Formats() {
+		if f.Name == "html" || f.Name == "line" && isAbridged {
+			continue
+		}
+		options := format.TextOptions{MinSeverity: lint.Warning}
+		if want, got := printReport(t, r, f.Name, options), printReport(t, read.Captures[0], f.Name, options); got != want {
+			t.Errorf("%s as %s:\n%s\nafter it was saved:\n%s", r.Name, f.Name, want, got)
+			break
+		}
+	}
+	return true
+}
+
+func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
+	if full.Health.Service != health.Outage {
+		return false
+	}
+	bare := invariant.Check(t, full.Snapshot, nil, analyze.Options{Skipped: rules.All()})
+	if len(bare.Findings) > 0 || bare.Verdict.Severity != lint.Error || !slices.Equal(bare.Verdict.Conditions, full.Verdict.Conditions) {
+		t.Errorf("%s: %s\nwithout rules: %s", full.Name, full.Verdict.Text, bare.Verdict.Text)
+	}
+	return true
+}
+
+// Only the instruction of a step repeats the name of a node.
+func checkNodesAreNamedOnce(t *testing.T, r *analyze.Result) bool {
+	report := strings.Join(strings.Fields(printReport(t, r, "text", format.TextOptions{})), " ")
+	steps := slices.Clone(r.Health.Steps)
+	for i := range r.Findings {
+		steps = append(steps, r.Findings[i].Steps...)
+	}
+	whole := report
+	for _, step := range steps {
+		if do := strings.Join(strings.Fields(step.Do.String()), " "); do != "" {
+			report = strings.ReplaceAll(report, do, "")
+		}
+	}
+	for _, named := range r.Inventory.NodeNames {
+		if label := wording.NodeLabel(named.Node, named.Name); strings.Count(report, label) > 1 {
+			t.Errorf("%s repeats %q: %s", r.Name, label, whole)
+		}
+	}
+	return len(r.Inventory.NodeNames) > 0 && len(r.Findings) > 0
 }

@@ -77,7 +77,7 @@ func skewSteps(pass *lint.Pass, running []*snapshots.Node) []lint.Step {
 	next := compat.NextRelease(oldest, newest)
 	behind := filter(running, func(n *snapshots.Node) bool { return n.Release.Compare(next) < 0 })
 	caution := ""
-	if len(pass.Snapshot.Nodes.Features) == 0 && !oldest.AtLeast(1, 7, 0) && newest.AtLeast(1, 7, 0) {
+	if len(pass.Snapshot.Nodes.Features) == 0 && !oldest.Has(cluster.FeatureFlags) && newest.Has(cluster.FeatureFlags) {
 		caution = fmt.Sprintf(" If Restate 1.7 or newer provisioned the cluster, %v has erased its features: "+
 			"once the newer nodes restart, requests with an idempotency key can run twice.", oldest)
 	}

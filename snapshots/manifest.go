@@ -18,6 +18,8 @@ import (
 // A Manifest records how a capture was taken (capture.json). `restate-lint capture` writes it; a
 // handwritten manifest may contain only the time.
 type Manifest struct {
+	// Source is the file.
+	Source *text.Source
 	// CapturedAt is when the capture began, or the zero time if unknown.
 	CapturedAt time.Time
 	// Node is the node that served the SQL queries, or 0 if unknown.
@@ -146,7 +148,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 	if !gjson.ValidBytes(manifest) || !gjson.GetBytes(manifest, "captured_at").Exists() {
 		return nil, nil
 	}
-	m = &Manifest{nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
+	m = &Manifest{Source: source, nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
 	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(manifest, "address").String(), 300), ",") {
 		if address != "" {
 			m.Addresses = append(m.Addresses, text.Untrusted(address))

@@ -131,6 +131,18 @@ func (p *Progress) CompleteObservers(withTails bool) (observers []cluster.NodeID
 // StableLeader returns the node that leads partition id in all samples that show a leader, in the
 // same epoch. sampled is false if no sample shows one, and leader is 0 if they disagree.
 func (p *Progress) StableLeader(id cluster.PartitionID) (leader cluster.NodeID, sampled bool) {
+	return p.commonLeader(id, func(a, b leaderSample) bool { return a.node == b.node && a.epoch == b.epoch })
+}
+
+// LastingLeader returns the process that leads partition id in all samples that show a leader, even
+// if it was elected again between them. It returns 0 if there is none.
+func (p *Progress) LastingLeader(id cluster.PartitionID) cluster.NodeID {
+	leader, _ := p.commonLeader(id, func(a, b leaderSample) bool { return a.node == b.node })
+	return leader
+}
+
+// commonLeader is StableLeader with same as the comparison of two samples.
+func (p *Progress) commonLeader(id cluster.PartitionID, same func(a, b leaderSample) bool) (leader cluster.NodeID, sampled bool) {
 	if p == nil {
 		return 0, false
 	}
@@ -141,7 +153,7 @@ func (p *Progress) StableLeader(id cluster.PartitionID) (leader cluster.NodeID, 
 			case !ok:
 			case !sampled:
 				first, sampled = other, true
-			case other.node != first.node || other.epoch != first.epoch:
+			case !same(first, other):
 				return 0, true
 			}
 		}

@@ -51,6 +51,7 @@ func (r *Reader) Snapshot() *Snapshot {
 	r.snapshot.Progress = r.live.progress.finalize()
 	r.snapshot.IngressReadsFailed = r.live.hasIngressReads && len(r.snapshot.Progress.Reads()) == 0
 	r.snapshot.finalize()
+	r.snapshot.findJoinedNodes()
 	r.snapshot.Logs.countMembers(r.snapshot.Nodes)
 	return r.snapshot
 }

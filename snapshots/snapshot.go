@@ -503,7 +503,7 @@ func (s *Snapshot) HasNoPartitions() bool {
 // CanReadSchema reports whether servers of the given release can decode the stored schema registry.
 // It returns true unless the capture shows otherwise.
 func (s *Snapshot) CanReadSchema(release cluster.Release) bool {
-	return !s.CompactSchema || release.IsZero() || release.AtLeast(1, 8, 0)
+	return !s.CompactSchema || release.MayHave(cluster.ReadsCompactSchema)
 }
 
 // NoDocumentsError returns an error that explains why the snapshot has no documents, listing each

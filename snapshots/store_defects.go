@@ -177,6 +177,28 @@ func isChangedByOperators(kind documents.Kind) bool {
 	return kind == documents.SchemaRegistry || kind == documents.PartitionTable
 }
 
+// ChangedDuringCapture reports whether the store held a newer version of a document at the end of
+// the capture than the captured one. A difference between that document and the other evidence is
+// then no fault of the cluster.
+func (s *Snapshot) ChangedDuringCapture(kind documents.Kind) bool {
+	d := s.Document(kind)
+	final, reread := s.Manifest.finalVersion(string(kind))
+	return reread && d != nil && final > d.Version
+}
+
+// findJoinedNodes records the nodes that registered during the capture: the nodes configuration
+// changed, and a node's cached copy lists them.
+func (s *Snapshot) findJoinedNodes() {
+	if s.Nodes == nil || s.Live == nil || !s.ChangedDuringCapture(documents.NodesConfig) {
+		return
+	}
+	for i := range s.Live.Nodes {
+		if id := s.Live.Nodes[i].ID; s.Nodes.Get(id) == nil && len(s.Nodes.joinedSince) < fewVersions {
+			s.Nodes.joinedSince = append(s.Nodes.joinedSince, id)
+		}
+	}
+}
+
 // matchesFinalVersion reports whether d is compatible with the version that the store returned at
 // the end of the capture. It returns true if the capture did not read the version again.
 func (s *Snapshot) matchesFinalVersion(d *documents.Document) bool {

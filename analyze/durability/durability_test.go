@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -150,7 +151,7 @@ func TestCheck_HealthyClusterHasNoErrorInAnyMode(t *testing.T) {
 				if snapshotEvidence == "leader restarted" {
 					truth.archived = 0
 				}
-				result := analyze.Check(truth.capture(t), rules.All(), analyze.Options{})
+				result := invariant.Check(t, truth.capture(t), rules.All(), analyze.Options{})
 				if data := result.Health.Data; data == health.AtRisk || data == health.Lost {
 					t.Errorf("mode %q, %d nodes, %s: %s", mode, nodes, snapshotEvidence, result.Health.Headline)
 				}

@@ -50,6 +50,9 @@ const (
 	// DifferentEndpoints means that the workers have the same S3 URL, but reach it through
 	// different endpoints. These may or may not lead to the same object store.
 	DifferentEndpoints
+	// PartlyUnknownDestinations means that some workers have no destination, and that the others did
+	// not report their settings.
+	PartlyUnknownDestinations
 )
 
 // readSettings sets the fields of the model that describe the workers and their settings.
@@ -57,12 +60,13 @@ func (m *Model) readSettings() {
 	m.draining = make(map[cluster.NodeID]bool)
 	if nodes := m.capture.EffectiveMetadata().Nodes; nodes != nil {
 		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
-			m.Workers, m.draining[node.ID] = append(m.Workers, node.ID), node.WorkerState == cluster.WorkerDraining
+			m.Workers, m.draining[node.ID] = append(m.Workers, node.ID), node.WorkerState.IsDraining()
 		}
 	}
 	m.Mode = m.effectiveMode()
 	retained := m.workerSettings(snapshots.SettingSnapshotsRetained)
-	m.retainsOneSnapshot = len(retained) > 0 && !slices.ContainsFunc(retained, func(s *snapshots.Setting) bool { return s.Value != "1" })
+	m.retainsOneSnapshot = len(retained) >= max(1, len(m.Workers)) &&
+		!slices.ContainsFunc(retained, func(s *snapshots.Setting) bool { return s.Value != "1" })
 
 	m.destinationOf, m.activeDestinations = make(map[cluster.NodeID]string), make(map[string]bool)
 	distinct := make(map[string]bool)
@@ -76,8 +80,10 @@ func (m *Model) readSettings() {
 	switch {
 	case len(distinct) > 1:
 		m.Destinations = DifferentDestinations
-	case distinct[""]:
+	case distinct[""] && len(m.destinationOf) >= len(m.Workers):
 		m.Destinations = NoDestination
+	case distinct[""]:
+		m.Destinations = PartlyUnknownDestinations
 	case len(distinct) == 1 && m.haveDifferentEndpoints():
 		m.Destinations = DifferentEndpoints
 	case len(distinct) == 1:

@@ -52,7 +52,7 @@ func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Answer {
 	switch p.model.Destinations {
 	case NoDestination:
 		return No
-	case DifferentEndpoints:
+	case DifferentEndpoints, PartlyUnknownDestinations:
 		if slices.ContainsFunc(p.processors, p.isStuckStarting) {
 			return No // the replica would have started from a snapshot that it can read
 		}
@@ -97,6 +97,8 @@ func (p *Partition) hasDefectiveSnapshot() bool {
 func (p *Partition) snapshotCoversFor(node cluster.NodeID, lsn cluster.LSN) Answer {
 	destination, reported := p.model.destinationOf[node]
 	switch {
+	case reported && destination == "":
+		return No
 	case p.model.Destinations != DifferentDestinations, !reported:
 		return p.snapshotCoversForAll(lsn)
 	case p.destinationsWithSnapshot(lsn)[destination]:
@@ -123,7 +125,7 @@ func (p *Partition) anySnapshotMayCover(lsn cluster.LSN) bool {
 	switch p.model.Destinations {
 	case NoDestination:
 		return p.SnapshotLSN >= lsn
-	case DifferentDestinations, DifferentEndpoints:
+	case DifferentDestinations, DifferentEndpoints, PartlyUnknownDestinations:
 		return true
 	}
 	return p.SnapshotLSN >= lsn || p.snapshotCovers(lsn) != No

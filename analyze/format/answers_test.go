@@ -55,7 +55,9 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if err != nil {
 			return err
 		}
-		check := func(s *snapshots.Snapshot) *analyze.Result { return analyze.Check(s, rules.All(), analyze.Options{}) }
+		check := func(s *snapshots.Snapshot) *analyze.Result {
+			return analyze.Check(s, rules.All(), analyze.Options{})
+		}
 		return format.EncodeJSON(w, statediff.NewDiff("1.2.3", check(before), check(s)))
 	}},
 	{"removable", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {

@@ -26,6 +26,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -42,7 +43,7 @@ func comprehensiveReport(t testing.TB) *analyze.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	captured := analyze.Check(s, fixedRuleSet(), analyze.Options{})
+	captured := invariant.Check(t, s, fixedRuleSet(), analyze.Options{})
 	captured.Suppress(func(f *lint.Finding) *lint.Suppression {
 		f.Suppress(func(element lint.Subject) *lint.Suppression {
 			if *element.Log != 3 {

@@ -233,7 +233,7 @@ func undecidedBlocks(r *analyze.Result) []*block {
 	}
 	if len(flags) > 0 {
 		slices.Sort(flags)
-		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + newCaptureFile(r)
+		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + r.CaptureFile()
 		p.addBlock(block{
 			Kind: stepsBlock,
 			Steps: []remediation.Step{{

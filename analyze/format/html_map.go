@@ -115,7 +115,7 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 	case r.Layout.Failures == nil:
 		m.Summary = "The cluster is too large to simulate the failure of every node."
 	// the headline already reports the problem
-	case len(critical) == 0 && !r.Health.ToleratesNodeFailure():
+	case len(critical) == 0 && r.Health.FaultTolerance != health.ToleratesAnyNode:
 	case len(critical) == 0:
 		m.Summary = "The cluster tolerates the failure of any one node."
 		if i := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical }); i >= 0 {
@@ -151,14 +151,13 @@ func (n *htmlNode) setState(c *remediation.Diagnosis) {
 		n.State = c.Impaired[impaired].Fault.Label()
 	case n.Class != cluster.Registered:
 		n.State = n.Class.String()
-	case storage == cluster.StorageDataLoss:
+	case storage.AwaitsRepair():
 		n.State = "data loss"
 	case slices.Contains(c.PossiblyRunning, n.Node):
 		n.State, n.IsWarning = "unresponsive", true
 	case n.IsDown:
 		n.State = "down"
-	case storage == cluster.StorageReadOnly, storage == cluster.StorageGone, storage == cluster.StorageDisabled,
-		worker == cluster.WorkerDraining, worker == cluster.WorkerDisabled:
+	case storage.IsDraining(), storage.IsRetired(), worker.IsLeaving():
 		n.State = "draining"
 	}
 	n.IsWarning = n.IsWarning || n.State != "" && !n.IsDown

@@ -17,6 +17,7 @@ import (
 // addInventory adds a line with the cluster's name, Restate releases and size.
 func (p *page) addInventory(clusterName text.Untrusted, counts *analyze.Inventory) {
 	p.addLine(formatInventory(clusterName, counts))
+	p.mentions = counts.Mentions()
 }
 
 // captureSummary returns a line with the cluster's name, releases and size, and the time of the

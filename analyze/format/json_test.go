@@ -16,6 +16,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -121,7 +122,7 @@ func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 
 func checkedReport(t *testing.T, s *snapshots.Snapshot) *analyze.Report {
 	t.Helper()
-	r := analyze.Check(s, rules.All(), analyze.Options{})
+	r := invariant.Check(t, s, rules.All(), analyze.Options{})
 	if err := r.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}

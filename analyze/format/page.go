@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/wording"
@@ -48,6 +49,9 @@ type page struct {
 	listedNodesets nodesetLister
 	// status is the status whose remediation plan is on the page, or nil.
 	status *remediation.Diagnosis
+	// mentions keeps the blocks from repeating the names of nodes. It is nil on a page that is not
+	// about one cluster.
+	mentions *wording.NodeMentions
 	// isComment is set for a report that will be posted, for example on a pull request. Such a page
 	// has no source excerpts and at most maxCommentProblems problems.
 	isComment bool
@@ -111,8 +115,32 @@ func (p *page) addBlock(b block) *block {
 	if p.openItem == nil && b.Kind == itemBlock {
 		p.openItem = &b
 	}
+	p.nameNodesOnce(&b)
 	p.blocks = append(p.blocks, &b)
 	return &b
+}
+
+// nameNodesOnce leaves the name of a node only where the page first mentions it, and in the
+// instructions of steps, for which the operator has to find the machine.
+func (p *page) nameNodesOnce(b *block) {
+	if p.mentions == nil {
+		return
+	}
+	var prose []*string
+	b.Body, b.Steps = slices.Clone(b.Body), slices.Clone(b.Steps)
+	for i := range b.Body {
+		if style := b.Body[i].Style; style == plainStyle || style == boldStyle {
+			prose = append(prose, &b.Body[i].Text)
+		}
+	}
+	p.mentions.NameOnce(prose...)
+	for i := range b.Steps {
+		text := b.Steps[i].Text()
+		for _, part := range []*string{&text.Do, &text.Warning, &text.Verification} {
+			p.mentions.NameOnce(part)
+		}
+		b.Steps[i].Warning, b.Steps[i].Verification = message.Verbatim(text.Warning), message.Verbatim(text.Verification)
+	}
 }
 
 func (p *page) addBlankLine() { p.addBlock(block{Kind: blankBlock}) }

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -25,7 +26,7 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := analyze.Check(s, rules.All(), analyze.Options{})
+		r := invariant.Check(t, s, rules.All(), analyze.Options{})
 		if err := format.Prepare(r, format.Formats()...); err != nil {
 			t.Fatal(err)
 		}

@@ -188,7 +188,7 @@ func (p *page) isPlannedFor(problem *analyze.Problem) bool {
 		return p.status != nil && len(p.status.Steps) > 0 && len(f.Steps) > 0 && f.Steps[0].Do == nil
 	}
 	return p.status != nil && len(p.status.Steps) > 0 && p.status.Service != health.ServiceAvailable &&
-		f.Urgency.InHeadline && (problem.Outage || f.Subject.Document == "")
+		f.Condition != "" && (problem.Outage || f.Subject.Document == "")
 }
 
 // fixLabel returns the label of a problem's own step. The step for a warning must not compete with

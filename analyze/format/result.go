@@ -3,7 +3,6 @@ package format
 import (
 	"cmp"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -27,12 +26,11 @@ func (t TextOptions) visibleProblems(r *analyze.Result) []*analyze.Problem {
 	return problems
 }
 
-// notesInVerdict returns the notes of r whose title is a sentence of the verdict. A reader looks for
-// them among the findings.
+// notesInVerdict returns the notes of r that give the details of a fault that the verdict states. A
+// reader looks for them among the findings.
 func notesInVerdict(r *analyze.Result) []*analyze.Problem {
 	return slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool {
-		return p.Severity != lint.Note || !p.Causes[0].Urgency.InHeadline ||
-			!strings.Contains(r.Health.Headline.String(), p.Causes[0].Title+".")
+		return p.Severity != lint.Note || !slices.Contains(r.Verdict.Conditions, p.Causes[0].Condition)
 	})
 }
 
@@ -65,6 +63,7 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 func (p *page) addResult(r *analyze.Result) {
 	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
 	p.addInputs(r.Coverage.Inputs)
+	p.mentions = r.Inventory.Mentions()
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Health.Steps) > 0
 	if needsAttention || hasFindings {
@@ -249,17 +248,7 @@ func explainsPartialResponses(c *remediation.Diagnosis) bool {
 
 // lacksLiveState reports whether the capture has metadata, but no liveness data.
 func lacksLiveState(r *analyze.Result) bool {
-	return r.Health.Basis == health.MetadataOnly && r.Health.Topic != health.TopicDataDirs
-}
-
-// newCaptureFile returns the file that a suggested capture command may write to. A saved report
-// does not list its input files, so there the names of the capture and its archive decide.
-func newCaptureFile(r *analyze.Result) string {
-	const name = "capture.tar"
-	if r.Snapshot == nil && slices.Contains([]string{path.Base(r.Archive), path.Base(string(r.Name)) + ".tar"}, name) {
-		return "capture-2.tar"
-	}
-	return r.Snapshot.OutputFileName(name)
+	return r.Health.Basis == health.MetadataOnly && !r.Health.Has(health.OnlyDataDirs)
 }
 
 // addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
@@ -276,7 +265,7 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 	}
 	slices.Sort(flags)
 	capture := message.Verbatim("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh")
-	command := codeStyle.span(capture.RedirectTo(newCaptureFile(r)).String())
+	command := codeStyle.span(capture.RedirectTo(r.CaptureFile()).String())
 	if unknown := r.Health.SnapshotCoverage.Unknown; statusRank(r.Health) == 0 && len(unknown) > 0 {
 		p.addLine("Not checked: whether a usable snapshot exists for "+wording.NounWithIDs("partition", unknown)+". To create new snapshots, run: ",
 			codeStyle.span("restatectl snapshots create"+message.RangeArgs(" ", unknown))).noWrap = p.Width == 0
@@ -285,7 +274,7 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 	case len(missing) > 0:
 		p.addLine("Not checked: rules that need ", strings.Join(p.truncateList(missing, maxDocumentsShown), ", "), ".")
 		p.addLine("To capture the missing input, run: ", command).noWrap = p.Width == 0
-	case lacksLiveState(r):
+	case lacksLiveState(r) && len(r.Documents) > 0:
 		p.addLine("Checked the metadata only. For live state, run: ", command).noWrap = p.Width == 0
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -17,7 +18,7 @@ func textReportOn(t *testing.T, capture string, options format.TextOptions) stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(renderTextReport(t, options, analyze.Check(s, rules.All(), analyze.Options{})))
+	return string(renderTextReport(t, options, invariant.Check(t, s, rules.All(), analyze.Options{})))
 }
 
 const outageCapture, removedNodeCapture = "faults-1.8.1/9-n3-n5-dead", "removed-node-1.7.12/4-tombstone"

@@ -11,8 +11,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/health"
-	"restate-lint/analyze/message"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -90,7 +89,7 @@ func TestSavedReport_DoesNotRepeatPlannedSteps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		result := analyze.Check(s, rules.All(), analyze.Options{})
+		result := invariant.Check(t, s, rules.All(), analyze.Options{})
 		if err := result.ResolvePositions(); err != nil {
 			t.Fatal(err)
 		}
@@ -110,7 +109,7 @@ func TestSavedReport_TextHasPositionsButNoExcerpts(t *testing.T) {
 	assertGolden(t, "saved.txt", renderReport(t, format.Formats()[0], saveAndReload(t, analyze.NewReport("1.2.3", r))))
 }
 
-const validResultJSON = `{"name": "a", "health": {"service": "available", "data": "safe"}, "outcomes": [{"rule": "r", "severity": "note", "state": "found"}], "findings": [{"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`
+const validResultJSON = `{"name": "a", "health": {"service": "available", "data": "safe", "conditions": [{"kind": "all-available", "text": "t"}]}, "verdict": {"label": "AVAILABLE", "text": "AVAILABLE"}, "outcomes": [{"rule": "r", "severity": "note", "state": "found"}], "findings": [{"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`
 
 func reportJSON(result string) string {
 	return `{"schema_version": 3, "tool": {"name": "restate-lint", "version": "9"}, "captures": [` + result + `], "new": true}`
@@ -132,26 +131,27 @@ func TestReadReport_RejectsInvalidReports(t *testing.T) {
 		`{"schema_version": "1"}`:         "schema_version is of the type string",
 		`{"schema_version": 0}`:           "schema_version 0 is not supported: this restate-lint reads version 3",
 		`{"schema_version": 3}`:           "it has no captures",
-		`{"schema_version": 3, "tool": {}, "captures": null, "capture": "x"}`:                                       "it has no captures",
-		`{"schema_version": 3, "captures": []}`:                                                                     "it names no tool",
-		change("available", "fine"):                                                                                 "a condition that no cluster can have",
-		change(`"health"`, `"unknown"`):                                                                             "a condition that no cluster can have",
-		reportJSON("null"):                                                                                          "capture 0 is null",
-		reportJSON(validResultJSON + "," + validResultJSON):                                                         `two captures are called "a"`,
-		change(`"rule": "r"`, `"rule": "R\u001b"`):                                                                  `"R\x1b" is not the id of a rule`,
-		change(`"state": "found"`, `"state": "lost"`):                                                               `"lost" is not a state of the rule r`,
-		change(`"severity": "note"`, `"severity": "fatal"`):                                                         `"fatal" is not a severity`,
-		change(`"severity": "note", `, ``):                                                                          "the rule r has no severity",
-		change(`"severity": "note", "fingerprint"`, `"fingerprint"`):                                                `the finding "r@x" has no severity`,
-		change(`"r@x"`, `"q@x"`):                                                                                    `"q@x" is not the fingerprint of a finding of the rule r`,
-		change(`"r@x"`, `"r@x", "location": {"line": -1}`):                                                          "below 0",
-		change(`"name": "a"`, `"name": "a", "documents": [{"bytes": -1}]`):                                          "a document of -1 bytes",
-		change(`"state": "found"`, `"state": "found", "findings": -1`):                                              "a negative number of findings",
-		change(`}], "findings"`, `}, {"rule": "r", "severity": "note", "state": "passed"}], "findings"`):            "the rule r is there twice",
-		change(`}]}`, `}, {"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`): `the finding "r@x" is there twice`,
-		change(`"fingerprint": "r@x"`, `"fingerprint": "r@x", "caused_by": ["r@x"]`):                                `the finding "r@x" is among its own causes`,
-		change(`"message": "m"`, `"message": ""`):                                                                   `the finding "r@x" says nothing`,
-		reportJSON(strings.Repeat("[", 100_000)):                                                                    "not a report of restate-lint",
+		`{"schema_version": 3, "tool": {}, "captures": null, "capture": "x"}`:                            "it has no captures",
+		`{"schema_version": 3, "captures": []}`:                                                          "it names no tool",
+		change("available", "fine"):                                                                      "a condition that no cluster can have",
+		change(`"health"`, `"unknown"`):                                                                  "a condition that no cluster can have",
+		reportJSON("null"):                                                                               "capture 0 is null",
+		reportJSON(validResultJSON + "," + validResultJSON):                                              `two captures are called "a"`,
+		change(`"rule": "r"`, `"rule": "R\u001b"`):                                                       `"R\x1b" is not the id of a rule`,
+		change(`"state": "found"`, `"state": "lost"`):                                                    `"lost" is not a state of the rule r`,
+		change(`"severity": "note"`, `"severity": "fatal"`):                                              `"fatal" is not a severity`,
+		change(`"severity": "note", `, ``):                                                               "the rule r has no severity",
+		change(`"severity": "note", "fingerprint"`, `"fingerprint"`):                                     `the finding "r@x" has no severity`,
+		change(`"r@x"`, `"q@x"`):                                                                         `"q@x" is not the fingerprint of a finding of the rule r`,
+		change(`"r@x"`, `"r@x", "location": {"line": -1}`):                                               "below 0",
+		change(`"label": "AVAILABLE"`, `"label": "OUTAGE"`):                                              "it has no verdict",
+		change(`"name": "a"`, `"name": "a", "documents": [{"bytes": -1}]`):                               "a document of -1 bytes",
+		change(`"state": "found"`, `"state": "found", "findings": -1`):                                   "a negative number of findings",
+		change(`}], "findings"`, `}, {"rule": "r", "severity": "note", "state": "passed"}], "findings"`): "the rule r is there twice",
+		change(`"r@x"}`, `"r@x"}, {"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}`): `the finding "r@x" is there twice`,
+		change(`"fingerprint": "r@x"`, `"fingerprint": "r@x", "caused_by": ["r@x"]`):                                      `the finding "r@x" is among its own causes`,
+		change(`"message": "m"`, `"message": ""`):                                                                         `the finding "r@x" says nothing`,
+		reportJSON(strings.Repeat("[", 100_000)):                                                                          "not a report of restate-lint",
 	} {
 		_, err := analyze.ReadReport(strings.NewReader(text), rules.All())
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -193,20 +193,4 @@ func FuzzSavedReport(f *testing.F) {
 			checkFormat(t, f, report)
 		}
 	})
-}
-
-// A headline without a topic may start with a node id. Lower-casing "N3" to "n3" would turn the id
-// into a node name.
-func TestSavedReport_WithoutTopicKeepsCaseOfNodeID(t *testing.T) {
-	s, err := load.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
-	if err != nil {
-		t.Fatal(err)
-	}
-	result := analyze.Check(s, nil, analyze.Options{})
-	result.Health.Headline, result.Health.Topic = message.Verbatim("N3 may have lost records."), ""
-	result.Health.Basis = health.Observed
-	if line := format.StatusLine(saveAndReload(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line,
-		"AVAILABLE: N3 may have lost records.") {
-		t.Error(line)
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -55,7 +56,7 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result := analyze.Check(s, rules.All(), analyze.Options{})
+			result := invariant.Check(t, s, rules.All(), analyze.Options{})
 			if name == "whole" && len(result.Findings) < 6 {
 				t.Errorf("only %d findings", len(result.Findings))
 			}

@@ -4,12 +4,9 @@ import (
 	"slices"
 	"sync"
 
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/wording"
 )
 
 // Assess returns the status of a captured cluster. The nodes assumedDown are treated as failed, in
@@ -61,7 +58,7 @@ func newCaptureFacts(e *sim.Evidence) *captureFacts {
 func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
 	e := facts.evidence
 	st := &Status{
-		Service:          ServiceUnknown,
+		FaultTolerance:   ToleranceUnknown,
 		Data:             DataUnknown,
 		Basis:            MetadataOnly,
 		Unresponsive:     []cluster.NodeID{},
@@ -75,45 +72,35 @@ func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
 		evidence:         e,
 		facts:            facts,
 	}
-	_, listed := e.EffectiveNodes.UnreadableIDs()
-	switch {
+	var a *assessor
+	switch _, listed := e.EffectiveNodes.UnreadableIDs(); {
 	case len(st.StoreDefects) > 0 && (e.Snapshot.Nodes == nil || st.HasStoreDefect(snapshots.StoreForeign)):
-		st.describeStoreDefects()
+		st.add(Condition{Kind: NotAssessed, Cause: causeStoreDefective})
+		st.addStoreDefects()
 	case e.Snapshot.Nodes == nil:
-		st.assessWithoutNodes(e.Snapshot)
+		st.addReasonWithoutNodes(e.Snapshot)
 		st.LostEvidence = st.findLostEvidence()
 	case e.Snapshot.ClusterMismatch() != nil:
-		st.Headline = message.New("The capture mixes documents of two clusters, so neither cluster can be assessed.")
+		st.add(Condition{Kind: NotAssessed, Cause: causeMixedClusters})
 		st.details.MixedClusters = true
 	case !listed:
-		st.Headline = message.New("The nodes configuration is only partly readable. Capture the cluster again.")
+		st.add(Condition{Kind: NotAssessed, Cause: causePartlyReadable})
 	default:
-		st.assessCluster(e, assumedDown)
+		a = newAssessor(st, assumedDown)
+		a.assess()
+	}
+	st.conclude()
+	st.Inconclusive = st.isInconclusive()
+	if a != nil {
+		a.recordDetails()
 	}
 	return st
 }
 
-// assessWithoutNodes handles a capture without a nodes configuration. The headline describes what
-// the capture contains instead.
-func (st *Status) assessWithoutNodes(s *snapshots.Snapshot) {
-	if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
-		st.Service, st.Headline = Outage, message.New("{} not joined a cluster.", wording.ListWithVerb(unjoined, "has", "have"))
-		st.details.UnjoinedServers = unjoined
-	} else if reason := s.NoResponseReason(); reason != "" {
-		st.assessFailedCapture(s, reason)
-	} else if s.HasOnlyRepository() {
-		st.Headline = message.New("The capture contains only partition snapshots, which do not show the state of the cluster.")
-		st.details.OnlyRepository = true
-	} else if s.HasOnlySettings() {
-		st.Basis, st.Headline = ConfigFilesOnly, settingsHeadline(s)
-	} else {
-		st.Headline = message.New("The capture has no nodes configuration.")
-	}
-}
-
-// assessCluster handles a capture with a complete nodes configuration. Each step uses the results
-// of the steps before it.
-func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
+// newAssessor returns the assessor for a capture with a complete nodes configuration. It records in
+// st which nodes are up, and how they are connected.
+func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
+	e := st.evidence
 	if e.HasLivenessData {
 		st.Basis = Observed
 	}
@@ -123,13 +110,12 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		snapshot:     e.Snapshot,
 		evidence:     e,
 		status:       st,
-		assumedDown:  assumedDown,
 		failure:      failure,
 		unresponsive: make(nodeSet),
 	}
 	for i := range e.NodeStates {
 		if node := &e.NodeStates[i]; node.Running != sim.Yes || slices.Contains(assumedDown, node.ID) {
-			a.unresponsive[node.ID], a.hasAssumedFailures = true, a.hasAssumedFailures || node.Running == sim.Yes
+			a.unresponsive[node.ID], a.status.hasAssumedFailures = true, a.status.hasAssumedFailures || node.Running == sim.Yes
 			st.Unresponsive = append(st.Unresponsive, node.ID)
 		}
 	}
@@ -139,51 +125,34 @@ func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 		st.details.Components = append(st.details.Components, filter(group, st.IsUp))
 	}
 	a.isEvenSplit = len(groups) > 1 && e.CompareGroups(groups[0], groups[1]) == 0
-	a.findImpairedNodes(assumedDown)
+	return a
+}
+
+// assess decides the states, and then derives the conditions from them. Each step uses the results
+// of the steps before it, and none revises them.
+func (a *assessor) assess() {
+	st, e := a.status, a.evidence
+	a.findImpairedNodes()
 	st.LostEvidence = st.findLostEvidence()
-	a.assessAvailability()
-	a.explainUnknownStates()
-	st.PartitionsUnobserved = e.HasLivenessData && st.Partitions.Total > 0 &&
-		(e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0) &&
+	a.decideStates()
+	st.PartitionsUnobserved = e.HasLivenessData && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0) &&
 		slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
 			return !e.RespondedToRead(p.ID) && e.ObservedAvailability(p.ID) == sim.Unknown
 		})
-	if living := a.upNodes(anyNode); !a.hasAssumedFailures && len(living) > 0 && a.isOutageOneSided() {
-		st.Basis, st.Observer = SingleObserver, living[0]
-		if e.Snapshot.Manifest != nil && a.status.IsUp(e.Snapshot.Manifest.Node) {
-			st.Observer = e.Snapshot.Manifest.Node
-		}
-	}
 	a.assessData()
-	if st.Data == Safe && (st.LacksEvidence(ClaimDataSafe) || st.PartitionsUnobserved && a.hasUnobservedSnapshots()) {
-		st.Data = DataUnknown
-	}
-	a.withdrawUnprovenOutage()
-	a.withdrawRefutedLogOutage()
-	a.withdrawUnsupportedStates()
 	a.recordObservations()
-	st.Service = a.overallService()
-	a.recordDetails()
-	a.writeHeadline()
-	if st.Service == ServiceAvailable && e.Snapshot.HasDamagedFiles() {
-		st.Service, st.Headline = ServiceUnknown, message.New("Part of the capture is unreadable. The rest shows no outage.")
-		st.toleratesFailure = false
-	}
-}
 
-// settingsHeadline returns the headline for a capture that has only server configuration.
-func settingsHeadline(s *snapshots.Snapshot) message.Message {
-	servers := 0
-	for _, config := range s.Configs {
-		if config.Container != nil {
-			servers += config.Container.Replicas
-		} else if !config.Mounted {
-			servers++
-		}
+	a.addOutages()
+	a.addUnknownAvailability()
+	a.addLogFaults()
+	st.addStoreDefects()
+	a.addNodeFaults()
+	a.addUnprovenAllClear()
+	if a.hasOnlyDataDirs() {
+		st.add(Condition{Kind: OnlyDataDirs})
 	}
-	if servers == 0 {
-		return message.New("These files do not start any Restate server.")
-	}
-	return message.New("This is the configuration of {}. Checking the state of the cluster requires a capture.",
-		wording.Plural(servers, "a server", wording.Count(servers, "server")))
+	st.addDataRisks()
+	st.FaultTolerance = a.faultTolerance()
+	a.addRedundancy()
+	a.addScope()
 }

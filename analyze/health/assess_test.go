@@ -442,7 +442,7 @@ func TestAssess_MixedClustersAreUndecided(t *testing.T) {
 	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")),
 		slices.DeleteFunc(live.Files, in("restatectl/")))}
 	c := remediation.Diagnose(newSample(t, "mixed", mixed).read(t, false), 1)
-	if c.Service != health.ServiceUnknown || c.ToleratesNodeFailure() ||
+	if c.Service != health.ServiceUnknown || c.FaultTolerance == health.ToleratesAnyNode ||
 		!strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}

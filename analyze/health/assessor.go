@@ -1,9 +1,11 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
@@ -22,17 +24,17 @@ type assessor struct {
 	snapshot *snapshots.Snapshot
 	evidence *sim.Evidence
 	status   *Status
-	// assumedDown are the nodes that the caller assumed to have failed.
-	assumedDown []cluster.NodeID
-	// failure is the cluster without assumedDown.
+	// failure is the cluster without the nodes that the caller assumed to be down.
 	failure *sim.Failure
 	// unresponsive is Status.Unresponsive as a set.
-	unresponsive       nodeSet
-	hasAssumedFailures bool // the caller assumed a running node to be down
+	unresponsive nodeSet
 	// isEvenSplit is true if there is a network partition, and no evidence singles out one
 	// component as the cluster from which the others are isolated.
 	isEvenSplit         bool
 	hasUnknownPlacement bool // the replicas of some partition are unknown
+	predicted           prediction
+	// lostAvailability is the result of lostAvailabilityEvidence.
+	lostAvailability []LostEvidence
 }
 
 // A scenarioQuery evaluates one property, such as the availability of a log, in a scenario.
@@ -104,11 +106,10 @@ func (a *assessor) singleBrokenLink() (ends []cluster.NodeID) {
 	return ends
 }
 
-// assessAvailability determines the state of the metadata store and of each log and partition, and
-// finds the critical nodes.
-func (a *assessor) assessAvailability() {
+// predictStates sets a.predicted, and finds the critical nodes.
+func (a *assessor) predictStates() {
 	a.status.impacts = make(map[cluster.NodeID]*Impact)
-	sharedDependencies := a.assessMetadataStore()
+	sharedDependencies := a.predictMetadataStore()
 	for _, role := range []cluster.Role{cluster.RoleAdmin, cluster.RoleHTTPIngress} {
 		if only := a.upNodesWithRole(role); len(only) == 1 {
 			sharedDependencies = append(sharedDependencies, only[0])
@@ -132,10 +133,10 @@ func (a *assessor) assessAvailability() {
 		a.status.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
 	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
 		if a.status.details.Scenarios.LogSurvivesAnyFailure(log.ID) {
-			a.status.Logs.add(log.ID, Available)
+			a.predicted.logs.add(log.ID, Available)
 			continue
 		}
-		a.status.Logs.add(log.ID, a.assessRedundancy(sim.LogPart(log.ID), a.evidence.PartitionOfLog(log.ID), unknownIsCritical,
+		a.predicted.logs.add(log.ID, a.assessRedundancy(sim.LogPart(log.ID), a.evidence.PartitionOfLog(log.ID), unknownIsCritical,
 			shared, nodeset(log.ID), []cluster.NodeID{a.evidence.TailSegment(log.ID).Sequencer.ID}))
 	}
 	isolated := a.isolatedSequencers()
@@ -150,13 +151,13 @@ func (a *assessor) assessAvailability() {
 		}
 		state := a.assessRedundancy(sim.PartitionPart(partition.ID), partition.ID, unknownIsCritical && partitionState.ReplicasKnown,
 			shared, nodeset(partition.Log), partitionState.Replicas, []cluster.NodeID{partitionState.Leader}, sources)
-		isInferred := a.hasAssumedFailures || a.evidence.ObservedAvailability(partition.ID) == sim.Unknown
+		isInferred := a.status.hasAssumedFailures || a.evidence.ObservedAvailability(partition.ID) == sim.Unknown
 		if state != Unavailable && isInferred && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
 			return slices.Contains(isolated, id)
 		}) {
 			state = Unknown // that replica may become leader at any time, and cannot write
 		}
-		a.status.Partitions.add(partition.ID, state)
+		a.predicted.partitions.add(partition.ID, state)
 	}
 	a.status.RedundancyIncomplete = a.failure.IsExhausted()
 }
@@ -209,9 +210,9 @@ func (a *assessor) recordCritical(id cluster.NodeID, available sim.Tristate) *Im
 	return impact
 }
 
-// assessMetadataStore sets Status.Metadata. It returns the members that the quorum depends on,
+// predictMetadataStore sets a.predicted.metadata. It returns the members that the quorum depends on,
 // whose failure can affect every log and partition.
-func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
+func (a *assessor) predictMetadataStore() (sharedDependencies []cluster.NodeID) {
 	alive, members := a.status.details.Scenarios[0].MetadataVoters()
 	store := Metadata{State: Available, Alive: alive, Members: members}
 	if members > 0 {
@@ -234,7 +235,7 @@ func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
 			}
 		}
 	}
-	a.status.Metadata = store
+	a.predicted.metadata = store
 	return sharedDependencies
 }
 
@@ -258,38 +259,11 @@ func (a *assessor) unlocatedLogServers() []cluster.NodeID {
 func (a *assessor) missingNodes() []cluster.NodeID {
 	return a.nodesWhere(func(n *sim.Node) bool {
 		drainable := n.HasRole(cluster.RoleLogServer) || n.HasRole(cluster.RoleWorker)
-		runsPartitions := n.HasRole(cluster.RoleWorker) && (n.WorkerState == cluster.WorkerActive || !n.WorkerState.Known())
-		storesRecords := n.IsNodesetCandidate() || n.StorageState == cluster.StorageReadOnly || n.StorageState == cluster.StorageDataLoss
+		runsPartitions := n.HasRole(cluster.RoleWorker) && (n.WorkerState.IsActive() || !n.WorkerState.Known())
+		storesRecords := n.IsNodesetCandidate() || n.StorageState.IsDraining() || n.StorageState.AwaitsRepair()
 		return a.unresponsive[n.ID] && (n.HasRole(cluster.RoleLogServer) && storesRecords || runsPartitions ||
 			n.IsMetadataMember() || !drainable)
 	})
-}
-
-// overallService derives the availability of the cluster from that of its parts. An outage seen
-// from one side of a possible network partition counts as an outage.
-func (a *assessor) overallService() Service {
-	unready, _ := a.unreadyReplicas()
-	st := a.status
-	switch {
-	case a.snapshot.HasNoPartitions() || a.evidence.MigratingMetadata:
-		return Outage
-	case st.Metadata.State == Unavailable || len(st.Logs.Unavailable)+len(st.Partitions.Unavailable) > 0 ||
-		a.status.Basis == SingleObserver:
-		return Outage
-	case st.Metadata.State == Unknown || st.Logs.Total == 0 || len(a.lostAvailabilityEvidence()) > 0 ||
-		len(st.Logs.Unknown)+len(st.Partitions.Unknown)+len(a.missingDataDirs()) > 0:
-		return ServiceUnknown
-	case a.mayLackServices():
-		return ServiceUnknown
-	case st.hasLostStoreContents() || len(st.HangingIngresses()) > 0:
-		return Degraded
-	case len(a.status.SealedLogs) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
-		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
-		return Degraded
-	case st.PartitionsUnobserved:
-		return ServiceUnknown
-	}
-	return ServiceAvailable
 }
 
 // isPossiblyRunning reports whether an unresponsive node may still be running: it may be behind a
@@ -328,7 +302,7 @@ func (a *assessor) missingDataDirs() []cluster.NodeID {
 	}
 	disks := filter(a.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
 	servers := a.nodesWhere(func(n *sim.Node) bool {
-		return n.StorageState == cluster.StorageReadWrite || n.StorageState == cluster.StorageReadOnly
+		return n.StorageState.IsActive() || n.StorageState.IsDraining()
 	})
 	if len(disks) >= len(servers) {
 		return nil
@@ -342,11 +316,11 @@ func (a *assessor) missingDataDirs() []cluster.NodeID {
 	return slices.DeleteFunc(servers, func(id cluster.NodeID) bool { return captured[id] })
 }
 
-// startingNodes returns the nodes that are still starting and have no known fault. Unless there is
-// an outage, it returns only those that consider themselves dead.
-func (a *assessor) startingNodes() []cluster.NodeID {
+// startingNodes returns the nodes that are still starting and have no known fault. Unless
+// duringOutage is set, it returns only those that consider themselves dead.
+func (a *assessor) startingNodes(duringOutage bool) []cluster.NodeID {
 	return a.nodesWhere(func(n *sim.Node) bool {
-		return n.Starting && !a.isDownOrImpaired(n.ID) && (a.status.Service == Outage || n.ConsidersItselfDead)
+		return n.Starting && !a.isDownOrImpaired(n.ID) && (duringOutage || n.ConsidersItselfDead)
 	})
 }
 
@@ -395,59 +369,78 @@ func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 	return zone.String()
 }
 
-// findImpairedNodes sets Status.Impaired to the running or crash-looping nodes that have a fault.
-// It skips the nodes in assumedDown, which count as failed instead.
-func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
+// findImpairedNodes sets Status.Impaired to the faults of the running or crash-looping nodes. It
+// skips the nodes that the caller assumed to be down, which count as failed instead.
+func (a *assessor) findImpairedNodes() {
 	inOpenNodeset := sync.OnceValue(a.membersOfOpenNodesets)
-	components := a.status.details.Components
 	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
 	for i := range a.evidence.NodeStates {
-		node := &a.evidence.NodeStates[i]
-		fault := Fault("")
-		switch {
-		case slices.Contains(assumedDown, node.ID):
-		case node.CrashLooping:
-			fault = FaultCrashLoop
-		case node.Running != sim.Yes, node.ConsidersItselfDead:
-		case node.GenerationReused:
-			fault = FaultGenerationReused
-		case node.ClockOffsetSeen:
-			fault = FaultClockSkew
-		case node.ClockSkewed:
-			fault = FaultConsideredDead
-		case len(components) > 1 && (a.isEvenSplit || !slices.Contains(components[0], node.ID)):
-			fault = FaultPartitioned
-			// a single isolated node may have a wrong address
-			if len(components) == 2 && len(components[1]) == 1 && !a.isEvenSplit {
-				fault = FaultUnreachable
+		if node := &a.evidence.NodeStates[i]; !slices.Contains(a.status.details.AssumedDown, node.ID) {
+			for _, fault := range a.faultsOf(node, inOpenNodeset, flakyCount) {
+				a.status.Impaired = append(a.status.Impaired, Impairment{node.ID, fault})
 			}
-		case len(a.status.UnreachablePeers(node.ID)) > 0:
-			fault = FaultUnreachable
-		case a.snapshot.Live.RejectsWrites(node.ID):
-			fault = FaultWritesRejected
-		case node.LacksLogServerRole && node.StorageState != cluster.StorageDisabled && inOpenNodeset()[node.ID]:
-			fault = FaultNoLogServerRole
-		case node.IsMetadataMember() && a.snapshot.Observations.IsStandby(node.ID):
-			fault = FaultMetadataStandby
-		case node.MetadataStoreUnreachable:
-			fault = FaultStoreUnreachable
-		case node.Flaky && node.FailureReason == snapshots.TimedOut:
-			fault = FaultHanging
-		// several flaky nodes would indicate packet loss instead
-		case node.Flaky && node.FailureReason == snapshots.Unreachable && flakyCount == 1:
-			fault = FaultUnreachable
-		case node.Flaky:
-			fault = FaultFlaky
-		case node.UnreachableFromClient:
-			fault = FaultUnreachableFromClient
-		// a network partition would explain the failure
-		case node.UnexplainedFailure && len(a.status.details.Components) < 2:
-			fault = FaultUnexplained
-		}
-		if fault != "" {
-			a.status.Impaired = append(a.status.Impaired, Impairment{node.ID, fault})
 		}
 	}
+}
+
+// faultsOf returns the faults of a node. The faults of its roles are independent of each other and
+// of its connections. A failed request is a fault of its own only if no other explains it.
+// flakyCount is the number of flaky nodes in the cluster.
+func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyCount int) (faults []Fault) {
+	if !node.CrashLooping && (node.Running != sim.Yes || node.ConsidersItselfDead) {
+		return nil
+	}
+	addIf := func(has bool, fault Fault) {
+		if has {
+			faults = append(faults, fault)
+		}
+	}
+	isolation := a.causeOfIsolation(node)
+	addIf(isolation != "", isolation)
+	addIf(a.snapshot.Live.RejectsWrites(node.ID), FaultWritesRejected)
+	addIf(node.LacksLogServerRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID], FaultNoLogServerRole)
+	addIf(node.IsMetadataMember() && a.snapshot.Observations.IsStandby(node.ID) && !node.CrashLooping, FaultMetadataStandby)
+	addIf(node.MetadataStoreUnreachable && isolation == "", FaultStoreUnreachable)
+	switch {
+	case len(faults) > 0:
+	case node.Flaky && node.FailureReason == snapshots.TimedOut:
+		return []Fault{FaultHanging}
+	// several flaky nodes would indicate packet loss instead
+	case node.Flaky && node.FailureReason == snapshots.Unreachable && flakyCount == 1:
+		return []Fault{FaultUnreachable}
+	case node.Flaky:
+		return []Fault{FaultFlaky}
+	case node.UnreachableFromClient:
+		return []Fault{FaultUnreachableFromClient}
+	// a network partition would explain the failure
+	case node.UnexplainedFailure && len(a.status.details.Components) < 2:
+		return []Fault{FaultUnexplained}
+	}
+	return faults
+}
+
+// causeOfIsolation returns the most specific reason why peers cannot work with a node, or "" if
+// they can.
+func (a *assessor) causeOfIsolation(node *sim.Node) Fault {
+	switch components := a.status.details.Components; {
+	case node.CrashLooping:
+		return FaultCrashLoop
+	case node.GenerationReused:
+		return FaultGenerationReused
+	case node.ClockOffsetSeen:
+		return FaultClockSkew
+	case node.ClockSkewed:
+		return FaultConsideredDead
+	case len(components) > 1 && (a.isEvenSplit || !slices.Contains(components[0], node.ID)):
+		// a single isolated node may have a wrong address
+		if len(components) == 2 && len(components[1]) == 1 && !a.isEvenSplit {
+			return FaultUnreachable
+		}
+		return FaultPartitioned
+	case len(a.status.UnreachablePeers(node.ID)) > 0:
+		return FaultUnreachable
+	}
+	return ""
 }
 
 // membersOfOpenNodesets returns the nodes that are in the nodeset of some open segment.
@@ -483,18 +476,32 @@ func (a *assessor) backoffLogs() []cluster.LogID {
 }
 
 // isolatedSequencers returns the nodes whose sequencers are backing off although all their log
-// servers are healthy, which indicates a network partition between them. It omits nodes that are
+// servers have been up and healthy throughout, which indicates a network partition between them. It omits nodes that are
 // log servers themselves, whose backoff may stem from a recent outage of their peers.
 func (a *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
 	for _, log := range a.backoffLogs() {
 		tail := a.evidence.TailSegment(log)
 		sequencer := a.evidence.Node(tail.Sequencer.ID)
 		if sequencer != nil && !sequencer.HasRole(cluster.RoleLogServer) &&
-			!slices.ContainsFunc(tail.Placement.Nodeset, a.isDownOrImpaired) {
+			!slices.ContainsFunc(tail.Placement.Nodeset, func(id cluster.NodeID) bool {
+				return a.isDownOrImpaired(id) || a.mayHaveRestartedDuringBackoff(id, sequencer.ID)
+			}) {
 			nodes = append(nodes, sequencer.ID)
 		}
 	}
 	return sortedUnique(nodes)
+}
+
+// maxBackoff bounds how long after the return of a log server a sequencer may still be waiting to
+// retry: up to 75 s, measured with Restate 1.8.1, and the duration of a capture.
+const maxBackoff = 90 * time.Second
+
+// mayHaveRestartedDuringBackoff reports whether a log server may have been down when a sequencer
+// began to back off. That is ruled out if the log server never restarted, or has been up for longer
+// than a backoff lasts or than the sequencer's node.
+func (a *assessor) mayHaveRestartedDuringBackoff(logServer, sequencer cluster.NodeID) bool {
+	uptime := a.snapshot.Observations.Uptime
+	return a.evidence.Node(logServer).Generation.Generation > 1 && uptime(logServer) < min(maxBackoff, cmp.Or(uptime(sequencer), maxBackoff))
 }
 
 // hasForeignSnapshots reports whether a server logged that it found snapshots of another cluster.

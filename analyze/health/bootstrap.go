@@ -87,6 +87,10 @@ func bootstrapSource(
 		return FromSnapshot, nil
 	case log == nil || e.Snapshot.Live.TrimPoint(log).Worker == nil:
 		return FromUndecided, message.New("the capture does not show the trim point of the log")
+	// The archived LSN is null after each restart and change of leader, until the next snapshot. A new
+	// replica asks the repository first, and starts from whatever snapshot it finds there.
+	case !known && e.Durability.Destinations != durability.NoDestination:
+		return FromUndecided, message.New("the capture does not show whether snapshots exist (use restate-lint capture --snapshots BUCKET)")
 	}
 	return FromLog, nil
 }

@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"restate-lint/analyze/durability"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -40,6 +39,9 @@ func (a *assessor) assessData() {
 	}
 	if st.Data == DataUnknown {
 		a.explainUnknownData(corrupt)
+	}
+	if st.LacksEvidence(ClaimDataSafe) || st.PartitionsUnobserved && a.hasUnobservedSnapshots() {
+		st.worsenData(DataUnknown)
 	}
 	loss.Nodes = sortedIDs(copies.lostOn)
 }
@@ -90,41 +92,39 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 	st.DataRisks = append(st.DataRisks, risk)
 }
 
-// describeDataRisks adds the missing copies of records and the causes in DataRisks to the headline,
-// with the disks to keep.
-func (st *Status) describeDataRisks() {
-	hasLostRecords := func(risk DataRisk) bool { return risk.Cause == RecordsMissing || risk.Cause == ReplicaAheadOfLog }
-	if st.Data != Lost && !slices.ContainsFunc(st.DataRisks, hasLostRecords) {
-		// the headline has already said what is wrong with a node that is absent or down
-		template, nodes := message.Template("Some records are under-replicated, because their copies on {nodes} are missing."), st.details.DataLoss.Nodes
-		if !slices.ContainsFunc(nodes, func(id cluster.NodeID) bool {
-			node := st.evidence.Node(id)
-			return node == nil || node.Running != sim.Yes || node.StorageState == cluster.StorageDisabled
-		}) {
-			template = "{nodes} {has|have} lost log data, so some records are under-replicated."
-		}
-		st.addNodesHeadline(nodes, template)
-	}
+// addDataRisks adds the missing copies of records and the causes in DataRisks as conditions, with
+// the disks to keep.
+func (st *Status) addDataRisks() {
 	var keep []cluster.NodeID
-	describe := func(template message.Template, causes ...RiskCause) {
-		var partitions []cluster.PartitionID
-		for _, risk := range st.DataRisks {
-			if slices.Contains(causes, risk.Cause) {
-				partitions, keep = append(partitions, risk.Partition), append(keep, risk.KeepDisks...)
-			}
+	partitions := make(map[Kind][]cluster.PartitionID)
+	for _, risk := range st.DataRisks {
+		kind := kindByRiskCause[risk.Cause]
+		if risk.Cause == ReplicaAheadOfLog && st.Partitions.State(risk.Partition) == Unavailable {
+			kind = ReplicasAhead
 		}
-		if len(partitions) > 0 {
-			st.addHeadline(template, message.Partitions(partitions...))
+		partitions[kind], keep = append(partitions[kind], risk.Partition), append(keep, risk.KeepDisks...)
+	}
+	for _, kind := range []Kind{RecordsLost, ReplicasAhead, SnapshotsAhead, CannotRebuild} {
+		st.addIfAny(Condition{Kind: kind, Partitions: partitions[kind]})
+	}
+	st.addIfAny(Condition{Kind: DisksNeeded, Nodes: sortedUnique(keep)})
+	if st.Data != Lost && !st.hasLostRecords() {
+		c := Condition{Kind: UnderReplicated, Nodes: st.details.DataLoss.Nodes}
+		if !slices.ContainsFunc(c.Nodes, func(id cluster.NodeID) bool {
+			node := st.evidence.Node(id)
+			return node == nil || node.Running != sim.Yes || node.StorageState.HoldsNoData()
+		}) {
+			c.Cause = causeUndetectedLoss
 		}
+		st.addIfAny(c)
 	}
-	describe("The {log|logs} of {partition} {has|have} lost records.", RecordsMissing, ReplicaAheadOfLog)
-	describe("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.", SnapshotAheadOfLog)
-	describe("{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.", RecordsTrimmed)
-	advice := message.Template("Keep the {disk|disks} of {nodes}: {its|their} partition stores may hold data that exists nowhere else.")
-	if slices.ContainsFunc(st.DataRisks, hasLostRecords) {
-		advice = "The lost data may still be in the partition stores on {nodes}, so keep {that disk|those disks}."
-	}
-	st.addNodesHeadline(sortedUnique(keep), advice)
+	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.details.DataLoss.PossiblyWiped)})
+}
+
+func (st *Status) hasLostRecords() bool { return st.Has(RecordsLost) || st.Has(ReplicasAhead) }
+
+var kindByRiskCause = map[RiskCause]Kind{
+	RecordsMissing: RecordsLost, ReplicaAheadOfLog: RecordsLost, SnapshotAheadOfLog: SnapshotsAhead, RecordsTrimmed: CannotRebuild,
 }
 
 // worsenData sets Data to the given value, unless it is already worse.

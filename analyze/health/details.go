@@ -170,7 +170,7 @@ func (a *assessor) recordDetails() {
 	d.BrokenLink = a.singleBrokenLink()
 	d.MissingNodes = a.missingNodes()
 	d.MissingDataDirs = a.missingDataDirs()
-	d.StartingNodes = a.startingNodes()
+	d.StartingNodes = a.startingNodes(a.status.Service == Outage)
 	d.MustKeepRunning = slices.DeleteFunc(a.status.CriticalNodes(), a.needsRestart)
 	d.IsolatedSequencers = a.isolatedSequencers()
 	d.UnreadyNodes, _ = a.unreadyReplicas()

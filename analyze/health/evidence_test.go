@@ -86,7 +86,7 @@ func TestAssess_MetadataServerReportsStandby(t *testing.T) {
 	c := remediation.Diagnose(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
-	if !slices.Equal(c.Impaired, []health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || c.ToleratesNodeFailure() {
+	if !slices.Equal(c.Impaired, []health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || c.FaultTolerance == health.ToleratesAnyNode {
 		t.Errorf("impaired nodes are %v: %s", c.Impaired, c.Headline)
 	}
 }
@@ -105,7 +105,7 @@ func TestAssess_UnparsableStandbyDoesNotVote(t *testing.T) {
 			files["restatectl/status.txt"] = &fstest.MapFile{Data: []byte(head + row)}
 			delete(files, "restatectl/metadata-servers.txt")
 		}))
-		if c.ToleratesNodeFailure() || c.IsImpaired(3) != known {
+		if c.FaultTolerance == health.ToleratesAnyNode || c.IsImpaired(3) != known {
 			t.Errorf("%s%s", row, c.Headline)
 		}
 	}
@@ -121,7 +121,7 @@ func TestAssess_IsolatedViewProvesNoOutage(t *testing.T) {
 		state := files["restatectl/sql-partition_state.json"]
 		state.Data = bytes.ReplaceAll(state.Data, []byte("last_record_applied_at"), []byte("left_out"))
 	}))
-	if c.Service == health.Outage || c.ToleratesNodeFailure() {
+	if c.Service == health.Outage || c.FaultTolerance == health.ToleratesAnyNode {
 		t.Errorf("%s: %s", c.Service, c.Headline)
 	}
 }
@@ -166,7 +166,7 @@ func TestAssess_UnexplainedFailureIsNotRedundant(t *testing.T) {
 		files["capture.json"].Data = regexp.MustCompile(`"error":"(\\.|[^"])*"`).ReplaceAll(files["capture.json"].Data,
 			[]byte(`"error":"something new"`))
 	}))
-	if !c.IsImpaired(3) || c.ToleratesNodeFailure() || !c.IsCritical(2) {
+	if !c.IsImpaired(3) || c.FaultTolerance == health.ToleratesAnyNode || !c.IsCritical(2) {
 		t.Errorf("impaired nodes are %v: %s", c.Impaired, c.Headline)
 	}
 }
@@ -225,7 +225,7 @@ func TestAssess_NewRecordsDoNotHideWipedLogServer(t *testing.T) {
 		}
 		table.Data = row.ReplaceAll(table.Data, []byte("${1}161,"))
 	}))
-	if c.Data != health.DataUnknown || c.ToleratesNodeFailure() {
+	if c.Data != health.DataUnknown || c.FaultTolerance == health.ToleratesAnyNode {
 		t.Errorf("data is %s: %s", c.Data, c.Headline)
 	}
 }

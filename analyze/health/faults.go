@@ -9,7 +9,7 @@ import (
 // A Fault is the reason why a running node is not dependable.
 type Fault string
 
-// The values of Fault. If several apply to a node, the first one listed is reported.
+// The values of Fault. A node can have several: see assessor.faultsOf.
 const (
 	// FaultCrashLoop means that the node exits soon after each start, or that two servers run with
 	// the same node id.
@@ -75,6 +75,16 @@ var faultTexts = []faultText{
 	{FaultFlaky, "{responds|respond} only intermittently", "flaky"},
 	{FaultUnreachableFromClient, "{responds|respond} to other nodes, but did not respond to restatectl", "client cannot connect"},
 	{FaultUnexplained, "failed to respond to {a request|requests} for an unknown reason", "request failed"},
+}
+
+// faultKinds returns the rows of kindTable for impaired nodes.
+func faultKinds() (kinds []kindTraits) {
+	for _, known := range faultTexts {
+		kinds = append(kinds, kindTraits{
+			kind: Kind(known.fault), topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayFault(known.description),
+		})
+	}
+	return kinds
 }
 
 func (f Fault) text() faultText {

@@ -226,5 +226,5 @@ func formatIDs(ids []cluster.PartitionID) string { return strings.Trim(fmt.Sprin
 // isFullyRedundant reports whether the diagnosis claims that any single node can fail.
 func isFullyRedundant(c *remediation.Diagnosis) bool {
 	return c.Metadata.State == health.Available && len(c.Logs.Unavailable)+len(c.Logs.NoRedundancy)+len(c.Logs.Unknown) == 0 &&
-		len(c.Partitions.Unavailable)+len(c.Partitions.NoRedundancy)+len(c.Partitions.Unknown) == 0 && c.ToleratesNodeFailure()
+		len(c.Partitions.Unavailable)+len(c.Partitions.NoRedundancy)+len(c.Partitions.Unknown) == 0 && c.FaultTolerance == health.ToleratesAnyNode
 }

@@ -97,16 +97,14 @@ func describeAll(lost []LostEvidence) string {
 	}
 }
 
-// IsInconclusive reports whether the capture tried to determine the availability of the cluster and
-// could not, or lost evidence leaves the safety of its data unknown. Input that was never requested
-// does not make a status inconclusive.
-func (st *Status) IsInconclusive() bool {
+// isInconclusive decides Status.Inconclusive.
+func (st *Status) isInconclusive() bool {
 	// Any lost request counts: a missing uptime or replica set can hide a replica that is stuck
 	// behind a trim gap.
 	if st.Data == DataUnknown && len(st.LostEvidence) > 0 {
 		return true
 	}
-	if st.Service != ServiceUnknown || st.evidence == nil {
+	if st.Service != ServiceUnknown || slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Cause == causeReleaseTooOld }) {
 		return false
 	}
 	s := st.evidence.Snapshot
@@ -214,53 +212,10 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 // the cluster is available. If the caller assumed the failure of a running node, that statement is
 // a prediction, which needs more evidence.
 func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
-	if a.hasAssumedFailures {
+	if a.status.hasAssumedFailures {
 		return filter(a.status.LostEvidenceFor(ClaimFaultTolerant), func(lost LostEvidence) bool { return !lost.explained })
 	}
 	return filter(a.status.LostEvidenceFor(ClaimAvailable), func(lost LostEvidence) bool { return !a.concernsNoLeader(&lost) })
-}
-
-// withdrawUnsupportedStates marks the logs and partitions as unknown whose availability rests on
-// lost evidence. Unavailable ones keep their state.
-func (a *assessor) withdrawUnsupportedStates() {
-	st, e := a.status, a.evidence
-	for _, lost := range a.lostAvailabilityEvidence() {
-		// whether another source shows that the log of a partition, and the partition, are
-		// available
-		showsLog, showsPartition := e.HasRecentProgress, e.HasRecentProgress
-		always, never := func(cluster.PartitionID) bool { return true }, func(cluster.PartitionID) bool { return false }
-		switch {
-		case a.hasAssumedFailures:
-			showsLog, showsPartition = never, never
-			votesLost := lost.kind == snapshots.StatusRequest || lost.kind == snapshots.MetadataServersRequest
-			if votesLost && st.Metadata.Members > 0 && st.Metadata.State != Unavailable {
-				st.Metadata = Metadata{State: Unknown}
-			}
-		case lost.kind == documents.LiveLoglets:
-			showsLog = func(id cluster.PartitionID) bool {
-				partition := a.snapshot.EffectiveMetadata().Partitions.Get(id)
-				return e.HasRecentProgress(id) || partition != nil && !mayHideStoppedLog(e, id, partition.Log, lost.MissingNodes)
-			}
-			showsPartition = showsLog
-		case lost.kind == documents.LiveProcessors:
-			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return isLeaderObserved(e, id) }
-		case a.lacksOnlyOwnRows(&lost):
-			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return a.isUnaffectedBy(id, &lost) }
-		case lost.kind == documents.LiveConfig:
-			showsLog, showsPartition = always, func(id cluster.PartitionID) bool { return a.advancesWithScheduler(id, &lost) }
-		}
-		st.Logs.withdraw(logsWhere(a.snapshot, func(id cluster.LogID) bool { return !showsLog(e.PartitionOfLog(id)) }))
-		var partitions []cluster.PartitionID
-		for _, partition := range e.EffectivePartitions {
-			if !showsPartition(partition.ID) {
-				partitions = append(partitions, partition.ID)
-			}
-		}
-		st.Partitions.withdraw(partitions)
-		if lost.kind == documents.LiveConfig && !a.hasAssumedFailures {
-			a.explainUnknownSchedulers(partitions)
-		}
-	}
 }
 
 // isExplainedByFault reports whether a result lacks only rows that a fault of the cluster withheld:
@@ -284,94 +239,4 @@ func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster
 	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
 		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0
 	})
-}
-
-// scenariosOfProof returns the scenarios in which an outage has to occur to count as proven. If
-// lost evidence might have shown that the disputed and the starting nodes work, they are assumed to
-// work.
-func (a *assessor) scenariosOfProof() (scenarios sim.Scenarios, inDoubt bool) {
-	st := a.status
-	disputed := append(st.disputedNodes(), a.startingNodes()...)
-	if len(disputed) == 0 || !slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool {
-		return lost.mayRefuteOutage && !lost.explained
-	}) {
-		return st.details.Scenarios, false
-	}
-	return st.details.Scenarios.AfterRepair(&sim.Repair{Nodes: disputed}).Without(a.assumedDown...), true
-}
-
-// withdrawUnprovenOutage marks the unavailable parts of the cluster as unknown that lost evidence
-// might have shown to be available.
-func (a *assessor) withdrawUnprovenOutage() {
-	st := a.status
-	a.withdrawRefutedLeaderLoss()
-	scenarios, inDoubt := a.scenariosOfProof()
-	if !inDoubt {
-		return
-	}
-	logs, partitions := st.StoppedIn(scenarios)
-	partitions = sortedUnique(append(partitions, filter(st.Partitions.Unavailable, func(id cluster.PartitionID) bool {
-		return a.evidence.ObservedAvailability(id) == sim.No
-	})...))
-	st.Logs.keepUnavailable(logs)
-	st.Partitions.keepUnavailable(partitions)
-	if st.Metadata.State == Unavailable && scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&
-		!a.snapshot.Manifest.MetadataStoreUnresponsive() {
-		st.Metadata.State = Unknown
-	}
-	if st.Basis == SingleObserver && !st.HasOutageIn(scenarios[:1]) {
-		st.Basis, st.Observer = Observed, 0
-	}
-}
-
-// keepUnavailable changes the state of the unavailable ids to Unknown, except for those in proven,
-// which must be in ascending order.
-func (g *Group[ID]) keepUnavailable(proven []ID) {
-	before := g.Unavailable
-	g.Unavailable = filter(before, func(id ID) bool {
-		_, found := slices.BinarySearch(proven, id)
-		return found
-	})
-	g.withdraw(before)
-}
-
-// withdraw changes the state of ids to Unknown, except for those that are unavailable.
-func (g *Group[ID]) withdraw(ids []ID) {
-	g.Unknown = sortedUnique(append(filter(ids, func(id ID) bool { return g.State(id) != Unavailable }), g.Unknown...))
-	g.NoRedundancy = filter(g.NoRedundancy, func(id ID) bool {
-		_, withdrawn := slices.BinarySearch(g.Unknown, id)
-		return !withdrawn
-	})
-	if g.Unknown == nil {
-		g.Unknown = []ID{}
-	}
-}
-
-// describeUnknownClaims adds to the headline that data safety or fault tolerance is unknown, and
-// why. It adds nothing if the availability is unknown too, which mainProblem reports.
-func (a *assessor) describeUnknownClaims() {
-	st := a.status
-	if st.Service != ServiceAvailable && st.Service != Degraded {
-		return
-	}
-	dataUnknown, toleranceUnknown := st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe), st.LacksEvidence(ClaimFaultTolerant)
-	if dataUnknown && st.Topic == TopicSingleNode {
-		st.Topic = "" // the verdict on that topic omits the headline
-	}
-	describe := func(claim Claim) message.Args { return message.Args{Text: st.DescribeLostEvidence(claim)} }
-	// the headline then says that a failure is not tolerated
-	hasCriticalNodes := len(st.CriticalNodes()) > 0
-	switch {
-	case dataUnknown && toleranceUnknown && !hasCriticalNodes:
-		st.addHeadline("Data safety and fault tolerance are unknown: {}.", describe(ClaimDataSafe))
-	case dataUnknown:
-		st.addHeadline("Data safety is unknown: {}.", describe(ClaimDataSafe))
-	case toleranceUnknown && hasCriticalNodes:
-		args := describe(ClaimFaultTolerant)
-		if args.Nodes = slices.DeleteFunc(a.upNodes(anyNode), st.IsCritical); len(args.Nodes) > 0 {
-			st.addHeadline("This report cannot tell whether losing {any} would cause an outage too, because {}.", args)
-		}
-	case toleranceUnknown:
-		st.addHeadline("Fault tolerance is unknown: {}.", describe(ClaimFaultTolerant))
-	}
 }

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -50,8 +49,8 @@ func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 // are assumed.
 func (a *assessor) recordObservations() {
 	st, e := a.status, a.evidence
-	st.IngressReadsFailed = a.snapshot.IngressReadsFailed && !a.hasAssumedFailures && len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
-	if a.snapshot.Progress == nil || a.hasAssumedFailures {
+	st.IngressReadsFailed = a.snapshot.IngressReadsFailed && !a.status.hasAssumedFailures && len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
+	if a.snapshot.Progress == nil || a.status.hasAssumedFailures {
 		return
 	}
 	st.Observed = &ObservedStates{Logs: []cluster.LogID{}, Partitions: []cluster.PartitionID{}}
@@ -133,58 +132,9 @@ func (a *assessor) countReachedLeaders() (reached map[cluster.NodeID]int, total 
 	return reached, len(ingresses)
 }
 
-// describeHangingIngresses adds to the headline the ingresses that miss a leader, unless the fault
-// of a node explains that.
-func (a *assessor) describeHangingIngresses() {
-	if len(a.status.HangingIngresses()) == 0 || len(a.status.Impaired) > 0 {
-		return
-	}
-	reached, _ := a.countReachedLeaders()
-	a.status.addNodesHeadline(filter(a.status.HangingIngresses(), func(id cluster.NodeID) bool { return reached[id] == 0 }),
-		"All test requests through the ingress of {nodes} timed out.")
-	a.status.addNodesHeadline(filter(a.status.HangingIngresses(), func(id cluster.NodeID) bool { return reached[id] > 0 }),
-		"Requests through {nodes} time out for some partitions.")
-}
-
-// withdrawRefutedLogOutage marks a log as unknown that is inferred not to be writable, although its
-// partition is available and has just applied records.
-func (a *assessor) withdrawRefutedLogOutage() {
-	st, e := a.status, a.evidence
-	if a.hasAssumedFailures || len(st.Logs.Unavailable) == 0 {
-		return
-	}
-	isRefuted := func(log cluster.LogID) bool {
-		id := e.PartitionOfLog(log)
-		return e.HasRecentProgress(id) && st.Partitions.State(id) != Unavailable && st.Partitions.State(id) != Unknown
-	}
-	if refuted := filter(st.Logs.Unavailable, isRefuted); len(refuted) > 0 {
-		st.Logs.keepUnavailable(filter(st.Logs.Unavailable, func(log cluster.LogID) bool { return !isRefuted(log) }))
-		st.UnknownReasons = append(st.UnknownReasons, UnknownReason{
-			Rule: "progress-contradicts-log", Logs: refuted,
-			Reason: message.New("The evidence is contradictory. Too few log servers seem reachable, so writes should be failing. " +
-				"But new records were still being applied."),
-		})
-	}
-}
-
-// explainUnknownSchedulers adds the reason why partitions that applied records are unknown if the
-// settings of their leaders are lost. withdrawn are the partitions without these settings.
-func (a *assessor) explainUnknownSchedulers(withdrawn []cluster.PartitionID) {
-	advancing := filter(withdrawn, func(id cluster.PartitionID) bool {
-		return a.evidence.ObservedAvailability(id) == sim.Yes && a.status.Partitions.State(id) == Unknown
-	})
-	if len(advancing) > 0 {
-		a.status.UnknownReasons = append(a.status.UnknownReasons, UnknownReason{
-			Rule: "scheduler-not-captured", Partitions: advancing,
-			Reason: message.New("The leader applies records, but the query of its settings failed. With {}, it would run no invocations.",
-				snapshots.SettingDisableScheduler),
-		})
-	}
-}
-
 // advancesWithScheduler reports whether partition id applied records, on a leader whose scheduler
 // the lost settings cannot have disabled: its own rows are not lost, or its release lacks the
-// option, which Restate 1.7.6 introduced.
+// option.
 func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvidence) bool {
 	e := a.evidence
 	if e.ObservedAvailability(id) != sim.Yes {
@@ -192,24 +142,7 @@ func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvide
 	}
 	leader := e.Node(e.LeaderProgress(a.snapshot.EffectiveMetadata().Partitions.Get(id)).Leader)
 	return leader != nil && (len(lost.MissingNodes) > 0 && !slices.Contains(lost.MissingNodes, leader.ID) ||
-		!leader.Release.IsZero() && !leader.Release.AtLeast(1, 7, 6))
-}
-
-// withdrawRefutedLeaderLoss marks a partition as unknown that is inferred to be unavailable
-// although its log is writable and it responded to a read, if statuses of processors are lost or
-// its running leader reported none. The model may then have guessed the wrong leader.
-func (a *assessor) withdrawRefutedLeaderLoss() {
-	st, e := a.status, a.evidence
-	if a.snapshot.Progress == nil || a.hasAssumedFailures {
-		return
-	}
-	rowsLost := slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool { return lost.kind == documents.LiveProcessors })
-	st.Partitions.keepUnavailable(filter(st.Partitions.Unavailable, func(id cluster.PartitionID) bool {
-		leader := e.PartitionState(id).Leader
-		isGuess := rowsLost || st.IsUp(leader) && !e.IsInMinority(leader) && e.LeaderStatus(id) == nil
-		return !isGuess || e.ObservedAvailability(id) == sim.No || !slices.ContainsFunc(e.IngressReads(id), hasResponded) ||
-			st.Logs.State(a.snapshot.EffectiveMetadata().Partitions.Get(id).Log) == Unavailable
-	}))
+		!leader.Release.MayHave(cluster.DisableSchedulerOption))
 }
 
 // lacksOnlyOwnRows reports whether lost is a part of a result that concerns only the partitions

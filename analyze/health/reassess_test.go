@@ -81,7 +81,7 @@ func TestAssess_StatesThatTheSearchWasBounded(t *testing.T) {
 	for _, nodes := range []int{30, 3000} {
 		st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: nodes, Partitions: 400}.FS()))
 		bounded := nodes > 30
-		if st.RedundancyIncomplete != bounded || st.ToleratesNodeFailure() == bounded ||
+		if st.RedundancyIncomplete != bounded || st.FaultTolerance == health.ToleratesAnyNode == bounded ||
 			strings.Contains(st.Headline.String(), "too large") != bounded {
 			t.Errorf("%d nodes: incomplete: %t; %s", nodes, st.RedundancyIncomplete, st.Headline)
 		}

@@ -247,9 +247,9 @@ func runsProcessors(n *sim.Node) bool { return n.HasRole(cluster.RoleWorker) }
 
 func reportsLoglets(n *sim.Node) bool { return n.HasRole(cluster.RoleLogServer) && hasNodeTables(n) }
 
-// hasNodeTables reports whether the node may have the tables loglet_workers and config, which
-// Restate 1.7 introduced. A node whose release is unknown may have them.
-func hasNodeTables(n *sim.Node) bool { return n.Release.IsZero() || n.Release.AtLeast(1, 7, 0) }
+// hasNodeTables reports whether the node may have the tables loglet_workers and config. A node
+// whose release is unknown may have them.
+func hasNodeTables(n *sim.Node) bool { return n.Release.MayHave(cluster.NodeTables) }
 
 // isLeaderObserved reports whether the partition's leader reported its status or responded to a
 // read, or a replica shows that the leader makes progress.

@@ -2,8 +2,8 @@
 // optionally with additional nodes assumed to have failed.
 //
 // Assess evaluates the metadata store, each log and each partition in all scenarios that package
-// sim derives from the capture, and summarizes the result as a Status. Package remediation plans
-// the steps that follow from a Status, and rules consult it instead of computing quorums
+// sim derives from the capture, and summarizes the result as a Status with typed conditions.
+// Package remediation plans the steps that follow from a Status, and rules consult it instead of computing quorums
 // themselves.
 package health
 
@@ -29,17 +29,24 @@ type Status struct {
 	// Observer is the node through which the outage was observed. It is 0 unless Basis is
 	// SingleObserver.
 	Observer cluster.NodeID `json:"observer,omitzero"`
-	// Headline summarizes the status in a few sentences, the most important first.
+	// FaultTolerance says whether the cluster survives the failure of one more node.
+	FaultTolerance FaultTolerance `json:"fault_tolerance"`
+	// Inconclusive is true if the capture tried to determine the availability of the cluster and
+	// could not, or if lost evidence leaves the safety of its data unknown. Input that was never
+	// requested, or that the release cannot provide, does not make a status inconclusive.
+	Inconclusive bool `json:"inconclusive,omitempty"`
+	// Conditions are the facts from which Service follows, the most urgent first. There is at least
+	// one.
+	Conditions []Condition `json:"conditions"`
+	// Headline consists of the texts of the conditions.
 	Headline message.Message `json:"headline"`
-	// Topic classifies the first sentence of the headline, so that a report can choose how to
-	// introduce it. It is empty where no special introduction applies.
-	Topic Topic `json:"topic,omitempty"`
 	// Unresponsive are the registered nodes that the capture shows as down or unreachable, and
 	// those that the caller assumed to be down.
 	Unresponsive []cluster.NodeID `json:"unresponsive_nodes"`
 	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
 	PossiblyRunning []cluster.NodeID `json:"possibly_running_nodes,omitempty"`
-	// Impaired are the nodes that are running or crash-looping, but are not dependable.
+	// Impaired are the nodes that are running or crash-looping, but are not dependable, with one
+	// entry for each of their faults.
 	Impaired   []Impairment               `json:"impaired_nodes"`
 	Metadata   Metadata                   `json:"metadata"`
 	Logs       Group[cluster.LogID]       `json:"logs"`
@@ -82,7 +89,7 @@ type Status struct {
 	evidence           *sim.Evidence
 	facts              *captureFacts
 	details            Details
-	toleratesFailure   bool                   // see ToleratesNodeFailure
+	hasAssumedFailures bool                   // the caller assumed a running node to be down
 	untrimmable        func() []cluster.LogID // see UntrimmableLogs; nil if all nodes respond
 	dependsOnLostNodes bool                   // see DependsOnLostNodes
 	// impacts maps each critical node to the effect of its failure.
@@ -175,23 +182,6 @@ func (st *Status) IsDataIntact() bool {
 	return st.Data == Safe || st.Data == DataUnknown && len(st.SnapshotCoverage.Unknown) > 0 && !st.LacksEvidence(ClaimDataSafe)
 }
 
-// A Topic classifies the first sentence of a headline.
-type Topic string
-
-// The values of Topic.
-const (
-	TopicFaultTolerant Topic = "fault-tolerant" // any single node can fail
-	// a list of nodes, in a cluster observed to be working
-	TopicNodes Topic = "nodes"
-	// any other statement about a cluster observed to be working
-	TopicOther      Topic = "other"
-	TopicSingleNode Topic = "single-node"      // the cluster has only one node
-	TopicDataDirs   Topic = "data-directories" // the capture consists of data directories
-	// TopicMissingDataDirs means that the capture has the data directories of only some log
-	// servers.
-	TopicMissingDataDirs Topic = "missing-data-directories"
-)
-
 // IsUnresponsive reports whether a registered node is down, unreachable, or assumed to be down.
 func (st *Status) IsUnresponsive(id cluster.NodeID) bool { return slices.Contains(st.Unresponsive, id) }
 
@@ -208,10 +198,6 @@ func (st *Status) DownPhrases(ids ...cluster.NodeID) (singular, plural string) {
 func (st *Status) IsImpaired(id cluster.NodeID) bool {
 	return slices.ContainsFunc(st.Impaired, func(w Impairment) bool { return w.Node == id })
 }
-
-// ToleratesNodeFailure reports whether the cluster stays available if any single node fails. The
-// headline then states that too.
-func (st *Status) ToleratesNodeFailure() bool { return st.toleratesFailure }
 
 // IsStoreAccessUnverified reports whether the metadata store is external and the capture did not
 // check that every responsive node can reach it. A node without access cannot take over partitions.
@@ -250,7 +236,7 @@ func (st *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(st.impacts
 
 // SelfProvisioned reports whether the only node auto-provisioned its own cluster, although it was
 // configured with the addresses of other metadata servers.
-func (st *Status) SelfProvisioned() bool { return len(st.details.UnjoinedPeers) > 0 }
+func (st *Status) SelfProvisioned() bool { return st.Has(SelfProvisioned) }
 
 // UntrimmableLogs returns, in ascending order, the logs with an old segment that has too few
 // responsive log servers to be trimmed. Restate retries the trim indefinitely, and restatectl
@@ -266,11 +252,11 @@ func (st *Status) UntrimmableLogs() []cluster.LogID {
 // lost their data.
 func (st *Status) DependsOnLostNodes() bool { return st.dependsOnLostNodes }
 
-// IsValid reports whether Service and Data have known values. Use it to check a status that was
-// decoded from a report.
+// IsValid reports whether Service and Data have known values, and a condition is stated. Use it
+// to check a status that was decoded from a report.
 func (st *Status) IsValid() bool {
-	return slices.Contains([]Service{ServiceAvailable, Degraded, ServiceUnknown, Outage}, st.Service) &&
-		slices.Contains(dataBySeverity, st.Data)
+	return slices.Contains(serviceBySeverity, st.Service) &&
+		slices.Contains(dataBySeverity, st.Data) && slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.IsStated() })
 }
 
 // Service is the overall availability of a cluster.
@@ -285,6 +271,8 @@ const (
 	ServiceUnknown Service = "unknown"
 	Outage         Service = "outage" // something is unavailable and will not recover unaided
 )
+
+var serviceBySeverity = []Service{ServiceAvailable, Degraded, ServiceUnknown, Outage}
 
 // Data is the safety of a cluster's log records, assuming that the disks of unresponsive nodes are
 // intact.

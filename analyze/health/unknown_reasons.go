@@ -41,32 +41,25 @@ var ruleReleaseTooOld = &sim.Rule{
 		"Before a restart, run `restatectl partitions list`, and check that each partition is active on another node.",
 }
 
-// explainUnknownStates sets Status.UnknownReasons, after the states of the metadata store and of
-// all logs and partitions have been determined.
-func (a *assessor) explainUnknownStates() {
-	st, scenarios := a.status, a.status.details.Scenarios
+// explainUnknownPredictions adds the reasons why the model leaves states unknown to
+// Status.UnknownReasons.
+func (a *assessor) explainUnknownPredictions() {
+	scenarios := a.status.details.Scenarios
 	record := func(reasons []sim.Reason, addPart func(*UnknownReason)) {
 		for _, reason := range reasons {
-			i := slices.IndexFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == reason.Rule.Name })
-			if i < 0 {
-				sentence := message.Nodes(reason.Nodes...).Expand(message.Template(reason.Rule.Doubt), a.evidence.EffectiveNodes)
-				i = len(st.UnknownReasons)
-				st.UnknownReasons = append(st.UnknownReasons,
-					UnknownReason{Rule: reason.Rule.Name, Reason: sentence, MeasuredOn: reason.Rule.MeasuredOn})
-			}
-			addPart(&st.UnknownReasons[i])
+			addPart(a.status.unknownReason(reason.Rule, reason.Nodes))
 		}
 	}
-	if st.Metadata.State == Unknown {
+	if a.predicted.metadata.State == Unknown {
 		record(scenarios.WhyUnknown((*sim.Scenario).HasMetadataQuorum), func(r *UnknownReason) { r.Metadata = true })
 	}
-	for _, id := range st.Logs.Unknown {
+	for _, id := range a.predicted.logs.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(id) })
 		record(reasons, func(r *UnknownReason) { r.Logs = append(r.Logs, id) })
 	}
 	isolated := a.isolatedSequencers()
 	isIsolated := func(id cluster.NodeID) bool { return slices.Contains(isolated, id) }
-	for _, id := range st.Partitions.Unknown {
+	for _, id := range a.predicted.partitions.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) })
 		if slices.ContainsFunc(a.evidence.PartitionState(id).Replicas, isIsolated) {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})

@@ -1,5 +1,7 @@
 package lint
 
+import "restate-lint/analyze/health"
+
 // An Explanation declares that the findings of a rule are the cause of findings of other rules. The
 // engine records the result in Finding.CausedBy, so that a report shows one problem per root cause.
 //
@@ -50,21 +52,15 @@ const (
 	FixedByRepair
 )
 
-// Urgency is the part of a rule's declaration that orders the problems in a report, and relates
-// them to the status of the cluster.
+// Urgency is the part of a rule's declaration that orders the problems in a report, and the
+// sentences of its verdict.
 type Urgency struct {
-	// Outage is true if an error of the rule means that a part of the cluster is unavailable.
-	// Problems with such an error are listed before all others.
-	Outage bool
+	// Topic is what the rule's findings endanger. The zero value means health.TopicHousekeeping.
+	// With health.TopicOutage, an error means that a part of the cluster is unavailable, and its
+	// problem is listed before all others.
+	Topic health.Topic
 	// Priority orders problems of equal severity by the rule of their root cause, highest first.
 	// Rules about failed nodes set it, so that they precede rules about configuration, which have
 	// 0. Advice that is never urgent has less.
 	Priority int
-	// InHeadline is true if the headline of the cluster's status already states what the rule
-	// finds. The verdict then does not repeat the finding, and the remediation plan of an unhealthy
-	// cluster replaces its steps in the default report.
-	InHeadline bool
-	// DataRisk is true if the rule's findings about a partition repeat what the headline says about
-	// the risk to its data. The verdict then omits them.
-	DataRisk bool
 }

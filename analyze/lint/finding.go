@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
@@ -54,6 +55,9 @@ type Finding struct {
 	Pos text.Position `json:"location"`
 	// Urgency is copied from the rule by the engine, also when a saved report is decoded.
 	Urgency Urgency `json:"-"`
+	// Condition is the kind of the condition of the cluster's status that the finding gives the
+	// details of, or empty. The engine sets it from Rule.Reports and Rule.Details.
+	Condition health.Kind `json:"condition,omitempty"`
 	// CausedBy lists the fingerprints of the findings that explain this one. The engine sets it
 	// from Rule.Explains.
 	CausedBy []string `json:"caused_by,omitempty"`

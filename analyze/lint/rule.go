@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -51,6 +52,16 @@ type Rule struct {
 	Options []Option
 	// Urgency orders the rule's problems in a report.
 	Urgency Urgency
+	// Reports lists the faults of the health assessment that the rule is responsible for. Run may
+	// report them with details. Each one that it leaves out, or cannot report for lack of a
+	// document, becomes a finding with the given severity and the sentence of the condition.
+	Reports map[health.Kind]Severity
+	// Details lists further kinds of condition that the rule's findings give the details of. The
+	// verdict does not repeat such a finding, and the plan of an unhealthy cluster replaces its steps.
+	Details []health.Kind
+	// Degrades is true if each warning or error of the rule is a fault that the assessment does not
+	// know. It becomes a condition of the cluster's status, which is then degraded at best.
+	Degrades bool
 	// Explains declares the findings of other rules that this rule's findings cause.
 	Explains []Explanation
 	// SimulateRepair adds to repair the change that resolves the finding f, for explanations with
@@ -185,11 +196,12 @@ func (r *Rule) Check(snapshot *snapshots.Snapshot, status *remediation.Diagnosis
 			pass.Crash = fmt.Sprint(panicValue)
 		}
 	}()
-	if _, canRun := CheckRequirements(snapshot, r.Requires...); !canRun && r.RunPartial != nil {
-		r.RunPartial(pass)
-	} else {
+	if _, canRun := CheckRequirements(snapshot, r.Requires...); canRun {
 		r.Run(pass)
+	} else if r.RunPartial != nil {
+		r.RunPartial(pass)
 	}
+	pass.reportRemainingFaults()
 	return pass
 }
 

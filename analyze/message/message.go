@@ -167,10 +167,6 @@ func (m Message) AppendTemplates(list []string) []string {
 	return list
 }
 
-// StartsWithNodes reports whether the rendered text begins with a list of nodes. The message must
-// not be empty.
-func (m Message) StartsWithNodes() bool { return strings.HasPrefix(string(m[0].template), "{nodes") }
-
 // replacePlaceholders returns the template with each placeholder replaced by the result of replace,
 // which receives the placeholder with its braces. Braces around anything but letters, spaces and
 // "|" are kept, as in "{node: 2}".

@@ -169,11 +169,11 @@ func (r *Plan) buildDocuments() ([]seed.Document, error) {
 // changes.
 func (r *Plan) storageStateChanges() map[cluster.NodeID]cluster.StorageState {
 	states := make(map[cluster.NodeID]cluster.StorageState)
-	for _, n := range r.capture.Nodes.Registered(func(n *snapshots.Node) bool { return n.StorageState != cluster.StorageProvisioning }) {
+	for _, n := range r.capture.Nodes.Registered(func(n *snapshots.Node) bool { return !n.StorageState.IsProvisioning() }) {
 		if r.needsReplacement(n) || r.hasWipedLogStore(n) {
 			states[n.ID] = cluster.StorageProvisioning
 			// the node was being decommissioned, but is needed again
-		} else if slices.Contains(r.logServers.Nodes, n.ID) && n.StorageState != cluster.StorageReadWrite {
+		} else if slices.Contains(r.logServers.Nodes, n.ID) && !n.StorageState.IsActive() {
 			states[n.ID] = cluster.StorageReadWrite
 		}
 	}

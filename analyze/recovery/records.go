@@ -70,7 +70,7 @@ func readSurvivingLogs(fsys fs.FS, dirs []*DataDir, partitions []seed.Partition,
 	hasOriginalDisk := slices.ContainsFunc(dirs, func(c *DataDir) bool { return !c.isBackup })
 	for _, c := range dirs {
 		if c.logServer == nil || !c.node.HasRole(cluster.RoleLogServer) ||
-			c.RecordCount == 0 && c.node.StorageState == cluster.StorageDataLoss {
+			c.RecordCount == 0 && c.node.StorageState.AwaitsRepair() {
 			continue
 		}
 		records, err := datadir.ReadRecords(fsys, c.logServer.Name, from)

@@ -197,7 +197,7 @@ func (r *Plan) hasWipedLogStore(n *snapshots.Node) bool {
 	if !n.HasRole(cluster.RoleLogServer) || c != nil && c.RecordCount > 0 {
 		return false
 	}
-	return n.StorageState == cluster.StorageDataLoss || c != nil && c.blankLogStore
+	return n.StorageState.AwaitsRepair() || c != nil && c.blankLogStore
 }
 
 // dirPaths returns the paths of the data directories that have one of the given uses.

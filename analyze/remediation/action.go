@@ -179,12 +179,12 @@ func (a action) instantiate(s *snapshots.Snapshot, args message.Args, mustKeepRu
 	case ProbeNodes, KillHungProcess:
 		if args.Text = probeAddresses(nodes, args.Nodes); args.Text == "" {
 			a.command = ""
-		} else if a.id == KillHungProcess && strings.Contains(args.Text, "://127.") { // all nodes are on one machine
+		} else if a.id == KillHungProcess && nodes.Get(args.Nodes[0]).HasLoopbackAddress() { // all nodes are on one machine
 			a.do = probeLocalInstruction
 		}
 	case UnpinLeader, UnfreezeLeadership:
 		args.Text = "leadership"
-		if release := s.Release(); !release.IsZero() && !release.AtLeast(1, 7, 3) {
+		if !s.Release().MayHave(cluster.LeadershipCommand) {
 			args.Text = "leader"
 		}
 	}

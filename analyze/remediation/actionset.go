@@ -166,7 +166,7 @@ func emptyDiskTasks(status *health.Status, nodes []*snapshots.Node) []task {
 	}
 	all := message.Nodes(nodeIDs(nodes)...)
 	return slices.Concat(
-		taskIfAny(allow, where(func(n *snapshots.Node) bool { return n.StorageState != cluster.StorageProvisioning })),
+		taskIfAny(allow, where(func(n *snapshots.Node) bool { return !n.StorageState.IsProvisioning() })),
 		taskIfAny(start, all), taskIfAny(await, all),
 		taskIfAny(RemoveMetadataMember, where((*snapshots.Node).IsMetadataMember)),
 		// a node that has already been removed from the store has to rejoin too
@@ -197,7 +197,7 @@ func (set ActionSet) AddRename(original, renamed *snapshots.Node) {
 }
 
 func renameTasks(original, renamed *snapshots.Node) []task {
-	if isDrained(original) {
+	if original.Lifecycle() == snapshots.Drained {
 		return []task{{ContinueRemoval, message.Nodes(original.ID)}}
 	}
 	args := message.Args{Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID}, Text: original.Name.TOMLString()}

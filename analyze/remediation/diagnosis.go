@@ -44,6 +44,14 @@ func DiagnoseEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Diagnosis
 	return d
 }
 
+// With returns a copy of the diagnosis whose status has the reported conditions too, as described
+// at health.Status.With. The plan stays the same.
+func (d *Diagnosis) With(reported ...health.Condition) *Diagnosis {
+	degraded := *d
+	degraded.Status = *d.Status.With(reported...)
+	return &degraded
+}
+
 // StepsFor returns the steps that repair one impaired node of the diagnosed cluster.
 func (d *Diagnosis) StepsFor(impaired *health.Impairment) []Step {
 	tasks := []task{faultTask(&d.Status, impaired.Fault, impaired.Node)}

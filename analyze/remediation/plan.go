@@ -79,7 +79,7 @@ func newPlanner(status *health.Status) *planner {
 	p := &planner{status: status, details: status.Details(), evidence: status.Evidence(), snapshot: status.Evidence().Snapshot}
 	for _, id := range p.details.MissingNodes {
 		node, m := p.node(id), &p.missing
-		if node.StorageState == cluster.StorageDataLoss {
+		if node.StorageState.AwaitsRepair() {
 			m.dataLost = append(m.dataLost, id)
 			continue
 		}
@@ -91,13 +91,13 @@ func newPlanner(status *health.Status) *planner {
 			continue
 		}
 		// an outage or a blocked trim may need the node back
-		if status.Service == health.Degraded && len(status.UntrimmableLogs()) == 0 && isDrained(node) {
+		if status.Service == health.Degraded && len(status.UntrimmableLogs()) == 0 && node.Lifecycle() == snapshots.Drained {
 			m.beingRemoved = append(m.beingRemoved, id)
 			continue
 		}
 		m.withData = append(m.withData, id)
 		switch running := status.RenamedNode(node); {
-		case node.StorageState == cluster.StorageDisabled:
+		case node.StorageState.HoldsNoData():
 			m.disabled = append(m.disabled, id)
 		case running == nil:
 			m.startable = append(m.startable, id)

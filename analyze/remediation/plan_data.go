@@ -48,7 +48,7 @@ func protectDataTasks(e *sim.Evidence, ids []cluster.PartitionID) []task {
 		var recalled []cluster.NodeID
 		if isStranded {
 			recalled = filter(gap.PossibleHolders, func(id cluster.NodeID) bool {
-				return e.Node(id) != nil && e.Node(id).WorkerState == cluster.WorkerDraining
+				return e.Node(id) != nil && e.Node(id).WorkerState.IsDraining()
 			})
 			drained = append(drained, recalled...)
 		}

@@ -14,18 +14,11 @@ import (
 // This file recognizes the intermediate states of a removal or a replacement, so that a capture
 // taken halfway results in the rest of the same plan.
 
-// isDrained reports whether the operator has begun to remove a node: it is read-only, is not in the
-// metadata store, and has either left that store or been drained as a worker.
-func isDrained(node *snapshots.Node) bool {
-	return node.StorageState == cluster.StorageReadOnly && !node.IsMetadataMember() &&
-		(node.HasRole(cluster.RoleMetadataServer) || node.WorkerState == cluster.WorkerDraining)
-}
-
 // awaitsEmptyStart reports whether a node that is down was allowed to start with an empty disk, and
 // nothing depends on its old data. The worker state distinguishes it from a node that never ran.
 func (p *planner) awaitsEmptyStart(node *snapshots.Node) bool {
-	return node.HasRole(cluster.RoleLogServer) && node.StorageState == cluster.StorageProvisioning && !node.IsMetadataMember() &&
-		(node.WorkerState == cluster.WorkerActive || node.Generation.Generation > 1) &&
+	return node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning() && !node.IsMetadataMember() &&
+		(node.WorkerState.IsActive() || node.Generation.Generation > 1) &&
 		p.status.Service == health.Degraded && p.status.IsDataIntact() &&
 		len(noderefs.ForNodes(p.snapshot, node.ID).Lookup(node.ID).Nodesets.Filter(noderefs.Untrimmed)) == 0
 }
@@ -88,8 +81,7 @@ func (p *planner) restoreThirdMetadataMember() []task {
 		return nil
 	}
 	standby := p.nodesWhere(func(n *sim.Node) bool {
-		return n.HasRole(cluster.RoleMetadataServer) && !n.IsMetadataMember() && p.status.IsUp(n.ID) && !p.status.IsImpaired(n.ID) &&
-			n.StorageState != cluster.StorageReadOnly && n.WorkerState != cluster.WorkerDraining
+		return n.CanJoinMetadataStore() && p.status.IsUp(n.ID) && !p.status.IsImpaired(n.ID)
 	})
 	return taskIfAny(JoinMetadataAfterTrim, message.Nodes(standby[:min(1, len(standby))]...))
 }
@@ -102,7 +94,7 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 		return nil
 	}
 	ids = nodeIDs(status.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool {
-		return n.StorageState == cluster.StorageReadOnly && n.HasRole(cluster.RoleLogServer) && status.IsUp(n.ID) &&
+		return n.StorageState.IsDraining() && n.HasRole(cluster.RoleLogServer) && status.IsUp(n.ID) &&
 			!status.IsImpaired(n.ID)
 	}))
 	if len(ids) == 0 || scenarios.AfterRepair(&sim.Repair{Nodes: ids}).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Yes {

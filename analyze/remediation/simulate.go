@@ -426,7 +426,7 @@ func (m *simulator) repairableNodes(state *clusterState, downtime Downtime) []cl
 	return filter(sortedUnique(nodes), func(id cluster.NodeID) bool {
 		node := m.status.Evidence().Node(id)
 		return !slices.Contains(slices.Concat(state.repaired, state.leftMetadata, downtime.Nodes), id) &&
-			node.StorageState != cluster.StorageDataLoss && node.StorageState != cluster.StorageDisabled &&
+			!node.StorageState.AwaitsRepair() && !node.StorageState.HoldsNoData() &&
 			m.status.RenamedNode(node.Node) == nil
 	})
 }

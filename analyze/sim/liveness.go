@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"net/netip"
-	"net/url"
 	"slices"
 	"time"
 
@@ -51,7 +49,7 @@ func (e *Evidence) markReplacedNodes() {
 
 // inferRunningNodes decides for each node whether it is running.
 func (e *Evidence) inferRunningNodes() {
-	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !isLoopback(string(n.Address)) })
+	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !n.HasLoopbackAddress() })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		e.inferNodeLiveness(node, e.observed.nodes[i], singleHost)
@@ -70,7 +68,7 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 	// If a peer cannot reach the node, restatectl queried that peer or ran next to it.
 	clientFailed := signals.clientConnectFailed && !(unreached && signals.responded)
 	unknownPeerFailed := signals.unreachableFromUnknownPeer && !unreached
-	storageLost := node.StorageState == cluster.StorageDataLoss || node.StorageState == cluster.StorageGone
+	storageLost := node.StorageState.HasLostData()
 	dead := signals.reportedDown || storageLost || clientFailed && e.isMissedByEveryProbe(node.ID)
 	live := e.Snapshot.Live.Node(node.ID)
 	if e.HasLivenessData && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
@@ -358,16 +356,6 @@ func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, kno
 		return 0, false
 	}
 	return own.Sub(others), true
-}
-
-// isLoopback reports whether the host of the URL address is localhost or a loopback IP address.
-func isLoopback(address string) bool {
-	u, err := url.Parse(address)
-	if err != nil {
-		return false
-	}
-	ip, _ := netip.ParseAddr(u.Hostname()) // the zero address is not a loopback address
-	return u.Hostname() == "localhost" || ip.IsLoopback()
 }
 
 // buildConnectivity computes the connectivity matrix and aliveByGossipOnly from the links.

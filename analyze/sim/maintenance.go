@@ -67,7 +67,7 @@ func (s *Scenario) possibleLeaders(c *component, state *PartitionState) (nodes [
 // usesScheduler reports whether a partition is known to be like those on which the effect of
 // worker.disable-scheduler was measured: it runs on Restate 1.8 or has the feature vqueues.
 func (e *Evidence) usesScheduler(id cluster.PartitionID) bool {
-	return e.release.AtLeast(1, 8, 0) || slices.ContainsFunc(e.Snapshot.Live.ProcessorsOf(id), func(p snapshots.ProcessorStatus) bool {
+	return e.release.Has(cluster.VqueuesByDefault) || slices.ContainsFunc(e.Snapshot.Live.ProcessorsOf(id), func(p snapshots.ProcessorStatus) bool {
 		return slices.Contains(p.Features, "vqueues")
 	})
 }

@@ -145,12 +145,13 @@ func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 		!slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o snapshots.Observation) bool { return o.State.IsRunning() })
 }
 
-// nodesThatServedReads returns the nodes whose ingress returned the response of a leader.
+// nodesThatServedReads returns the nodes that took part in a read that got a response: as its
+// ingress, or as the leader of its partition before and after it.
 func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
 	served := make(map[cluster.NodeID]bool)
 	for _, read := range e.Snapshot.Progress.Reads() {
 		if read.Result == snapshots.ReadResponded {
-			served[read.Node] = true
+			served[read.Node], served[e.Snapshot.Progress.LastingLeader(read.Partition)] = true, true
 		}
 	}
 	return served
@@ -250,7 +251,7 @@ func (e *Evidence) applyProgress() {
 		}
 		// Signs that the partition has no working leader are void if one was observed.
 		// A leader that responds to reads may still be far behind its log.
-		if trend != snapshots.NotCompared || state.leaderResponded && e.release.AtLeast(1, 7, 0) {
+		if trend != snapshots.NotCompared || state.leaderResponded && e.release.Has(cluster.ReadsProveLeader) {
 			lagging, _ := e.Snapshot.Live.StalledLeader(partition.ID, log.Log)
 			state.CannotStart, state.awaitsLeader, state.Stalled = false, false, trend == snapshots.NotCompared && lagging != nil
 			state.leaderCatchingUp = false

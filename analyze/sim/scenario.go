@@ -167,7 +167,7 @@ func (s *Scenario) newComponent(nodeMask []bool) component {
 	c.metadataQuorum = s.hasMetadataQuorumIn(&c)
 	c.hasController = s.anyHasRole(nodeMask, cluster.RoleAdmin)
 	c.hasIngress = s.anyHasRole(nodeMask, cluster.RoleHTTPIngress) || !s.evidence.roster.hasIngressRole ||
-		!s.evidence.release.AtLeast(1, 5, 0)
+		!s.evidence.release.Has(cluster.IngressNeedsRole)
 	c.canPlaceSegment = s.canSelectNodeset(nodeMask)
 	c.canPlaceReplicas = s.canSelectReplicas(nodeMask)
 	return c

@@ -17,6 +17,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -49,7 +50,7 @@ func loadSeries(t *testing.T) map[string][]seriesStep {
 			t.Fatal(err)
 		}
 		all[series] = append(all[series], seriesStep{path.Base(capture.Name), strings.TrimSpace(string(how)),
-			analyze.Check(snapshot, rules.All(), analyze.Options{})})
+			invariant.Check(t, snapshot, rules.All(), analyze.Options{})})
 	}
 	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "upgrade-3node-1.5.3-to-1.7.12"} {
 		found, err := load.Find("../../snapshots/testdata/captures/" + series + "/...")

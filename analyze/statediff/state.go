@@ -113,9 +113,9 @@ func (state *State) addStatus(s *snapshots.Snapshot, c *remediation.Diagnosis) {
 	} else if c.Data != health.DataUnknown {
 		facts.Add("data", c.Data)
 	}
-	if c.Basis == health.Observed && c.Service != health.ServiceUnknown {
+	if c.Basis == health.Observed && c.FaultTolerance != health.ToleranceUnknown {
 		redundancy := analyze.NoneText
-		if c.ToleratesNodeFailure() {
+		if c.FaultTolerance == health.ToleratesAnyNode {
 			redundancy = "any one node"
 		}
 		facts.Add("fault tolerance", redundancy)

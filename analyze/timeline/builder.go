@@ -125,7 +125,7 @@ func (b *builder) addLog(log *serverlog.Log) {
 		n.Name, b.Cluster = cmp.Or(p.Name, n.Name), cmp.Or(b.Cluster, p.Cluster)
 		if !log.IsStderrOnly() {
 			n.processes, n.HasLog = append(n.processes, process{p}), true
-			b.mayOmitLeaders = b.mayOmitLeaders || !p.Release.AtLeast(1, 7, 4)
+			b.mayOmitLeaders = b.mayOmitLeaders || !p.Release.Has(cluster.LogsEveryLeader)
 		}
 	}
 	n := b.node(log.NodeID())

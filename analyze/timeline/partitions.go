@@ -287,9 +287,9 @@ func caughtUpTime(messages []message, extended message) Time {
 // run: the first one up to Restate 1.6, and the last one in 1.7.0 to 1.7.2. It returns 0 for
 // unknown releases and for later ones, which log replicas sorted by id.
 func preferredLeader(moved message) cluster.NodeID {
-	if release := moved.Process.Release; len(moved.Nodes) == 0 || release.IsZero() || release.AtLeast(1, 7, 3) {
+	if release := moved.Process.Release; len(moved.Nodes) == 0 || release.MayHave(cluster.SortedReplicasInLog) {
 		return 0
-	} else if release.AtLeast(1, 7, 0) {
+	} else if release.Has(cluster.LastReplicaLeads) {
 		return moved.Nodes[len(moved.Nodes)-1]
 	}
 	return moved.Nodes[0]

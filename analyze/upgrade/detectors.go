@@ -187,7 +187,7 @@ func nodesMissingVqueuesSetting(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 	missing := make(map[cluster.NodeID]bool)
 	if s.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
 		for _, node := range registeredNodes(s) {
-			if !node.Release.AtLeast(1, 8, 0) {
+			if !node.Release.Has(cluster.VqueuesByDefault) {
 				missing[node.ID] = true
 			}
 		}
@@ -306,7 +306,7 @@ func detectPendingCompactSchema(s *snapshots.Snapshot) (a detection) {
 	}
 	a = settingEnabled(compactSchemaOption)(s)
 	for _, node := range registeredNodes(s) {
-		if node.Release.AtLeast(1, 9, 0) {
+		if node.Release.Has(cluster.WritesCompactSchema) {
 			a.add(node.ReleasePos, "%v runs Restate %v", node.ID, node.Release)
 		}
 	}

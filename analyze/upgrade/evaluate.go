@@ -513,7 +513,7 @@ func (e *evaluator) evaluateRollback() {
 	e.addRemediationSteps(obstacles)
 	if nodes := e.nodesToRestart(target); len(obstacles) == 0 && (len(nodes) > 0 || len(e.nodes) == 0) {
 		e.addRemediationSteps(e.report.Warnings)
-		if compat.IsSameMinor(target, compat.Release(7, 0)) && (e.newestEver.AtLeast(1, 8, 0) || len(e.missingVqueues) > 0) {
+		if compat.IsSameMinor(target, compat.Release(7, 0)) && (e.newestEver.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0) {
 			e.report.Steps = append(e.report.Steps, enableVqueuesStep)
 		}
 		e.addRestartStep(nodes, target)

@@ -31,7 +31,7 @@ func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 	case gap.KeyNotFound, gap.CompactEncoding, !slices.Contains(requiredDocuments, gap.Kind):
 		return false
 	// older nodes lack the table
-	case gap.Kind == documents.LiveConfig && !e.oldest.AtLeast(1, 7, 0):
+	case gap.Kind == documents.LiveConfig && !e.oldest.Has(cluster.NodeTables):
 		return false
 	}
 	return !e.IsFullyCaptured(gap.Kind) && (gap.Cause != "" || e.Document(gap.Kind) != nil && gap.Source != "") ||
@@ -49,9 +49,9 @@ func (e *evaluator) checkEvidence() {
 	failed.merge(e.unreportedReplicas())
 	columns, _ := e.missingFeatureColumns()
 	failed.merge(columns)
-	if e.Document(documents.LiveConfig) != nil || e.oldest.AtLeast(1, 7, 0) && e.HasQueryResult(documents.LiveConfig) {
+	if e.Document(documents.LiveConfig) != nil || e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig) {
 		if silent := nodesWithoutLiveSettings(e.Snapshot, func(n *snapshots.Node) bool {
-			return n.Release.AtLeast(1, 7, 0) && !e.status.IsUnresponsive(n.ID)
+			return n.Release.Has(cluster.NodeTables) && !e.status.IsUnresponsive(n.ID)
 		}); len(silent) > 0 {
 			failed.add(text.Position{}, "%s has no rows of %s", documents.LiveConfig, wording.JoinAnd(silent))
 		}
@@ -113,14 +113,14 @@ func (e *evaluator) missingFeatureColumns() (failed detection, isUncaptured bool
 	seen := make(map[cluster.NodeID]bool)
 	for i := 0; e.Live != nil && i < len(e.Live.Processors); i++ {
 		p := &e.Live.Processors[i]
-		if node := e.Nodes.Get(p.Node.ID); seen[p.Node.ID] || node == nil || !maxRelease(node.Release, e.oldest).AtLeast(1, 7, 0) {
+		if node := e.Nodes.Get(p.Node.ID); seen[p.Node.ID] || node == nil || !maxRelease(node.Release, e.oldest).Has(cluster.FeatureFlags) {
 			continue
 		}
 		seen[p.Node.ID] = true
 		hasFeatures, hasStorage := p.ReportsFeatures, p.ReportsStorageFeatures
 		switch {
 		case hasFeatures && hasStorage:
-		case !hasFeatures && !hasStorage, !e.oldest.AtLeast(1, 7, 12):
+		case !hasFeatures && !hasStorage, !e.oldest.Has(cluster.ReportsStorageFeatures):
 			isUncaptured = true
 		case hasFeatures:
 			failed.add(p.Pos(), "%s has no enabled_storage_features of %v", documents.LiveProcessors, p.Node.ID)

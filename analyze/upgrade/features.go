@@ -197,7 +197,7 @@ func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
 		isRetired := setting != nil && !isLater && !limit.IsKnown() && !isReadByAny(setting, e.oldest, newest)
 		switch {
 		// harmless until the registry changes, which has its own gates
-		case name == compactSchemaOption && newest.AtLeast(1, 8, 0):
+		case name == compactSchemaOption && newest.Has(cluster.ReadsCompactSchema):
 		case !found[name].isLive && (isRetired || isLater && !hasNewerPatch):
 		case len(limit.Traces) > 0 && !slices.ContainsFunc(limit.Traces, func(trace string) bool { return !e.hasFeature(trace) }):
 		default:
@@ -338,10 +338,10 @@ func (e *evaluator) listUncapturedUsages() {
 	add := func(id, subject, missing string) {
 		appendReason(&e.report.Undecided, Reason{Check: upgradeBlockedID, GateID: id, Message: subject, Missing: missing})
 	}
-	if e.newestEver.AtLeast(1, 7, 0) && (e.Nodes == nil || e.IsFromCache(documents.NodesConfig)) {
+	if e.newestEver.Has(cluster.FeatureFlags) && (e.Nodes == nil || e.IsFromCache(documents.NodesConfig)) {
 		add("cluster-features", "The features of the cluster.", string(documents.NodesConfig))
 	}
-	if e.newestEver.AtLeast(1, 7, 0) && e.Document(documents.LiveProcessors) == nil {
+	if e.newestEver.Has(cluster.FeatureFlags) && e.Document(documents.LiveProcessors) == nil {
 		add("partition-features", "The features and storage features of the partitions.", string(documents.LiveProcessors))
 	}
 	if _, isUncaptured := e.missingFeatureColumns(); isUncaptured {

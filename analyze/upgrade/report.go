@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -106,7 +107,7 @@ func (r ReleaseGroup) String() string {
 		return r.Release.String() + " on " + wording.JoinAnd(r.Nodes)
 	}
 	release := "1.5"
-	if !r.Release.AtLeast(1, 5, 0) {
+	if r.Release.Compare(compat.Release(5, 0)) < 0 {
 		release = "1.4 or older"
 	}
 	return release + " (assumed: " + wording.ListWithVerb(r.Nodes, "reports no version)", "report no version)")

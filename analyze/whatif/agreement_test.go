@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -66,7 +67,7 @@ var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) d
 func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
 	var plans [][]remediation.Step
-	for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
+	for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{}).Findings {
 		plans = append(plans, f.Steps)
 		if f.Rule == "metadata-quorum" && len(status.Unresponsive) == 0 && len(status.Impaired) > 0 &&
 			strings.Contains(f.Steps[0].Do.String(), "restart") {
@@ -153,7 +154,7 @@ func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *remediation.
 		}
 	}
 	for _, failure := range result.Layout.Failures {
-		if failure.Domain == "" && len(failure.Nodes) == 1 && status.ToleratesNodeFailure() &&
+		if failure.Domain == "" && len(failure.Nodes) == 1 && status.FaultTolerance == health.ToleratesAnyNode &&
 			(failure.Metadata || len(failure.Partitions) > 0) {
 			t.Errorf("without %s partitions %v stop, and the status is: %s", failure.Nodes[0], failure.Partitions, status.Headline)
 		}
@@ -174,7 +175,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 
 // Only the link between N1 and N2 is broken. N3 served requests for all partitions, and N1 did not.
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
-	r := analyze.Check(testcapture.ReadFile(t, "../health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
+	r := invariant.Check(t, testcapture.ReadFile(t, "../health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems()[0].Causes[0]
 	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||

@@ -61,7 +61,7 @@ func Decide(before, after *health.Status, forbidden bool) Decision {
 		return Decision{No, DataAtRisk}
 	case forbidden:
 		return Decision{No, RestartForbidden}
-	case after.Service == health.ServiceUnknown || before.PartitionsUnobserved && before.IsInconclusive():
+	case after.Service == health.ServiceUnknown || before.PartitionsUnobserved && before.Inconclusive:
 		return Decision{Unknown, UnknownAvailability}
 	case lacksEvidence(before) || lacksEvidence(after) || before.Evidence().Snapshot.HasDamagedFiles():
 		return Decision{Unknown, LostEvidence}

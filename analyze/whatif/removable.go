@@ -142,7 +142,7 @@ func (r *removalChecker) recordMissingEvidence() {
 	for _, lost := range r.status.LostEvidenceFor(health.ClaimRemovable) {
 		r.undecided.Add("live state", lost.Describe()+". To repeat the request, run: "+lost.Command)
 	}
-	if r.status.IsInconclusive() && !r.status.LacksEvidence(health.ClaimRemovable) {
+	if r.status.Inconclusive && !r.status.LacksEvidence(health.ClaimRemovable) {
 		r.undecided.Add("live state", "the capture does not show whether the cluster is available")
 	}
 	if s.ClusterMismatch() != nil {

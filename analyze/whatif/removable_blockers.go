@@ -104,11 +104,11 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 				"removing the node would cause an outage: "+without.Headline.String())
 		}
 		r.addDataBlockers(&b, node)
-		b.addIf(node.StorageState == cluster.StorageReadWrite, BlockedByStorageState,
+		b.addIf(node.StorageState.IsActive(), BlockedByStorageState,
 			"the storage state is read-write, so the node is still selected for new segments")
 		// lost evidence might have shown that an impaired node is down
 		mayBeDown := r.status.IsUnresponsive(node.ID) || r.status.IsImpaired(node.ID) && r.status.LacksEvidence(health.ClaimRemovable)
-		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState == cluster.WorkerActive && !mayBeDown,
+		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !mayBeDown,
 			BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
 		b.addIf(isMetadataServer(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
 	}
@@ -249,7 +249,7 @@ func (r *removalChecker) requiredActions(
 			r.planMetadataExit(needs, node.ID, first)
 		}
 	}
-	if node.StorageState == cluster.StorageDataLoss && r.status.DependsOnLostNodes() {
+	if node.StorageState.AwaitsRepair() && r.status.DependsOnLostNodes() {
 		needs[remediation.AllowEmptyDiskBeforeTrim] = thisNode
 		needs[remediation.StartEmptyBeforeTrim] = thisNode
 		needs[remediation.AwaitWritableBeforeTrim] = thisNode

@@ -96,8 +96,7 @@ const recommendedMetadataMembers = 3
 func (r *removalChecker) planMetadataReplacements(needs remediation.ActionSet, leaving analyze.NodeList) {
 	remaining := len(r.remainingMetadataMembers(leaving))
 	standby := analyze.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-		stays := node.WorkerState != cluster.WorkerDraining && node.StorageState != cluster.StorageReadOnly && !leaving.Has(node.ID)
-		return stays && !r.status.IsUnresponsive(node.ID) && node.HasRole(cluster.RoleMetadataServer) && !node.IsMetadataMember()
+		return node.CanJoinMetadataStore() && !leaving.Has(node.ID) && !r.status.IsUnresponsive(node.ID)
 	}))
 	members := len(r.remainingMetadataMembers(nil))
 	joining := standby[:max(0, min(len(standby), recommendedMetadataMembers-remaining, members-remaining))]

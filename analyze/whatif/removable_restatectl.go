@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -54,9 +53,9 @@ func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.
 		return answer(true, ReasonNotRegistered)
 	case node.Unreadable:
 		return RestatectlPrediction{Refusals: []string{}}
-	case node.StorageState == cluster.StorageReadWrite:
+	case node.StorageState.IsActive():
 		return answer(false, ReasonStorageReadWrite, "log server cannot be disabled because it is in read-write state")
-	case node.StorageState == cluster.StorageDisabled:
+	case node.StorageState.HoldsNoData():
 		accepts.Reason = ReasonStorageDisabled
 	case r.hasSingleNodeProvider():
 		return answer(false, ReasonDefaultProvider,

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
@@ -46,7 +47,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			m.makeHealthy()
 		}
 		s := m.snapshotWithLiveness(t)
-		now := analyze.Check(s, nil, analyze.Options{}).Health
+		now := invariant.Check(t, s, nil, analyze.Options{}).Health
 		if now.Service == health.Outage {
 			outages++
 		} else {

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -314,7 +315,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		result := analyze.Check(s, rules.All(), analyze.Options{})
+		result := invariant.Check(t, s, rules.All(), analyze.Options{})
 		if result.Verdict.Severity != lint.Error {
 			t.Fatalf("the verdict without suppressions is %q", result.Verdict.Text)
 		}

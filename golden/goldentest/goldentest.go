@@ -24,6 +24,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
 	"restate-lint/golden/config"
+	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
 
@@ -216,7 +217,8 @@ func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := analyze.Check(snapshot, p.file.EnabledRules(nil), analyze.Options{Settings: p.file.RuleSettings()})
+	enabled := p.file.EnabledRules(nil)
+	result := analyze.Check(snapshot, enabled, analyze.Options{Settings: p.file.RuleSettings(), Skipped: rules.Except(enabled)})
 	p.suppressor.Apply(result)
 	for _, outcome := range result.Outcomes {
 		if outcome.State == analyze.Crashed {

@@ -31,7 +31,7 @@ type allClearCheck struct {
 	says, never []string
 }
 
-// allClearChecks is sorted by capture. The comment on a check states what was true of the cluster.
+// In allClearChecks, the comment on a check states what was true of the cluster.
 var allClearChecks = []allClearCheck{
 	// The snapshot bucket began to respond with 403. All attempts to create a snapshot failed.
 	{command: "check bucket-refuses/capture.tar.gz", exit: []int{0, 1}, says: []string{`N1 cannot read the snapshot repository`}},
@@ -161,6 +161,26 @@ var allClearChecks = []allClearCheck{
 	{
 		command: "check store-behind-the-nodes/etcd-restored-schema.tar.gz",
 		exit:    []int{1}, says: []string{`metadata store is older`, `version 8, not 11`}, never: []string{allClearPattern},
+	},
+	// A log server came back 18 s ago, and the sequencers are waiting to retry. The network was fine.
+	{
+		command: "check network-blamed-after-restart/capture.tar.gz",
+		exit:    []int{1}, says: []string{`Reconfigure logs 2-3 to resume writes`}, never: []string{`(?i)network`},
+	},
+	// N1 has no snapshot destination, and the settings of N2 and N3 are lost. All snapshots exist.
+	{
+		command: "check settings-of-one-node/capture.tar.gz",
+		exit:    []int{3}, says: []string{`N2`}, never: []string{`DATA AT RISK`, `trim-gap`},
+	},
+	// The repository has snapshots, but after a restart no leader reports one.
+	{
+		command: "whatif --without N1 --format json unseen-snapshots-outage/capture.tar.gz",
+		exit:    []int{0}, says: []string{`"source": "unknown"`}, never: []string{`"source": "log"`},
+	},
+	// An overloaded observer considered two nodes dead for a moment. All reads got a response.
+	{
+		command: "check working-link-called-broken/capture.tar.gz",
+		exit:    []int{1}, says: []string{`version-skew`}, never: []string{`node-unreachable`, `DEGRADED`},
 	},
 }
 

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -27,7 +28,7 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 				exit, _, _ := runCLI(t, nil, "check", "--no-config", capture.Path)
 				fmt.Fprintf(&facts, "== %s\nexit %d\n", capture.Name, exit)
 				if snapshot, err := capture.Read(); err == nil {
-					facts.addResult(analyze.Check(snapshot, rules.All(), analyze.Options{}))
+					facts.addResult(invariant.Check(t, snapshot, rules.All(), analyze.Options{}))
 				}
 				facts.WriteString("\n")
 			}
@@ -56,7 +57,7 @@ func (s *factSheet) addResult(r *analyze.Result) {
 }
 
 func (s *factSheet) addStatus(st *health.Status) {
-	fmt.Fprintf(s, "service %s, basis %s, tolerates a failure %t\n", st.Service, st.Basis, st.ToleratesNodeFailure())
+	fmt.Fprintf(s, "service %s, basis %s, tolerates a failure %t\n", st.Service, st.Basis, st.FaultTolerance == health.ToleratesAnyNode)
 	fmt.Fprintf(s, "data %s%s%s\n", st.Data, ranges("snapshots missing", st.SnapshotCoverage.Missing),
 		ranges("snapshots unknown", st.SnapshotCoverage.Unknown))
 	for _, risk := range st.DataRisks {

@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -54,7 +55,11 @@ func checkNoLossReverses(t *testing.T, capture recordedCapture) {
 	whole := answersFor(s)
 	whole.exitCode = checkExitCode(s)
 	for name, damaged := range capture.withEachLoss(t, whole.status) {
-		for _, reversal := range whole.reversalsIn(damaged.load(t)) {
+		partial := damaged.load(t)
+		if whole.status.FaultTolerance == health.ToleratesAnyNode && health.Assess(partial).FaultTolerance == health.ToleratesNone {
+			t.Errorf("%s (manifest: %t): the cluster seems to tolerate no failure", name, capture.manifest != nil)
+		}
+		for _, reversal := range whole.reversalsIn(partial) {
 			t.Errorf("%s (manifest: %t): %s", name, capture.manifest != nil, reversal)
 		}
 	}
@@ -68,7 +73,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 			capture.manifest = nil
 		}
 		whole := answersFor(capture.load(t))
-		if whole.restart[1] != whatif.Yes || !whole.status.ToleratesNodeFailure() {
+		if whole.restart[1] != whatif.Yes || whole.status.FaultTolerance != health.ToleratesAnyNode {
 			t.Fatalf("the whole capture is not healthy: %s", whole.status.Headline)
 		}
 		for _, table := range nodeTables {
@@ -78,7 +83,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 				losses[damage] = capture.withDamagedFile(file, damage)
 			}
 			for name, damaged := range losses {
-				if got := answersFor(damaged.load(t)); got.restart[1] != whatif.Unknown || got.status.ToleratesNodeFailure() ||
+				if got := answersFor(damaged.load(t)); got.restart[1] != whatif.Unknown || got.status.FaultTolerance == health.ToleratesAnyNode ||
 					len(got.status.LostEvidence) != 1 {
 					t.Errorf("%s %s (manifest: %t): restart %s, lost %v", table, name, hasManifest, got.restart[1], got.status.LostEvidence)
 				}
@@ -97,7 +102,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 		}
 	}
 	s := capture.load(t)
-	result := analyze.Check(s, rules.All(), analyze.Options{})
+	result := invariant.Check(t, s, rules.All(), analyze.Options{})
 	repeats := func(step remediation.Step) bool { return step.Action == remediation.RepeatRequest }
 	if checkExitCode(s) != exitUnknown || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
 		!slices.ContainsFunc(result.Health.Steps, repeats) {
@@ -194,8 +199,8 @@ func (whole answers) reversalsIn(damaged *snapshots.Snapshot) (reversals []strin
 	report(before.Service != health.Outage && after.Service == health.Outage, "%s became an outage", before.Service)
 	report(atRisk(before) && after.Data == health.Safe, "data at risk became safe")
 	report(!atRisk(before) && atRisk(after), "%s data became %s", before.Data, after.Data)
-	report(len(before.CriticalNodes()) > 0 && after.ToleratesNodeFailure(), "critical nodes became dispensable")
-	if (before.Service == health.Outage || atRisk(before)) && after.Service != health.Outage && !after.IsInconclusive() {
+	report(len(before.CriticalNodes()) > 0 && after.FaultTolerance == health.ToleratesAnyNode, "critical nodes became dispensable")
+	if (before.Service == health.Outage || atRisk(before)) && after.Service != health.Outage && !after.Inconclusive {
 		report(checkExitCode(damaged) == exitOK, "check exits with 0 instead of %d", whole.exitCode)
 	}
 	for id, was := range whole.restart {

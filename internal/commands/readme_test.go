@@ -140,7 +140,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 		}
 	}
 	// The fake restatectl fails most queries, so the right verdict on its full capture is UNKNOWN.
-	isUnknownVerdict := func(report string) bool { return strings.Contains(report, "\nUNKNOWN: ") }
+	isUnknownVerdict := func(report string) bool { return strings.Contains(report, "\nUNKNOWN") }
 	for _, b := range readmeCodeBlocks(t) {
 		if b.language != "sh" {
 			continue

@@ -69,7 +69,7 @@ func runRemovable(c *invocation) error {
 	}
 	c.raiseExitCodeIf(answer.Status.Service == health.Outage ||
 		answer.JointRemoval != nil && len(answer.JointRemoval.Blockers) > 0, exitFindings)
-	c.raiseExitCodeIf(answer.Status.IsInconclusive(), exitUnknown)
+	c.raiseExitCodeIf(answer.Status.Inconclusive, exitUnknown)
 	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	return c.writeAnswer(format.Removable(answer, !named))
 }

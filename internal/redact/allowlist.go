@@ -8,8 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/wording"
 )
 
 // allowlistText specifies which values survive redaction. Its header documents the syntax.
@@ -60,6 +62,10 @@ type allowlist struct {
 var loadAllowlist = sync.OnceValue(func() *allowlist {
 	lines := splitSections()
 	patterns := parsePatterns(lines["patterns"])
+	lines["fields"] = append(lines["fields"],
+		wording.Join(cluster.StorageStates, " ")+": storage_state",
+		wording.Join(cluster.WorkerStates, " ")+": worker_state",
+		wording.Join(cluster.MetadataServerStates, " ")+": metadata_server_state")
 	l := &allowlist{
 		fields: patterns.parseRules(lines["fields"]), manifests: patterns.parseRules(lines["manifests"]),
 		files: patterns.parseRules(lines["files"]), hosts: patterns.parseRules(lines["hosts"]),

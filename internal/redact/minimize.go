@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -176,7 +177,10 @@ func (m *minimizer) stillReproduces() bool {
 		return false
 	}
 	if m.want == nil {
-		return now.Health.Headline.Equal(before.Health.Headline)
+		return slices.EqualFunc(now.Health.Conditions, before.Health.Conditions, func(a, b health.Condition) bool {
+			return a.Kind == b.Kind && a.Cause == b.Cause && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Logs, b.Logs) &&
+				slices.Equal(a.Partitions, b.Partitions)
+		})
 	}
 	return slices.ContainsFunc(now.Findings, func(f lint.Finding) bool { return isPartOf(&f, m.want) && f.Severity == m.want.Severity })
 }

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/redact"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -119,7 +120,7 @@ func TestMinimize_PreservesFinding(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
+			for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{}).Findings {
 				if f.Severity != lint.Error {
 					continue
 				}

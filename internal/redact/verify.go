@@ -21,8 +21,8 @@ import (
 
 // ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
 // as positions and hashes.
-var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "node_name", "part", "pointer",
-	"sha256", "source", "stores", "inputs"}
+var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "next_capture_file", "node_name", "node_names",
+	"part", "pointer", "sha256", "source", "stores", "inputs"}
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
 // only known phrases.

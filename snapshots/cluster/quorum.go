@@ -269,7 +269,7 @@ func (member Member) CanRespond() bool {
 
 // IsLost reports whether the member has no usable copy of the nodeset's records.
 func (member Member) IsLost() bool {
-	lost := member.State == StorageDataLoss || member.State == StorageGone || member.State.HoldsNoData()
+	lost := member.State.HasLostData() || member.State.HoldsNoData()
 	return member.Class == Removed || member.Class == Unknown || member.Class == Registered && lost
 }
 
@@ -277,7 +277,7 @@ func (member Member) IsLost() bool {
 // its class. An unknown state is quoted, because it may contain any text.
 func (member Member) Label() string {
 	switch {
-	case member.Class != Registered || member.State == StorageReadWrite:
+	case member.Class != Registered || member.State.IsActive():
 		return member.Class.String()
 	case member.State.Known():
 		return string(member.State)

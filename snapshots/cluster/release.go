@@ -55,12 +55,6 @@ func (release Release) Compare(other Release) int {
 	return semver.Compare("v"+release.String(), "v"+other.String())
 }
 
-// AtLeast reports whether the release is major.minor.patch or newer. It returns false for a
-// pre-release of that version, and for an unknown release (see IsZero).
-func (release Release) AtLeast(major, minor, patch int) bool {
-	return release.Compare(Release{Major: major, Minor: minor, Patch: patch}) >= 0
-}
-
 // String formats the release as ParseRelease accepts it.
 func (release Release) String() string {
 	printed := fmt.Sprintf("%d.%d.%d", release.Major, release.Minor, release.Patch)

@@ -31,11 +31,11 @@ func TestReleaseCompare(t *testing.T) {
 	}
 }
 
-func TestReleaseAtLeast_ExcludesPreRelease(t *testing.T) {
+func TestReleaseHas_ExcludesPreRelease(t *testing.T) {
 	for input, want := range map[string]bool{
 		"1.4.2": false, "1.4.3-rc.1": false, "1.4.3": true, "1.4.4-rc.1": true, "1.5.0": true, "2.0.0": true, "0.0.0-unknown": false,
 	} {
-		if got := mustParseRelease(t, input).AtLeast(1, 4, 3); got != want {
+		if got := mustParseRelease(t, input).Has(cluster.ReadOnlyAcceptsWrites); got != want {
 			t.Errorf("%s at least 1.4.3: got %v", input, got)
 		}
 	}

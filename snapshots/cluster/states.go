@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
 
 // Class is the status of a node id in the nodes configuration, for ids that other documents refer
 // to.
@@ -51,44 +55,106 @@ const (
 	StorageDisabled     StorageState = "disabled"
 )
 
+// A stage is the place of a log server or a worker in its life cycle. The zero value is for a state
+// that this package does not know.
+type stage uint8
+
+const (
+	stageProvisioning stage = iota + 1 // has never started, or may start with an empty disk
+	stageActive                        // is given new work
+	stageDraining                      // keeps its work, but is given no more
+	stageBlocked                       // refuses to start until the operator intervenes
+	stageRetired                       // is not expected to start again
+)
+
+// storageTraits is the meaning of one storage state.
+type storageTraits struct {
+	state StorageState
+	stage stage
+	// writes is true if the node takes records of a nodeset that already names it. If writesSince
+	// is set, that holds only in the releases with that feature.
+	writes      bool
+	writesSince Feature
+	// lostData is true if the node had records and no longer has them.
+	lostData bool
+}
+
+// storageTable defines the storage states, in the order of a node's life. All other code asks the
+// methods of StorageState, so a new state needs only a row here. Source: Restate's nodeset checker
+// and log server, 1.2 to 1.8.
+var storageTable = []storageTraits{
+	{state: StorageProvisioning, stage: stageProvisioning},
+	{state: StorageReadWrite, stage: stageActive, writes: true},
+	{state: StorageReadOnly, stage: stageDraining, writes: true, writesSince: ReadOnlyAcceptsWrites},
+	{state: StorageGone, stage: stageRetired, lostData: true},
+	{state: StorageDataLoss, stage: stageBlocked, lostData: true},
+	{state: StorageDisabled, stage: stageRetired},
+}
+
 // StorageStates are the known storage states, in the order of a node's life.
-var StorageStates = []StorageState{
-	StorageProvisioning, StorageReadWrite, StorageReadOnly, StorageGone, StorageDataLoss, StorageDisabled,
+var StorageStates = func() (states []StorageState) {
+	for _, row := range storageTable {
+		states = append(states, row.state)
+	}
+	return states
+}()
+
+// unknownStorageState is the meaning of a state that storageTable lacks.
+var unknownStorageState = storageTraits{writes: true}
+
+func (state StorageState) traits() *storageTraits {
+	for i := range storageTable {
+		if storageTable[i].state == state {
+			return &storageTable[i]
+		}
+	}
+	return &unknownStorageState
 }
 
 // Known reports whether the state is one of StorageStates.
-func (state StorageState) Known() bool { return slices.Contains(StorageStates, state) }
+func (state StorageState) Known() bool { return state.traits().stage != 0 }
 
-// HoldsNoData reports whether a node in this state stores no records, and so is excluded from the
-// effective nodeset.
-func (state StorageState) HoldsNoData() bool { return state == StorageDisabled }
+// IsProvisioning reports whether the log server has never started, or may start with an empty disk.
+// Nodes without the log-server role have such a state too.
+func (state StorageState) IsProvisioning() bool { return state.traits().stage == stageProvisioning }
+
+// IsActive reports whether the log server is known to be selected for new nodesets.
+func (state StorageState) IsActive() bool { return state.traits().stage == stageActive }
+
+// IsDraining reports whether the log server serves its records, but is selected for no new nodeset.
+func (state StorageState) IsDraining() bool { return state.traits().stage == stageDraining }
+
+// AwaitsRepair reports whether the log server lost its data, and refuses to start until the
+// operator restores its disk or allows an empty one.
+func (state StorageState) AwaitsRepair() bool { return state.traits().stage == stageBlocked }
+
+// IsRetired reports whether the log server is not expected to start again.
+func (state StorageState) IsRetired() bool { return state.traits().stage == stageRetired }
+
+// HasLostData reports whether the log server had records and no longer has them.
+func (state StorageState) HasLostData() bool { return state.traits().lostData }
+
+// HoldsNoData reports whether a node in this state was retired in order, so that it stores no
+// records and is excluded from the effective nodeset.
+func (state StorageState) HoldsNoData() bool { return state.IsRetired() && !state.HasLostData() }
 
 // Authoritative reports whether the absence of a record from a node in this state proves that it
-// was never written there. That holds for all states but data-loss; Restate's own checker also
-// treats gone and disabled as authoritative.
-func (state StorageState) Authoritative() bool { return state != StorageDataLoss }
+// was never written there. Restate's own checker also treats retired nodes as authoritative.
+func (state StorageState) Authoritative() bool { return !state.AwaitsRepair() }
 
 // AcceptsWrites reports whether a node in this state takes records of a nodeset that already names
-// it. Read-only does since Restate 1.4.3, and counts as doing so where the release is not known.
+// it. Where that depends on the release and the release is unknown, the result is true.
 func (state StorageState) AcceptsWrites(release Release) bool {
-	switch state {
-	case StorageReadOnly:
-		return release.IsZero() || release.AtLeast(1, 4, 3)
-	case StorageProvisioning, StorageGone, StorageDataLoss, StorageDisabled:
-		return false
-	}
-	return true
+	traits := state.traits()
+	return traits.writes && (traits.writesSince == 0 || release.MayHave(traits.writesSince))
 }
 
 // CanRespond reports whether a running node in this state takes part in sealing and in finding the
 // tail. A log server refuses to start in the states disabled and data-loss (Restate 1.7), and gone
 // means that the node will not return.
 func (state StorageState) CanRespond() bool {
-	switch state {
-	case StorageGone, StorageDataLoss, StorageDisabled:
-		return false
-	}
-	return true
+	stage := state.traits().stage
+	return stage != stageBlocked && stage != stageRetired
 }
 
 // WorkerState is the state of a node's worker role. Unrecognized values are preserved.
@@ -103,11 +169,36 @@ const (
 	WorkerDisabled     WorkerState = "disabled"
 )
 
+// workerTable defines the worker states. All other code asks the methods of WorkerState.
+var workerTable = map[WorkerState]stage{
+	WorkerProvisioning: stageProvisioning,
+	WorkerActive:       stageActive,
+	WorkerDraining:     stageDraining,
+	WorkerDisabled:     stageRetired,
+}
+
 // WorkerStates are the known worker states, in the order of a node's life.
-var WorkerStates = []WorkerState{WorkerProvisioning, WorkerActive, WorkerDraining, WorkerDisabled}
+var WorkerStates = statesByStage(workerTable)
+
+func statesByStage[State ~string](table map[State]stage) []State {
+	return slices.SortedFunc(maps.Keys(table), func(a, b State) int { return cmp.Or(cmp.Compare(table[a], table[b]), cmp.Compare(a, b)) })
+}
 
 // Known reports whether the state is one of WorkerStates.
-func (state WorkerState) Known() bool { return slices.Contains(WorkerStates, state) }
+func (state WorkerState) Known() bool { return workerTable[state] != 0 }
+
+// IsProvisioning reports whether the worker has never started. Nodes without the worker role, and
+// all nodes up to Restate 1.3, have such a state too.
+func (state WorkerState) IsProvisioning() bool { return workerTable[state] == stageProvisioning }
+
+// IsActive reports whether the worker is known to be given new replicas.
+func (state WorkerState) IsActive() bool { return workerTable[state] == stageActive }
+
+// IsDraining reports whether the worker keeps its replicas only until others have taken them over.
+func (state WorkerState) IsDraining() bool { return workerTable[state] == stageDraining }
+
+// IsLeaving reports whether the worker is draining or retired.
+func (state WorkerState) IsLeaving() bool { return workerTable[state] >= stageDraining }
 
 // MetadataServerState is the state of a node's metadata server. Unrecognized values are preserved.
 type MetadataServerState string
@@ -120,8 +211,18 @@ const (
 	MetadataMember       MetadataServerState = "member"
 )
 
+// metadataServerTable defines the metadata server states.
+var metadataServerTable = map[MetadataServerState]stage{
+	MetadataProvisioning: stageProvisioning,
+	MetadataStandby:      stageProvisioning,
+	MetadataMember:       stageActive,
+}
+
 // MetadataServerStates are the known metadata server states, in the order of a node's life.
-var MetadataServerStates = []MetadataServerState{MetadataProvisioning, MetadataStandby, MetadataMember}
+var MetadataServerStates = statesByStage(metadataServerTable)
+
+// IsVoter reports whether the metadata server counts toward the metadata quorum.
+func (state MetadataServerState) IsVoter() bool { return metadataServerTable[state] == stageActive }
 
 // ProcessorMode is the role of a partition processor, in lower case. Restate 1.7.3 and later have
 // modes besides Leader and Follower, which are preserved.

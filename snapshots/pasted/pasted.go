@@ -106,7 +106,7 @@ func (o *Output) NodesWithLostData() (nodes []Node) {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(o.nodes)) {
-		if o.nodes[id].StorageState == cluster.StorageDataLoss {
+		if o.nodes[id].StorageState.AwaitsRepair() {
 			nodes = append(nodes, o.nodes[id])
 		}
 	}

@@ -136,7 +136,7 @@ func (s *Setting) IsReadBy(release cluster.Release) bool {
 // HasNoEffectIn reports whether release accepts the setting but ignores it. This fact comes from
 // release notes, since servers do not report it.
 func (s *Setting) HasNoEffectIn(release cluster.Release) bool {
-	return s.Name == "networking.http2-adaptive-window" && release.AtLeast(1, 8, 0)
+	return s.Name == "networking.http2-adaptive-window" && release.Has(cluster.IgnoresAdaptiveWindow)
 }
 
 // IgnoredPrefix returns the shortest prefix of a setting's name that release does not read: the

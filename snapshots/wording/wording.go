@@ -129,8 +129,12 @@ func NounWithIDs[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 	return noun + " " + ranges
 }
 
-// Uncapitalize converts the first letter of text, which must be ASCII, to lower case.
+// Uncapitalize converts the first letter of text, which must be ASCII, to lower case, unless text
+// begins with a node id or with the name of a product.
 func Uncapitalize(text string) string {
+	if word, _, _ := strings.Cut(text, " "); looksLikeNodeID(strings.TrimRight(word, ",:.")) || word == "Restate" || word == "Kafka" {
+		return text
+	}
 	first := min(len(text), 1)
 	return strings.ToLower(text[:first]) + text[first:]
 }

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"testing"
 
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
 )
@@ -28,7 +29,7 @@ const (
 
 // measurableReleases returns the releases of the settings table that are on npm, oldest first.
 func measurableReleases() []cluster.Release {
-	return slices.DeleteFunc(slices.Clone(serverconfig.TestedReleases()), func(r cluster.Release) bool { return !r.AtLeast(1, 6, 0) })
+	return slices.DeleteFunc(slices.Clone(serverconfig.TestedReleases()), func(r cluster.Release) bool { return r.Compare(compat.Release(6, 0)) < 0 })
 }
 
 // newestPatch returns the newest measurable release 1.minor.x, or the zero value.
@@ -153,7 +154,7 @@ func (w *workload) measure(h history, guesses []cluster.Release) string {
 	try := func(release cluster.Release, options ...string) bool {
 		restore()
 		// as the release notes of 1.8.0 require
-		if h.release.AtLeast(1, 8, 0) && release.Minor == 7 {
+		if h.release.Has(cluster.VqueuesByDefault) && release.Minor == 7 {
 			options = append(options, vqueuesOption)
 		}
 		w.restartOn(release.String(), verifying, options...)

@@ -19,6 +19,7 @@ import (
 	_ "github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -232,7 +233,7 @@ func TestSettingsMatchServers(t *testing.T) {
 					t.Error(err)
 					return false, false
 				}
-				for _, f := range analyze.Check(s, rules.All(), analyze.Options{Target: release}).Findings {
+				for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{Target: release}).Findings {
 					ignored = ignored || f.Rule == "setting-ignored"
 					refused = refused ||
 						f.Rule == "setting-unusable" && f.Title[:len(name)] == name && !strings.Contains(f.Title, " needs ")

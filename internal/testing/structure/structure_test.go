@@ -119,6 +119,16 @@ func TestRedirections_AreNotConstant(t *testing.T) {
 	})
 }
 
+// A new state or release must need only a row in a table of package cluster.
+func TestStatesAndReleases_AreComparedOnlyInCluster(t *testing.T) {
+	comparison := regexp.MustCompile(`([=!]= |case )cluster\.(Storage|Worker)[A-Z]|[=!]= cluster\.MetadataMember|cluster\.Release\{Major: 1, Minor: \d+(, Patch: \d+)?\}\)`)
+	forEachSourceFile(t, func(name string, source []byte) {
+		if found := comparison.Find(source); found != nil && !strings.HasPrefix(name, "internal/testing/") {
+			t.Errorf("%s has %q: ask a method of the state, or Release.Has", name, found)
+		}
+	})
+}
+
 // Without package property, rapid would draw a new seed for each run.
 func TestProperties_HaveFixedSeed(t *testing.T) {
 	all, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedImports, Dir: root, Tests: true}, "./...")

@@ -1,0 +1,403 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// A Condition is one fact about the health of a cluster. Status.Service and Status.Headline follow
+// from the conditions. Which fields are set depends on Kind, and lists of ids are in ascending
+// order.
+type Condition struct {
+	Kind Kind `json:"kind"`
+	// Cause refines Kind where the capture shows more. It is empty otherwise.
+	Cause      Cause                 `json:"cause,omitempty"`
+	Nodes      []cluster.NodeID      `json:"nodes,omitempty"`
+	Logs       []cluster.LogID       `json:"logs,omitempty"`
+	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+	// Peers are the nodes from which Nodes are unreachable.
+	Peers    []cluster.NodeID `json:"peers,omitempty"`
+	Document documents.Kind   `json:"document,omitempty"`
+	// Name is the zone, release, store, address or rule that the condition is about.
+	Name string `json:"name,omitempty"`
+	// Text states the condition in one or two sentences. It is nil if the headline omits the
+	// condition in favour of a more urgent one.
+	Text message.Message `json:"text,omitempty"`
+
+	count, total int            // numbers that only the sentence needs
+	lost         []LostEvidence // for AvailabilityUnknown
+}
+
+// IsStated reports whether the headline states the condition.
+func (c *Condition) IsStated() bool { return c.Text != nil }
+
+// ForNode returns the part of the condition that concerns one of its Nodes, without a Text.
+func (c *Condition) ForNode(id cluster.NodeID) Condition {
+	part := *c
+	part.Nodes, part.Text = []cluster.NodeID{id}, nil
+	if len(c.Nodes) > 1 {
+		part.Name, part.Peers = "", nil // these describe the whole group
+	}
+	return part
+}
+
+// A Kind classifies a Condition. Every Fault is a Kind too. The values appear in JSON reports.
+type Kind string
+
+// The kinds of outage.
+const (
+	// NoResponse means that no server returned metadata, for a reason that implies an outage. Cause
+	// is the snapshots.FailureReason.
+	NoResponse Kind = "no-response"
+	// ServersUnjoined means that server logs show servers that never joined a cluster.
+	ServersUnjoined Kind = "servers-unjoined"
+	// MigratingMetadata means that all nodes run in metadata migration mode.
+	MigratingMetadata Kind = "migrating-metadata"
+	// NoPartitions means that the partition table is empty.
+	NoPartitions Kind = "no-partitions"
+	// OneSidedOutage means that the responsive nodes see an outage, which may not exist for the
+	// others.
+	OneSidedOutage        Kind = "one-sided-outage"
+	PartitionsUnavailable Kind = "partitions-unavailable"
+	LogsUnwritable        Kind = "logs-unwritable"
+	MetadataUnavailable   Kind = "metadata-unavailable"
+)
+
+// The kinds of condition that leave the availability unknown.
+const (
+	// NothingCaptured means that no server returned metadata, for a reason that says nothing about
+	// the cluster. Cause is the snapshots.FailureReason.
+	NothingCaptured Kind = "nothing-captured"
+	// NotAssessed means that the input lacks the complete nodes configuration of one cluster.
+	NotAssessed Kind = "not-assessed"
+	// ConfigurationOnly means that the input has only server configuration.
+	ConfigurationOnly Kind = "configuration-only"
+	// AvailabilityUnknown means that the capture does not show the state of the metadata store, or
+	// of Logs or Partitions.
+	AvailabilityUnknown Kind = "availability-unknown"
+	// DataDirsMissing means that a capture of data directories lacks those of Nodes.
+	DataDirsMissing Kind = "data-directories-missing"
+)
+
+// The kinds of fault in a cluster that may be available.
+const (
+	// SelfProvisioned is described at Status.SelfProvisioned.
+	SelfProvisioned Kind = "self-provisioned"
+	// TooFewLogServers means that no new segment can be placed on the log servers that are up.
+	TooFewLogServers Kind = "too-few-log-servers"
+	// ReplicationTooHigh means that the logs need more copies than the cluster has log servers.
+	ReplicationTooHigh Kind = "replication-too-high"
+	LogsSealed         Kind = "logs-sealed"
+	SchedulerDisabled  Kind = "scheduler-disabled"
+	// StoreDefective means that the metadata store cannot supply metadata that the cluster has been
+	// using. Cause is the snapshots.StoreDefectKind.
+	StoreDefective Kind = "store-defective"
+	// DocumentUndecodable means that the store holds a change that the nodes rejected.
+	DocumentUndecodable Kind = "document-undecodable"
+	// RestartUnsafe accompanies StoreDefective and DocumentUndecodable.
+	RestartUnsafe Kind = "restart-unsafe"
+	// NodesDown means that nodes are unresponsive which the cluster depends on.
+	NodesDown Kind = "nodes-down"
+	// NodesLostData means that log servers are down because they lost their data.
+	NodesLostData   Kind = "nodes-lost-data"
+	ReplicasUnready Kind = "replicas-unready"
+	// IngressHangs means that reads through Nodes timed out, and no fault of a node explains that.
+	IngressHangs  Kind = "ingress-hangs"
+	NodesStarting Kind = "nodes-starting"
+	// RemovedVoters means that removed nodes still count toward the metadata quorum.
+	RemovedVoters Kind = "removed-voters"
+	// SequencersIsolated means that Nodes cannot write to log servers that have been healthy.
+	SequencersIsolated Kind = "sequencers-isolated"
+	// Reported means that the rule Name found a fault that the assessment does not know. See
+	// Status.With.
+	Reported Kind = "reported"
+)
+
+// The kinds of condition about data.
+const (
+	// UnderReplicated means that the copies of some records on Nodes are missing.
+	UnderReplicated Kind = "under-replicated"
+	RecordsLost     Kind = "records-lost"
+	// ReplicasAhead is RecordsLost as the cause of PartitionsUnavailable: replicas applied records
+	// that their logs no longer have.
+	ReplicasAhead  Kind = "replicas-ahead-of-log"
+	SnapshotsAhead Kind = "snapshots-ahead-of-log"
+	// CannotRebuild means that the logs of Partitions were trimmed beyond their usable snapshots.
+	CannotRebuild Kind = "cannot-rebuild"
+	// DisksNeeded means that the partition stores on Nodes may hold the only copy of some data.
+	DisksNeeded Kind = "disks-needed"
+	// PossiblyWiped is described at DataLoss.PossiblyWiped.
+	PossiblyWiped Kind = "possibly-wiped"
+)
+
+// The kinds of condition about redundancy.
+const (
+	// SinglePointOfFailure means that the layout of the cluster, and not a fault, makes nodes
+	// critical.
+	SinglePointOfFailure Kind = "single-point-of-failure"
+	// CriticalNodes means that the loss of any one of Nodes would, or could, cause an outage.
+	CriticalNodes Kind = "critical-nodes"
+	SingleNode    Kind = "single-node"
+	// FaultTolerant means that any one node can be lost. Name is a zone that cannot.
+	FaultTolerant Kind = "fault-tolerant"
+)
+
+// The kinds of condition that limit the scope of the others.
+const (
+	// OnlyDataDirs means that the capture consists of data directories, so the cluster is probably
+	// down.
+	OnlyDataDirs Kind = "only-data-directories"
+	// ClaimsUnknown means that the capture does not show whether data is safe, or which failures
+	// the cluster tolerates.
+	ClaimsUnknown Kind = "claims-unknown"
+	// LivenessUnknown means that every registered node is assumed to be up.
+	LivenessUnknown Kind = "liveness-unknown"
+	// AllAvailable means that the cluster was observed, and that no other condition applies.
+	AllAvailable Kind = "all-available"
+)
+
+// A Cause refines the Kind of a Condition. The values appear in JSON reports.
+type Cause string
+
+// The values of Cause, grouped by the kind that they refine.
+const (
+	// PartitionsUnavailable
+	causeSchemaUnreadable Cause = "schema-unreadable"
+	causeNoIngress        Cause = "no-ingress"
+	causeElectionFrozen   Cause = "election-frozen"
+	causeForeignSnapshots Cause = "foreign-snapshots"
+	// MetadataUnavailable
+	causeStoreUnreadable   Cause = "store-unreadable"
+	causeStoreUnresponsive Cause = "store-unresponsive"
+	// NotAssessed
+	causeMixedClusters  Cause = "mixed-clusters"
+	causePartlyReadable Cause = "partly-readable"
+	causeStoreDefective Cause = "store-defective"
+	causeOnlyRepository Cause = "only-repository"
+	// AvailabilityUnknown and ClaimsUnknown
+	causeLostEvidence         Cause = "lost-evidence"
+	causeQuorumUnknown        Cause = "quorum-unknown"
+	causeServicesUnknown      Cause = "services-unknown"
+	causePartitionsUnobserved Cause = "partitions-unobserved"
+	causeReleaseTooOld        Cause = "release-too-old"
+	causeDamagedCapture       Cause = "damaged-capture"
+	causeTooLarge             Cause = "too-large"
+	// TooFewLogServers
+	causeNoZone Cause = "no-zone"
+	// NodesDown, whose empty cause means that the processes have exited
+	causeAssumed             Cause = "assumed"
+	causeUnconfirmed         Cause = "unconfirmed"
+	causePossiblyPartitioned Cause = "possibly-partitioned"
+	causeOffline             Cause = "offline"
+	// faults of impaired nodes
+	causeBrokenLink Cause = "broken-link"
+	// IngressHangs
+	causeAllReads Cause = "all-reads"
+	// UnderReplicated
+	causeUndetectedLoss Cause = "undetected-loss"
+	// SinglePointOfFailure, whose empty cause is for partitions without redundancy
+	causeOnlyMetadataServer Cause = "only-metadata-server"
+	causeTwoVoters          Cause = "two-voters"
+	causeOnlyIngress        Cause = "only-ingress"
+	// CriticalNodes
+	causeUncertain Cause = "uncertain"
+	causeAllNodes  Cause = "all-nodes"
+)
+
+// A Topic ranks conditions and findings by urgency.
+type Topic int
+
+// The topics, the most urgent first.
+const (
+	TopicOutage  Topic = iota + 1 // a part of the cluster is unavailable
+	TopicUnknown                  // it may be
+	TopicFault                    // a node, a replica or the metadata store is down or impaired
+	TopicData
+	TopicRedundancy
+	TopicHousekeeping
+	TopicScope // what the capture does not show
+)
+
+// kindTraits is the meaning of one Kind.
+type kindTraits struct {
+	kind  Kind
+	topic Topic
+	// service is the best availability of a cluster with the condition, or "" for any.
+	service Service
+	// isFault is true if the condition is a defect in its own right, and not the consequence of
+	// another. Some rule then has to report it.
+	isFault bool
+	// perNode is true for a fault that each of the condition's nodes has on its own.
+	perNode bool
+	// phrase is set for a fault that each of the condition's partitions, or else of its logs, has on
+	// its own. It is the predicate of a sentence about them.
+	phrase message.Template
+	// yields is true if the headline states the condition only as its main problem: unless it has
+	// stated an outage, or another condition that yields.
+	yields   bool
+	sentence sentenceFunc
+}
+
+// kindTable defines the kinds, in the order in which the headline states them.
+var kindTable = slices.Concat([]kindTraits{
+	{kind: SelfProvisioned, topic: TopicFault, isFault: true, sentence: say("{nodes} provisioned its own cluster, which no other node has joined.")},
+
+	{kind: NoResponse, topic: TopicOutage, service: Outage, isFault: true, sentence: sayCaptureFailure},
+	{kind: ServersUnjoined, topic: TopicOutage, service: Outage, isFault: true, sentence: say("{} {has|have} not joined a cluster.")},
+	{kind: MigratingMetadata, topic: TopicOutage, service: Outage, isFault: true,
+		sentence: say("The cluster serves no requests: all nodes run in metadata migration mode.")},
+	{kind: NoPartitions, topic: TopicOutage, service: Outage, isFault: true, yields: true,
+		sentence: say("The cluster has no partitions, so it serves no requests.")},
+	{kind: OneSidedOutage, topic: TopicOutage, service: Outage, yields: true, sentence: sayOneSidedOutage},
+	{kind: PartitionsUnavailable, topic: TopicOutage, service: Outage, isFault: true, yields: true,
+		phrase: "{is|are} unavailable", sentence: sayPartitionsUnavailable},
+	{kind: LogsUnwritable, topic: TopicOutage, service: Outage, isFault: true,
+		phrase: "{is|are} not writable", sentence: sayLogsUnwritable},
+	{kind: ReplicationTooHigh, topic: TopicOutage, isFault: true,
+		sentence: say("The configured log replication needs {total} log servers, but the cluster has only {count}.")},
+	{kind: MetadataUnavailable, topic: TopicOutage, service: Outage, isFault: true, yields: true, sentence: sayMetadataUnavailable},
+
+	{kind: NothingCaptured, topic: TopicUnknown, service: ServiceUnknown, sentence: sayCaptureFailure},
+	{kind: NotAssessed, topic: TopicUnknown, service: ServiceUnknown, sentence: sayNotAssessed},
+	{kind: ConfigurationOnly, topic: TopicUnknown, service: ServiceUnknown, sentence: sayConfigurationOnly},
+	{kind: DataDirsMissing, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: say(
+		"The input has only data directories. The logs cannot be fully checked, because the input lacks the log data of {nodes}.")},
+	{kind: AvailabilityUnknown, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: sayAvailabilityUnknown},
+
+	{kind: TooFewLogServers, topic: TopicFault, service: Degraded, yields: true, sentence: sayTooFewLogServers},
+	{kind: LogsSealed, topic: TopicFault, service: Degraded, isFault: true, yields: true,
+		phrase: "{is|are} sealed", sentence: sayLogsSealed},
+	{kind: OnlyDataDirs, topic: TopicFault, yields: true, sentence: sayOnlyDataDirs},
+	{kind: SchedulerDisabled, topic: TopicFault, isFault: true,
+		sentence: say("{nodes} {runs|run} with the maintenance option worker.disable-scheduler.")},
+	{kind: StoreDefective, topic: TopicFault, service: Degraded, isFault: true, sentence: sayStoreDefect},
+	{kind: DocumentUndecodable, topic: TopicFault, sentence: say("Restate cannot load the {document} from the metadata store. " +
+		"The last valid {document} may exist only in the memory of a running server.")},
+	{kind: RestartUnsafe, topic: TopicFault, sentence: say("Do not restart any node.")},
+	{kind: NodesDown, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayNodesDown},
+	{kind: NodesLostData, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: say("{nodes} {has|have} lost {its|their} log data.")},
+	{kind: ReplicasUnready, topic: TopicFault, service: Degraded, isFault: true,
+		phrase: "{has a replica that is|have replicas that are} not ready", sentence: sayReplicasUnready},
+}, faultKinds(), []kindTraits{
+	{kind: Reported, topic: TopicFault, service: Degraded, sentence: func(_ *Status, c *Condition) message.Message { return c.Text }},
+	{kind: IngressHangs, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayIngressHangs},
+	{kind: NodesStarting, topic: TopicFault, sentence: say("{nodes} {is|are} still starting.")},
+	{kind: RemovedVoters, topic: TopicFault, isFault: true, perNode: true,
+		sentence: say("{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")},
+	{kind: SequencersIsolated, topic: TopicFault, isFault: true, perNode: true, sentence: say("{nodes} cannot reach enough log servers.")},
+
+	{kind: UnderReplicated, topic: TopicData, sentence: sayUnderReplicated},
+	{kind: RecordsLost, topic: TopicData, isFault: true,
+		phrase: "{has|have} lost records from {its log|their logs}", sentence: sayRecordsLost},
+	{kind: ReplicasAhead, topic: TopicData, sentence: sayRecordsLost},
+	{kind: SnapshotsAhead, topic: TopicData, isFault: true,
+		phrase:   "{has a snapshot that is|have snapshots that are} newer than the log",
+		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.")},
+	{kind: CannotRebuild, topic: TopicData, isFault: true,
+		phrase: "cannot be rebuilt on another node", sentence: say(
+			"{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.")},
+	{kind: DisksNeeded, topic: TopicData, sentence: sayDisksNeeded},
+	{kind: PossiblyWiped, topic: TopicData, isFault: true, perNode: true, sentence: say("{nodes} may have lost records.")},
+
+	{kind: SinglePointOfFailure, topic: TopicRedundancy, isFault: true, sentence: saySinglePointOfFailure},
+	{kind: CriticalNodes, topic: TopicRedundancy, sentence: sayCriticalNodes},
+	{kind: SingleNode, topic: TopicRedundancy, sentence: say("The cluster has only one node.")},
+	{kind: FaultTolerant, topic: TopicRedundancy, sentence: sayFaultTolerant},
+
+	{kind: ClaimsUnknown, topic: TopicScope, sentence: sayClaimsUnknown},
+	{kind: AllAvailable, topic: TopicScope, sentence: say("All logs are writable and all partitions are available.")},
+	{kind: LivenessUnknown, topic: TopicScope, yields: true, sentence: say("The capture does not show which nodes are running.")},
+})
+
+// kindIndex maps each kind to its index in kindTable.
+var kindIndex = func() map[Kind]int {
+	index := make(map[Kind]int, len(kindTable))
+	for i := range kindTable {
+		index[kindTable[i].kind] = i
+	}
+	return index
+}()
+
+// traits returns the row of kindTable, or the zero value for a kind that a saved report made up.
+func (k Kind) traits() kindTraits {
+	if i, known := kindIndex[k]; known {
+		return kindTable[i]
+	}
+	return kindTraits{}
+}
+
+// Topic returns the urgency of conditions of this kind.
+func (k Kind) Topic() Topic { return k.traits().topic }
+
+// IsFault reports whether conditions of this kind are defects in their own right, which a rule has
+// to report. The other kinds are consequences, advice, or limits of the capture.
+func (k Kind) IsFault() bool { return k.traits().isFault }
+
+// IsAboutNodes reports whether the kind is a fault that each of a condition's nodes has on its own.
+func (k Kind) IsAboutNodes() bool { return k.traits().perNode }
+
+// Phrase returns the predicate, such as "is unavailable", for the given number of partitions or
+// logs with a fault of this kind. It returns "" for a kind that is not about each of them.
+func (k Kind) Phrase(count int) string { return k.traits().phrase.Inflect(count) }
+
+// Has reports whether the status has a condition of the given kind.
+func (st *Status) Has(kind Kind) bool {
+	return slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Kind == kind })
+}
+
+// add records a condition.
+func (st *Status) add(c Condition) { st.Conditions = append(st.Conditions, c) }
+
+// addIfAny records a condition, unless it lists no node, log or partition.
+func (st *Status) addIfAny(c Condition) {
+	if len(c.Nodes)+len(c.Logs)+len(c.Partitions) > 0 {
+		st.add(c)
+	}
+}
+
+// service returns the availability that the conditions so far allow.
+func (st *Status) service() Service {
+	worst := 0
+	for i := range st.Conditions {
+		worst = max(worst, slices.Index(serviceBySeverity, st.Conditions[i].Kind.traits().service))
+	}
+	return serviceBySeverity[worst]
+}
+
+// conclude orders the conditions, and derives Service and Headline from them.
+func (st *Status) conclude() {
+	slices.SortStableFunc(st.Conditions, func(a, b Condition) int { return kindIndex[a.Kind] - kindIndex[b.Kind] })
+	st.Service, st.Headline = st.service(), nil
+	hasMainProblem := false
+	for i := range st.Conditions {
+		c := &st.Conditions[i]
+		if traits := c.Kind.traits(); !traits.yields || !hasMainProblem {
+			c.Text = traits.sentence(st, c)
+			hasMainProblem = hasMainProblem || traits.yields || traits.topic == TopicOutage
+		}
+		st.Headline = append(st.Headline, c.Text...)
+	}
+}
+
+// With returns a copy of the status with additional conditions of the kind Reported, each of which
+// must have its Text. They degrade the cluster. The model does not know their effect on a further
+// failure, so the copy does not claim that one is tolerated. st must not have been decoded from a
+// report.
+func (st *Status) With(reported ...Condition) *Status {
+	degraded := *st
+	degraded.Conditions = append(filter(st.Conditions, func(c Condition) bool {
+		return c.Kind != FaultTolerant && c.Kind != AllAvailable
+	}), reported...)
+	if degraded.FaultTolerance == ToleratesAnyNode {
+		degraded.FaultTolerance = ToleranceUnknown
+	}
+	degraded.conclude()
+	return &degraded
+}
+
+// Describe returns the sentence for c, which may be a part of one of the status's conditions, such
+// as one of its nodes. st must not have been decoded from a report.
+func (st *Status) Describe(c Condition) message.Message { return c.Kind.traits().sentence(st, &c) }

@@ -1,0 +1,137 @@
+package health
+
+import (
+	"maps"
+	"slices"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+)
+
+// A FaultTolerance says which node failures a cluster survives.
+type FaultTolerance string
+
+// The values of FaultTolerance.
+const (
+	// ToleratesAnyNode means that the cluster stays available if any single node fails.
+	ToleratesAnyNode FaultTolerance = "any-one-node"
+	// ToleratesNone means that the capture shows an outage, data at risk, or a node whose failure
+	// causes an outage.
+	ToleratesNone    FaultTolerance = "none"
+	ToleranceUnknown FaultTolerance = "unknown"
+)
+
+// faultTolerance decides Status.FaultTolerance. Both definite answers need evidence.
+func (a *assessor) faultTolerance() FaultTolerance {
+	st, critical := a.status, a.status.CriticalNodes()
+	switch service := st.service(); {
+	case service == Outage, st.Data == AtRisk, st.Data == Lost, len(st.StoreDefects) > 0, st.Has(TooFewLogServers):
+		return ToleratesNone
+	case service == ServiceUnknown:
+		return ToleranceUnknown
+	// a node can seem critical only because the rows of the others are lost
+	case st.LacksEvidence(ClaimFaultTolerant) && len(st.Unresponsive)+len(st.Impaired) == 0 && st.Metadata.State != NoRedundancy:
+		return ToleranceUnknown
+	case slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return st.impacts[id].certain }):
+		return ToleratesNone
+	case len(critical) > 0, st.LacksEvidence(ClaimFaultTolerant), st.RedundancyIncomplete, len(st.HangingIngresses()) > 0,
+		st.Has(PossiblyWiped), st.Has(OnlyDataDirs), a.isPlacementUnobserved():
+		return ToleranceUnknown
+	}
+	return ToleratesAnyNode
+}
+
+// isPlacementUnobserved reports whether the capture does not show which replicas could take over.
+func (a *assessor) isPlacementUnobserved() bool {
+	return a.hasUnknownPlacement || a.status.Basis == Observed && (a.snapshot.Live == nil || len(a.snapshot.Live.Processors) == 0)
+}
+
+// addRedundancy adds the effect of one more node failure. That effect is of no interest while the
+// cluster may have an outage, or while no node may restart anyway.
+func (a *assessor) addRedundancy() {
+	st, service := a.status, a.status.service()
+	if st.Has(StoreDefective) || service != Degraded && (service != ServiceAvailable || st.Has(OnlyDataDirs)) {
+		return
+	}
+	critical := Condition{Kind: CriticalNodes, Nodes: st.CriticalNodes()}
+	switch {
+	case st.FaultTolerance == ToleratesAnyNode:
+		st.add(Condition{Kind: FaultTolerant, Name: a.criticalZone()})
+	case len(critical.Nodes) == 0 && st.FaultTolerance == ToleranceUnknown && a.isPlacementUnobserved() && !st.LacksEvidence(ClaimFaultTolerant):
+		st.add(Condition{Kind: ClaimsUnknown, Cause: causePartitionsUnobserved})
+	case len(critical.Nodes) == 0:
+	case len(a.evidence.NodeStates) == 1 && len(st.Impaired) == 0:
+		st.add(Condition{Kind: SingleNode, Nodes: critical.Nodes})
+	default:
+		if len(critical.Nodes) == len(a.upNodes(anyNode)) {
+			critical.Cause = causeAllNodes
+		} else if slices.ContainsFunc(critical.Nodes, func(id cluster.NodeID) bool { return !st.impacts[id].certain }) {
+			critical.Cause = causeUncertain
+		}
+		st.add(critical)
+		a.addSinglePointsOfFailure(service)
+	}
+	if st.RedundancyIncomplete {
+		st.add(Condition{Kind: ClaimsUnknown, Cause: causeTooLarge})
+	}
+}
+
+// addSinglePointsOfFailure adds the reasons why nodes are critical, where no fault explains it.
+func (a *assessor) addSinglePointsOfFailure(service Service) {
+	st := a.status
+	if len(a.evidence.NodeStates) == 1 {
+		return
+	}
+	voters := a.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })
+	if len(voters) == 1 && st.IsCritical(voters[0]) {
+		st.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyMetadataServer, Nodes: voters})
+	}
+	if service == ServiceAvailable && len(voters) == 2 && st.Metadata.State == NoRedundancy {
+		st.add(Condition{Kind: SinglePointOfFailure, Cause: causeTwoVoters, Nodes: voters})
+	}
+	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); len(ingress) == 1 && st.IsCritical(ingress[0]) {
+		st.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyIngress, Nodes: ingress})
+	}
+	if service == ServiceAvailable && !st.Has(SinglePointOfFailure) {
+		st.addIfAny(Condition{Kind: SinglePointOfFailure, Partitions: st.Partitions.NoRedundancy})
+	}
+}
+
+// addScope adds what the capture does not show about a cluster that may be available.
+func (a *assessor) addScope() {
+	st := a.status
+	if service := st.service(); service == ServiceAvailable || service == Degraded {
+		unproven := slices.DeleteFunc(a.upNodes(anyNode), st.IsCritical)
+		if st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe) || st.LacksEvidence(ClaimFaultTolerant) && len(unproven) > 0 {
+			st.add(Condition{Kind: ClaimsUnknown, Cause: causeLostEvidence, Nodes: unproven})
+		}
+	}
+	if st.Basis == MetadataOnly {
+		st.add(Condition{Kind: LivenessUnknown})
+	} else if len(st.Conditions) == 0 {
+		st.add(Condition{Kind: AllAvailable})
+	}
+}
+
+// maxSimulatedZones is the largest number of zones for which zone failures are simulated.
+const maxSimulatedZones = 16
+
+// criticalZone returns the first zone whose loss would cause an outage. It returns "" if there is
+// none, if the cluster has only one zone or too many, or if the caller assumed failures.
+func (a *assessor) criticalZone() string {
+	zones := make(map[cluster.Location][]cluster.NodeID)
+	for _, id := range a.upNodes(anyNode) {
+		if zone, located := a.evidence.Node(id).Location.Domain(cluster.ZoneScope); located {
+			zones[zone] = append(zones[zone], id)
+		}
+	}
+	if len(zones) < 2 || len(zones) > maxSimulatedZones || a.status.hasAssumedFailures {
+		return ""
+	}
+	for _, zone := range slices.SortedFunc(maps.Keys(zones), cluster.Location.Compare) {
+		if a.status.HasOutageIn(a.status.details.Scenarios.Without(zones[zone]...)) {
+			return zone.String()
+		}
+	}
+	return ""
+}

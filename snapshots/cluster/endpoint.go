@@ -1,0 +1,53 @@
+package cluster
+
+import (
+	"net/netip"
+	"net/url"
+	"strings"
+)
+
+// An Endpoint is a parsed and normalized network address.
+type Endpoint struct {
+	// Scheme is in lower case, such as "http" or "unix".
+	Scheme string
+	// Host is a lower-case name or an IP address in canonical form. Host and Port are empty for a
+	// Unix socket.
+	Host, Port string
+	// IP is the zero value if Host is a name.
+	IP netip.Addr
+}
+
+// ParseEndpoint parses an address of the form http://host:port/, https://host:port/, unix:/path or
+// host:port. The port defaults to that of the scheme. The result is false if the address has no
+// valid host.
+func ParseEndpoint[Address ~string](input Address) (Endpoint, bool) {
+	address := string(input)
+	if strings.HasPrefix(address, "unix:") {
+		return Endpoint{Scheme: "unix"}, true
+	}
+	if !strings.Contains(address, "://") {
+		address = "http://" + address
+	}
+	parsed, err := url.Parse(address)
+	if err != nil || parsed.Hostname() == "" {
+		return Endpoint{}, false
+	}
+	e := Endpoint{Scheme: strings.ToLower(parsed.Scheme), Host: strings.ToLower(parsed.Hostname()), Port: parsed.Port()}
+	if ip, err := netip.ParseAddr(e.Host); err == nil {
+		e.IP = ip.Unmap()
+		e.Host = e.IP.String()
+	}
+	if e.Port == "" {
+		e.Port = map[string]string{"http": "80", "https": "443"}[e.Scheme]
+	}
+	return e, true
+}
+
+// IsLoopback reports whether the endpoint is a loopback address, a localhost name or a Unix socket.
+func (e Endpoint) IsLoopback() bool {
+	return e.Scheme == "unix" || e.IP.IsLoopback() || e.Host == "localhost" || strings.HasSuffix(e.Host, ".localhost")
+}
+
+// IsHostLocal reports whether the endpoint is unreachable from other machines, because it is a
+// loopback or an unspecified address.
+func (e Endpoint) IsHostLocal() bool { return e.IsLoopback() || e.IP.IsUnspecified() }

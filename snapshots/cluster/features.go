@@ -1,0 +1,104 @@
+package cluster
+
+// A Feature is a capability or a behaviour that Restate has from some release on. Code that depends
+// on the release asks for a Feature instead of comparing version numbers.
+type Feature uint8
+
+// The features, from the oldest to the newest.
+const (
+	// ReplicaSets means that the epoch metadata of a partition holds its replica set.
+	ReplicaSets Feature = iota + 1
+	// ReadOnlyAcceptsWrites means that a read-only log server takes records of the nodesets that
+	// name it.
+	ReadOnlyAcceptsWrites
+	// IngressNeedsRole means that only nodes with the role http-ingress accept requests.
+	IngressNeedsRole
+	// DiscoveryNeedsProtocolV5 means that a deployment with an older service protocol than V5
+	// cannot be registered.
+	DiscoveryNeedsProtocolV5
+	// RejectsOldProtocols means that new invocations of a deployment with an older service protocol
+	// than V5 fail.
+	RejectsOldProtocols
+	// NodeTables means that each node provides its rows of the tables loglet_workers and config.
+	NodeTables
+	// FeatureFlags means that the nodes configuration and the status of a partition list their
+	// features.
+	FeatureFlags
+	// ConvertsLegacySchema means that a node converts a schema registry in the format of 1.4 when
+	// it starts.
+	ConvertsLegacySchema
+	// LeadershipPolicy means that the leader election of a partition can be frozen or pinned.
+	LeadershipPolicy
+	// ReadsProveLeader means that a response to an ingress read shows that the partition has a
+	// working leader.
+	ReadsProveLeader
+	// LastReplicaLeads means that the last replica of a replica set is the preferred leader,
+	// instead of the first.
+	LastReplicaLeads
+	// SortedReplicasInLog means that the server log lists replicas by id, and so does not show the
+	// preferred leader.
+	SortedReplicasInLog
+	// LeadershipCommand means that the command `restatectl partitions leader` is named `partitions
+	// leadership`.
+	LeadershipCommand
+	// LogsEveryLeader means that the server log has a line for each new partition leader.
+	LogsEveryLeader
+	// DisableSchedulerOption means that the option worker.disable-scheduler exists.
+	DisableSchedulerOption
+	// ReportsStorageFeatures means that the table partition_state has the column
+	// enabled_storage_features.
+	ReportsStorageFeatures
+	// VqueuesByDefault means that partitions use virtual queues and their scheduler without an
+	// option.
+	VqueuesByDefault
+	// ReadsCompactSchema means that nodes read the schema registry in its compact encoding.
+	ReadsCompactSchema
+	// RejectsLegacySchema means that nodes no longer read a schema registry in the format of 1.4.
+	RejectsLegacySchema
+	// NoClusterHealthPath means that the admin API no longer serves /cluster-health.
+	NoClusterHealthPath
+	// IgnoresAdaptiveWindow means that the option networking.http2-adaptive-window has no effect.
+	IgnoresAdaptiveWindow
+	// DefaultSnapshotInterval means that a snapshot interval is set by default.
+	DefaultSnapshotInterval
+	// WritesCompactSchema means that nodes write the schema registry in its compact encoding
+	// without an option.
+	WritesCompactSchema
+)
+
+// featureTable holds the first release with each feature, and the source of that fact.
+var featureTable = [...]Release{
+	ReplicaSets:              {1, 4, 0, ""},  // Restate's sources
+	ReadOnlyAcceptsWrites:    {1, 4, 3, ""},  // Restate's nodeset checker
+	IngressNeedsRole:         {1, 5, 0, ""},  // release notes of 1.5.0
+	DiscoveryNeedsProtocolV5: {1, 5, 0, ""},  // release notes of 1.5.0; restate#3184, #3877
+	RejectsOldProtocols:      {1, 6, 0, ""},  // release notes of 1.6.0; error RT0020
+	NodeTables:               {1, 7, 0, ""},  // captures of 1.6.2 and 1.7.12
+	FeatureFlags:             {1, 7, 0, ""},  // Restate's sources; 1.6.2 has no such fields
+	ConvertsLegacySchema:     {1, 7, 0, ""},  // restate#4855, #5223
+	LeadershipPolicy:         {1, 7, 0, ""},  // Restate's sources
+	ReadsProveLeader:         {1, 7, 0, ""},  // captures of running clusters
+	LastReplicaLeads:         {1, 7, 0, ""},  // server logs of 1.6.2 and 1.7.2
+	SortedReplicasInLog:      {1, 7, 3, ""},  // server logs of 1.7.2 and 1.7.4
+	LeadershipCommand:        {1, 7, 3, ""},  // Restate's sources
+	LogsEveryLeader:          {1, 7, 4, ""},  // server logs of 1.7.2 and 1.7.4
+	DisableSchedulerOption:   {1, 7, 6, ""},  // the settings that the servers list
+	ReportsStorageFeatures:   {1, 7, 12, ""}, // captures of 1.7.12
+	VqueuesByDefault:         {1, 8, 0, ""},  // release notes and captures of 1.8
+	ReadsCompactSchema:       {1, 8, 0, ""},  // 1.7.12 failed to read what 1.8.1 wrote
+	RejectsLegacySchema:      {1, 8, 0, ""},  // restate#4855, #5223
+	NoClusterHealthPath:      {1, 8, 0, ""},  // the admin API of 1.8.1
+	IgnoresAdaptiveWindow:    {1, 8, 0, ""},  // release notes of 1.8
+	DefaultSnapshotInterval:  {1, 8, 2, ""},  // release notes after 1.8.1
+	WritesCompactSchema:      {1, 9, 0, ""},  // release notes of 1.8
+}
+
+// Since returns the first release that has the feature.
+func (feature Feature) Since() Release { return featureTable[feature] }
+
+// Has reports whether the release has the feature. It returns false for an unknown release (see
+// IsZero), and for a pre-release of the first release with the feature.
+func (release Release) Has(feature Feature) bool { return release.Compare(feature.Since()) >= 0 }
+
+// MayHave is like Has, but returns true for an unknown release.
+func (release Release) MayHave(feature Feature) bool { return release.IsZero() || release.Has(feature) }
