@@ -5,6 +5,7 @@ package safefile
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -56,18 +57,93 @@ func Read(root *os.Root, file string, maxBytes int64) ([]byte, error) {
 	return root.ReadFile(file)
 }
 
-// WritePath is like Write, for a path that the user chose explicitly. If name is a symlink, device
-// or named pipe, WritePath writes through it, not atomically, instead of failing.
-func WritePath(name string, text []byte, permissions fs.FileMode) error {
-	info, err := os.Lstat(name)
-	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
-		return os.WriteFile(name, text, permissions)
+// A File is a file that is being written. End it with Commit or Discard.
+type File struct {
+	file    *os.File
+	written int64
+	// target is the path that Commit replaces by file. It is empty if file is written in place.
+	target string
+}
+
+// Create begins to write the file name, a path that the user chose explicitly. Readers see the
+// previous content until Commit replaces it atomically. An existing file keeps its mode, and must
+// be writable; a new file gets permissions.
+//
+// If name is a symlink, device or named pipe, such as /dev/stdout, it is written in place.
+func Create(name string, permissions fs.FileMode) (*File, error) {
+	before, err := os.Lstat(name)
+	exists := err == nil
+	switch {
+	case exists && !before.Mode().IsRegular():
+		file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, permissions)
+		return &File{file: file}, err
+	case exists && before.Mode()&0o200 == 0:
+		return nil, errReadOnly
 	}
-	root, err := os.OpenRoot(filepath.Dir(name))
+	dir, _ := filepath.Split(name)
+	file, err := os.OpenFile(dir+temporaryName(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, permissions)
+	if err != nil {
+		return nil, err
+	}
+	f := &File{file: file, target: name}
+	if exists {
+		if err := file.Chmod(before.Mode().Perm()); err != nil {
+			f.Discard()
+			return nil, err
+		}
+	}
+	return f, nil
+}
+
+var errReadOnly = errors.New("is read-only")
+
+// temporaryName returns a new name for a hidden file, which collectors of reports ignore.
+func temporaryName() string { return ".restate-lint-" + rand.Text() + ".tmp" }
+
+// Write implements io.Writer.
+func (f *File) Write(text []byte) (int, error) {
+	n, err := f.file.Write(text)
+	f.written += int64(n)
+	return n, err
+}
+
+// Commit closes the file, and makes what was written its whole content.
+func (f *File) Commit() (err error) {
+	if f.target == "" {
+		// devices and pipes cannot be truncated
+		if info, statErr := f.file.Stat(); statErr != nil || info.Mode().IsRegular() {
+			err = f.file.Truncate(f.written)
+		}
+		return cmp.Or(err, f.file.Close())
+	}
+	if err = f.file.Close(); err == nil {
+		err = os.Rename(f.file.Name(), f.target)
+	}
+	if err != nil {
+		f.Discard()
+	}
+	return err
+}
+
+// Discard closes the file, and keeps its previous content unless that was overwritten in place.
+func (f *File) Discard() {
+	_ = f.file.Close() // the content is of no use
+	if f.target != "" {
+		_ = os.Remove(f.file.Name())
+	}
+}
+
+// WritePath writes text to the file name, as Create describes.
+func WritePath(name string, text []byte, permissions fs.FileMode) error {
+	file, err := Create(name, permissions)
 	if err != nil {
 		return err
 	}
-	return errors.Join(Write(root, filepath.Base(name), text, permissions), root.Close())
+	if _, err := file.Write(text); err != nil {
+		file.Discard()
+		return err
+	}
+	return file.Commit()
 }
 
 // Write atomically creates or replaces file, which is relative to root. On error, an existing file
@@ -85,9 +161,9 @@ func Write(root *os.Root, file string, text []byte, permissions fs.FileMode) err
 	case err == nil && !exists:
 		return errors.New("is not a regular file")
 	case exists && before.Mode()&0o200 == 0:
-		return errors.New("is read-only")
+		return errReadOnly
 	}
-	temporary := path.Join(path.Dir(file), ".restate-lint-"+rand.Text()+".tmp")
+	temporary := path.Join(path.Dir(file), temporaryName())
 	err = root.WriteFile(temporary, text, permissions)
 	if err == nil && exists {
 		err = root.Chmod(temporary, before.Mode().Perm())

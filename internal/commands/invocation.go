@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -34,11 +33,10 @@ type invocation struct {
 	Environment
 	commandLine []string // program name and arguments, before reordering
 	// inputs are the captures found so far. Commands refuse to write files into them.
-	inputs      []load.Capture
-	outputs     []*output
-	stdout      *stickyErrorWriter
-	outputFiles []*stickyErrorWriter
-	exitCode    exitCode
+	inputs   []load.Capture
+	outputs  []*output
+	stdout   *stickyErrorWriter
+	exitCode exitCode
 	// readProgress and progress are nil unless progress is shown; see loader.
 	readProgress *load.Progress
 	progress     *progressLine
@@ -48,7 +46,8 @@ type invocation struct {
 type output struct {
 	format format.Format
 	path   string // empty for standard output
-	// writer and options are set by invocation.openOutputs.
+	// The remaining fields are set by invocation.openOutputs. file is nil for standard output.
+	file    *safefile.File
 	writer  *stickyErrorWriter
 	options format.Options
 }
@@ -116,9 +115,7 @@ func (c *invocation) reportIOError(err error) {
 // the exit code. It prints each distinct error of a *multierror.Error as a message of its own. An
 // error that is not an *exitError counts as an I/O error.
 func (c *invocation) finish(err error) exitCode {
-	for _, file := range c.outputFiles {
-		c.reportIOError(fileError(file.name, cmp.Or(file.err, file.dest.(io.Closer).Close())))
-	}
+	c.commitOutputs()
 	if c.stdout.err != nil {
 		c.reportIOError(fmt.Errorf("standard output: %w", safefile.StripPath(c.stdout.err)))
 	}

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/golden/safefile"
 )
 
 // A formatFlag is a repeatable --format flag together with the formats that its command supports.
@@ -157,8 +157,8 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 // formatForFile returns the format that the file's extension implies, or the default format.
 func formatForFile(file string) string {
 	extension := strings.ToLower(strings.TrimPrefix(filepath.Ext(file), "."))
-	if extension == "md" {
-		return "markdown"
+	if name, known := map[string]string{"md": "markdown", "prom": "prometheus"}[extension]; known {
+		return name
 	} else if slices.Contains(formatNames(format.Formats()), extension) {
 		return extension
 	}
@@ -166,7 +166,7 @@ func formatForFile(file string) string {
 }
 
 // openOutputs creates the output files, after checking that none is inside a capture. It reports
-// every file that cannot be opened, and truncates existing files only if all could be opened. Files
+// every file that cannot be opened, and then changes none. commitOutputs replaces them. Files
 // do not inherit the colors and width of a terminal on standard output.
 func (c *invocation) openOutputs(options format.Options) error {
 	var errs *multierror.Error
@@ -178,40 +178,49 @@ func (c *invocation) openOutputs(options format.Options) error {
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	var files []*os.File
 	for _, o := range c.outputs {
 		o.writer, o.options = c.stdout, options
 		if o.path == "" {
 			continue
 		}
-		file, err := os.OpenFile(o.path, os.O_RDWR|os.O_CREATE, 0o666) //nolint:gosec // not secret; the umask applies
+		file, err := safefile.Create(o.path, 0o666) // not secret; the umask applies
 		if err != nil {
 			errs = multierror.Append(errs, fileError(o.path, err))
 			continue
 		}
-		files = append(files, file)
-		o.writer = &stickyErrorWriter{name: o.path, dest: file}
-		c.outputFiles = append(c.outputFiles, o.writer)
+		o.writer, o.file = &stickyErrorWriter{name: o.path, dest: file}, file
 		if isTerminal(c.Stdout) {
 			o.options.Text.Palette, o.options.Text.Width = format.Palette{}, 0
 		}
 	}
-	if err := errs.ErrorOrNil(); err != nil {
-		return err
-	}
-	for _, file := range files {
-		// devices and pipes cannot be truncated
-		if info, err := file.Stat(); err != nil || info.Mode().IsRegular() {
-			errs = multierror.Append(errs, fileError(file.Name(), file.Truncate(0)))
+	for _, o := range c.outputs {
+		if errs.ErrorOrNil() != nil && o.file != nil {
+			o.file.Discard()
+			o.file = nil
 		}
 	}
 	return errs.ErrorOrNil()
 }
 
+// commitOutputs puts the output files in place. A file that could not be written completely keeps
+// its previous content.
+func (c *invocation) commitOutputs() {
+	for _, o := range c.outputs {
+		switch {
+		case o.file == nil:
+		case o.writer.err != nil:
+			o.file.Discard()
+			c.reportIOError(fileError(o.path, o.writer.err))
+		default:
+			c.reportIOError(fileError(o.path, o.file.Commit()))
+		}
+	}
+}
+
 // printSummaryIfRedirected prints a summary to standard output if all outputs go to files, so that
 // a CI log still shows the result.
 func (c *invocation) printSummaryIfRedirected(line func() string) {
-	if len(c.outputFiles) == len(c.outputs) {
+	if !slices.ContainsFunc(c.outputs, func(o *output) bool { return o.path == "" }) {
 		c.print(line() + "\n")
 	}
 }
