@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
@@ -21,6 +22,8 @@ type Header struct {
 	Tool          Tool           `json:"tool"`
 	Name          text.Untrusted `json:"name"`
 	ClusterName   text.Untrusted `json:"cluster_name"`
+	// CapturedAt has the same meaning as Result.CapturedAt.
+	CapturedAt time.Time `json:"captured_at,omitzero"`
 
 	// Inventory counts the nodes, logs and partitions of the capture. Only text output shows it.
 	Inventory Inventory `json:"-"`
@@ -33,8 +36,17 @@ func NewHeader(version string, s *snapshots.Snapshot) Header {
 		Tool:          Tool{Name: toolName, Version: version},
 		Name:          s.Name,
 		ClusterName:   s.ClusterName(),
+		CapturedAt:    captureTime(s),
 		Inventory:     countInventory(s),
 	}
+}
+
+// captureTime returns the value of Result.CapturedAt.
+func captureTime(s *snapshots.Snapshot) time.Time {
+	if s.Manifest == nil {
+		return time.Time{}
+	}
+	return s.Manifest.CapturedAt.UTC().Truncate(time.Second)
 }
 
 // An UndecidedPart is a section of a command's output that could not be computed, because the

@@ -11,6 +11,9 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Urgency:  lint.Urgency{Topic: health.TopicOutage},
-	Reports:  faults{health.NoResponse: lint.Error, health.ServersUnjoined: lint.Error, health.SelfProvisioned: lint.Warning},
-	Run:      func(*lint.Pass) {},
+	Reports: faults{
+		health.NoResponse: lint.Error, health.ServersUnjoined: lint.Error, health.MembersWithoutQuorum: lint.Error,
+		health.SelfProvisioned: lint.Warning,
+	},
+	Run: func(*lint.Pass) {},
 })

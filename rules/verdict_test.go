@@ -133,7 +133,8 @@ func checkNoAllClearWithError(t *testing.T, r *analyze.Result) bool {
 			}
 		}
 		// These two formats list problems only, so they show the verdict at least on an outage.
-		optional := (f.Name == "line" || f.Name == "gitlab") && r.Health.Service != health.Outage
+		optional := (f.Name == "line" || f.Name == "gitlab") && r.Health.Service != health.Outage ||
+			f.Name == "prometheus" // which has no text
 		if !optional && !strings.Contains(strings.ToLower(report), strings.ToLower(r.Verdict.Label)) {
 			t.Errorf("%s: the %s report lacks the verdict %q", r.Name, f.Name, r.Verdict.Label)
 		}

@@ -114,7 +114,7 @@ func fixedRuleSet() (some []*lint.Rule) {
 // goldenSuffixes maps each format name to the extension of its golden file.
 var goldenSuffixes = map[string]string{
 	"text": "txt", "json": "json", "ndjson": "ndjson", "sarif": "sarif", "junit": "xml", "github": "github.txt",
-	"gitlab": "gitlab.json", "markdown": "md", "html": "html",
+	"gitlab": "gitlab.json", "markdown": "md", "html": "html", "prometheus": "prom",
 }
 
 // documentedRules are the rules whose documentation the SARIF output includes in these tests.
@@ -258,11 +258,21 @@ func assertWellFormed(t *testing.T, name string, out []byte, report *analyze.Rep
 		"text": func(*testing.T, []byte, *analyze.Report) {}, "json": assertWellFormedJSON,
 		"ndjson": assertWellFormedNDJSON, "sarif": assertWellFormedSARIF, "junit": assertWellFormedJUnit,
 		"github": assertWellFormedGitHub, "gitlab": assertWellFormedGitLab, "markdown": assertWellFormedMarkdown,
-		"html": assertWellFormedHTML, "line": assertWellFormedLines,
+		"html": assertWellFormedHTML, "line": assertWellFormedLines, "prometheus": assertWellFormedPrometheus,
 	}
 	checks[name](t, out, report)
 	if t.Failed() {
 		t.Logf("%s:\n%.20000s", name, out)
+	}
+}
+
+var gaugeLinePattern = regexp.MustCompile(`^(# (HELP|TYPE) restate_lint_\w+ .+|restate_lint_\w+(\{(\w+="([^"\\]|\\["\\n])+",?)+\})? \d+)\n$`)
+
+func assertWellFormedPrometheus(t *testing.T, out []byte, _ *analyze.Report) {
+	for line := range strings.Lines(string(out)) {
+		if !gaugeLinePattern.MatchString(line) {
+			t.Errorf("not the line of a gauge: %q", line)
+		}
 	}
 }
 

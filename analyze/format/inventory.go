@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
@@ -18,6 +19,19 @@ import (
 func (p *page) addInventory(clusterName text.Untrusted, counts *analyze.Inventory) {
 	p.addLine(formatInventory(clusterName, counts))
 	p.mentions = counts.Mentions()
+}
+
+// addGateHeader is like addInventory, and adds the time of the capture: the answer of a gate holds
+// only for that moment.
+func (p *page) addGateHeader(h *analyze.Header) {
+	captured := textIf(!h.CapturedAt.IsZero(), " · captured "+formatGateTime(h.CapturedAt))
+	p.addLine(formatInventory(h.ClusterName, &h.Inventory), captured).noWrap = p.Width == 0
+	p.mentions = h.Inventory.Mentions()
+}
+
+// formatGateTime formats the time of a capture with seconds, or returns "" for the zero time.
+func formatGateTime(t time.Time) string {
+	return textIf(!t.IsZero(), t.UTC().Format("2 January 2006, 15:04:05 UTC"))
 }
 
 // captureSummary returns a line with the cluster's name, releases and size, and the time of the

@@ -210,6 +210,17 @@ func (p *page) addStepsSection(title string, steps []remediation.Step) {
 	}
 }
 
+// addScriptSection adds a section with the lines of a script, unless there are none.
+func (p *page) addScriptSection(title string, lines []string) {
+	for i, line := range lines {
+		if i == 0 {
+			p.addSection(title)
+		}
+		code := strings.TrimLeft(line, " ")
+		p.addIndented(2+len(line)-len(code), codeStyle.span(code)).noWrap = true
+	}
+}
+
 // addPairsSection adds a section of aligned (label, text) rows, unless rows is empty. The text is
 // wrapped only if the output is a terminal.
 func (p *page) addPairsSection(title string, rows [][2]string) {

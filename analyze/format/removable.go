@@ -19,10 +19,13 @@ var removalVerdictStyles = map[whatif.RemovalVerdict]textStyle{
 // node, and otherwise each node's blockers and steps.
 func Removable(r *whatif.RemovalReport, brief bool) Answer {
 	return newAnswer(r, func(p *page, r *whatif.RemovalReport) {
-		p.addInventory(r.ClusterName, &r.Inventory)
+		p.addGateHeader(&r.Header)
 		if statusRank(r.Status) > 0 {
 			p.addBlankLine()
 			p.addLabelledStatus("Current state", r.Status)
+		}
+		if r.Manifest != nil {
+			p.addManifestMatch(r.Manifest)
 		}
 		if brief {
 			p.addBlankLine()
@@ -43,6 +46,22 @@ func Removable(r *whatif.RemovalReport, brief bool) Answer {
 		p.addUndecidedParts(r.Undecided)
 		p.addGaps(r.Gaps)
 	})
+}
+
+// addManifestMatch states which registered nodes a manifest no longer starts.
+func (p *page) addManifestMatch(m *whatif.ManifestMatch) {
+	switch name := m.Name.String(); {
+	case m.Unknown != "":
+		p.addParagraph("It is unknown which nodes ", name, " no longer starts: ", m.Unknown, ".").IsHeadline = true
+	case len(m.Dropped) > 0:
+		p.addParagraph(name, " no longer starts ", wording.JoinAnd(m.Dropped), ".").IsHeadline = true
+	default:
+		p.addParagraph(name, " removes no node: it still starts ", wording.JoinAnd(m.Started), ".").IsHeadline = true
+	}
+	if len(m.Unrelated) > 0 {
+		p.addLine("Not checked: ", wording.JoinAnd(m.Unrelated),
+			", which no StatefulSet of the manifest would start with any number of replicas.")
+	}
 }
 
 // formatRemovalVerdict returns the verdict on removing a node or, if the removal is blocked, the

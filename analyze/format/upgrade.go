@@ -16,9 +16,11 @@ func Upgrade(r *upgrade.Report) Answer { return newAnswer(r, (*page).addUpgrade)
 func (p *page) addUpgrade(r *upgrade.Report) {
 	p.addHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "(name unknown)")).IsHeadline = true
 	p.addBlankLine()
+	p.addField(8, "captured", formatGateTime(r.CapturedAt))
 	p.addField(8, "running", wording.Join(r.Running, "; "))
 	p.addField(8, "rollback", r.RollbackOutlook)
 	p.addUpgradeDetails(r)
+	p.addScriptSection("Script for the restarts, which waits until each node may stop", r.RestartLoop)
 	if other := r.Alternative; other != nil {
 		p.addSection("Alternative: ", upgradeVerdict(other))
 		p.addUpgradeDetails(other)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -17,7 +18,7 @@ import (
 // may be restarted, and the steps to take.
 func WhatIf(r *whatif.WhatIf) Answer {
 	return newAnswer(r, func(p *page, r *whatif.WhatIf) {
-		p.addInventory(r.ClusterName, &r.Inventory)
+		p.addGateHeader(&r.Header)
 		p.addBlankLine()
 		p.addLabelledStatus("Without "+wording.JoinAnd(r.AssumedDown), r.After).IsHeadline = true
 		if statusRank(r.Before) > 0 || r.Current.Severity == lint.Error {
@@ -42,6 +43,12 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 	switch {
 	case r.Answer == whatif.Yes:
 		p.addRestartPermission(r)
+	case r.Answer == whatif.Wait:
+		var reasons []string
+		for _, c := range r.Before.Awaited() {
+			reasons = append(reasons, c.Text.String())
+		}
+		p.addParagraph("Wait before you restart ", nodes, ", and capture again. ", strings.Join(reasons, " ")).IsHeadline = true
 	case r.Obstacle == whatif.CurrentOutage:
 	case r.Obstacle == whatif.StoreDefect:
 		p.addParagraph("Do not restart " + nodes + ": the metadata store cannot start a node.")
@@ -49,8 +56,9 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 		p.addParagraph("It is unknown whether " + nodes + " can be restarted safely.")
 	case len(r.Before.Steps) > 0:
 		p.addParagraph("Complete the steps above before you restart " + nodes + ".")
-	case r.Obstacle == whatif.PredictedOutage:
-		p.addParagraph("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage.")
+	case r.Obstacle == whatif.PredictedOutage, r.Obstacle == whatif.NoRedundancy:
+		p.addParagraph("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage." +
+			textIf(r.Obstacle == whatif.NoRedundancy, " Waiting cannot help: the cluster has too little redundancy."))
 	default:
 		p.addParagraph("Do not restart " + nodes + textIf(r.Obstacle == whatif.DataAtRisk, " while data is at risk") + ".")
 	}
@@ -122,7 +130,7 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 // Survey formats which node, zone and region failures a cluster survives.
 func Survey(v *whatif.FailureSurvey) Answer {
 	answer := newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
-		p.addInventory(v.ClusterName, &v.Inventory)
+		p.addGateHeader(&v.Header)
 		p.addBlankLine()
 		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
 		p.addLabelledVerdict(label, v.Current).IsHeadline = v.Before.Service == health.Outage

@@ -316,12 +316,9 @@ func (a *assessor) missingDataDirs() []cluster.NodeID {
 	return slices.DeleteFunc(servers, func(id cluster.NodeID) bool { return captured[id] })
 }
 
-// startingNodes returns the nodes that are still starting and have no known fault. Unless
-// duringOutage is set, it returns only those that consider themselves dead.
-func (a *assessor) startingNodes(duringOutage bool) []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool {
-		return n.Starting && !a.isDownOrImpaired(n.ID) && (duringOutage || n.ConsidersItselfDead)
-	})
+// startingNodes returns the nodes that are still starting and have no known fault.
+func (a *assessor) startingNodes() []cluster.NodeID {
+	return a.nodesWhere(func(n *sim.Node) bool { return n.Starting && !a.isDownOrImpaired(n.ID) })
 }
 
 // unreadableDocuments returns the documents in the metadata store that no server can decode.

@@ -175,7 +175,9 @@ func (a *assessor) addNodeFaults() {
 	st.addIfAny(Condition{Kind: ReplicasUnready, Nodes: nodes, Partitions: partitions})
 	st.addIfAny(Condition{Kind: SchedulerDisabled, Nodes: a.disabledSchedulers()})
 	st.addIfAny(Condition{Kind: SequencersIsolated, Nodes: a.isolatedSequencers()})
-	st.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes(st.service() == Outage)})
+	st.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
+	nodes, partitions = a.catchingUpReplicas()
+	st.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
 	st.addIfAny(Condition{Kind: RemovedVoters, Nodes: filter(sortedUnique(a.snapshot.Observations.MetadataMembers()), func(id cluster.NodeID) bool {
 		return a.evidence.EffectiveNodes.Class(id) == cluster.Removed
 	})})

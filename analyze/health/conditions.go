@@ -18,7 +18,7 @@ type Condition struct {
 	Nodes      []cluster.NodeID      `json:"nodes,omitempty"`
 	Logs       []cluster.LogID       `json:"logs,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// Peers are the nodes from which Nodes are unreachable.
+	// Peers are the nodes from which Nodes are unreachable, or for which they wait.
 	Peers    []cluster.NodeID `json:"peers,omitempty"`
 	Document documents.Kind   `json:"document,omitempty"`
 	// Name is the zone, release, store, address or rule that the condition is about.
@@ -54,6 +54,9 @@ const (
 	NoResponse Kind = "no-response"
 	// ServersUnjoined means that server logs show servers that never joined a cluster.
 	ServersUnjoined Kind = "servers-unjoined"
+	// MembersWithoutQuorum means that server logs show Nodes as members of an existing metadata
+	// store that have no quorum. Peers are the other members.
+	MembersWithoutQuorum Kind = "members-without-quorum"
 	// MigratingMetadata means that all nodes run in metadata migration mode.
 	MigratingMetadata Kind = "migrating-metadata"
 	// NoPartitions means that the partition table is empty.
@@ -107,6 +110,9 @@ const (
 	// IngressHangs means that reads through Nodes timed out, and no fault of a node explains that.
 	IngressHangs  Kind = "ingress-hangs"
 	NodesStarting Kind = "nodes-starting"
+	// ReplicasCatchingUp means that Partitions have no active spare replica, because their replicas
+	// on Nodes are starting or replaying the log.
+	ReplicasCatchingUp Kind = "replicas-catching-up"
 	// RemovedVoters means that removed nodes still count toward the metadata quorum.
 	RemovedVoters Kind = "removed-voters"
 	// SequencersIsolated means that Nodes cannot write to log servers that have been healthy.
@@ -232,6 +238,8 @@ type kindTraits struct {
 	isFault bool
 	// perNode is true for a fault that each of the condition's nodes has on its own.
 	perNode bool
+	// isTransient is true if the condition ends unaided, and no node should stop until then.
+	isTransient bool
 	// phrase is set for a fault that each of the condition's partitions, or else of its logs, has on
 	// its own. It is the predicate of a sentence about them.
 	phrase message.Template
@@ -247,6 +255,7 @@ var kindTable = slices.Concat([]kindTraits{
 
 	{kind: NoResponse, topic: TopicOutage, service: Outage, isFault: true, sentence: sayCaptureFailure},
 	{kind: ServersUnjoined, topic: TopicOutage, service: Outage, isFault: true, sentence: say("{} {has|have} not joined a cluster.")},
+	{kind: MembersWithoutQuorum, topic: TopicOutage, service: Outage, isFault: true, sentence: sayMembersWithoutQuorum},
 	{kind: MigratingMetadata, topic: TopicOutage, service: Outage, isFault: true,
 		sentence: say("The cluster serves no requests: all nodes run in metadata migration mode.")},
 	{kind: NoPartitions, topic: TopicOutage, service: Outage, isFault: true, yields: true,
@@ -284,7 +293,9 @@ var kindTable = slices.Concat([]kindTraits{
 }, faultKinds(), []kindTraits{
 	{kind: Reported, topic: TopicFault, service: Degraded, sentence: func(_ *Status, c *Condition) message.Message { return c.Text }},
 	{kind: IngressHangs, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayIngressHangs},
-	{kind: NodesStarting, topic: TopicFault, sentence: say("{nodes} {is|are} still starting.")},
+	{kind: NodesStarting, topic: TopicFault, isTransient: true, sentence: say("{nodes} {is|are} still starting.")},
+	{kind: ReplicasCatchingUp, topic: TopicFault, isTransient: true,
+		sentence: say("Replicas on {nodes} are still catching up, which leaves {partition} without a spare.")},
 	{kind: RemovedVoters, topic: TopicFault, isFault: true, perNode: true,
 		sentence: say("{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")},
 	{kind: SequencersIsolated, topic: TopicFault, isFault: true, perNode: true, sentence: say("{nodes} cannot reach enough log servers.")},

@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverlog"
 )
 
 // Details are the results of an assessment that reports do not include, but that remediation is
@@ -22,6 +23,9 @@ type Details struct {
 	OnlyRepository bool
 	// UnjoinedServers names the servers whose logs show that they never joined a cluster.
 	UnjoinedServers []string
+	// MembersWithoutQuorum are all members of the metadata store, if the status has the condition of
+	// that name.
+	MembersWithoutQuorum []serverlog.Member
 	// CaptureFailure is the reason why no node returned any metadata, or empty.
 	CaptureFailure snapshots.FailureReason
 	// OfflineNodes are the nodes that restatectl listed as offline. It is set only if
@@ -43,8 +47,7 @@ type Details struct {
 	MissingNodes []cluster.NodeID
 	// MissingDataDirs are the log servers that are absent from a capture of data directories.
 	MissingDataDirs []cluster.NodeID
-	// StartingNodes are the nodes that are still starting and have no known fault. Outside an
-	// outage, only the nodes that consider themselves dead are included.
+	// StartingNodes are the nodes that are still starting and have no known fault.
 	StartingNodes []cluster.NodeID
 	// MustKeepRunning are the critical nodes, except those that need a restart to be repaired.
 	MustKeepRunning []cluster.NodeID
@@ -170,7 +173,7 @@ func (a *assessor) recordDetails() {
 	d.BrokenLink = a.singleBrokenLink()
 	d.MissingNodes = a.missingNodes()
 	d.MissingDataDirs = a.missingDataDirs()
-	d.StartingNodes = a.startingNodes(a.status.Service == Outage)
+	d.StartingNodes = a.startingNodes()
 	d.MustKeepRunning = slices.DeleteFunc(a.status.CriticalNodes(), a.needsRestart)
 	d.IsolatedSequencers = a.isolatedSequencers()
 	d.UnreadyNodes, _ = a.unreadyReplicas()

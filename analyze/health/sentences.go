@@ -48,6 +48,37 @@ var sayCaptureFailure = sayByCause(map[Cause]message.Template{
 	Cause(snapshots.UnknownReason):     "restatectl got no response from {}. Its error message is in capture.json.",
 })
 
+// sayMembersWithoutQuorum says which members wait for which others, and at which addresses.
+func sayMembersWithoutQuorum(st *Status, _ *Condition) message.Message {
+	var waiting, awaited, addresses []string
+	for _, m := range st.details.MembersWithoutQuorum {
+		name := m.ID.String()
+		if m.Name != "" {
+			name += " (" + m.Name + ")"
+		}
+		if m.IsWaiting {
+			waiting = append(waiting, name)
+		} else {
+			awaited = append(awaited, name)
+		}
+		switch {
+		case m.HasMoved:
+			addresses = append(addresses, m.ID.String()+" at "+m.Address+" (it now listens at "+m.ListenAddress+")")
+		case m.Address != "":
+			addresses = append(addresses, m.ID.String()+" at "+m.Address)
+		}
+	}
+	if len(awaited) == 0 {
+		awaited = []string{"each other"}
+	}
+	sentence := message.New("The metadata store has no quorum: {} for {}.",
+		wording.ListWithVerb(waiting, "waits", "wait"), wording.JoinAnd(awaited))
+	if len(addresses) == 0 {
+		return sentence.Append(message.New("Members look for each other at the addresses that they had before the restart."))
+	}
+	return sentence.Append(message.New("The members look for {}.", wording.JoinAnd(addresses)))
+}
+
 var sayNotAssessed = sayByCause(map[Cause]message.Template{
 	"":                  "The capture has no nodes configuration.",
 	causeMixedClusters:  "The capture mixes documents of two clusters, so neither cluster can be assessed.",

@@ -60,7 +60,8 @@ func (a *assessor) decideStates() {
 // nil if no such evidence was lost.
 func (a *assessor) outageProof() sim.Scenarios {
 	st := a.status
-	disputed := append(st.disputedNodes(), a.startingNodes(false)...)
+	justStarted := filter(a.startingNodes(), func(id cluster.NodeID) bool { return a.evidence.Node(id).ConsidersItselfDead })
+	disputed := append(st.disputedNodes(), justStarted...)
 	if len(disputed) == 0 || !slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool {
 		return lost.mayRefuteOutage && !lost.explained
 	}) {

@@ -17,15 +17,57 @@ const (
 	ToleratesAnyNode FaultTolerance = "any-one-node"
 	// ToleratesNone means that the capture shows an outage, data at risk, or a node whose failure
 	// causes an outage.
-	ToleratesNone    FaultTolerance = "none"
+	ToleratesNone FaultTolerance = "none"
+	// TolerancePending means that the cluster is available and still recovering from a restart. No
+	// node should stop until a later capture has another answer. Status.Awaited has the reasons.
+	TolerancePending FaultTolerance = "pending"
 	ToleranceUnknown FaultTolerance = "unknown"
 )
+
+// ObservedFaultTolerance is like FaultTolerance, but is unknown where that only assumes that the
+// nodes are up.
+func (st *Status) ObservedFaultTolerance() FaultTolerance {
+	if st.FaultTolerance == ToleratesAnyNode && st.Basis != Observed {
+		return ToleranceUnknown
+	}
+	return st.FaultTolerance
+}
+
+// Awaited returns the conditions that end unaided, and for which the next restart has to wait.
+func (st *Status) Awaited() []Condition {
+	return filter(st.Conditions, func(c Condition) bool { return c.Kind.traits().isTransient })
+}
+
+// MustWait reports whether the next restart has to wait. Every gate takes this decision from here.
+func (st *Status) MustWait() bool { return st.FaultTolerance == TolerancePending }
+
+// catchingUpReplicas returns the partitions that have at most one active replica and are about to
+// get another, and the nodes of those replicas. Measured with Restate 1.8.1: a partition whose
+// spare was 10,000 records behind was silent for 3.6 s after its leader stopped, the others for 0.7 s.
+func (a *assessor) catchingUpReplicas() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
+	if a.status.hasAssumedFailures || a.status.service() == Outage {
+		return nil, nil
+	}
+	for i := range a.evidence.EffectivePartitions {
+		id := a.evidence.EffectivePartitions[i].ID
+		active, catchingUp := a.evidence.ReplicaProgress(id)
+		active, catchingUp = filter(active, a.status.IsUp), slices.DeleteFunc(catchingUp, a.isDownOrImpaired)
+		if len(active) < 2 && len(catchingUp) > 0 && len(active)+len(catchingUp) > 1 {
+			nodes, partitions = append(nodes, catchingUp...), append(partitions, id)
+		}
+	}
+	return sortedUnique(nodes), partitions
+}
 
 // faultTolerance decides Status.FaultTolerance. Both definite answers need evidence.
 func (a *assessor) faultTolerance() FaultTolerance {
 	st, critical := a.status, a.status.CriticalNodes()
 	switch service := st.service(); {
-	case service == Outage, st.Data == AtRisk, st.Data == Lost, len(st.StoreDefects) > 0, st.Has(TooFewLogServers):
+	case service == Outage, st.Data == AtRisk, st.Data == Lost, len(st.StoreDefects) > 0:
+		return ToleratesNone
+	case service != ServiceUnknown && len(st.Awaited()) > 0:
+		return TolerancePending
+	case st.Has(TooFewLogServers):
 		return ToleratesNone
 	case service == ServiceUnknown:
 		return ToleranceUnknown
@@ -79,7 +121,7 @@ func (a *assessor) addRedundancy() {
 // addSinglePointsOfFailure adds the reasons why nodes are critical, where no fault explains it.
 func (a *assessor) addSinglePointsOfFailure(service Service) {
 	st := a.status
-	if len(a.evidence.NodeStates) == 1 {
+	if len(a.evidence.NodeStates) == 1 || st.MustWait() {
 		return
 	}
 	voters := a.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })

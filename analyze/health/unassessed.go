@@ -10,7 +10,9 @@ import (
 // addReasonWithoutNodes adds the condition for a capture without a nodes configuration, which says
 // what the capture contains instead.
 func (st *Status) addReasonWithoutNodes(s *snapshots.Snapshot) {
-	if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
+	if members := serverlog.MembersWithoutQuorum(s.ServerLogs); members != nil {
+		st.addMembersWithoutQuorum(members)
+	} else if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
 		st.add(Condition{Kind: ServersUnjoined, Name: wording.JoinAnd(unjoined), count: len(unjoined)})
 		st.details.UnjoinedServers = unjoined
 	} else if reason := s.NoResponseReason(); reason != "" {
@@ -24,6 +26,19 @@ func (st *Status) addReasonWithoutNodes(s *snapshots.Snapshot) {
 	} else {
 		st.add(Condition{Kind: NotAssessed})
 	}
+}
+
+func (st *Status) addMembersWithoutQuorum(members []serverlog.Member) {
+	c := Condition{Kind: MembersWithoutQuorum}
+	for _, member := range members {
+		if member.IsWaiting {
+			c.Nodes = append(c.Nodes, member.ID)
+		} else {
+			c.Peers = append(c.Peers, member.ID)
+		}
+	}
+	st.add(c)
+	st.details.MembersWithoutQuorum = members
 }
 
 func countConfiguredServers(s *snapshots.Snapshot) (servers int) {

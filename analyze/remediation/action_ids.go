@@ -59,6 +59,11 @@ const (
 	// joinCluster applies to servers whose logs show that they never joined a cluster. Args.Text
 	// names them.
 	joinCluster ActionID = "join-cluster"
+	// startOtherMembers applies to Args.Nodes, the members of the metadata store for which the
+	// others wait after a full restart.
+	startOtherMembers ActionID = "start-other-members"
+	// restoreMemberAddresses applies if members of the metadata store run and have no quorum.
+	restoreMemberAddresses ActionID = "restore-member-addresses"
 
 	// RecaptureNodes rules out that a finding stems from a nodes configuration that is older than
 	// the other documents.

@@ -208,6 +208,18 @@ var catalog = []action{
 		warning: "Never run `restatectl provision` for an existing cluster, even if an error message suggests it: " +
 			"it creates a new, empty cluster.",
 	},
+	{
+		id: startOtherMembers, phase: phaseReachCluster,
+		do: "Start {nodes}, the other {member|members} of the metadata store, with {its|their} existing data {directory|directories}. " +
+			"A StatefulSet needs podManagementPolicy: Parallel for that, because no pod becomes ready without a quorum.",
+		warning: "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
+	},
+	{
+		id: restoreMemberAddresses, phase: phaseReachCluster,
+		do: "If the members run and still have no quorum, make a majority of them reachable at the addresses that they advertised " +
+			"before the restart. New addresses in metadata-client.addresses do not help. Afterwards, advertise stable DNS names.",
+		warning: "Do not run `restatectl provision`, even if an error message suggests it.",
+	},
 
 	{
 		id: RecaptureNodes, phase: phaseInvestigate,

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/wording"
 )
 
@@ -33,6 +34,8 @@ func planWithoutCluster(s *snapshots.Snapshot, details *health.Details) []Step {
 		return ActionSet{CaptureSeparately: {}}.Steps(s)
 	case details.OnlyRepository:
 		return ActionSet{recoverFromSnapshots: {}}.Steps(s)
+	case len(details.MembersWithoutQuorum) > 0:
+		return planQuorum(s, details.MembersWithoutQuorum)
 	case len(details.UnjoinedServers) > 0:
 		return ActionSet{joinCluster: {Text: wording.JoinAnd(details.UnjoinedServers)}}.Steps(s)
 	case len(offline.Nodes) > 0:
@@ -43,6 +46,20 @@ func planWithoutCluster(s *snapshots.Snapshot, details *health.Details) []Step {
 		return planFailedCapture(s, details.CaptureFailure)
 	}
 	return nil
+}
+
+// planQuorum returns the steps for members of the metadata store that wait for a quorum.
+func planQuorum(s *snapshots.Snapshot, members []serverlog.Member) (steps []Step) {
+	var absent message.Args
+	for _, member := range members {
+		if !member.IsWaiting {
+			absent.Nodes = append(absent.Nodes, member.ID)
+		}
+	}
+	if len(absent.Nodes) > 0 {
+		steps = ActionSet{startOtherMembers: absent}.Steps(s)
+	}
+	return append(steps, ActionSet{restoreMemberAddresses: {}}.Steps(s)...)
 }
 
 // planFailedCapture returns the steps for a capture that got no metadata for the given reason. An

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"restate-lint/snapshots/cluster"
@@ -8,7 +9,8 @@ import (
 
 // A node counts as crash-looping if it has at least crashLoopMinRestarts more generations than its
 // peers, and its processes lived for less than crashLoopMaxUptime on average. Generations have no
-// timestamps, so restarts that may predate a restart of the whole cluster must not count.
+// timestamps, so only a peer that has never restarted bounds the time in which they were used. After
+// a rolling restart, the uptimes of the others say nothing about it.
 const (
 	crashLoopMinRestarts = 5
 	crashLoopMaxUptime   = time.Minute
@@ -44,18 +46,13 @@ func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 			crashLooping[id] = true
 		}
 	}
-	if len(e.NodeStates) > maxNodesForLinkMatrix {
+	neverRestarted := func(n Node) bool { return n.Generation.Generation == 1 && uptime[n.ID] > 0 }
+	if len(e.NodeStates) > maxNodesForLinkMatrix || !slices.ContainsFunc(e.NodeStates, neverRestarted) {
 		return crashLooping
 	}
-	generationAlone, hasFirstGeneration := e.generationsAlone(), false
-	for i := range e.NodeStates {
-		hasFirstGeneration = hasFirstGeneration || uptime[e.NodeStates[i].ID] > 0 && e.NodeStates[i].Generation.Generation == 1
-	}
+	generationAlone := e.generationsAlone()
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		if uptime[node.ID] == 0 && !hasFirstGeneration {
-			continue
-		}
 		peerGeneration, peerUptime := uint32(0), time.Duration(0) // maxima over the running peers
 		for j := range e.NodeStates {
 			if other := &e.NodeStates[j]; j != i && uptime[other.ID] > 0 {

@@ -164,3 +164,27 @@ func IsReplicaStartOverdue(s *snapshots.Snapshot, id cluster.PartitionID, node c
 	early := uptime > 0 && uptime < replicaStartTimeout || placed > 0 && placed < replicaStartTimeout
 	return !early, early || uptime > 0 && placed > 0
 }
+
+// ReplicaProgress returns the members of a partition's replica set that are active, and those that
+// are on their way: starting, replaying the log, or on a node that started too recently to run
+// them. Replicas that are parked or overdue are in neither list.
+func (e *Evidence) ReplicaProgress(id cluster.PartitionID) (active, catchingUp []cluster.NodeID) {
+	state, processors := e.PartitionState(id), e.Snapshot.Live.ProcessorsOf(id)
+	if len(processors) == 0 {
+		return nil, nil
+	}
+	for _, node := range state.Replicas {
+		switch i := slices.IndexFunc(processors, func(p snapshots.ProcessorStatus) bool { return p.Node.ID == node }); {
+		case i < 0:
+			if uptime := e.Snapshot.Observations.Uptime(node); uptime > 0 && uptime < gossipSettleTime {
+				catchingUp = append(catchingUp, node)
+			}
+		case processors[i].BrokenReason != "", slices.Contains(state.OverdueReplicas, node):
+		case processors[i].ReplayStatus == cluster.ReplayStarting, processors[i].ReplayStatus == cluster.ReplayCatchingUp:
+			catchingUp = append(catchingUp, node)
+		default:
+			active = append(active, node)
+		}
+	}
+	return active, catchingUp
+}

@@ -76,7 +76,7 @@ func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
 			what += " for " + wording.Duration(downtime.length())
 		case downtime.AtLeast:
 			what = "started after an unobserved crash"
-		case downtime.To == 0 && b.To-downtime.From > minute:
+		case downtime.To == 0 && b.To-downtime.From > minute && len(startingBetween(n.processes, downtime.From+1, endOfTime)) == 0:
 			what += " and did not return"
 		case downtime.length() <= briefDowntime:
 			what += ", back after " + wording.Duration(downtime.length()) + n.releaseChangeSuffix(downtime.To)
@@ -86,12 +86,31 @@ func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
 			list = append(list, n.newEvent(downtime.To, kindStarted, "started%s", n.releaseChangeSuffix(downtime.To)))
 		}
 	}
+	list = append(list, n.startEvents()...)
 	if side := map[bool]string{true: "ahead of", false: "behind"}[n.clockLead > 0]; n.HasLog && n.clockLead != 0 {
 		list = append(list, n.newEvent(n.processes[0].FirstTime, "clock-skew",
 			"had a clock %s %s its peers (its timestamps are corrected here)", wording.Duration(n.clockLead.Abs()), side))
 	}
 	if n.logCoverageStart() == 0 && n.processes[0].FirstTime > b.From+minute {
 		list = append(list, n.newEvent(n.processes[0].FirstTime, kindJoined, "joined as a new node"))
+	}
+	return list
+}
+
+// startEvents returns an event for each start of n that found no metadata quorum, and for each
+// change of its address.
+func (n *nodeHistory) startEvents() (list []Event) {
+	var registered *serverlog.Process // the last process that joined the cluster
+	for _, p := range n.processes {
+		if p.LacksQuorum() {
+			list = append(list, n.newEvent(p.FirstTime, kindNoQuorum, "started, but could not join the cluster without a metadata quorum"))
+		}
+		if from, to := p.MovedFrom(cmp.Or(registered, p.Process)); from != "" {
+			list = append(list, n.newEvent(p.FirstTime, kindAddressChanged, "changed its address from %s to %s", from, to))
+		}
+		if p.AdvertisedAddress != "" {
+			registered = p.Process
+		}
 	}
 	return list
 }

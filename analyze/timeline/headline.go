@@ -33,6 +33,8 @@ func (t *Timeline) summarize() {
 		t.Headline = "Partition availability is unknown without server logs."
 	case t.totalPartitions == 0 && failedStart >= 0:
 		t.Headline = t.Events[failedStart].Title + "."
+	case t.totalPartitions == 0 && t.membersWithoutQuorum != nil:
+		t.Headline, t.Cause = "The metadata store has no quorum.", strings.TrimSpace(t.quorumSentence())
 	case t.totalPartitions == 0 && len(t.unjoinedServers) > 0:
 		t.Headline = wording.ListWithVerb(t.unjoinedServers, "has", "have") + " not joined a cluster."
 		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, and do not run " +
@@ -40,6 +42,9 @@ func (t *Timeline) summarize() {
 	case len(all) > 0:
 		worst := slices.MaxFunc(all, func(a, b outage) int { return cmp.Compare(weight(a), weight(b)) }).withoutPrelude()
 		t.Headline, t.Cause = t.describeOutage(worst), t.describeCause(worst)+t.otherOutagesSentence(all, worst)+t.recoverySentence()
+		if worst.span().To == 0 {
+			t.Cause += t.quorumSentence()
+		}
 		return
 	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0:
 		t.Headline = map[bool]string{false: "All", true: "The selected"}[len(t.Partitions) < t.totalPartitions] +
@@ -48,6 +53,36 @@ func (t *Timeline) summarize() {
 		t.Headline = "Unknown: these logs do not show whether all partitions were available."
 	}
 	t.headlineServiceOutage()
+}
+
+// quorumSentence returns why the nodes that started again have no metadata quorum, with a leading
+// space, or "" if no node waits for one.
+func (t *Timeline) quorumSentence() string {
+	var waiting, absent, moved []string
+	for _, member := range t.membersWithoutQuorum {
+		name := cmp.Or(member.Name, member.ID.String())
+		if member.IsWaiting {
+			waiting = append(waiting, name)
+		} else {
+			absent = append(absent, name)
+		}
+		if member.HasMoved {
+			moved = append(moved, name)
+		}
+	}
+	started := " After the restart, " + wording.ListWithVerb(waiting, "waits", "wait") + " for "
+	switch {
+	case len(waiting) == 0:
+		return ""
+	case slices.Equal(moved, waiting) && len(absent) == 0:
+		return started + "each other at their old addresses."
+	case len(moved) > 0:
+		return started + "a quorum: the members look for " + wording.JoinAnd(moved) + " at " +
+			wording.Plural(len(moved), "its old address.", "their old addresses.")
+	case len(absent) > 0:
+		return started + wording.JoinAnd(absent) + "."
+	}
+	return started + "each other, at the addresses that they had before."
 }
 
 // headlineServiceOutage makes the longest outage of a user service the headline, if there is one.
@@ -242,18 +277,30 @@ func unavailabilitiesOf(partitions []Partition) (all []unavailability) {
 type outage []unavailability
 
 // groupOutages sorts intervals by key and groups those whose key is within tolerance of the first
-// in the group. A group holds at most one interval per partition.
+// in the group. A group holds at most one interval per partition, and an ongoing interval does
+// not join a group that was over before it began.
 func groupOutages(intervals []unavailability, key func(Interval) Time, tolerance Time) (all []outage) {
 	lastGroup := make(map[cluster.PartitionID]int) // 1-based index of each partition's latest group
 	for _, s := range slices.SortedStableFunc(slices.Values(intervals), func(a, b unavailability) int {
 		return cmp.Compare(key(a.Interval), key(b.Interval))
 	}) {
-		if n := len(all); n == 0 || lastGroup[s.id] == n || key(s.Interval)-key(all[n-1][0].Interval) > tolerance {
+		if n := len(all); n == 0 || lastGroup[s.id] == n || key(s.Interval)-key(all[n-1][0].Interval) > tolerance ||
+			s.To == 0 && all[n-1].endedBefore(s.From) {
 			all = append(all, nil)
 		}
 		all[len(all)-1], lastGroup[s.id] = append(all[len(all)-1], s), len(all)
 	}
 	return all
+}
+
+// endedBefore reports whether every interval of the outage ended before the given time.
+func (o outage) endedBefore(at Time) bool {
+	for _, s := range slices.Backward(o) {
+		if s.end() >= at {
+			return false
+		}
+	}
+	return true
 }
 
 func partitionIDs(o outage) (ids []cluster.PartitionID) {

@@ -20,6 +20,7 @@ import (
 func New(logs []*serverlog.Log, captures ...*snapshots.Snapshot) *Timeline {
 	logs = serverlog.Merge(logs)
 	t := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, unjoinedServers: serverlog.UnjoinedServers(logs)}
+	t.membersWithoutQuorum = serverlog.MembersWithoutQuorum(logs)
 	b := newBuilder(t, logs, captures)
 	b.findDowntimes()
 	b.findLogGaps()

@@ -45,7 +45,9 @@ func (b *builder) findDowntimes() {
 				peer.reclassifyAsSlow(m, false)
 			}
 		case serverlog.ServerStarting:
-			b.recordStart(by, m.Time)
+			if b.recordStart(by, m.Time); m.Process.LacksQuorum() {
+				by.prolongDowntime(m.Time)
+			}
 		case serverlog.RolesStarted:
 			if downtime := by.lastDowntime(endOfTime); downtime != nil && downtime.To != 0 {
 				downtime.ReadyTime = cmp.Or(downtime.ReadyTime, m.Time)
@@ -128,6 +130,13 @@ func (b *builder) recordStart(n *nodeHistory, at Time) {
 		}
 	}
 	n.Downtimes = append(n.Downtimes, downtime)
+}
+
+// prolongDowntime keeps n down after a start at the given time that never led into the cluster.
+func (n *nodeHistory) prolongDowntime(at Time) {
+	if last := n.lastDowntime(endOfTime); last != nil && last.To == at {
+		last.To = 0
+	}
 }
 
 // maxMessagesPerQuery limits how many messages are examined as evidence for one event.

@@ -43,10 +43,11 @@ type Timeline struct {
 	// Caveats are sentences that describe where the logs are incomplete.
 	Caveats []string `json:"caveats"`
 
-	totalPartitions int        // includes the partitions that Select removed
-	logsCoverStart  bool       // the logs of all nodes cover the timeline from its start
-	unjoinedServers []string   // names of the servers that have not joined a cluster
-	downtimes       []Downtime // of all nodes, in chronological order
+	totalPartitions      int                // includes the partitions that Select removed
+	logsCoverStart       bool               // the logs of all nodes cover the timeline from its start
+	membersWithoutQuorum []serverlog.Member // at the end of the logs
+	unjoinedServers      []string           // names of the servers that have not joined a cluster
+	downtimes            []Downtime         // of all nodes, in chronological order
 }
 
 // FormatTime formats a time of day in UTC, preceded by the date if the timeline spans more than 20
@@ -102,6 +103,8 @@ func (e Event) startTime() Time { return e.Time }
 // Values of Event.Kind. Partitions can recover after the first two.
 const (
 	kindStarted, kindLogWritable            = "started", "log-writable"
+	kindNoQuorum                            = "no-quorum"
+	kindAddressChanged                      = "address-changed"
 	kindJoined                              = "joined"
 	kindLeftMetadataStore                   = "left-metadata-store"
 	kindRemoved                             = "removed"

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -69,6 +70,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 		return nil, err
 	}
 	e.report.checked = checker.Check(cluster.Release{})
+	e.report.CapturedAt = e.report.checked.CapturedAt
 	report, other := e.report, *e.report
 	e.evaluate()
 	// mixed minor releases: also evaluate the opposite direction
@@ -214,6 +216,9 @@ func (e *evaluator) checkClusterStatus() {
 	switch {
 	case e.upgradeEndsOutage:
 	case now.Service == health.Outage, len(now.Unresponsive)+len(now.Impaired) > 0, now.Data == health.AtRisk, now.Data == health.Lost:
+		appendReason(&e.report.Blockers, item)
+	case now.MustWait():
+		item.GateID, item.Message = "wait", "Wait, and capture again. "+item.Message
 		appendReason(&e.report.Blockers, item)
 	case now.LacksEvidence(health.ClaimRestartable):
 		appendReason(&e.report.Unknown, item) // its steps repeat the failed requests
@@ -479,6 +484,9 @@ func (e *evaluator) addRestartStep(nodes []cluster.NodeID, target cluster.Releas
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
 	step := remediation.Step{Do: do, Command: message.New("restatectl status"), Downtime: remediation.Restart(nodes...)}
 	e.report.Steps = e.status.Simulate(append(e.report.Steps, step))
+	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 {
+		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, nodes)
+	}
 }
 
 // addRemediationSteps appends the steps of items to the report, without duplicates. If any rollback

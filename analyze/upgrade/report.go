@@ -8,6 +8,7 @@ package upgrade
 import (
 	"embed"
 	"slices"
+	"time"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
@@ -58,12 +59,14 @@ const (
 )
 
 // A Report is the verdict on an upgrade or rollback, with its reasons and steps. Its JSON form
-// contains no timestamps or absolute paths.
+// contains neither the time of the run nor absolute paths.
 type Report struct {
 	SchemaVersion int            `json:"schema_version"`
 	Tool          analyze.Tool   `json:"tool"`
 	Capture       text.Untrusted `json:"capture"`
 	ClusterName   text.Untrusted `json:"cluster_name"`
+	// CapturedAt is when the capture began. It is zero if unknown.
+	CapturedAt time.Time `json:"captured_at,omitzero"`
 	// From is the oldest release that any node runs. Running groups the nodes by release, oldest
 	// first.
 	From       cluster.Release `json:"from"`
@@ -82,6 +85,9 @@ type Report struct {
 	// Steps are the operator's actions in order: first those that clear the blockers, then the
 	// restarts. The list is empty if there is nothing to do.
 	Steps []remediation.Step `json:"steps"`
+	// RestartLoop has the lines of a shell script for the restarts. It is nil unless several nodes
+	// can be restarted now, and none is known to cause downtime.
+	RestartLoop []string `json:"restart_loop,omitempty"`
 	// Alternative evaluates the opposite direction if the nodes run different minor releases. It is
 	// nil otherwise.
 	Alternative *Report `json:"alternative,omitempty"`

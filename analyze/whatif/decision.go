@@ -13,7 +13,7 @@ import (
 // advice in the report and the exit code follow from it.
 type Decision struct {
 	Answer Answer `json:"answer"`
-	// Obstacle is the reason for the answers No and Unknown. It is empty for Yes.
+	// Obstacle is the reason for the answer. It is empty for Yes.
 	Obstacle Obstacle `json:"obstacle,omitempty"`
 }
 
@@ -21,21 +21,29 @@ type Decision struct {
 type Answer string
 
 // The answers. Yes needs the evidence for health.ClaimRestartable and health.ClaimDataSafe, as far
-// as the capture requested it. No needs proof, and outranks Unknown.
+// as the capture requested it. No needs proof, and outranks Unknown. Wait means that the
+// cluster is still recovering, and that a later capture may give Yes.
 const (
 	Yes     Answer = "yes"
 	No      Answer = "no"
+	Wait    Answer = "wait"
 	Unknown Answer = "unknown"
 )
 
 // An Obstacle is a reason not to restart the selected nodes.
 type Obstacle string
 
-// The obstacles, in order of precedence. The last two give the answer Unknown, and the others No.
+// The obstacles, in order of precedence. Recovering gives the answer Wait, the last two give
+// Unknown, and the others No.
 const (
-	StoreDefect      Obstacle = "store-defect"      // the metadata store cannot start a node
-	CurrentOutage    Obstacle = "current-outage"    // the captured cluster has an outage
-	PredictedOutage  Obstacle = "predicted-outage"  // the failure of the nodes causes an outage
+	StoreDefect   Obstacle = "store-defect"   // the metadata store cannot start a node
+	CurrentOutage Obstacle = "current-outage" // the captured cluster has an outage
+	// Recovering means that a node is starting or a replica is catching up: see health.Status.MustWait.
+	Recovering Obstacle = "recovering"
+	// NoRedundancy means that the failure of the nodes causes an outage although the cluster has no
+	// fault, so that waiting cannot help.
+	NoRedundancy     Obstacle = "no-redundancy"
+	PredictedOutage  Obstacle = "predicted-outage"  // as NoRedundancy, but the cluster has or may have a fault
 	DataAtRisk       Obstacle = "data-at-risk"      // data is at risk or lost
 	RestartForbidden Obstacle = "restart-forbidden" // a finding or a step forbids the restart
 	// UnknownAvailability means that the capture does not show whether the cluster stays available.
@@ -55,6 +63,10 @@ func Decide(before, after *health.Status, forbidden bool) Decision {
 		return Decision{No, StoreDefect}
 	case before.Service == health.Outage:
 		return Decision{No, CurrentOutage}
+	case before.MustWait():
+		return Decision{Wait, Recovering}
+	case after.Service == health.Outage && before.Service == health.ServiceAvailable && !lacksEvidence(before):
+		return Decision{No, NoRedundancy}
 	case after.Service == health.Outage:
 		return Decision{No, PredictedOutage}
 	case after.Data == health.AtRisk || after.Data == health.Lost:

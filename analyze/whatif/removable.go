@@ -37,6 +37,8 @@ const (
 type RemovalReport struct {
 	analyze.Header
 	Status *remediation.Diagnosis `json:"health"`
+	// Manifest is nil unless a manifest selected the nodes.
+	Manifest *ManifestMatch `json:"manifest,omitempty"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
 	Nodes []NodeRemoval `json:"nodes"`
 	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two of
@@ -87,6 +89,12 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 	if all {
 		ids = analyze.ConfiguredNodes(s)
 	}
+	return evaluateRemovals(version, s, ids, all), nil
+}
+
+// evaluateRemovals returns the report on the nodes ids. If all is set, they are all nodes, and are
+// not meant to be removed together.
+func evaluateRemovals(version string, s *snapshots.Snapshot, ids []cluster.NodeID, all bool) *RemovalReport {
 	r := &removalChecker{
 		snapshot:   s,
 		status:     remediation.Diagnose(s),
@@ -128,7 +136,7 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 	if !all {
 		answer.JointRemoval = r.evaluateJointRemoval(answer.Nodes)
 	}
-	return answer, nil
+	return answer
 }
 
 func (r *removalChecker) recordMissingEvidence() {

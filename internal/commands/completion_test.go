@@ -145,7 +145,7 @@ func TestCompletion_WorksInShells(t *testing.T) {
 		"restate-lint des":                "describe",
 		"restate-lint check --format = s": "sarif",
 		"restate-lint check --fail":       "--fail-on",
-		"restate-lint check --format =":   "text json ndjson sarif junit github gitlab line markdown html",
+		"restate-lint check --format =":   "text json ndjson sarif junit github gitlab line prometheus markdown html",
 		writing:                           "",
 		"restate-lint golden r":           "review",
 		"restate-lint check ''":           "",

@@ -58,15 +58,16 @@ func failingCaptures(t *testing.T) (dirs []string) {
 // damagePatternByFormat holds, for each report format, a regular expression that the report of a
 // damaged capture must match.
 var damagePatternByFormat = map[string]string{
-	"text":     `(?i)could not be read`,
-	"json":     `"damaged": true|"failures": \[`,
-	"ndjson":   `"kind":"unreadable".*"severity":"error"`,
-	"sarif":    `(?s)"executionSuccessful": false.*"ruleId": "(unreadable|not-checked)"`,
-	"junit":    `<error type="(unreadable|not checked)"`,
-	"github":   `(?m)^::error .*title=(unreadable|not checked)`,
-	"gitlab":   `(?s)"check_name": "(unreadable|not-checked)",.{0,150}"severity": "blocker"`,
-	"markdown": `(?i)could not be read|not checked at all`,
-	"html":     `(?i)could not be (read|checked)`,
+	"text":       `(?i)could not be read`,
+	"json":       `"damaged": true|"failures": \[`,
+	"ndjson":     `"kind":"unreadable".*"severity":"error"`,
+	"sarif":      `(?s)"executionSuccessful": false.*"ruleId": "(unreadable|not-checked)"`,
+	"junit":      `<error type="(unreadable|not checked)"`,
+	"github":     `(?m)^::error .*title=(unreadable|not checked)`,
+	"gitlab":     `(?s)"check_name": "(unreadable|not-checked)",.{0,150}"severity": "blocker"`,
+	"prometheus": `(?m)^restate_lint_complete.* 0$`,
+	"markdown":   `(?i)could not be read|not checked at all`,
+	"html":       `(?i)could not be (read|checked)`,
 }
 
 // Truncating, emptying or corrupting a document of a failing capture must not make the check pass:

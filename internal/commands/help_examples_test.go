@@ -28,6 +28,7 @@ var exampleInputs = map[string]string{
 	"pasted.txt":          "../../snapshots/pasted/testdata/lists.txt",
 	"snapshot.db.gz":      "../../snapshots/internal/etcd/testdata/capture/snapshot.db.gz",
 	"logs/logs.tar.gz":    exampleLogs,
+	"cluster.yaml":        "testdata/restarts/cluster.yaml",
 	"copies":              exampleSurvivor,
 	"recovered.tar":       exampleSurvivor,
 }

@@ -26,7 +26,7 @@ type codeBlock struct {
 func readmeCodeBlocks(t *testing.T) (blocks []codeBlock) {
 	t.Helper()
 	for _, path := range []string{"README.md", "snapshots/README.md", "golden/README.md", "golden/config/README.md",
-		"analyze/format/README.md", "rules/README.md", ".github/CONTRIBUTING.md"} {
+		"analyze/format/README.md", "rules/README.md", ".github/CONTRIBUTING.md", "analyze/health/outages.md"} {
 		text, err := os.ReadFile("../../" + path)
 		if err != nil {
 			t.Fatal(err)

@@ -2,17 +2,19 @@ package commands
 
 import (
 	"math"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 func removableCommand() commandSpec {
-	return commandSpec{name: "removable", argsUsage: "[NODE...] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
+	return commandSpec{name: "removable", argsUsage: "[NODE... | MANIFEST] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
 }
 
 // splitNodesAndPaths splits the arguments of removable, of which there is at least one, into node
@@ -48,6 +50,9 @@ func runRemovable(c *invocation) error {
 		return usageErrorf("missing CAPTURE argument. To capture the cluster now: %s capture | sh | %[1]s removable %s -", Name,
 			strings.Join(arguments, " "))
 	}
+	if i := slices.IndexFunc(arguments, isManifestPath); i >= 0 && last > 0 {
+		return runScaleDown(c, arguments[i], slices.Concat(arguments[:i], arguments[i+1:]))
+	}
 	nodes, paths := splitNodesAndPaths(arguments)
 	selectors, err := parseNodeSelectors("NODE", nodes)
 	if err != nil {
@@ -61,8 +66,47 @@ func runRemovable(c *invocation) error {
 	if err != nil {
 		return analysisError(s, "", err)
 	}
-	// when all nodes are listed, nodes that are still needed are not a failure
-	named := len(selectors) > 0
+	return c.writeRemovalReport(s, answer, len(selectors) > 0)
+}
+
+// isManifestPath reports whether an argument names a compose file, a Kubernetes manifest or Helm
+// values. No capture is a YAML file.
+func isManifestPath(argument string) bool {
+	extension := strings.ToLower(filepath.Ext(argument))
+	return (extension == ".yaml" || extension == ".yml") && !isDir(argument)
+}
+
+// runScaleDown implements removable for the nodes that a manifest no longer starts. others are the
+// remaining arguments.
+func runScaleDown(c *invocation, manifestPath string, others []string) error {
+	nodes, paths := splitNodesAndPaths(others)
+	if len(nodes) > 0 || slices.ContainsFunc(paths, isManifestPath) {
+		return usageErrorf("removable takes either nodes or one manifest, and then one capture")
+	}
+	manifest, err := c.loadCapture("one manifest", manifestPath)
+	if err != nil {
+		return err
+	}
+	s, err := c.loadCapture("one capture", paths...)
+	if err != nil {
+		return err
+	}
+	answer, err := whatif.NewScaleDownReport(Version, s, manifest)
+	if err != nil {
+		return analysisError(s, "", err)
+	}
+	if len(answer.Nodes) > 0 {
+		return c.writeRemovalReport(s, answer, true)
+	}
+	// A change that removes no node may be the one that repairs the cluster, so its health is no obstacle.
+	c.raiseExitCodeIf(answer.Manifest.Unknown != "", exitUnknown)
+	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
+	return c.writeAnswer(format.Removable(answer, false))
+}
+
+// writeRemovalReport writes the report on the capture s, and sets the exit code. Unless the nodes
+// are named, those that are still needed are not a failure.
+func (c *invocation) writeRemovalReport(s *snapshots.Snapshot, answer *whatif.RemovalReport, named bool) error {
 	for _, node := range answer.Nodes {
 		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.RemovalBlocked && named, exitFindings)
 		c.raiseExitCodeIf(node.Verdict == whatif.RemovalUndecided && named, exitUnknown)

@@ -68,5 +68,5 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 		return analysisError(s, "--without", err)
 	}
 	c.raiseExitCodeIf(a.Answer == whatif.Unknown, exitUnknown)
-	return answer(format.WhatIf(a), a.Answer == whatif.No, whatif.HasUndecidedParts(a.After))
+	return answer(format.WhatIf(a), a.Answer == whatif.No || a.Answer == whatif.Wait, whatif.HasUndecidedParts(a.After))
 }

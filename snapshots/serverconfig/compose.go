@@ -68,7 +68,8 @@ func parseCompose(root *yamlValue) (found []workload) {
 				w.HasExternalSettings = w.HasExternalSettings || declared.str("file") == ""
 			}
 		}
-		w.Replicas = parseReplicas(cmp.Or(service.str("deploy", "replicas"), service.str("scale")))
+		w.setReplicas(cmp.Or(service.str("deploy", "replicas"), service.str("scale"), "1"))
+		w.hostname, w.isOptional = service.str("hostname"), w.Scope != ""
 		for _, limit := range []string{service.str("mem_limit"), service.str("deploy", "resources", "limits", "memory")} {
 			if bytes, ok := parseSizeWithBase(limit, 1024); ok {
 				w.MemoryLimit = bytes

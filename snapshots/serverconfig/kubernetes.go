@@ -23,7 +23,8 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 		switch kind {
 		case "RestateCluster":
 			w := parseContainer(spec.get("compute"), operatorVariables, configs)
-			w.Name, w.Replicas = text.Untrusted(name), parseReplicas(spec.str("compute", "replicas"))
+			w.Name, w.hostname = text.Untrusted(name), "restate-"+ordinalPlaceholder // the operator's StatefulSet
+			w.setReplicas(spec.str("compute", "replicas"))
 			w.clusterName, w.OperatorProvisions = cmp.Or(spec.str("clusterName"), name), spec.str("cluster", "autoProvision") == "true"
 			if config := spec.get("config"); config != nil {
 				w.inlineFiles = append(w.inlineFiles, yamlField{yamlValue: config})
@@ -40,7 +41,15 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 				continue
 			}
 			w.Name = text.Untrusted(name)
-			w.Replicas = parseReplicas(spec.str("replicas"))
+			w.setReplicas(spec.str("replicas"))
+			w.hostname, w.usesHostNetwork = pod.str("hostname"), pod.str("hostNetwork") == "true"
+			switch kind {
+			case "Pod":
+				w.hostname, w.hasReplicaCount = cmp.Or(w.hostname, name), true
+			case "StatefulSet":
+				first, err := strconv.ParseUint(cmp.Or(spec.str("ordinals", "start"), "0"), 10, 16)
+				w.hostname, w.firstOrdinal, w.hasReplicaCount = name+"-"+ordinalPlaceholder, int(first), w.hasReplicaCount && err == nil
+			}
 			w.offset = object.get("kind").offset()
 			w.Scope = object.str("metadata", "namespace")
 			w.isStatefulSet, w.UnstableHostname = kind == "StatefulSet", kind == "Deployment" && pod.str("hostname") == ""
@@ -188,15 +197,18 @@ var envReferencePattern = text.LazyRegexp(`\$\(([^()]*)\)`)
 func parseContainer(v *yamlValue, declared []string, configs namespaceView) workload {
 	limit := parseMemoryQuantity(v.str("resources", "limits", "memory"))
 	w := workload{Container: Container{MemoryLimit: limit}, image: v.str("image")}
-	known := make(map[string]bool)
+	w.podValues = make(map[string]string)
 	for _, name := range declared {
-		known[name] = true
+		w.podValues[name] = "${}"
+	}
+	if declared != nil {
+		w.podValues["POD_NAME"] = podNamePlaceholder
 	}
 	for _, from := range v.list("envFrom") {
 		config := configs.lookup(from.str("configMapRef", "name"))
 		for _, entry := range config.mapping("data") {
 			name := from.str("prefix") + entry.name
-			known[name] = true
+			w.podValues[name] = entry.str()
 			w.variables = append(w.variables, variable{name, entry.str(), false, entry.keyOffset})
 		}
 		w.HasExternalSettings = w.HasExternalSettings || config == nil
@@ -211,7 +223,8 @@ func parseContainer(v *yamlValue, declared []string, configs namespaceView) work
 		for _, match := range envReferencePattern().FindAllStringSubmatch(value, -1) {
 			// Kubernetes declares these for each Service
 			isServiceVariable := strings.Contains(match[1], "_SERVICE_")
-			setAtRuntime = setAtRuntime || known[match[1]] || isServiceVariable || mayDeclareMore
+			_, isDeclared := w.podValues[match[1]]
+			setAtRuntime = setAtRuntime || isDeclared || isServiceVariable || mayDeclareMore
 		}
 		from := entry.get("valueFrom", "configMapKeyRef")
 		if config := configs.lookup(from.str("name"), "data", from.str("key")); config != nil {
@@ -222,7 +235,9 @@ func parseContainer(v *yamlValue, declared []string, configs namespaceView) work
 		if limit > 0 && resource.str("resource") == "limits.memory" && slices.Contains([]string{"", "0", "1"}, resource.str("divisor")) {
 			value, setAtRuntime = strconv.FormatUint(limit, 10), false
 		}
-		known[name] = true
+		if w.podValues[name] = w.expandReferences(value); setAtRuntime && value == "" {
+			w.podValues[name] = "${" + entry.str("valueFrom", "fieldRef", "fieldPath") + "}"
+		}
 		w.variables = append(w.variables, variable{name, value, setAtRuntime, offset})
 	}
 	w.addCommandLine(v.get("command"), true)
@@ -242,6 +257,29 @@ func parseContainer(v *yamlValue, declared []string, configs namespaceView) work
 	return w
 }
 
+// The placeholders of workload.podValues for the name and the IP address of the pod. The second is
+// a prefix, which also covers status.podIPs.
+const (
+	podNamePlaceholder = "${metadata.name}"
+	podIPPlaceholder   = "${status.podIP"
+)
+
+// maxExpandedLength bounds a value and its expansion, because references can nest exponentially.
+const maxExpandedLength = 512
+
+// expandReferences replaces the references in value to the variables that are declared so far.
+func (w *workload) expandReferences(value string) string {
+	if len(value) <= maxExpandedLength {
+		value = envReferencePattern().ReplaceAllStringFunc(value, func(reference string) string {
+			return cmp.Or(text.Truncate(w.podValues[reference[2:len(reference)-1]], maxExpandedLength+1), reference)
+		})
+	}
+	if len(value) > maxExpandedLength {
+		return "${}"
+	}
+	return value
+}
+
 // parseHelmValues returns the workload that root describes if it is a values file of Restate's Helm
 // chart, and nil otherwise. The image may be omitted.
 func parseHelmValues(root *yamlValue) []workload {
@@ -251,6 +289,8 @@ func parseHelmValues(root *yamlValue) []workload {
 		return nil
 	}
 	w.image += ":" + root.str("image", "tag")
-	w.Name, w.Replicas = text.Untrusted(cmp.Or(root.str("nameOverride"), "restate")), parseReplicas(root.str("replicaCount"))
+	w.Name = text.Untrusted(cmp.Or(root.str("nameOverride"), "restate"))
+	w.hostname = string(w.Name) + "-" + ordinalPlaceholder
+	w.setReplicas(root.str("replicaCount"))
 	return []workload{w}
 }

@@ -168,10 +168,11 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-func TestParseReplicas_DefaultsToOne(t *testing.T) {
+func TestSetReplicas_GuessesOne(t *testing.T) {
 	for replicas, want := range map[string]int{"0": 0, "3": 3, "-5": 1, "999999999999": 1, "": 1} {
-		if got := parseReplicas(replicas); got != want {
-			t.Errorf("%q: got %d, want %d", replicas, got, want)
+		var w workload
+		if w.setReplicas(replicas); w.Replicas != want || w.hasReplicaCount != (want != 1) {
+			t.Errorf("%q: got %d (known: %t), want %d", replicas, w.Replicas, w.hasReplicaCount, want)
 		}
 	}
 }

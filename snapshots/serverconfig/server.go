@@ -67,7 +67,18 @@ type Container struct {
 	// OperatorProvisions is true if the Kubernetes operator provisions the cluster, rather than a
 	// node.
 	OperatorProvisions bool
+	// AdvertisesPodIP is true for a StatefulSet whose servers advertise the IP address of their pod,
+	// explicitly or by default.
+	AdvertisesPodIP bool
 
+	// hasReplicaCount is false if Replicas is only a guess.
+	hasReplicaCount bool
+	// hostname is the default node name, and nodeName the value of RESTATE_NODE_NAME in a pod. Either
+	// may be empty, or contain ordinalPlaceholder. firstOrdinal is that of the first pod.
+	hostname, nodeName string
+	firstOrdinal       int
+	// isOptional is true for a compose service that starts only with a profile.
+	isOptional    bool
 	mountedFiles  []string // paths, relative to the manifest, of files that may hold settings
 	variableNames []string // names of all environment variables
 }

@@ -32,7 +32,10 @@ type workload struct {
 	variables []variable
 	arguments []*yamlValue
 	// isStatefulSet is true for a StatefulSet, which is expected to keep its data.
-	isStatefulSet bool
+	isStatefulSet, usesHostNetwork bool
+	// podValues maps the variables of a pod to their values, with references expanded. A field of the
+	// pod appears as "${metadata.name}", and any other value from outside as "${}".
+	podValues map[string]string
 	// hosts are the host names on the container's network, and serviceName is the governing Service
 	// of a StatefulSet. Both are empty if unknown.
 	hosts       []string
@@ -136,6 +139,8 @@ func (w *workload) buildServer(source *text.Source) *Server {
 	w.Release = imageRelease(w.image)
 	w.resolveDataVolume(s)
 	w.checkAdvertisedHost()
+	w.checkAdvertisedIP(s)
+	w.nodeName = strings.ReplaceAll(w.podValues[VariableForSetting("node-name")], podNamePlaceholder, cmp.Or(w.hostname, "${}"))
 	s.updateNames()
 	return s
 }
@@ -289,11 +294,21 @@ func imageRelease(image string) cluster.Release {
 	return found
 }
 
-// parseReplicas parses a replica count. It returns 1 if the count is absent, invalid or above
-// 65535.
-func parseReplicas(replicas string) int {
-	if n, err := strconv.ParseUint(replicas, 10, 16); err == nil {
-		return int(n)
+// setReplicas sets the replica count. It guesses 1 if the count is absent, invalid or above 65535.
+func (w *workload) setReplicas(replicas string) {
+	n, err := strconv.ParseUint(replicas, 10, 16)
+	if w.Replicas, w.hasReplicaCount = int(n), err == nil; err != nil {
+		w.Replicas = 1
 	}
-	return 1
+}
+
+// checkAdvertisedIP sets AdvertisesPodIP. A server without an advertised address or host advertises
+// the IP address of its network interface.
+func (w *workload) checkAdvertisedIP(s *Server) {
+	setting := "advertised-address"
+	if !s.Has(setting) {
+		setting = "advertised-host"
+	}
+	w.AdvertisesPodIP = w.isStatefulSet && !w.usesHostNetwork &&
+		(strings.Contains(w.podValues[VariableForSetting(setting)], podIPPlaceholder) || !s.Has(setting) && !w.HasExternalSettings)
 }

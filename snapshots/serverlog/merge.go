@@ -81,7 +81,7 @@ func (l *Log) findProcesses() {
 	process := &Process{FirstTime: l.FirstTime}
 	l.Processes = []*Process{process}
 	attempts := make(map[uint32]Time) // when the reconfiguration of each log began
-	ending := false
+	ending, memberIDs := false, make(map[*Process]cluster.NodeID)
 	begin := func(at Time) {
 		process.LastTime = min(max(process.FirstTime, process.LastTime), at)
 		process = &Process{FirstTime: at}
@@ -105,13 +105,21 @@ func (l *Log) findProcesses() {
 				begin(m.Time)
 			}
 			process.Node, process.Cluster = m.Process.Node, m.Process.Cluster
-			l.ownNodeID = m.Process.Node.ID
+			process.AdvertisedAddress, l.ownNodeID = m.Subject, m.Process.Node.ID
 			process.Name, process.joining = cmp.Or(m.Process.Name, process.Name), false
 		case RolesStarted:
 			process.rolesStarted, process.joining = true, false
 		case JoinFailed:
 			process.joining = true
-		case ShuttingDown, FatalError:
+		case listening:
+			process.ListenAddress = m.Subject
+		case MetadataMembersChanged:
+			process.members, memberIDs[process] = m.Nodes, cluster.NodeID(m.Number)
+		case MetadataLeaderElected:
+			process.members = nil
+		case FatalError: // the process had another problem than its quorum
+			ending, process.members = true, nil
+		case ShuttingDown:
 			ending = true
 		case ReconfigurationStarted:
 			attempts[m.ID] = m.Time - m.Duration
@@ -124,8 +132,15 @@ func (l *Log) findProcesses() {
 		process.LastTime, m.Process = max(process.LastTime, m.LastTime), process
 	}
 	process.LastTime = l.LastTime
-	// a starting node logs itself as dead
-	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool { return m.Kind == PeerDead && m.Peer == m.Process.Node })
+	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool {
+		// a starting node logs itself as dead
+		return m.Kind == listening || m.Kind == PeerDead && m.Peer == m.Process.Node
+	})
+	for _, p := range l.Processes { // a metadata server knows its node id before it joins
+		if p.Node.ID == 0 && !p.rolesStarted && memberIDs[p] != 0 {
+			p.Node.ID, l.ownNodeID = memberIDs[p], cmp.Or(l.ownNodeID, memberIDs[p])
+		}
+	}
 	l.assignNodeID(l.ownNodeID)
 }
 

@@ -19,7 +19,8 @@ type Kind uint8
 // process that logged the message.
 const (
 	ServerStarting Kind = iota + 1 // the first message of a process
-	JoinedCluster                  // the process logs its node id
+	listening                      // the node port is open at Subject; Merge moves it to the Process
+	JoinedCluster                  // the process logs its node id, and its advertised address Subject
 	JoinFailed                     // the cluster is unreachable or not provisioned
 	RolesStarted                   // the process has started all its roles
 	ShutdownSignal                 // the process received a shutdown signal
@@ -38,7 +39,7 @@ const (
 	PeerClockAhead   // the clock of Peer is more than a second ahead
 
 	MetadataLeaderElected  // the writer became leader of the metadata store
-	MetadataMembersChanged // the metadata store's members are now Nodes
+	MetadataMembersChanged // the metadata store's members are now Nodes, and Number is the writer's id
 	PeerDiskReplaced       // Peer came back without its metadata storage
 
 	BecameLeader          // the writer leads and serves partition ID from epoch Number
@@ -93,6 +94,7 @@ type messagePattern struct {
 // message, unless all from 1.6 to 1.8 do.
 var messagePatterns = map[string]messagePattern{
 	"Starting Restate Server ":              {kind: ServerStarting},
+	"Server listening":                      {kind: listening, requiredText: "message-fabric-server"},
 	"My Node ID is N":                       {kind: JoinedCluster},
 	"Cluster has not been provisioned, yet": {kind: JoinFailed},
 	"Failed to join the ":                   {kind: JoinFailed},

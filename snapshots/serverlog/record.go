@@ -2,7 +2,9 @@ package serverlog
 
 import (
 	"cmp"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"restate-lint/snapshots/cluster"
@@ -64,7 +66,14 @@ func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
 	case ServerStarting:
 		m.Process = &Process{Name: r.nameField("node_name"), ConfigPath: r.nameField("config_source")}
 		m.Process.Release, _ = cluster.ParseRelease(cutAtAny(r.valueAfter(pattern.prefix), " "))
+	case listening:
+		m.Subject = parseAddress(net.JoinHostPort(cutAtAny(r.valueAfter("server.address"), " \"\n"),
+			strconv.FormatUint(parseLeadingNumber(r.valueAfter("server.port")), 10)))
+		relevant = m.Subject != "" && strings.Contains(string(r), pattern.requiredText)
+	case MetadataMembersChanged:
+		m.Number = uint64(parseNodeID(r.valueAfter("member_id")).ID)
 	case JoinedCluster:
+		m.Subject = parseAddress(cutAtAny(r.valueAfter("address"), " \"\n"))
 		m.Process = &Process{
 			Node:    parseNodeID(r.valueAfter("My Node ID is ")),
 			Name:    r.nameField("node_name"),
@@ -143,6 +152,17 @@ func (r record) decodeTransition(m *Message) bool {
 		m.Duration = Time(min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28)) * 100 * Millisecond
 	}
 	return m.Peer.ID != 0
+}
+
+// parseAddress returns the host and port of an address, sanitized for output. It returns "" unless
+// the address identifies one machine: a wildcard address, on which servers listen by default, does
+// not.
+func parseAddress(address string) string {
+	at, ok := cluster.ParseEndpoint(address)
+	if !ok || at.Host == "" || at.IP.IsUnspecified() {
+		return ""
+	}
+	return sanitizeName(net.JoinHostPort(at.Host, at.Port))
 }
 
 // parseNodeID parses a node id such as N2:1 at the start of text. It returns the zero value if

@@ -115,9 +115,34 @@ type Process struct {
 	FirstTime, LastTime Time
 	// HasStart is true if the log contains the start of the process.
 	HasStart bool
+	// AdvertisedAddress is the host and port that the process registered when it joined the cluster,
+	// and ListenAddress those of its node port, unless that is a wildcard address. Either may be empty.
+	AdvertisedAddress, ListenAddress string
 
+	// members are those of the metadata store, if the process is one of them and is not known to
+	// have had a quorum.
+	members []cluster.NodeID
 	// all roles were started at some time; the process is still trying to join a cluster
 	rolesStarted, joining bool
+}
+
+// LacksQuorum reports whether the process is a member of an existing metadata store, and waited in
+// vain for the other members until its log ends. Restate 1.8.1 then logs only that it cannot join.
+func (p *Process) LacksQuorum() bool { return p.joining && len(p.members) > 1 }
+
+// MovedFrom returns the addresses of an earlier process of the same node and of p, if they are
+// known to differ, and empty strings otherwise.
+func (p *Process) MovedFrom(earlier *Process) (from, to string) {
+	from, to = earlier.AdvertisedAddress, p.AdvertisedAddress
+	// A process that has not joined shows only where it listens. That says nothing about an
+	// advertised host name.
+	if to == "" && from == earlier.ListenAddress {
+		to = p.ListenAddress
+	}
+	if from == "" || to == "" || from == to {
+		return "", ""
+	}
+	return from, to
 }
 
 // A Message is a decoded log message. Its [Kind] determines which fields are set.

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
 )
 
@@ -33,7 +34,7 @@ func TestDefaultsOfAllReleases(t *testing.T) {
 	var measured []string
 	releasesByRow := make(map[string][]string)
 	for _, release := range serverconfig.TestedReleases() {
-		if !release.AtLeast(1, 7, 0) {
+		if !release.Has(cluster.NodeTables) {
 			continue
 		}
 		measured = append(measured, release.String())

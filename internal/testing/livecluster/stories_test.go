@@ -426,12 +426,18 @@ func (op *operator) run(command string) (output, failure []byte, err error) {
 	ctx, cancel := context.WithTimeout(op.t.Context(), time.Minute)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "sh", "-c", command)
-	shell.Env = append(os.Environ(), "CI=true", "RESTATECTL_ADDRESS="+addresses(op.running()), "RESTATE_ADMIN_URL="+op.adminURL(),
-		"PATH="+strings.Join([]string{op.dir, filepath.Dir(op.restatectl), os.Getenv("PATH")}, string(os.PathListSeparator)))
+	shell.Env = op.environment()
 	var printed, stderr bytes.Buffer
 	shell.Dir, shell.Stdout, shell.Stderr = op.dir, &printed, &stderr
 	err = shell.Run()
 	return printed.Bytes(), stderr.Bytes(), err
+}
+
+// environment returns the variables of a shell that can reach restate-lint, restatectl and the
+// nodes that are running.
+func (op *operator) environment() []string {
+	return append(os.Environ(), "CI=true", "RESTATECTL_ADDRESS="+addresses(op.running()), "RESTATE_ADMIN_URL="+op.adminURL(),
+		"PATH="+strings.Join([]string{op.dir, filepath.Dir(op.restatectl), os.Getenv("PATH")}, string(os.PathListSeparator)))
 }
 
 // adminURL returns the admin API of a running node, or "" if there is none.

@@ -1,0 +1,28 @@
+# For a check that runs every five minutes.
+groups:
+  - name: restate-lint
+    rules:
+      - alert: RestateCheckDidNotRun
+        # Collectors keep serving old values, and accept an empty report.
+        expr: >-
+          time() - restate_lint_capture_timestamp_seconds > 900 or restate_lint_complete == 0
+          or absent(restate_lint_capture_timestamp_seconds)
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "restate-lint has no recent, readable capture."}
+      - alert: RestateOutage
+        expr: restate_lint_service{state="outage"} == 1
+        labels: {severity: critical}
+        annotations: {summary: "A part of the Restate cluster is unavailable."}
+      - alert: RestateDegraded
+        # One alert for all states, so that a change between them does not restart the clock.
+        expr: >-
+          max without (state) (restate_lint_service{state=~"degraded|unknown"} == 1
+          or restate_lint_fault_tolerance{state=~"none|pending"} == 1)
+        for: 15m # longer than a rolling restart takes
+        labels: {severity: warning}
+        annotations: {summary: "The Restate cluster has a fault, or cannot lose a node."}
+      - alert: RestateNeedsRepair
+        expr: restate_lint_data{state=~"at-risk|lost"} == 1 or restate_lint_findings{level="error"} > 0
+        labels: {severity: critical}
+        annotations: {summary: "Data is at risk or lost, or restate-lint found an error."}

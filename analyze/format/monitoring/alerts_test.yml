@@ -1,0 +1,91 @@
+rule_files: [alerts.yml]
+tests:
+  - name: the captures stop after ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_capture_timestamp_seconds', values: '0+60x10 600x30'}
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: RestateCheckDidNotRun
+        exp_alerts: []
+      - eval_time: 32m
+        alertname: RestateCheckDidNotRun
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "restate-lint has no recent, readable capture."}
+  - name: the captures are recent, but damaged
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_capture_timestamp_seconds', values: '0+60x10'}
+      - {series: 'restate_lint_complete', values: '0x10'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RestateCheckDidNotRun
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "restate-lint has no recent, readable capture."}
+  - name: the report is empty
+    interval: 1m
+    input_series:
+      - {series: 'up', values: '1x10'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RestateCheckDidNotRun
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "restate-lint has no recent, readable capture."}
+  - name: an outage begins
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_service{state="outage"}', values: '0x4 1x4'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: RestateOutage
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: RestateOutage
+        exp_alerts:
+          - exp_labels: {state: outage, severity: critical}
+            exp_annotations: {summary: "A part of the Restate cluster is unavailable."}
+  - name: a rolling restart ends in time
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_fault_tolerance{state="pending"}', values: '1x10 0x10'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: RestateDegraded
+        exp_alerts: []
+      - eval_time: 16m
+        alertname: RestateDegraded
+        exp_alerts: []
+  - name: a node is down, and then does not catch up
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_service{state="degraded"}', values: '1x9 0x10'}
+      - {series: 'restate_lint_fault_tolerance{state="pending"}', values: '0x9 1x10'}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: RestateDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node."}
+  - name: data is at risk, and then a rule finds an error
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_data{state="at-risk"}', values: '0 1 0'}
+      - {series: 'restate_lint_findings{rule="unknown-node", level="error"}', values: '0 0 1'}
+      - {series: 'restate_lint_findings{rule="version-skew", level="warning"}', values: '1 1 1'}
+    alert_rule_test:
+      - eval_time: 0m
+        alertname: RestateNeedsRepair
+        exp_alerts: []
+      - eval_time: 1m
+        alertname: RestateNeedsRepair
+        exp_alerts:
+          - exp_labels: {state: at-risk, severity: critical}
+            exp_annotations: {summary: "Data is at risk or lost, or restate-lint found an error."}
+      - eval_time: 2m
+        alertname: RestateNeedsRepair
+        exp_alerts:
+          - exp_labels: {rule: unknown-node, level: error, severity: critical}
+            exp_annotations: {summary: "Data is at risk or lost, or restate-lint found an error."}

@@ -1,0 +1,156 @@
+package format
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+)
+
+// prometheusFormat writes gauges in Prometheus's text exposition format, for the textfile collector
+// of node_exporter or a Pushgateway. Both reject timestamps on samples, so the time of the capture
+// is a gauge too. A count that the capture does not show is omitted.
+var prometheusFormat = Format{
+	Name: "prometheus", Usage: "gauges for Prometheus", makePrinter: collectingPrinter(prometheusSamples, writePrometheus),
+}
+
+// A gauge is a metric family. samples returns its samples for one capture.
+type gauge struct {
+	name, help string
+	samples    func(*analyze.Result) []sample
+}
+
+// A sample is one value of a gauge. labels alternates between names and values.
+type sample struct {
+	labels []string
+	value  int64
+}
+
+// gauges begins with the only gauge that a capture has if it could not be checked at all.
+var gauges = []gauge{
+	{"complete", "1 if all input was readable and no rule crashed.", func(r *analyze.Result) []sample {
+		hasCrashed := func(o analyze.Outcome) bool { return o.State == analyze.Crashed }
+		if r.Health == nil || slices.ContainsFunc(r.Gaps, isUnreadable) || slices.ContainsFunc(r.Outcomes, hasCrashed) {
+			return []sample{{value: 0}}
+		}
+		return []sample{{value: 1}}
+	}},
+	{"capture_timestamp_seconds", "When the capture was taken, in Unix time.", func(r *analyze.Result) []sample {
+		if r.CapturedAt.IsZero() {
+			return nil
+		}
+		return []sample{{value: r.CapturedAt.Unix()}}
+	}},
+	{"service", "1 for the current availability of the cluster.", func(r *analyze.Result) []sample {
+		service := r.Health.Service
+		if service == health.ServiceAvailable && r.Health.Basis != health.Observed {
+			service = health.ServiceUnknown // the nodes are only assumed to be up
+		}
+		return stateSamples(service, health.ServiceAvailable, health.Degraded, health.Outage, health.ServiceUnknown)
+	}},
+	{"data", "1 for the current safety of the data.", func(r *analyze.Result) []sample {
+		return stateSamples(r.Health.Data, health.Safe, health.AtRisk, health.Lost, health.DataUnknown)
+	}},
+	{"fault_tolerance", "1 for the node failures that the cluster currently tolerates.", func(r *analyze.Result) []sample {
+		return stateSamples(r.Health.ObservedFaultTolerance(),
+			health.ToleratesAnyNode, health.ToleratesNone, health.TolerancePending, health.ToleranceUnknown)
+	}},
+	{"partitions", "Partitions that are unavailable, have no redundancy, or are in an unknown state.", partitionSamples},
+	{"findings", "Findings that are not suppressed, for each rule that could be decided.", findingSamples},
+}
+
+// stateSamples returns a sample for each of states, which is 1 for current and 0 for the others.
+func stateSamples[State ~string](current State, states ...State) (samples []sample) {
+	for _, state := range states {
+		s := sample{labels: []string{"state", string(state)}}
+		if state == current {
+			s.value = 1
+		}
+		samples = append(samples, s)
+	}
+	return samples
+}
+
+func partitionSamples(r *analyze.Result) []sample {
+	partitions := &r.Health.Partitions
+	if partitions.Total == 0 || r.Health.Basis == health.MetadataOnly {
+		return nil
+	}
+	count := func(state health.State, n int) sample { return sample{[]string{"state", string(state)}, int64(n)} }
+	samples := []sample{count(health.Unavailable, len(partitions.Unavailable)), count(health.Unknown, len(partitions.Unknown))}
+	if !r.Health.RedundancyIncomplete && !r.Health.LacksEvidence(health.ClaimFaultTolerant) {
+		samples = append(samples, count(health.NoRedundancy, len(partitions.NoRedundancy)))
+	}
+	return samples
+}
+
+// findingSamples counts the findings of each rule by level. A rule that passed has a count of 0 at
+// its default level.
+func findingSamples(r *analyze.Result) (samples []sample) {
+	counts := make(map[string][lint.Error + 1]int64)
+	for f := range r.Unsuppressed {
+		byLevel := counts[f.Rule]
+		byLevel[f.Severity]++
+		counts[f.Rule] = byLevel
+	}
+	for _, outcome := range r.Outcomes {
+		isComplete := (outcome.State == analyze.Passed || outcome.State == analyze.Found) && len(outcome.Missing) == 0
+		for level := lint.Error; level >= lint.Note; level-- {
+			if n := counts[outcome.Rule][level]; n > 0 || isComplete && level == outcome.Severity {
+				samples = append(samples, sample{[]string{"rule", outcome.Rule, "level", level.String()}, n})
+			}
+		}
+	}
+	return samples
+}
+
+// captureSamples holds the samples of one capture, in the order of gauges.
+type captureSamples struct {
+	capture, cluster string
+	byGauge          [][]sample
+}
+
+func prometheusSamples(_ Options, r *analyze.Result, _ []captureNote) []captureSamples {
+	all := captureSamples{capture: r.Name.String(), cluster: r.ClusterName.String(), byGauge: make([][]sample, len(gauges))}
+	for i, g := range gauges {
+		if i == 0 || r.Health != nil {
+			all.byGauge[i] = g.samples(r)
+		}
+	}
+	return []captureSamples{all}
+}
+
+// writePrometheus writes each gauge once, with the samples of all captures. Only a report on
+// several captures has the label capture: file names often change from one run to the next.
+func writePrometheus(w io.Writer, _ Options, captures []captureSamples, _ *Tally) error {
+	var out strings.Builder
+	for i, g := range gauges {
+		header := fmt.Sprintf("# HELP restate_lint_%s %s\n# TYPE restate_lint_%[1]s gauge\n", g.name, g.help)
+		for _, c := range captures {
+			for _, s := range c.byGauge[i] {
+				labels := append([]string{"cluster_name", c.cluster, "capture", textIf(len(captures) > 1, c.capture)}, s.labels...)
+				fmt.Fprintf(&out, "%srestate_lint_%s%s %d\n", header, g.name, formatLabels(labels), s.value)
+				header = ""
+			}
+		}
+	}
+	_, err := io.WriteString(w, out.String())
+	return err
+}
+
+var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+
+// formatLabels formats alternating names and values as a label set, without the empty values.
+func formatLabels(labels []string) string {
+	var pairs []string
+	for i := 0; i < len(labels); i += 2 {
+		if labels[i+1] != "" {
+			pairs = append(pairs, labels[i]+`="`+labelEscaper.Replace(labels[i+1])+`"`)
+		}
+	}
+	return textIf(len(pairs) > 0, "{"+strings.Join(pairs, ",")+"}")
+}

@@ -1,0 +1,45 @@
+package whatif
+
+import (
+	"strings"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// restartLoop is the script of RestartLoop. The README shows the same.
+const restartLoop = `set -e
+gate() { # asks up to 60 times, unless waiting cannot help
+  for _ in $(seq 60); do
+    restate-lint capture | sh | restate-lint "$@" --format text --format json=gate.json - && return
+    grep -q '"obstacle": "` + string(NoRedundancy) + `"' gate.json && return 1
+    sleep 5
+  done
+  return 1
+}
+for node in NODES; do
+  gate whatif --without "$node"
+  restart "$node" # your command; it must not return before the old process has exited
+done
+gate check --require-fault-tolerance --fail-on never`
+
+// plainNamePattern matches the node names that are safe as a word in a shell and as a selector.
+var plainNamePattern = text.LazyRegexp(`^[a-z0-9][\w.-]{0,62}$`)
+
+// RestartLoop returns the lines of a POSIX shell script that restarts the nodes ids in order, and
+// waits before each until it may stop. The script refers to a node by its name in nodes, or by its
+// id if that name would need quoting. It returns nil for fewer than two nodes.
+func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) []string {
+	if len(ids) < 2 {
+		return nil
+	}
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = id.String()
+		if node := nodes.Get(id); node != nil && plainNamePattern().MatchString(string(node.Name)) {
+			words[i] = string(node.Name)
+		}
+	}
+	return strings.Split(strings.Replace(restartLoop, "NODES", strings.Join(words, " "), 1), "\n")
+}

@@ -1,0 +1,211 @@
+package commands_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"restate-lint/analyze/upgrade"
+)
+
+const (
+	readyCapture  = "testdata/restarts/gate-ready/capture.tar.gz"
+	monitoringDir = "../../analyze/format/monitoring"
+)
+
+// readmeRestartLoop returns the lines of the README's script for a rolling restart.
+func readmeRestartLoop(t *testing.T) []string {
+	t.Helper()
+	blocks := readmeCodeBlocks(t)
+	i := slices.IndexFunc(blocks, func(b codeBlock) bool { return b.language == "shell" })
+	if i < 0 {
+		t.Fatal("the README shows no script")
+	}
+	return blocks[i].lines
+}
+
+// requireTool skips the test if a program is not installed, and returns its path otherwise.
+func requireTool(t *testing.T, name string) string {
+	t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		t.Skip(name, "is not installed")
+	}
+	return path
+}
+
+func TestUpgrade_PrintsTheLoopOfTheReadme(t *testing.T) {
+	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", "--format", "json", readyCapture)
+	var report struct {
+		Verdict upgrade.Verdict
+		Loop    []string `json:"restart_loop"`
+	}
+	if err := json.Unmarshal([]byte(stdout), &report); err != nil {
+		t.Fatal(err)
+	}
+	// in the order of the node ids
+	want := strings.Replace(strings.Join(readmeRestartLoop(t), "\n"), "restate-1 restate-2", "restate-2 restate-1", 1)
+	if got := strings.Join(report.Loop, "\n"); got != want || report.Verdict != upgrade.VerdictGo {
+		t.Errorf("%s with the script\n%s\nwant go with\n%s", report.Verdict, got, want)
+	}
+	if _, text, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", readyCapture); !strings.Contains(unindent(text), unindent(want)) {
+		t.Errorf("the text lacks the script:\n%s", text)
+	}
+}
+
+// The README's loop runs on a sequence of real captures, of which the last one repeats.
+func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
+	shell := requireTool(t, "sh")
+	state := func(name string) string { return "testdata/restarts/" + name + "/capture.tar.gz" }
+	// The shell functions stand in for the cluster. A capture takes the next line of the file queue.
+	const prelude = `restart() { echo "$1" >>events; }
+sleep() { echo wait >>events; }
+restate_lint() {
+  if [ "$1" != capture ]; then command restate-lint "$@"; return; fi
+  echo "cat '$(head -n 1 queue)'"
+  if [ "$(wc -l <queue)" -gt 1 ]; then tail -n +2 queue >rest; mv rest queue; fi
+}
+`
+	script := prelude + strings.ReplaceAll(strings.Join(readmeRestartLoop(t), "\n"), "restate-lint ", "restate_lint ")
+	for _, test := range []struct {
+		name, nodes, events string
+		captures            []string
+		succeeds            bool
+	}{
+		{"waits", "restate-0 restate-1", "restate-0 wait wait restate-1 wait", []string{
+			readyCapture, state("gate-node-down"), state("gate-catching-up"), readyCapture, state("gate-catching-up"), readyCapture,
+		}, true},
+		{"stops if waiting cannot help", "N1,N2", "", []string{readyCapture}, false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			dir, queue := t.TempDir(), ""
+			for _, capture := range test.captures {
+				path, err := filepath.Abs(capture)
+				if err != nil {
+					t.Fatal(err)
+				}
+				queue += path + "\n"
+			}
+			if err := os.WriteFile(filepath.Join(dir, "queue"), []byte(queue), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			loop := exec.Command(shell, "-c", strings.Replace(script, "restate-0 restate-1 restate-2", test.nodes, 1))
+			loop.Dir = dir
+			output, err := loop.CombinedOutput()
+			events, _ := os.ReadFile(filepath.Join(dir, "events")) // absent if nothing happened
+			if got := strings.Join(strings.Fields(string(events)), " "); got != test.events || (err == nil) != test.succeeds ||
+				!test.succeeds && !strings.Contains(string(output), "Waiting cannot help") {
+				t.Errorf("events %q and error %v, want %q:\n%s", got, err, test.events, output)
+			}
+		})
+	}
+}
+
+func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
+	for capture, want := range map[string]struct{ has, lacks []string }{
+		"testdata/restarts/gate-node-down/capture.tar.gz": {has: []string{
+			`_service{cluster_name="daily",state="degraded"} 1`, `_service{cluster_name="daily",state="available"} 0`,
+			`_partitions{cluster_name="daily",state="no-redundancy"} 4`, `_fault_tolerance{cluster_name="daily",state="none"} 1`,
+			`rule="unknown-node",level="error"} 0`, `_capture_timestamp_seconds{cluster_name="daily"} 17983`,
+		}},
+		"testdata/restarts/first-node-alone/capture.tar.gz": {
+			has:   []string{`_service{state="outage"} 1`, `_findings{rule="cluster-not-formed",level="error"} 1`},
+			lacks: []string{"restate_lint_partitions", `rule="unknown-node"`},
+		},
+		"../../snapshots/examples": {
+			has:   []string{`_service{cluster_name="orders",state="available"} 0`, `rule="unknown-node",level="error"} 1`},
+			lacks: []string{"restate_lint_partitions", "restate_lint_capture_timestamp_seconds"},
+		},
+		"absent.tar": {has: []string{"restate_lint_complete 0"}, lacks: []string{"restate_lint_service", "timestamp"}},
+	} {
+		_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", capture)
+		for _, text := range slices.Concat(want.has, want.lacks) {
+			if wanted := slices.Contains(want.has, text); strings.Contains(metrics, text) != wanted {
+				t.Errorf("%s: %s is present: %t, want %t\n%s", capture, text, !wanted, wanted, metrics)
+			}
+		}
+	}
+}
+
+// A Pushgateway rejects duplicate series, and node_exporter a second HELP line for a name.
+func TestPrometheus_RepeatsNothingForSeveralCaptures(t *testing.T) {
+	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, "testdata/restarts/gate-node-down/capture.tar.gz")
+	seen := make(map[string]bool)
+	for line := range strings.Lines(metrics) {
+		series := line[:strings.LastIndexByte(line, ' ')]
+		if seen[series] {
+			t.Errorf("%s is repeated", series)
+		}
+		seen[series] = true
+	}
+	if n := strings.Count(metrics, "\nrestate_lint_capture_timestamp_seconds{"); n != 2 {
+		t.Errorf("%d captures, want 2:\n%s", n, metrics)
+	}
+}
+
+func TestPrometheus_PassesPromtool(t *testing.T) {
+	promtool := requireTool(t, "promtool")
+	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, "testdata/restarts/first-node-alone/capture.tar.gz")
+	for _, arguments := range []string{"check metrics", "check rules alerts.yml", "test rules alerts_test.yml"} {
+		command := exec.Command(promtool, strings.Fields(arguments)...)
+		command.Dir, command.Stdin = monitoringDir, strings.NewReader(metrics)
+		if output, err := command.CombinedOutput(); err != nil {
+			t.Errorf("promtool %s: %v\n%s", arguments, err, output)
+		}
+	}
+}
+
+// KUBERNETES_OPENAPI names Kubernetes' OpenAPI v3 document for the group batch/v1. The step
+// monitoring of .ci/nightly provides it.
+func TestCronJob_PassesSchemaCheck(t *testing.T) {
+	path := os.Getenv("KUBERNETES_OPENAPI")
+	if path == "" {
+		t.Skip("KUBERNETES_OPENAPI is not set")
+	}
+	openAPI, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(openAPI))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Reject unknown fields, as kubectl does.
+	for _, definition := range document.(map[string]any)["components"].(map[string]any)["schemas"].(map[string]any) {
+		if object := definition.(map[string]any); object["properties"] != nil {
+			object["additionalProperties"] = false
+		}
+	}
+	compiler := jsonschema.NewCompiler()
+	if err := compiler.AddResource("batch.json", document); err != nil {
+		t.Fatal(err)
+	}
+	schema := compiler.MustCompile("batch.json#/components/schemas/io.k8s.api.batch.v1.CronJob")
+	manifest, err := os.ReadFile(monitoringDir + "/cronjob.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	validate := func(manifest []byte) error {
+		var value any
+		text, err := yaml.YAMLToJSON(manifest)
+		if err := errors.Join(err, json.Unmarshal(text, &value)); err != nil {
+			return err
+		}
+		return schema.Validate(value)
+	}
+	if err := validate(manifest); err != nil {
+		t.Error(err)
+	}
+	if validate(bytes.Replace(manifest, []byte("readOnlyRootFilesystem"), []byte("readOnlyRoot"), 1)) == nil {
+		t.Error("the schema accepts a misspelled field")
+	}
+}

@@ -1,0 +1,56 @@
+package serverconfig
+
+import (
+	"cmp"
+	"errors"
+	"strconv"
+	"strings"
+)
+
+// ordinalPlaceholder stands for the ordinal of a StatefulSet's pod in a name.
+const ordinalPlaceholder = "${ordinal}"
+
+// NodeNames are the names of the nodes that one workload starts.
+type NodeNames struct {
+	// prefix is the whole name unless IsNumbered.
+	prefix, suffix string
+	first, count   int
+	// IsNumbered is true if the names contain the ordinal of a pod, as in a StatefulSet.
+	IsNumbered bool
+}
+
+// NodeNames derives the names of the nodes that the server's workload starts: from node-name, or
+// else from the host name, which is Restate's default. The error is a phrase, to follow the name of
+// the workload, that says why the names or their number cannot be derived.
+func (s *Server) NodeNames() (NodeNames, error) {
+	c := s.Container
+	switch {
+	case c == nil:
+		return NodeNames{}, errors.New("is not a workload")
+	case !c.hasReplicaCount:
+		return NodeNames{}, errors.New("has no valid number of replicas")
+	case c.isOptional:
+		return NodeNames{}, errors.New("starts only with a profile")
+	}
+	name := c.hostname
+	if s.Has("node-name") {
+		name = cmp.Or(string(s.NodeName), c.nodeName)
+	}
+	names := NodeNames{first: c.firstOrdinal, count: c.Replicas}
+	names.prefix, names.suffix, names.IsNumbered = strings.Cut(name, ordinalPlaceholder)
+	if name == "" || strings.ContainsAny(names.prefix+names.suffix, "${") || !names.IsNumbered && c.Replicas > 1 {
+		return NodeNames{}, errors.New("does not show the names of its nodes")
+	}
+	return names, nil
+}
+
+// Match reports whether the workload would give this name to a node with enough replicas, and
+// whether it starts that node.
+func (n NodeNames) Match(name string) (isOwn, isStarted bool) {
+	if !n.IsNumbered {
+		return name == n.prefix, name == n.prefix && n.count > 0
+	}
+	ordinal, err := strconv.Atoi(strings.TrimSuffix(strings.TrimPrefix(name, n.prefix), n.suffix))
+	isOwn = err == nil && ordinal >= 0 && name == n.prefix+strconv.Itoa(ordinal)+n.suffix
+	return isOwn, isOwn && ordinal >= n.first && ordinal-n.first < n.count
+}
