@@ -266,7 +266,8 @@ func assertWellFormed(t *testing.T, name string, out []byte, report *analyze.Rep
 	}
 }
 
-var gaugeLinePattern = regexp.MustCompile(`^(# (HELP|TYPE) restate_lint_\w+ .+|restate_lint_\w+(\{(\w+="([^"\\]|\\["\\n])+",?)+\})? \d+)\n$`)
+var gaugeLinePattern = regexp.MustCompile(
+	`^(# (HELP|TYPE) restate_lint_\w+ .+|restate_lint_\w+(\{(\w+="([^"\\]|\\["\\n])+",?)+\})? \d+)\n$`)
 
 func assertWellFormedPrometheus(t *testing.T, out []byte, _ *analyze.Report) {
 	for line := range strings.Lines(string(out)) {

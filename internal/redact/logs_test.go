@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,6 +29,9 @@ func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 		for _, m := range log.Messages {
 			m.Process, m.Source, m.Offset = nil, nil, 0
 			m.Quote = "" // free text, which redaction has to shorten
+			if _, port, err := net.SplitHostPort(m.Subject); err == nil {
+				m.Subject = port // the host gets a pseudonym
+			}
 			lines = append(lines, fmt.Sprintf("%+v", m))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"path"
 	"regexp"
 	"slices"
@@ -358,6 +359,8 @@ func (r *rewriter) redactMessage(phrases *regexp.Regexp, text string) string {
 				name, replace := text[match[i]:match[i+1]], r.replaceName
 				if strings.Contains(name, "://") {
 					name, replace = strings.TrimRight(name, "':"), r.replaceAddress
+				} else if _, err := netip.ParseAddr(name); err == nil {
+					replace = r.replaceHost
 				}
 				part = strings.TrimSuffix(text[match[0]:match[i]], `"`) + replace(name)
 			}
