@@ -47,9 +47,10 @@ var _ = register(lint.Rule{
 				id = string(deployment.ID)
 			}
 			f := lint.Finding{
-				Subject:  lint.Subject{Deployment: deployment.ID.String()},
-				Observed: fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
-				Pos:      deployment.ProtocolPos,
+				Subject:       lint.Subject{Deployment: deployment.ID.String()},
+				Observed:      fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
+				Pos:           deployment.ProtocolPos,
+				IsRestartSafe: true,
 				Steps: []lint.Step{{
 					Do:      message.New("Rebuild the services of deployment {} with a newer SDK, and register them again.", deployment.ID),
 					Command: message.New("restate deployments register URI"),

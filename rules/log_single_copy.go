@@ -42,6 +42,7 @@ var _ = register(lint.Rule{
 			f.Subject = lint.DocumentSubject(documents.BifrostConfig, part)
 			f.Observed = summarizeSegments(segments)
 			f.Expected = "two copies of each record"
+			f.IsRestartSafe = part != "in-memory" // a restart keeps the disk
 			open := segments.Filter(noderefs.Open)
 			if byDefault {
 				f.Pos, f.Observed = provider.Pos, "the default for new segments; "+f.Observed

@@ -48,6 +48,8 @@ type FailedRequest struct {
 	// OutputLost is set if the request reported no error, but its output is missing from the input
 	// or damaged.
 	OutputLost bool
+
+	readsNodeTable bool // see nodeTablePattern
 }
 
 // LacksRowsOf reports whether the result lacks the rows of node id, which is true of every node if
@@ -178,8 +180,59 @@ func (m *Manifest) addFailure(failed FailedRequest, request Request, problem str
 		slices.Sort(failed.MissingNodes)
 		failed.MissingNodes = slices.Compact(failed.MissingNodes)
 	}
-	failed.ErrorText = request.ErrorText
+	failed.ErrorText, failed.readsNodeTable = request.ErrorText, request.readsNodeTable
 	m.failedRequests = append(m.failedRequests, failed)
+}
+
+// nodeTablePattern matches a query of a table that nodes have only with the feature
+// cluster.NodeTables.
+var nodeTablePattern = text.LazyRegexp(`FROM (config|loglet_workers)\b`)
+
+// excuseOlderReleases removes the failures that only show that a node's release lacks the queried
+// table. In a cluster with mixed releases, a newer node warns of partial results for each older
+// one. Nodes that did not respond at all are not excused.
+func (s *Snapshot) excuseOlderReleases() {
+	m := s.Manifest
+	if m == nil || m.Source == nil || s.Nodes == nil {
+		return
+	}
+	lacksTables := func(id cluster.NodeID) bool {
+		node := s.Nodes.Get(id)
+		return node != nil && !node.Release.MayHave(cluster.NodeTables) && m.nodeFailures[id] == ""
+	}
+	remaining := m.failedRequests[:0]
+	for _, failed := range m.failedRequests {
+		if failed.readsNodeTable && len(failed.MissingNodes) > 0 {
+			if failed.MissingNodes = slices.DeleteFunc(failed.MissingNodes, lacksTables); len(failed.MissingNodes) == 0 {
+				continue
+			}
+		}
+		remaining = append(remaining, failed)
+	}
+	m.failedRequests = remaining
+	// the new reason of the gap of each table, or "" if nothing is missing after all
+	reasons := make(map[documents.Kind]string)
+	for i := range m.Requests {
+		r := &m.Requests[i]
+		if r.Failed || !r.readsNodeTable || !slices.ContainsFunc(r.failingNodes, lacksTables) {
+			continue
+		}
+		if r.failingNodes = slices.DeleteFunc(r.failingNodes, lacksTables); len(r.failingNodes)+len(r.missingNodes) > 0 {
+			reasons[r.Kind] = m.describePartialResult(r)
+		} else {
+			reasons[r.Kind], r.ErrorText = "", ""
+		}
+	}
+	gaps := s.Gaps[:0]
+	for _, gap := range s.Gaps {
+		if reason, ok := reasons[gap.Kind]; ok && gap.Source == m.Source.Name && gap.Cause == "" {
+			if gap.Reason = reason; reason == "" {
+				continue
+			}
+		}
+		gaps = append(gaps, gap)
+	}
+	s.Gaps = gaps
 }
 
 // dropTransientFailures removes the observations that a node is offline which rest on a single

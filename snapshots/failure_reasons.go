@@ -106,8 +106,9 @@ var errorFragments = []struct {
 	// These errors come from the node itself, so it is alive. A node without the admin role serves
 	// no queries.
 	{"no such scanner", Alive, ""}, {"the peer dropped the reply port", Alive, ""}, {"404 not found", Alive, ""},
-	// The node's release is too old for a table or a column of the query (seen with Restate 1.3.2).
-	{"error during planning", Alive, ""}, {"schema error: no field named", Alive, ""},
+	// The node's release is too old for a table or a column of the query (seen with Restate 1.3.2,
+	// and with 1.6.2 behind a node on 1.7.12).
+	{"error during planning", Alive, ""}, {"schema error: no field named", Alive, ""}, {"unable to open a remote scanner", Alive, ""},
 	{"not implemented or not supported", "", WrongPort},
 }
 

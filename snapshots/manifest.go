@@ -68,9 +68,10 @@ type Request struct {
 	// lacks the rows of some nodes.
 	ErrorText string
 
-	missingNodes []cluster.NodeID // unresponsive nodes, whose rows are missing
-	failingNodes []cluster.NodeID // nodes that returned an error instead of their rows
-	tooLarge     bool             // the node could not read the document because of its size
+	missingNodes   []cluster.NodeID // unresponsive nodes, whose rows are missing
+	failingNodes   []cluster.NodeID // nodes that returned an error instead of their rows
+	readsNodeTable bool             // see nodeTablePattern
+	tooLarge       bool             // the node could not read the document because of its size
 	// The request began no earlier than start, and ended no later than latestEnd. Each is zero if
 	// unknown.
 	start, latestEnd time.Time
@@ -168,6 +169,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 			ErrorText: text.Truncate(problem, 80),
 		}
 		request.recordTimes(entry, latency)
+		request.readsNodeTable = problem != "" && nodeTablePattern().MatchString(command)
 		request.tooLarge = request.Failed && storeReadTooLargePattern().MatchString(problem)
 		if request.Failed {
 			_, reason := classifyError(problem)

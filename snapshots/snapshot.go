@@ -149,6 +149,7 @@ func (s *Snapshot) finalize() {
 		s.Observations = append(s.Observations, s.Live.collectObservations()...)
 		s.Live.finalize()
 	}
+	s.excuseOlderReleases()
 	s.dropTransientFailures()
 	s.Observations.finalize(queriedNode)
 	if s.Manifest != nil && s.Manifest.NoSnapshots {

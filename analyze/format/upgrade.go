@@ -18,12 +18,32 @@ func (p *page) addUpgrade(r *upgrade.Report) {
 	p.addBlankLine()
 	p.addField(8, "captured", formatGateTime(r.CapturedAt))
 	p.addField(8, "running", wording.Join(r.Running, "; "))
+	p.addUpgradeProgress(r)
 	p.addField(8, "rollback", r.RollbackOutlook)
 	p.addUpgradeDetails(r)
 	p.addScriptSection("Script for the restarts, which waits until each node may stop", r.RestartLoop)
 	if other := r.Alternative; other != nil {
 		p.addSection("Alternative: ", upgradeVerdict(other))
+		p.addUpgradeProgress(other)
 		p.addUpgradeDetails(other)
+	}
+}
+
+// addUpgradeProgress names the nodes that are done, and the node that restarts next.
+func (p *page) addUpgradeProgress(r *upgrade.Report) {
+	if len(r.Remaining) == 0 {
+		return
+	}
+	if len(r.Done) > 0 {
+		p.addField(8, "done", wording.JoinAnd(r.Done))
+	}
+	switch {
+	case r.Verdict != upgrade.VerdictGo:
+		p.addField(8, "pending", wording.JoinAnd(r.Remaining))
+	case len(r.Remaining) > 1:
+		p.addField(8, "next", r.Remaining[0].String()+", then "+wording.JoinAnd(r.Remaining[1:]))
+	default:
+		p.addField(8, "next", r.Remaining[0].String())
 	}
 }
 

@@ -53,6 +53,9 @@ type Finding struct {
 	// Why explains the consequences for the cluster and its data.
 	Why string        `json:"why,omitempty"`
 	Pos text.Position `json:"location"`
+	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
+	// blocks an upgrade only if the target release makes it an error.
+	IsRestartSafe bool `json:"-"`
 	// Urgency is copied from the rule by the engine, also when a saved report is decoded.
 	Urgency Urgency `json:"-"`
 	// Condition is the kind of the condition of the cluster's status that the finding gives the

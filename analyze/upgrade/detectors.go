@@ -102,6 +102,12 @@ func processorsByFeature(s *snapshots.Snapshot) map[string][]*snapshots.Processo
 	return processorsBy(s, func(p *snapshots.ProcessorStatus) []string { return p.Features })
 }
 
+// reportsFeatures reports whether the capture has the columns of partition_state that Restate 1.7
+// added. A query through a node on 1.6 lacks them even for newer nodes.
+func reportsFeatures(s *snapshots.Snapshot) bool {
+	return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p snapshots.ProcessorStatus) bool { return p.ReportsFeatures })
+}
+
 // withDeclaration returns the detection with the observation that --uses names id.
 func (a detection) withDeclaration(id string) detection {
 	a.add(text.Position{}, "--uses declares that %s is in use", id)
@@ -230,6 +236,19 @@ func detectPendingMigration(s *snapshots.Snapshot) (a detection) {
 		return a
 	}
 	return detectUnmigratedPartitions(s)
+}
+
+// detectRetentionDefaults finds the default retention times that a restate.toml sets, unless the
+// cluster is known to have no services.
+func detectRetentionDefaults(s *snapshots.Snapshot) (a detection) {
+	for _, c := range s.Configs {
+		for _, setting := range []string{"default-idempotency-retention", "default-workflow-completion-retention"} {
+			if c.Has(setting) && !s.HasNoSchema() {
+				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
+			}
+		}
+	}
+	return a
 }
 
 // detectRegisteredKafkaClusters finds Kafka clusters in the schema registry.

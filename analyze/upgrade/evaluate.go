@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
-	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -31,11 +30,13 @@ var ErrUnknownRelease = errors.New("the capture does not show which release the 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
 	*snapshots.Snapshot
-	checker  *analyze.Checker
-	status   *remediation.Diagnosis
-	request  Request
-	report   *Report
-	nodes    []*snapshots.Node
+	checker *analyze.Checker
+	status  *remediation.Diagnosis
+	request Request
+	report  *Report
+	nodes   []*snapshots.Node
+	// members has the release of each of nodes, in ascending order of releases.
+	members  []Node
 	features []usage // the result of featureUsages
 	// oldest and newest are the range of releases that the nodes run now. newestEver also includes
 	// releases that ran earlier, according to the cluster markers.
@@ -56,7 +57,7 @@ type evaluator struct {
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
 	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
 	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
-		request: request, nodes: registeredNodes(s), features: featureUsages(s), report: &Report{
+		request: request, nodes: registeredNodes(s), report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
 			Running:     []ReleaseGroup{}, Steps: []remediation.Step{},
@@ -69,6 +70,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 	if err := e.validateRequest(); err != nil {
 		return nil, err
 	}
+	e.features = e.featureUsages()
 	e.report.checked = checker.Check(cluster.Release{})
 	e.report.CapturedAt = e.report.checked.CapturedAt
 	report, other := e.report, *e.report
@@ -109,8 +111,10 @@ func (e *evaluator) determineReleases() {
 		if release.IsZero() {
 			release = fallback
 		}
+		e.members = append(e.members, Node{node.ID, node.Name, release, node})
 		runs[release] = ReleaseGroup{release, append(runs[release].Nodes, node.ID), assumed && node.Release.IsZero()}
 	}
+	slices.SortStableFunc(e.members, func(a, b Node) int { return a.Release.Compare(b.Release) })
 	e.oldest, e.newest = fallback, fallback
 	if len(runs) > 0 {
 		all := slices.SortedFunc(maps.Values(runs), func(a, b ReleaseGroup) int { return a.Release.Compare(b.Release) })
@@ -306,8 +310,16 @@ func isStuckReplica(f *lint.Finding) bool {
 	return f.Rule == "replica-not-ready" && f.Subject.Node != nil
 }
 
-// checkRules runs the lint rules for the target release. Errors and stuck replicas become blockers.
-// Warnings are reported only if the target release introduces or aggravates them.
+// isWeakness reports whether a rolling restart is safe despite the problem p.
+func isWeakness(p *analyze.Problem) bool {
+	isUnsafe := func(f *lint.Finding) bool { return !f.IsRestartSafe }
+	isUnsafeEffect := func(f *lint.Finding) bool { return isUnsafe(f) && f.Severity == lint.Error || isStuckReplica(f) }
+	return !p.Outage && !slices.ContainsFunc(p.Causes, isUnsafe) && !slices.ContainsFunc(p.Effects, isUnsafeEffect)
+}
+
+// checkRules runs the lint rules for the target release. Errors and stuck replicas become blockers,
+// except for weaknesses that the change does not worsen, which become warnings. Other warnings are
+// reported only if the target release introduces or aggravates them.
 func (e *evaluator) checkRules(target cluster.Release) {
 	atTarget := e.checker.Check(compat.JudgedAs(target))
 	before := make(map[string]lint.Severity)
@@ -322,6 +334,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		stopsReplica := slices.ContainsFunc(slices.Concat(p.Causes, p.Effects), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
 		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, Steps: f.Steps}
+		item.isOptional = isWeakness(p)
 		if more := len(p.Causes) - 1; more > 0 {
 			item.Message += fmt.Sprintf(" (restate-lint check lists %d more)", more)
 		}
@@ -330,8 +343,11 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema &&
 			(e.CanReadSchema(target) || e.request.To.IsZero()):
 		case p.Outage && len(e.report.Blockers) > 0: // already reported by checkClusterStatus
+		case p.Severity == lint.Error && item.isOptional && !worse:
+			appendReason(&e.report.Warnings, item)
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
+			item.isOptional = false
 			appendReason(&e.report.Blockers, item)
 		case p.Severity == lint.Warning && worse:
 			appendReason(&e.report.Warnings, item)
@@ -382,15 +398,16 @@ func (e *evaluator) evaluateUpgrade() {
 			e.reportGate(g, upgradeBlockedID, g.detect(e.Snapshot))
 		}
 	}
+	e.planRestarts(next)
+	e.checkKnownFaults(next)
 	e.report.RollbackOutlook = e.rollbackOutlook()
 	if !e.request.RollbackTo.IsZero() {
 		e.checkRollback()
 	}
 	e.finishChecks()
 	e.addRemediationSteps(slices.Concat(e.report.Blockers, e.report.Unknown))
-	nodes := e.nodesToRestart(next)
 	switch {
-	case len(nodes) == 0 && len(e.nodes) > 0: // no node restarts, so the warnings do not apply
+	case e.isComplete(): // no node restarts, so the warnings do not apply
 		e.report.Warnings = slices.DeleteFunc(e.report.Warnings, func(r Reason) bool { return r.GateID != newerPatchID })
 		return
 	case e.upgradeEndsOutage:
@@ -408,7 +425,7 @@ func (e *evaluator) evaluateUpgrade() {
 			})
 		}
 		e.addRemediationSteps(warnings(false))
-		e.addRestartStep(nodes, next)
+		e.addRestartStep(next)
 		e.addRemediationSteps(warnings(true))
 	}
 	if next != to {
@@ -457,40 +474,9 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 	}, upgradeBlockedID, refused)
 }
 
-// nodesToRestart returns the nodes that must restart to reach target. Nodes on the newest release
-// come last, because older nodes may be unable to take over their work. An upgrade leaves nodes
-// alone that are already past target.
-func (e *evaluator) nodesToRestart(target cluster.Release) (ids []cluster.NodeID) {
-	upgrade := !e.request.To.IsZero()
-	for _, run := range e.report.Running {
-		for _, id := range run.Nodes {
-			if order := run.Release.Compare(target); upgrade && order < 0 || !upgrade && (order > 0 || e.missingVqueues[id]) {
-				ids = append(ids, id)
-			}
-		}
-	}
-	return ids
-}
-
-func (e *evaluator) addRestartStep(nodes []cluster.NodeID, target cluster.Release) {
-	nodeList, ordering := wording.JoinAnd(nodes), ", one at a time and in this order. Wait until each node is up before you "+
-		"restart the next."
-	switch len(nodes) {
-	case 0:
-		nodeList = "all nodes"
-	case 1:
-		ordering = "."
-	}
-	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	step := remediation.Step{Do: do, Command: message.New("restatectl status"), Downtime: remediation.Restart(nodes...)}
-	e.report.Steps = e.status.Simulate(append(e.report.Steps, step))
-	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 {
-		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, nodes)
-	}
-}
-
-// addRemediationSteps appends the steps of items to the report, without duplicates. If any rollback
-// gate only restricts the target release, the strictest such gate replaces all rollback gates.
+// addRemediationSteps appends the required steps of items to the report, without duplicates. If any
+// rollback gate only restricts the target release, the strictest such gate replaces all rollback
+// gates.
 func (e *evaluator) addRemediationSteps(items []Reason) {
 	var strictest Reason
 	for _, b := range items {
@@ -503,7 +489,7 @@ func (e *evaluator) addRemediationSteps(items []Reason) {
 			b = strictest
 		}
 		for _, step := range b.Steps {
-			if !slices.ContainsFunc(e.report.Steps, func(s remediation.Step) bool {
+			if !b.isOptional && !slices.ContainsFunc(e.report.Steps, func(s remediation.Step) bool {
 				return s.Do != nil && s.Do.Equal(step.Do) || s.Command != nil && s.Command.Equal(step.Command)
 			}) {
 				e.report.Steps = append(e.report.Steps, step)
@@ -516,16 +502,34 @@ func (e *evaluator) addRemediationSteps(items []Reason) {
 func (e *evaluator) evaluateRollback() {
 	target := e.request.RollbackTo
 	e.checkRollback()
+	e.planRestarts(target)
+	e.checkKnownFaults(target)
 	e.finishChecks()
 	obstacles := slices.Concat(e.report.Blockers, e.report.Unknown)
 	e.addRemediationSteps(obstacles)
-	if nodes := e.nodesToRestart(target); len(obstacles) == 0 && (len(nodes) > 0 || len(e.nodes) == 0) {
+	if len(obstacles) == 0 && !e.isComplete() {
 		e.addRemediationSteps(e.report.Warnings)
-		if compat.IsSameMinor(target, compat.Release(7, 0)) && (e.newestEver.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0) {
-			e.report.Steps = append(e.report.Steps, enableVqueuesStep)
-		}
-		e.addRestartStep(nodes, target)
+		e.report.Steps = append(e.report.Steps, e.vqueuesSteps(target)...)
+		e.addRestartStep(target)
 	}
+}
+
+// vqueuesSteps returns the steps that let target, if it is a patch of Restate 1.7, run partitions
+// that have migrated to vqueues. The option for that also starts the migration of all other
+// partitions, which cannot be undone, so it is required only where the migration is certain.
+func (e *evaluator) vqueuesSteps(target cluster.Release) []remediation.Step {
+	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 ||
+		e.newestEver.Has(cluster.VqueuesByDefault) && !e.IsFullyCaptured(documents.LiveConfig)
+	// without the features of the partitions, only a cluster whose leaders all run 1.8 is certain
+	isMigrated := len(processorsByFeature(e.Snapshot)["vqueues"]) > 0 ||
+		!reportsFeatures(e.Snapshot) && e.oldest.Has(cluster.VqueuesByDefault)
+	switch {
+	case !compat.IsSameMinor(target, compat.Release(7, 0)) || !mayLackOption:
+		return nil
+	case isMigrated:
+		return []remediation.Step{enableVqueuesStep}
+	}
+	return []remediation.Step{checkVqueuesStep}
 }
 
 // checkRollback checks whether the cluster can return to Request.RollbackTo after running its
@@ -551,6 +555,7 @@ func (e *evaluator) checkRollback() {
 	}
 	e.checkCompatibility(noRollbackID, target, newest)
 	e.checkOptionStarts(noRollbackID, target)
+	e.checkRuleBook(target)
 	for _, g := range rollbackGates {
 		if target.Compare(g.since) >= 0 || g.since.Compare(newest) > 0 {
 			continue
@@ -583,9 +588,9 @@ func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 // Request.UsedFeatures.
 func (e *evaluator) detectOrDeclared(g *gate) detection {
 	a := g.detect(e.Snapshot)
-	if slices.Contains(e.request.UsedFeatures, g.id) {
+	if e.declares(g.id) {
 		a = a.withDeclaration(g.id)
-	} else if slices.Contains(e.request.UsedFeatures, NoFeature) {
+	} else if e.declares(NoFeature) {
 		a.missing = ""
 	}
 	return a

@@ -30,8 +30,7 @@ func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 		return true
 	case gap.KeyNotFound, gap.CompactEncoding, !slices.Contains(requiredDocuments, gap.Kind):
 		return false
-	// older nodes lack the table
-	case gap.Kind == documents.LiveConfig && !e.oldest.Has(cluster.NodeTables):
+	case gap.Kind == documents.LiveConfig && !e.newest.Has(cluster.NodeTables): // no node has the table
 		return false
 	}
 	return !e.IsFullyCaptured(gap.Kind) && (gap.Cause != "" || e.Document(gap.Kind) != nil && gap.Source != "") ||

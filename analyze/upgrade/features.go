@@ -44,7 +44,8 @@ func firstKeys[V any](m map[string]V) []string {
 }
 
 // featureUsages returns the cluster, partition and storage features in the capture.
-func featureUsages(s *snapshots.Snapshot) (usages []usage) {
+func (e *evaluator) featureUsages() (usages []usage) {
+	s := e.Snapshot
 	add := func(kind compat.Kind, name string, found detection) {
 		usages = append(usages, usage{kind, []string{name}, compat.FeatureLimit(kind, name), found})
 	}
@@ -75,10 +76,32 @@ func featureUsages(s *snapshots.Snapshot) (usages []usage) {
 		names := strings.Split(combination, "\n")
 		if !slices.ContainsFunc(names, func(name string) bool { return !compat.FeatureLimit(compat.StorageFeature, name).IsKnown() }) {
 			found := detection{}.withProcessors(combinations[combination])
-			usages = append(usages, usage{compat.StorageFeature, names, compat.StorageLimit(names), found})
+			usages = append(usages, usage{compat.StorageFeature, names, e.storageLimit(names), found})
 		}
 	}
 	return usages
+}
+
+// declares reports whether the operator has listed name in Request.UsedFeatures.
+func (e *evaluator) declares(name string) bool { return slices.Contains(e.request.UsedFeatures, name) }
+
+// storageLimit returns the limit of the partition stores that have exactly the given features. If
+// the operator declares that no option ever migrated the stores, they were created that way.
+func (e *evaluator) storageLimit(names []string) compat.Limit {
+	if e.declares(NoFeature) && e.mayBeNewStore(names) {
+		return compat.NewStoreLimit(names, e.newestEver)
+	}
+	return compat.StorageLimit(names)
+}
+
+// mayBeNewStore reports whether a release that has run creates partition stores with exactly the
+// given features, and no option is known to be in use that migrates a store to one of them.
+func (e *evaluator) mayBeNewStore(names []string) bool {
+	isListed := func(name string) bool { return slices.Contains(names, name) }
+	migrates := func(option string) bool {
+		return slices.ContainsFunc(compat.OptionLimit(option, e.newestEver).Traces, isListed)
+	}
+	return compat.NewStoreLimit(names, e.newestEver).IsKnown() && !slices.ContainsFunc(firstKeys(e.usedOptions()), migrates)
 }
 
 // isExperimental reports whether setting is the name of an experimental option, or is in a table
@@ -142,7 +165,7 @@ func enabledOptions(s *snapshots.Snapshot) map[string]detection {
 func (e *evaluator) usedOptions() map[string]detection {
 	options := enabledOptions(e.Snapshot)
 	for _, option := range compat.Options() {
-		if id := compat.OptionLimit(option.Name, e.newestEver).ID; slices.Contains(e.request.UsedFeatures, id) {
+		if id := compat.OptionLimit(option.Name, e.newestEver).ID; e.declares(id) {
 			options[option.Name] = options[option.Name].withDeclaration(id)
 		}
 	}
@@ -150,7 +173,7 @@ func (e *evaluator) usedOptions() map[string]detection {
 }
 
 // checkOptionVariables reports as unknown each experimental option that an environment variable
-// sets to a value that the capture does not show.
+// sets to a value that neither the capture nor the operator gives.
 func (e *evaluator) checkOptionVariables() {
 	hasAllSettings := e.IsFullyCaptured(documents.LiveConfig) &&
 		len(nodesWithoutLiveSettings(e.Snapshot, func(*snapshots.Node) bool { return true })) == 0
@@ -159,7 +182,9 @@ func (e *evaluator) checkOptionVariables() {
 		// The table config omits the options that a node reads and that are disabled.
 		setting := serverconfig.LookupSetting(name)
 		isShown := len(e.Live.SettingsOf(name)) > 0 || hasAllSettings && setting != nil && setting.IsReadBy(e.oldest)
-		if isExperimental(name) && !isShown {
+		limit := compat.OptionLimit(name, e.newestEver)
+		isAnswered := limit.IsKnown() && (e.declares(limit.ID) || e.declares(NoFeature))
+		if isExperimental(name) && !isShown && !isAnswered {
 			hidden[name] = true
 		}
 	}
@@ -256,6 +281,10 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 			if u.limit.IsAmbiguous {
 				g.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the order of the "+
 					"migrations, which a capture does not show.", u, target)
+				if e.mayBeNewStore(u.names) {
+					g.oldestAllowed, g.steps = cluster.Release{}, []remediation.Step{{Do: message.New("If no option for these migrations "+
+						"was ever enabled, rerun with --uses {}. Otherwise stay on {} or newer.", NoFeature, g.oldestAllowed)}}
+				}
 			}
 			e.reportUnknown(check, u.detection, &g)
 		case u.kind == compat.Option && !u.limit.IsDocumented() && !serverconfig.LookupSetting(u.names[0]).IsReadBy(target):
@@ -332,7 +361,7 @@ func (e *evaluator) allPartitionsHave(names []string) bool {
 // listUncapturedUsages lists as not checked the sources of features and options that the capture
 // lacks, unless the operator declares that nothing else is in use.
 func (e *evaluator) listUncapturedUsages() {
-	if slices.Contains(e.request.UsedFeatures, NoFeature) {
+	if e.declares(NoFeature) {
 		return
 	}
 	add := func(id, subject, missing string) {
@@ -349,14 +378,14 @@ func (e *evaluator) listUncapturedUsages() {
 			"the feature columns of "+string(documents.LiveProcessors))
 	}
 	if missing := missingSettings(e.Snapshot); missing != "" {
-		add("options", "The experimental options of the nodes.", missing)
+		add("options", "The experimental options of the nodes, and the settings that the target ignores.", missing)
 	}
 }
 
 // listEarlierOptions lists as not checked the options that are not in use now, but that would be a
 // problem for target if they were ever enabled. isProblem reports that for one option.
 func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isProblem func(compat.KnownOption, compat.Limit) bool) {
-	if slices.Contains(e.request.UsedFeatures, NoFeature) {
+	if e.declares(NoFeature) {
 		return
 	}
 	used := e.usedOptions()
@@ -400,6 +429,7 @@ func stayOnSteps(oldest cluster.Release) []remediation.Step {
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending
 // order.
 func FeatureNames() (names []string) {
+	names = []string{compat.RuleBookLimit().ID, RulesTrimmed}
 	for _, g := range rollbackGates {
 		names = append(names, g.id)
 	}

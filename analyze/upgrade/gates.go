@@ -26,11 +26,20 @@ var preparationSteps = map[int][]remediation.Step{
 	8: {{Do: message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.")}},
 }
 
-// enableVqueuesStep is required before rolling back to Restate 1.7 after 1.8 has run.
+// enableVqueuesStep is required before rolling back to Restate 1.7 once a partition has migrated.
 var enableVqueuesStep = remediation.Step{
 	Do: message.New("Set experimental-enable-vqueues = true in restate.toml on all nodes, because Restate 1.8 has migrated partitions to " +
 		"vqueues. If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."),
 	Warning: message.New("Do not start Restate 1.7 without this setting."),
+}
+
+// checkVqueuesStep replaces enableVqueuesStep while no partition is known to have migrated. A node
+// on 1.8 migrates each partition that it comes to lead, so that can change until it has stopped.
+var checkVqueuesStep = remediation.Step{
+	Do: message.New("Whenever you have stopped a node that ran 1.8, check whether a partition has the feature vqueues. " +
+		"Only if one has, set experimental-enable-vqueues = true in restate.toml on all nodes."),
+	Warning: message.New("Do not set this option otherwise. It starts the migration to vqueues, which cannot be undone."),
+	Command: message.New(`restatectl sql "SELECT partition_id, plain_node_id, enabled_features FROM partition_state"`),
 }
 
 // A gate is a release-specific condition that blocks, or warns about, an upgrade or a rollback.
@@ -68,6 +77,12 @@ var upgradeGates = []gate{
 		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
 		steps:    []remediation.Step{{Do: message.New("Set worker.snapshots.destination to an object store in restate.toml.")}},
 		evidence: "Restate release notes 1.6.0; not measured",
+	},
+	{
+		id: "retention-kept", since: compat.Release(7, 0), detect: detectRetentionDefaults, isFollowUp: true,
+		message:  "Services that were registered on 1.6 keep a retention of one day, whatever the default settings of 1.7 say.",
+		steps:    []remediation.Step{{Do: message.New("Check the retention of each service, and set it where one day is too short.")}},
+		evidence: "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectUnmigratedPartitions,

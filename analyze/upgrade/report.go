@@ -2,11 +2,13 @@
 // to a given release. Evaluate combines the cluster's health, the lint rules, the limits of
 // features and options, and release-specific gates into a Report, which package format prints.
 //
-// Package compat has the releases and the measured limits. gates.go has all other conditions.
+// Package compat has the releases and the measured limits, and package knownfaults the known
+// faults. gates.go has all other conditions.
 package upgrade
 
 import (
 	"embed"
+	"fmt"
 	"slices"
 	"time"
 
@@ -26,6 +28,10 @@ import (
 // than those listed or detected.
 const NoFeature = "none"
 
+// RulesTrimmed is the entry of Request.UsedFeatures that declares that all logs were trimmed past
+// the last change of the concurrency rules.
+const RulesTrimmed = "rules-trimmed"
+
 // A Request describes an upgrade or a rollback to evaluate. At least one of To and RollbackTo must
 // be non-zero.
 type Request struct {
@@ -37,7 +43,7 @@ type Request struct {
 	// inferred.
 	From cluster.Release
 	// UsedFeatures declares features that are in use although the capture may not show them. See
-	// FeatureNames and NoFeature.
+	// FeatureNames, NoFeature and RulesTrimmed.
 	UsedFeatures []string
 	// RequireComplete makes the verdict unknown if anything could not be checked.
 	RequireComplete bool
@@ -74,6 +80,10 @@ type Report struct {
 	To         cluster.Release `json:"to,omitzero"`
 	RollbackTo cluster.Release `json:"rollback_to,omitzero"`
 	Verdict    Verdict         `json:"verdict"`
+	// Done are the nodes that need no restart for the next release on the way to the target.
+	// Remaining are the others, in the order of their restarts.
+	Done      []Node `json:"done"`
+	Remaining []Node `json:"remaining"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
 	RollbackOutlook string   `json:"rollback_outlook,omitempty"`
 	Blockers        []Reason `json:"blockers"`
@@ -97,6 +107,18 @@ type Report struct {
 
 	checked *analyze.Result // the result of the lint rules for the running releases
 }
+
+// A Node is a registered node and the release that it runs.
+type Node struct {
+	ID      cluster.NodeID  `json:"id"`
+	Name    text.Untrusted  `json:"name"`
+	Release cluster.Release `json:"release"`
+
+	node *snapshots.Node
+}
+
+// String returns the id and the name, such as "N1 (restate-0)".
+func (n Node) String() string { return fmt.Sprintf("%v (%v)", n.ID, n.Name) }
 
 // A ReleaseGroup is a Restate release and the nodes that run it.
 type ReleaseGroup struct {
@@ -137,6 +159,7 @@ type Reason struct {
 	Steps     []remediation.Step `json:"steps"`
 	Evidence  string             `json:"evidence,omitempty"`
 
+	isOptional    bool            // the steps are advice, and no part of the change
 	isFollowUp    bool            // the steps are taken after the restarts
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
 }

@@ -199,6 +199,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		"backing-off-hidden":    table,
 		"kafka-clusters": {"schema_registry.json",
 			`{"version":2,"deployments_v2":[],"subscriptions":[],"kafka_clusters":[{"name":"k"}]}`},
+		"retention-kept":    toml("default-idempotency-retention = \"30d\"\n"),
 		"vqueues-migration": table,
 		"invocations-limit": toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
 		"old-protocols": {"schema_registry.json",

@@ -134,6 +134,8 @@ has_undetected_failure() {
 
 # choose_node selects the node for the remaining queries: of those that consider the most peers
 # alive, the one that reaches the most. Metadata requests go to the first node that reached the store.
+# Restate 1.6 lacks the table config. Such a peer was reached all the same, but such a node is the
+# worse choice, because it also hides the tables and columns of newer peers.
 choose_node() {
 	max_alive=0 min_missed=0
 	case $RESTATECTL_ADDRESS in
@@ -145,7 +147,8 @@ choose_node() {
 	fi
 	while read -r id address; do
 		alive=$(cat "$work/capture/restatectl/seen-by-$id.json" 2>/dev/null | tr '{' '\n' | grep -c '"alive"')
-		missed=$(grep "'$id' AS reached_by" "$work/requests" | tr ' ' '\n' | grep -c '^N[0-9]*:$')
+		missed=$(grep "'$id' AS reached_by" "$work/requests" | sed 's/N[0-9]*: Internal error: Unable to open a remote scanner//g' |
+			tr ' ' '\n' | grep -c -e '^N[0-9]*:$' -e "^'restate.public.config'\$")
 		if [ "$alive" -gt "$max_alive" ] || { [ "$alive" = "$max_alive" ] && [ "$missed" -lt "$min_missed" ]; }; then
 			max_alive=$alive min_missed=$missed node=$id RESTATECTL_ADDRESS=$address
 		fi

@@ -61,6 +61,7 @@ var upgradeChecks = []struct {
 	{command: "upgrade --rollback-to 1.7.9 rollback-after-scoped-tables/one-then-both", says: []string{`^go`, `Restart N1`}},
 	// 1.6.2 erased the Kafka cluster. In the last capture it was removed from restate.toml instead.
 	{command: "upgrade --rollback-to 1.6.2 rollback-with-kafka-cluster/before", says: []string{`(?s)Copy each Kafka cluster.*Restart N1`}},
+	{command: "upgrade --rollback-to 1.6.2 rollback-with-kafka-cluster/before", says: []string{`warning Restate 1\.6\.2 cannot replay`}},
 	{command: "check rollback-with-kafka-cluster/before", never: []string{`subscription-dangling`}},
 	{command: "check rollback-with-kafka-cluster/after", says: []string{`subscription-dangling`}},
 	{command: "check rollback-with-kafka-cluster/taken-out-of-toml", says: []string{`subscription-dangling`}},
@@ -85,6 +86,55 @@ var upgradeChecks = []struct {
 	{command: "upgrade --to 1.8.2 upgrade-drops-state-change/before", says: []string{`^go`, `judged as 1\.8\.1`}},
 	{command: "upgrade --to 1.9 upgrade-drops-state-change/before", exit: 3, says: []string{`^unknown`}, never: []string{`Restart N1`}},
 	{command: "check --target-version 1.8 upgrade-drops-state-change/before", exit: 2, says: []string{`restate-lint upgrade --to 1\.8\.1`}},
+	// All nodes were healthy halfway from 1.7.12 to 1.6.2, and the change lost no write.
+	{
+		command: "upgrade --rollback-to 1.6.2 halfway-to-1.6/capture",
+		says:    []string{`done N3 \(restate-2\) next N1 \(restate-0\), then N2`, `(?s)Not checked.*concurrency rules`},
+		never:   []string{`node-query-failed`, `failed to respond`},
+	},
+	{
+		command: "upgrade --to 1.7.12 halfway-to-1.6/capture",
+		says:    []string{`next N3`, `Alternative: go`, `Set no concurrency rule`}, never: []string{`failed to respond`},
+	},
+	{command: "check halfway-to-1.6/capture", says: []string{`version-skew`}, never: []string{`node-query-failed`, `DEGRADED`}},
+	// A new replica on 1.6.2 did not start until the log was trimmed past the rule.
+	{command: "upgrade --rollback-to 1.6.2 --uses none rule-book/capture", exit: 3, says: []string{`concurrency rules`, `--trim-log`}},
+	{command: "upgrade --rollback-to 1.6.2 --uses rules-trimmed rule-book/capture", never: []string{`cannot replay`}},
+	{command: "upgrade --rollback-to 1.7.4 rule-book/capture", never: []string{`concurrency rules`}},
+	// 1.6.2 ignored these three settings, and a service that needs the headers rejected all calls.
+	{
+		command: "upgrade --rollback-to 1.6.2 moved-settings/capture",
+		says: []string{
+			`sets additional-request-headers, which`, `ignores the setting worker.invoker.connect-timeout`,
+			`ignores the setting default-idempotency-retention`,
+		},
+		never: []string{`(?s)(setting-ignored.*){4}`, `cannot replay`},
+	},
+	{command: "upgrade --to 1.8.1 moved-settings/capture", never: []string{`setting-ignored`}},
+	// The canary had led no partition, and went back without the option for vqueues.
+	{
+		command: "upgrade --rollback-to 1.7.12 canary/capture",
+		says:    []string{`next N3`, `Only if one has`}, never: []string{`has migrated partitions`, `Do not start Restate 1\.7 without`},
+	},
+	// A follower on 1.7.12 applied a state change again when it became the leader.
+	{
+		command: "upgrade --rollback-to 1.7.12 migrated/capture",
+		says:    []string{`has migrated partitions`, `do not edit state`, `Choose 1\.7\.13`, `#5416`},
+		never:   []string{`accepts scoped calls`},
+	},
+	{command: "upgrade --rollback-to 1.7.13 migrated/capture", never: []string{`#5416`}},
+	// With log replication 1, partitions paused during the restarts, and no write was lost.
+	{command: "upgrade --to 1.7.12 single-copy/before", says: []string{`warning Each record has only one copy`, `causes downtime`}},
+	{
+		command: "upgrade --to 1.8.1 single-copy/halfway",
+		says:    []string{`Restart N2, N3 and N4`, `#5416`, `accepts scoped calls`}, never: []string{`\d\. Start a third node`},
+	},
+	// 1.7.4 ran on partition stores that 1.8.1 had created.
+	{command: "upgrade --rollback-to 1.7.4 new-stores/all", exit: 3, says: []string{`rerun with --uses none`}},
+	{command: "upgrade --rollback-to 1.7.4 --uses none new-stores/all", says: []string{`Restart N1`}},
+	{command: "upgrade --rollback-to 1.7.4 --uses none new-stores/one-replica", never: []string{`(?m)^unknown`}},
+	{command: "upgrade --rollback-to 1.7.4 --uses scoped-state-table-migration,none new-stores/all", exit: 3},
+	{command: "upgrade --rollback-to 1.7.6 --uses none rollback-after-scoped-tables/one-then-both", exit: 3},
 }
 
 func TestUpgrade_MatchesRealChanges(t *testing.T) {

@@ -24,6 +24,8 @@ const (
 	// FeatureFlags means that the nodes configuration and the status of a partition list their
 	// features.
 	FeatureFlags
+	// ConcurrencyRules means that partitions write the rule book to their logs.
+	ConcurrencyRules
 	// ConvertsLegacySchema means that a node converts a schema registry in the format of 1.4 when
 	// it starts.
 	ConvertsLegacySchema
@@ -75,6 +77,7 @@ var featureTable = [...]Release{
 	RejectsOldProtocols:      {1, 6, 0, ""},  // release notes of 1.6.0; error RT0020
 	NodeTables:               {1, 7, 0, ""},  // captures of 1.6.2 and 1.7.12
 	FeatureFlags:             {1, 7, 0, ""},  // Restate's sources; 1.6.2 has no such fields
+	ConcurrencyRules:         {1, 7, 0, ""},  // Restate's sources; 1.6.2 cannot decode the record
 	ConvertsLegacySchema:     {1, 7, 0, ""},  // restate#4855, #5223
 	LeadershipPolicy:         {1, 7, 0, ""},  // Restate's sources
 	ReadsProveLeader:         {1, 7, 0, ""},  // captures of running clusters

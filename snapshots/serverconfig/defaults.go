@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // defaultsTSV has the values that servers without any configuration report in the table config. The
@@ -48,4 +51,28 @@ func Default(name, release string) (value string, ok bool) {
 		}
 	}
 	return "", false
+}
+
+// computedDefaultPattern matches the settings whose defaults a server computes from its number of
+// processors, its memory or its limit for messages.
+var computedDefaultPattern = text.LazyRegexp(`rocksdb-(max-background-\w+|max-sub-compactions|memory-budget|.*-threads)$|` +
+	`(request-size|eager-state-size|per-invocation-memory)-limit$`)
+
+// IsCustomized reports whether a value in the table config shows that the operator has configured
+// the setting. release is that of the reporting node, and hasValue compares the reported value. The
+// defaults are those of the nearest measured patch. The result is false if they are unknown or
+// computed, or if the capture hides a value that has a default.
+func IsCustomized(name string, release cluster.Release, hasValue func(string) bool) bool {
+	var nearest cluster.Release
+	for _, tested := range loadCatalog().releases {
+		if tested.Major == release.Major && tested.Minor == release.Minor && (nearest.IsZero() || tested.Compare(release) <= 0) {
+			nearest = tested
+		}
+	}
+	if !nearest.Has(cluster.NodeTables) || hasValue("null") || computedDefaultPattern().MatchString(name) {
+		return false
+	}
+	// the table omits some settings unless they are configured
+	value, hasDefault := Default(name, nearest.String())
+	return !hasDefault || !hasValue(value) && (value == "null" || !hasValue(Redacted))
 }

@@ -158,15 +158,15 @@ func IgnoredPrefix(name string, release cluster.Release) string {
 	return ""
 }
 
-// SuggestName returns the setting of release that name most likely means: its new name, the same
-// name with other separators or with one typo, or the same key in a nested table. It returns ""
-// unless the match is unambiguous.
+// SuggestName returns the setting of release that name most likely means: its new or former name,
+// the same name with other separators or with one typo, or the same key in a nested table. It
+// returns "" unless the match is unambiguous.
 func SuggestName(name string, release cluster.Release) string {
 	if s := LookupSetting(name); s != nil {
 		if now := LookupSetting(s.ReplacedBy); now != nil && now.IsReadBy(release) {
 			return s.ReplacedBy
 		}
-		return ""
+		return formerName(name, release)
 	}
 	parent, key := splitName(name)
 	letters := separatorRemover.Replace(name)
@@ -193,6 +193,19 @@ func SuggestName(name string, release cluster.Release) string {
 		}
 	}
 	return ""
+}
+
+// formerName returns the one setting of release that newer releases have renamed to name, or "".
+func formerName(name string, release cluster.Release) (former string) {
+	for _, s := range loadCatalog().settings {
+		if s.ReplacedBy == name && s.IsReadBy(release) {
+			if former != "" {
+				return ""
+			}
+			former = s.Name
+		}
+	}
+	return former
 }
 
 // hasDistinctiveKey reports whether the last segment of the name identifies the setting on its own.

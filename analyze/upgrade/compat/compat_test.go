@@ -69,7 +69,10 @@ func TestLimit_Support(t *testing.T) {
 		limit                           Limit
 		unsupported, unknown, supported string
 	}{
-		"measured and documented": {FeatureLimit(PartitionFeature, "vqueues"), "1.6.2", "", "1.7.0 1.7.2 1.8.1"},
+		"measured and documented": {FeatureLimit(PartitionFeature, "vqueues"), "1.6.2 1.7.2", "", "1.7.3 1.7.4 1.8.1"},
+		"concurrency rules":       {RuleBookLimit(), "1.6.2", "", "1.7.0 1.8.1"},
+		"new store":               {NewStoreLimit(allScoped, Release(8, 1)), "1.6.2", "", "1.7.4"},
+		"no such new store":       {NewStoreLimit(allScoped, Release(7, 12)), "", "1.7.4", ""},
 		"only documented":         {FeatureLimit(PartitionFeature, "byte_offsets"), "1.8.1", "", "1.8.2"},
 		"only measured":           {OptionLimit("experimental-enable-migrate-scoped-tables", Release(7, 6)), "1.6.2", "1.7.1", "1.7.2"},
 		"one table":               {StorageLimit(allScoped[2:]), "1.6.2 1.7.8", "", "1.7.9"},
@@ -101,8 +104,11 @@ func TestLimit_EvidenceMarksUnmeasuredAnswers(t *testing.T) {
 // The limits are derived from the table, and must never allow a release that failed in it.
 func TestLimits_RejectEveryMeasuredFailure(t *testing.T) {
 	failures := 0
-	for _, r := range measured().where((*row).hasRun) {
+	for _, r := range allRows().where((*row).hasRun) {
 		var limits []Limit
+		if rules := RuleBookLimit(); r.activity() == rules.ID {
+			limits = append(limits, rules)
+		}
 		for _, kind := range []Kind{ClusterFeature, PartitionFeature} {
 			for _, name := range r.features[kind] {
 				limits = append(limits, FeatureLimit(kind, name))
@@ -119,7 +125,7 @@ func TestLimits_RejectEveryMeasuredFailure(t *testing.T) {
 				continue
 			}
 			failures++
-			if !slices.ContainsFunc(limits, func(l Limit) bool { return l.Support(tried.release) != Supported }) {
+			if !slices.ContainsFunc(limits, func(l Limit) bool { return l.IsKnown() && l.Support(tried.release) != Supported }) {
 				t.Errorf("%v with %q: %s, but all limits allow it", r.release, r.options, tried.describe())
 			}
 		}

@@ -37,9 +37,10 @@ var documentedLimits = []documentedLimit{
 		source: "Restate release notes 1.7.0; restatedev/restate #4601",
 	},
 	{
-		id: "vqueues", feature: "vqueues", option: "experimental-enable-vqueues", since: Release(7, 0),
-		consequence: "Partitions have migrated to vqueues, which older releases do not support.",
-		source:      "Restate release notes 1.7.0; restatedev/restate #4655",
+		id: "vqueues", feature: "vqueues", option: "experimental-enable-vqueues", since: Release(7, 3),
+		consequence: "Partitions have migrated to vqueues. Restate 1.6 does not run them, and a new replica on 1.7.2 cannot replay " +
+			"the migration.",
+		source: "Restate release notes 1.7.0, 1.8.0; restatedev/restate #4655",
 	},
 	{
 		id: "unique-random-seeds", feature: "unique_random_seeds", option: "experimental-enable-unique-random-seeds", since: Release(7, 0),

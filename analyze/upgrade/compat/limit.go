@@ -113,7 +113,12 @@ func (l Limit) withDocumentation(match func(documentedLimit) bool) Limit {
 // measurement, so the one that allowed the longest rollback applies. For storage features, use
 // StorageLimit.
 func FeatureLimit(kind Kind, name string) (l Limit) {
-	if rows := measured().where(func(r *row) bool { return r.hasRun() && slices.Contains(r.features[kind], name) }); len(rows) > 0 {
+	rows := measured().where(func(r *row) bool { return r.hasRun() && slices.Contains(r.features[kind], name) })
+	// The log of a new cluster has no migration to a partition feature, so it is easier to replay.
+	if upgraded := rows.where(func(r *row) bool { return r.origin != r.release }); kind == PartitionFeature && len(upgraded) > 0 {
+		rows = upgraded
+	}
+	if len(rows) > 0 {
 		best, _ := rows.extremes()
 		l.ID = strings.ReplaceAll(name, "_", "-")
 		l.works, l.failure = best.bounds()
@@ -122,6 +127,8 @@ func FeatureLimit(kind Kind, name string) (l Limit) {
 		return d.feature == name && name != "" && kind != StorageFeature && (kind == ClusterFeature) == d.isClusterWide
 	})
 }
+
+const storageLimitID = "storage-features"
 
 // StorageLimit returns the limit of a partition that has exactly the given storage features, in
 // ascending order. The limit depends on the combination, and on the order of the migrations, which
@@ -141,7 +148,7 @@ func StorageLimit(names []string) Limit {
 			groups = append(groups, rows.where(func(r *row) bool { return slices.Contains(r.features[StorageFeature], name) }))
 		}
 	}
-	l := Limit{ID: "storage-features"}
+	l := Limit{ID: storageLimitID}
 	for _, group := range groups {
 		if len(group) == 0 {
 			return Limit{}
@@ -155,6 +162,33 @@ func StorageLimit(names []string) Limit {
 		if failure.release.Compare(l.failure.release) > 0 {
 			l.failure = failure
 		}
+	}
+	return l
+}
+
+// NewStoreLimit returns the limit of a partition store that a release up to newest has created
+// with exactly the given storage features, so that it was never migrated. The limit is unknown if
+// no such release creates these features.
+func NewStoreLimit(names []string, newest cluster.Release) (l Limit) {
+	rows := measured().where(func(r *row) bool {
+		return r.hasRun() && r.origin == r.release && len(r.options) == 0 && r.release.Minor <= newest.Minor &&
+			slices.Equal(r.features[StorageFeature], names)
+	})
+	if len(rows) > 0 {
+		_, worst := rows.extremes()
+		l.ID = storageLimitID
+		l.works, l.failure = worst.bounds()
+	}
+	return l
+}
+
+// RuleBookLimit returns the limit of a log that contains concurrency rules. It concerns only the
+// replicas that have to replay the rules.
+func RuleBookLimit() Limit {
+	l := Limit{ID: "concurrency-rules", since: cluster.ConcurrencyRules.Since(), source: "Restate's source code"}
+	if rows := allRows().where(func(r *row) bool { return r.hasRun() && r.activity() == l.ID }); len(rows) > 0 {
+		// the oldest writer, because the data of newer ones has other limits too
+		l.works, l.failure = rows[0].bounds()
 	}
 	return l
 }

@@ -12,24 +12,33 @@ import (
 
 // tableText has one row for each measured data directory. The columns are the release that ran
 // last, the release that provisioned the cluster, the experimental options, the resulting cluster,
-// partition and storage features, and the outcome on each release that was tried afterwards.
+// partition and storage features, and the outcome on each release that was tried afterwards. The
+// last option may instead be an activity: activityPrefix, and a kind of work that was done.
 //
 //go:embed table.tsv
 var tableText string
 
+// activityPrefix marks an activity in the column of options.
+const activityPrefix = "work:"
+
 // A trial is the outcome of running one release on a measured data directory.
 type trial struct {
 	release cluster.Release
-	// outcome is "works", "exits", "stalls", or "loses-" followed by what was lost.
+	// outcome is "works", "exits", "stalls", or "loses-" followed by what was lost. Only the
+	// release that wrote the data "works". Any other also starts a new replica, and then "replays"
+	// or "cannot-replay".
 	outcome string
 }
 
-func (t trial) works() bool { return t.outcome == "works" }
+func (t trial) works() bool { return t.outcome == "works" || t.outcome == "replays" }
 
 // describe returns the outcome of a failed trial as a clause, such as "1.6.2 exits".
 func (t trial) describe() string {
-	if t.outcome == "stalls" {
+	switch t.outcome {
+	case "stalls":
 		return fmt.Sprintf("no partition runs on %v", t.release)
+	case "cannot-replay":
+		return fmt.Sprintf("no new replica starts on %v", t.release)
 	}
 	return fmt.Sprint(t.release, " ", strings.ReplaceAll(t.outcome, "-", " "))
 }
@@ -69,16 +78,30 @@ func (r *row) isAbout(option string) bool {
 	return !r.isStaged && len(r.options) > 0 && r.options[len(r.options)-1] == option
 }
 
+// activity returns the kind of work that r measures, or "" if it measures only options.
+func (r *row) activity() string {
+	for _, option := range r.options {
+		if name, ok := strings.CutPrefix(option, activityPrefix); ok {
+			return name
+		}
+	}
+	return ""
+}
+
 // A table is a list of measurements in ascending order of release.
 type table []*row
 
-var measured = sync.OnceValue(func() table {
+var allRows = sync.OnceValue(func() table {
 	t, err := parseTable(tableText)
 	if err != nil {
 		panic(err) // the table is embedded, and the tests parse it
 	}
 	return t
 })
+
+// measured returns the rows without an activity, from which the limits of features and options
+// follow.
+var measured = sync.OnceValue(func() table { return allRows().where(func(r *row) bool { return r.activity() == "" }) })
 
 func parseTable(text string) (t table, err error) {
 	list := func(cell string) []string {

@@ -23,6 +23,7 @@ const (
 	compatibilityFile   = "../../../analyze/upgrade/compat/table.tsv"
 	compatibilityHeader = "release\tprovisioned by\toptions\tcluster features\tpartition features\tstorage features\toutcomes\n"
 	vqueuesOption       = "experimental-enable-vqueues"
+	scopedObjectsOption = "experimental-enable-scoped-virtual-objects"
 	scopedStateOption   = "experimental-enable-scoped-state-table-migration"
 	scopedPromiseOption = "experimental-enable-scoped-promise-table-migration"
 )
@@ -43,7 +44,7 @@ func newestPatch(minor int) (newest cluster.Release) {
 }
 
 // A history describes how a data directory came about: origin provisioned it, and then release ran
-// once for each stage, with the experimental options of that stage.
+// once for each stage, with the experimental options and the activities of that stage.
 type history struct {
 	release, origin cluster.Release
 	stages          [][]string
@@ -86,6 +87,15 @@ func historiesOf(release cluster.Release) []history {
 	if both := []string{scopedStateOption, scopedPromiseOption}; isRead(scopedStateOption) {
 		all = append(all, history{release, origin, [][]string{both}}, history{release, origin, [][]string{both[:1], both}})
 	}
+	if release == newestPatch(release.Minor) && release.Has(cluster.ConcurrencyRules) {
+		scopes := []string{callingScopes}
+		if !release.Has(cluster.VqueuesByDefault) {
+			scopes = []string{vqueuesOption, scopedObjectsOption, callingScopes}
+		}
+		for _, stage := range [][]string{{settingRules}, scopes, {editingState}} {
+			all = append(all, history{release, origin, [][]string{stage}})
+		}
+	}
 	return all
 }
 
@@ -98,6 +108,11 @@ func (w *workload) replay(h history) outcome {
 		w.restartOn(h.release.String(), working, stage...)
 		if result := w.work(); result != works {
 			return result
+		}
+		if i := slices.IndexFunc(stage, isActivity); i >= 0 {
+			if result := w.perform(stage[i]); result != works {
+				return result
+			}
 		}
 	}
 	return works
@@ -135,7 +150,8 @@ func (w *workload) featureColumns() string {
 }
 
 // measure replays h, restarts the node without options, and bisects the older releases for the
-// oldest that works. It returns the row of the table. guesses are tried before the bisection.
+// oldest that works, also with a new replica. It returns the row of the table. guesses are tried
+// before the bisection.
 //
 // The last patch of a minor release that has the options is also upgraded to the next minor
 // release, with the options enabled.
@@ -156,10 +172,12 @@ func (w *workload) measure(h history, guesses []cluster.Release) string {
 		// as the release notes of 1.8.0 require
 		if h.release.Has(cluster.VqueuesByDefault) && release.Minor == 7 {
 			options = append(options, vqueuesOption)
+			if slices.Contains(h.stages[0], callingScopes) {
+				options = append(options, scopedObjectsOption)
+			}
 		}
-		w.restartOn(release.String(), verifying, options...)
-		outcomes[release] = w.verify()
-		return outcomes[release] == works
+		outcomes[release] = w.verifyWithReplay(release.String(), options...)
+		return outcomes[release] == replays
 	}
 	releases := measurableReleases()
 	for failing, good := -1, slices.Index(releases, h.release); good-failing > 1; {
@@ -177,7 +195,9 @@ func (w *workload) measure(h history, guesses []cluster.Release) string {
 			failing = next
 		}
 	}
-	endsHere := func(option string) bool { return serverconfig.LookupSetting(option).Until == h.release }
+	endsHere := func(option string) bool {
+		return !isActivity(option) && serverconfig.LookupSetting(option).Until == h.release
+	}
 	isLastPatch := h.release == newestPatch(h.release.Minor) || slices.ContainsFunc(options, endsHere)
 	if next := newestPatch(h.release.Minor + 1); !next.IsZero() && isLastPatch {
 		try(next, options...)
@@ -233,19 +253,23 @@ func (table *compatibilityTable) guesses(h history) (guesses []cluster.Release) 
 	releases := measurableReleases()
 	for _, other := range releases {
 		row := table.rows[history{other, h.origin, h.stages}.String()]
-		if i := slices.IndexFunc(releases, func(r cluster.Release) bool { return strings.Contains(row, r.String()+"=works") }); i >= 0 {
+		if i := slices.IndexFunc(releases, func(r cluster.Release) bool {
+			return strings.Contains(row, fmt.Sprint(r, "=", works)) || strings.Contains(row, fmt.Sprint(r, "=", replays))
+		}); i >= 0 {
 			guesses = append(guesses, releases[i])
 		}
 	}
 	guesses = append(guesses, releases[slices.IndexFunc(releases, func(r cluster.Release) bool { return r.Minor >= h.release.Minor-1 })])
 	for _, option := range slices.Backward(h.stages[0]) {
-		guesses = append(guesses, serverconfig.LookupSetting(option).Since)
+		if !isActivity(option) {
+			guesses = append(guesses, serverconfig.LookupSetting(option).Since)
+		}
 	}
 	return guesses
 }
 
 // The table that the upgrade command embeds must have a row for every experimental option of every
-// release in the settings table. To measure the missing rows, at about 15 seconds each:
+// release in the settings table. To measure the missing rows, at about half a minute each:
 //
 //	go test -tags live ./internal/testing/livecluster -run CompatibilityTable -timeout 0 -update
 //

@@ -308,6 +308,19 @@ func (c *Cluster) Wipe(id int) {
 	}
 }
 
+// WipePartitionStores removes the partition stores of a node that is down. Its log store and its
+// metadata stay.
+func (c *Cluster) WipePartitionStores(id int) {
+	c.t.Helper()
+	stores, _ := filepath.Glob(filepath.Join(c.Dir(id), "*", "db"))
+	if len(stores) != 1 {
+		c.t.Fatalf("N%d has the partition stores %q", id, stores)
+	}
+	if err := os.RemoveAll(stores[0]); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
 // MoveToSmallDisk restarts a node with its data on a 400 MB tmpfs. It returns false if the mount
 // fails: that needs root on Linux.
 func (c *Cluster) MoveToSmallDisk(id int) bool {

@@ -94,9 +94,14 @@ func (c *Cluster) Load(keys int) (failed []string) {
 
 // post sends JSON to a port of a node. Any status but 2xx is an error.
 func post(host string, port int, path string, body []byte) error {
+	return sendJSON(http.MethodPost, host, port, path, body)
+}
+
+// sendJSON is like post, with any method.
+func sendJSON(method, host string, port int, path string, body []byte) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s:%d%s", host, port, path), bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("http://%s:%d%s", host, port, path), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}

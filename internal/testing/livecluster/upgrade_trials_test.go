@@ -22,6 +22,13 @@ type gateAnswer struct {
 	Verdict             string
 	Blockers, Undecided []gateReason
 	Steps               []struct{ Do string }
+	Remaining           []struct{ ID cluster.NodeID }
+	Alternative         *gateAnswer
+}
+
+// requiresVqueues reports whether a step sets the option for vqueues.
+func (a *gateAnswer) requiresVqueues() bool {
+	return slices.ContainsFunc(a.Steps, func(s struct{ Do string }) bool { return strings.HasPrefix(s.Do, "Set "+vqueuesOption+" = true") })
 }
 
 type gateReason struct {
@@ -76,20 +83,20 @@ func runUpgradeTrial(t *testing.T, h history, target cluster.Release, disableFir
 	if target.Compare(h.release) < 0 {
 		options = nil
 	}
-	if slices.ContainsFunc(answer.Steps, func(s struct{ Do string }) bool {
-		return strings.HasPrefix(s.Do, "Set "+vqueuesOption+" = true")
-	}) {
+	if answer.requiresVqueues() {
 		options = append(options, vqueuesOption)
+		if slices.Contains(used, callingScopes) {
+			options = append(options, scopedObjectsOption)
+		}
 	}
 	w.Stop(1)
-	w.restartOn(target.String(), verifying, options...)
-	result = w.verify()
+	result = w.verifyWithReplay(target.String(), options...)
 
 	isAnnounced := disableFirst && slices.ContainsFunc(answer.Undecided, func(r gateReason) bool {
 		return slices.ContainsFunc(used, func(option string) bool { return strings.Contains(r.Message, option) })
 	})
 	t.Logf("the answer is %s, and %v %s; blockers: %v", answer.Verdict, target, result, answer.Blockers)
-	if answer.Verdict == "go" && result != works && !isAnnounced {
+	if answer.Verdict == "go" && result != replays && !isAnnounced {
 		t.Errorf("the gate allowed the change, and did not list its cause as not checked: %+v", answer)
 	}
 	return answer.Verdict, result
@@ -97,8 +104,8 @@ func runUpgradeTrial(t *testing.T, h history, target cluster.Release, disableFir
 
 // TestUpgradeTrials samples a release, experimental options and a target release, asks the upgrade
 // command, and makes the change. After a "go", the partition must run and keep its state, promises
-// and invocations, unless the report lists the option as not checked. The test logs how many other
-// answers were needless.
+// and invocations, also in a new replica, unless the report lists the option as not checked. The
+// test logs how many other answers were needless.
 func TestUpgradeTrials(t *testing.T) {
 	skipIfShort(t)
 	answers, needless := make(map[string]int), make(map[string]int)
@@ -112,7 +119,7 @@ func TestUpgradeTrials(t *testing.T) {
 			t.Run(fmt.Sprint(release, "-to-", target), func(t *testing.T) {
 				t.Logf("provisioned by %v; options: %s; disabled before the capture: %v", h.origin, h.options(), disableFirst)
 				verdict, result := runUpgradeTrial(t, h, target, disableFirst)
-				if answers[verdict]++; result == works {
+				if answers[verdict]++; result == replays {
 					needless[verdict]++
 				}
 			})

@@ -18,7 +18,19 @@ import (
 )
 
 // This file has the workload of the upgrade tests. It leaves state, a promise, a retained
-// invocation and an unfinished invocation on a single node, and verifies them on another release.
+// invocation and an unfinished invocation on a single node, and verifies them on another release:
+// first with the partition store as it is, and then with a new replica that replays the log.
+
+// Activities are kinds of work that write log records of their own. A history lists an activity
+// like an option, and measures it apart from the others, because its limit would hide theirs.
+const (
+	activityPrefix = "work:"
+	settingRules   = activityPrefix + "concurrency-rules"
+	callingScopes  = activityPrefix + "scopes"
+	editingState   = activityPrefix + "state-changes"
+)
+
+func isActivity(option string) bool { return strings.HasPrefix(option, activityPrefix) }
 
 // workloadManifest describes the services of the workload. Servers choose the newest protocol
 // version that they have enabled.
@@ -110,6 +122,8 @@ type workload struct {
 	serviceURL string
 	// keys has one key for each call of work whose results are in the data directory.
 	keys []string
+	// stateKeys are the keys of the objects whose state an activity has written.
+	stateKeys []string
 	// logStart is the size of the server log when the server was last started.
 	logStart int
 }
@@ -118,6 +132,9 @@ type workload struct {
 func optionSettings(p phase, options []string) string {
 	lines := fmt.Sprintf("additional-request-headers = {x-phase = %q}\n", p)
 	for _, option := range options {
+		if isActivity(option) {
+			continue
+		}
 		value := "true"
 		if strings.HasSuffix(option, "num-retained") {
 			value = "2"
@@ -151,14 +168,14 @@ func (w *workload) restartOn(release string, p phase, options ...string) {
 func (w *workload) save() (restore func()) {
 	w.t.Helper()
 	w.Stop(1)
-	saved, keys := w.t.TempDir(), slices.Clone(w.keys)
+	saved, keys, stateKeys := w.t.TempDir(), slices.Clone(w.keys), slices.Clone(w.stateKeys)
 	if err := os.CopyFS(saved, os.DirFS(w.Dir(1))); err != nil {
 		w.t.Fatal(err)
 	}
 	return func() {
 		w.Kill(1)
 		w.Wipe(1)
-		w.keys = slices.Clone(keys)
+		w.keys, w.stateKeys = slices.Clone(keys), slices.Clone(stateKeys)
 		if err := os.CopyFS(w.Dir(1), os.DirFS(saved)); err != nil {
 			w.t.Fatal(err)
 		}
@@ -173,6 +190,10 @@ const (
 	works  outcome = "works"
 	exits  outcome = "exits"  // the server exited
 	stalls outcome = "stalls" // the partition processor failed, or never responded
+	// replays and cannotReplay mean that the release works on the existing partition store, and
+	// tell whether a new replica works too.
+	replays      outcome = "replays"
+	cannotReplay outcome = "cannot-replay"
 )
 
 // processorFailure matches the log messages of a partition processor that cannot run.
@@ -281,5 +302,72 @@ func (w *workload) verify() outcome {
 			w.invocation("/Object/wait-"+key+"/wait", key, "resumed", "invocations"),
 			w.invocation("/Plain/phase", key, string(working), "deduplication"))
 	}
+	for _, key := range w.stateKeys {
+		probes = append(probes, w.query("state", key, "state"))
+	}
 	return w.send(probes...)
+}
+
+// verifyWithReplay starts the stopped node on release and verifies it. If that works, it deletes
+// the partition store and verifies the new replica, which has to replay the whole log.
+func (w *workload) verifyWithReplay(release string, options ...string) outcome {
+	w.restartOn(release, verifying, options...)
+	if result := w.verify(); result != works {
+		return result
+	}
+	w.Stop(1)
+	w.WipePartitionStores(1)
+	w.restartOn(release, verifying, options...)
+	if w.verify() != works {
+		return cannotReplay
+	}
+	return replays
+}
+
+// perform does the work of an activity, and waits until the partition has applied it.
+func (w *workload) perform(activity string) outcome {
+	if activity == settingRules {
+		w.SetRule()
+		return w.await()
+	}
+	key := strings.TrimPrefix(activity, activityPrefix)
+	w.stateKeys = append(w.stateKeys, key)
+	request := w.invocation("/restate/scope/tenant/call/Object/"+key+"/store", "", "", "")
+	if activity == editingState {
+		request = probe{port: w.node(1).admin, path: "/services/Object/state", body: stateChange(key)}
+	}
+	if result := w.send(request); result != works {
+		return result
+	}
+	w.Eventually("see the state of "+key, func() error {
+		query := w.query("state", key, "")
+		if response, _ := w.callOnce(query.port, query.path, "", query.body); !strings.Contains(response, key) {
+			return fmt.Errorf("the response is %q", response)
+		}
+		return nil
+	})
+	return works
+}
+
+// stateChange returns the body of an admin request that sets the state of the object with key.
+func stateChange(key string) string {
+	return fmt.Sprintf(`{"object_key": %q, "new_state": {"edited": [49]}}`, key)
+}
+
+// SetRule sets a concurrency rule through the first running node, and waits until every replica has
+// applied it.
+func (c *Cluster) SetRule() {
+	c.t.Helper()
+	c.Eventually("set a concurrency rule", func() error {
+		n := c.running()[0]
+		return sendJSON(http.MethodPut, n.host, n.admin, "/limits/rules", []byte(`[{"pattern": "*", "limits": {"concurrency": 100}}]`))
+	})
+	c.Eventually("see the rule in every replica", func() error {
+		const query = "SELECT count(*) > 0 AND count(*) = count(applied_rule_book_version) AS done FROM partition_state"
+		got, err := c.try("sql", "--json", query)
+		if err == nil && !strings.Contains(got, "true") {
+			err = fmt.Errorf("the result is %s", got)
+		}
+		return err
+	})
 }

@@ -1,0 +1,110 @@
+package knownfaults
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/wording"
+)
+
+// textIfAny returns text, or "" if items is empty.
+func textIfAny[T any](items []T, text string) string {
+	if len(items) == 0 {
+		return ""
+	}
+	return text
+}
+
+func hasSeveralNodes(pass *lint.Pass) bool {
+	return len(pass.Snapshot.Nodes.Registered(func(*snapshots.Node) bool { return true })) > 1
+}
+
+// describeProcessors returns prefix followed by the partition processors for which want is true. It
+// returns "" if none match or no processor status was captured.
+func describeProcessors(pass *lint.Pass, prefix string, want func(snapshots.ProcessorStatus) bool) string {
+	if !pass.RequireDocuments(documents.LiveProcessors) {
+		return ""
+	}
+	var found []string
+	for _, p := range pass.Snapshot.Live.Processors {
+		if want(p) {
+			found = append(found, fmt.Sprintf("partition %d on %v", p.Partition, p.Node.ID))
+		}
+	}
+	return textIfAny(found, prefix+wording.JoinAnd(found))
+}
+
+// describePendingMigration returns "" only if the capture shows that all replicas use vqueues.
+func describePendingMigration(pass *lint.Pass) string {
+	if !pass.RequireDocuments(documents.LiveProcessors) {
+		return "the capture does not show whether the partitions have migrated"
+	}
+	return describeProcessors(pass, "without vqueues: ", func(p snapshots.ProcessorStatus) bool {
+		return !slices.Contains(p.Features, "vqueues")
+	})
+}
+
+func describeLogs(pass *lint.Pass, prefix string, want func(*snapshots.Log) bool) string {
+	if !pass.RequireDocuments(documents.BifrostConfig) {
+		return ""
+	}
+	var found []cluster.LogID
+	for log := range pass.Snapshot.Logs.All() {
+		if want(log) {
+			found = append(found, log.ID)
+		}
+	}
+	return textIfAny(found, prefix+"log "+wording.JoinAnd(cluster.FormatRanges(found)))
+}
+
+// capturedDeployments returns the deployments in the schema registry, or nil if the registry is
+// absent or was not captured.
+func capturedDeployments(pass *lint.Pass) []schema.Deployment {
+	if pass.Snapshot.HasNoSchema() || !pass.RequireDocuments(documents.SchemaRegistry) {
+		return nil
+	}
+	return pass.Snapshot.Registry.Deployments
+}
+
+func describeHasServices(pass *lint.Pass) string {
+	return textIfAny(capturedDeployments(pass), "the cluster has services")
+}
+
+// describeAmbiguousRevisions lists the services whose latest revision is registered by several
+// deployments. It returns "" for a single-node cluster, in which nodes cannot disagree.
+func describeAmbiguousRevisions(pass *lint.Pass) string {
+	if !hasSeveralNodes(pass) || len(capturedDeployments(pass)) == 0 {
+		return ""
+	}
+	var found []string
+	for _, service := range pass.Snapshot.Registry.Services() {
+		if newest := service.NewestDeployments(); len(newest) > 1 {
+			var ids []string
+			for _, deployment := range newest {
+				ids = append(ids, deployment.ID.String())
+			}
+			found = append(found, fmt.Sprintf("%v at revision %d in %s", service.Name, newest[0].Revision, wording.JoinAnd(ids)))
+		}
+	}
+	return textIfAny(found, wording.JoinAnd(found))
+}
+
+// describeLazyStateServices lists the services that load their state lazily. It skips those that
+// use the Java SDK, which is not affected by the bug.
+func describeLazyStateServices(pass *lint.Pass) string {
+	var found []string
+	for _, deployment := range capturedDeployments(pass) {
+		for _, service := range deployment.Services {
+			if service.LazyState && !strings.Contains(string(deployment.SDK), "java") && !slices.Contains(found, service.Name.String()) {
+				found = append(found, service.Name.String())
+			}
+		}
+	}
+	return textIfAny(found, "services with lazy state: "+wording.JoinAnd(found))
+}

@@ -1,0 +1,76 @@
+// Package knownfaults has the table of Restate's known faults: bugs in a range of releases, and
+// faults that occur only while the nodes of a cluster run different releases. The rule
+// release-with-known-fault reports the faults of the running releases, and package upgrade those
+// that an upgrade or a rollback leads into.
+package knownfaults
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Fault is a known fault of a range of Restate releases.
+type Fault struct {
+	// Issue is the issue number in restatedev/restate. Name identifies a fault that has none.
+	Issue, Name string
+	// Since is the first affected release, and Fixed is the first release that is not affected, or
+	// zero if none is known.
+	Since, Fixed cluster.Release
+	// Beside is zero unless the fault needs mixed releases. It then affects workers only while
+	// another node, with the role BesideRole, runs the release Beside or a newer one.
+	Beside     cluster.Release
+	BesideRole cluster.Role
+	// Severity is that of the finding for a running release. It is unset if Beside is set.
+	Severity lint.Severity
+	// Why explains the consequences, in whole sentences.
+	Why string
+	// Workaround lists the steps that help while an affected release runs.
+	Workaround []lint.Step
+	// Exposure describes the property of the cluster that makes the fault relevant, or returns "" if
+	// the cluster is not exposed. It may be nil if Beside is set.
+	Exposure func(*lint.Pass) string
+
+	titleFormat string // %s stands for the affected release
+	observation string // the releases on which the fault was reproduced; may be empty
+}
+
+// OfReleases returns the faults that a release has by itself.
+func OfReleases() []*Fault {
+	return slices.DeleteFunc(slices.Clone(table), func(f *Fault) bool { return !f.Beside.IsZero() })
+}
+
+// OfMixedReleases returns the faults that need nodes with different releases.
+func OfMixedReleases() []*Fault {
+	return slices.DeleteFunc(slices.Clone(table), func(f *Fault) bool { return f.Beside.IsZero() })
+}
+
+// ID identifies the fault in reports, such as "issue-5416". A bug that occurs both in a release by
+// itself and with mixed releases has two entries with one id.
+func (f *Fault) ID() string { return cmp.Or(f.Name, "issue-"+f.Issue) }
+
+// Affects reports whether release is in the range of the fault. The zero release stands for Restate
+// 1.5 or older, whose nodes do not report their release.
+func (f *Fault) Affects(release cluster.Release) bool {
+	return release.Compare(f.Since) >= 0 && (f.Fixed.IsZero() || release.Compare(f.Fixed) < 0)
+}
+
+// Title describes the fault of an affected release in one sentence, without the full stop.
+func (f *Fault) Title(release cluster.Release) string {
+	if release.IsZero() {
+		return fmt.Sprintf(f.titleFormat, "Restate 1.5 or older")
+	}
+	return fmt.Sprintf(f.titleFormat, "Restate "+release.String())
+}
+
+// Source names the issue that describes the fault, and where the fault was observed.
+func (f *Fault) Source() string {
+	if f.Issue == "" {
+		return f.observation
+	}
+	return strings.TrimSuffix("restatedev/restate #"+f.Issue+"; "+f.observation, "; ")
+}

@@ -1,0 +1,110 @@
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
+)
+
+// checkRuleBook requires that a new replica on target can replay the logs, although concurrency
+// rules were set. Every change of the rule book is a record in every log, which no feature
+// announces, and which only a trim removes.
+//
+// A capture does not show the LSN of that record. It is certainly in a log that was never trimmed,
+// and certainly gone from a log that was trimmed up to what a replica with the newest rule book has
+// applied. In between, only the operator knows.
+func (e *evaluator) checkRuleBook(target cluster.Release) {
+	limit := compat.RuleBookLimit()
+	if limit.Support(target) == compat.Supported || limit.Support(e.newestEver) != compat.Supported {
+		return
+	}
+	var untrimmed, undecided detection
+	version, at := newestRuleBook(e.Snapshot)
+	if version > 0 || e.declares(limit.ID) {
+		source := fmt.Sprintf("the rule book has version %d", version)
+		if version == 0 {
+			source = "--uses declares that rules were set"
+		}
+		never, partly := e.logsWithRuleBook(version)
+		if len(never) > 0 {
+			untrimmed.add(at, "%s; never trimmed: %s", source, wording.NounWithIDs("log", never))
+		} else if (len(partly) > 0 || e.Partitions == nil) && !e.declares(RulesTrimmed) {
+			undecided.add(at, "%s; the capture does not show whether the logs were trimmed past its last change", source)
+		}
+	} else if !reportsFeatures(e.Snapshot) && !e.declares(NoFeature) && !e.declares(RulesTrimmed) {
+		untrimmed.missing = fmt.Sprintf("%s from a node on 1.7 or newer; or --uses %s if a rule was ever set, otherwise --uses %s",
+			documents.LiveProcessors, limit.ID, NoFeature)
+	}
+	g := &gate{
+		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
+		message: fmt.Sprintf("Restate %v cannot replay a log that contains concurrency rules, even deleted ones. "+
+			"Existing replicas keep running, but a new or moved replica does not start.", target),
+		steps: []remediation.Step{{
+			Do: message.New("Stop changing concurrency rules. Then create snapshots and trim the logs. " +
+				"This needs a snapshot repository."),
+			Command: remediation.TrimLogs.Command(message.Args{}),
+			Verification: message.New("It prints \"Snapshot created\" for every partition. " +
+				"Run it twice, because a first trim may do nothing."),
+		}, {
+			Do:      message.New("Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
+			Command: message.New("restate-lint upgrade --rollback-to {} --uses {} CAPTURE", target, RulesTrimmed),
+		}},
+	}
+	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.
+	if len(e.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })) == 1 {
+		g.isBlocker, g.steps = false, []remediation.Step{{Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
+			"Trim the logs past the last change of the rules before you add a worker.")}}
+		untrimmed.merge(undecided)
+		undecided = detection{}
+	}
+	e.reportGate(g, noRollbackID, untrimmed)
+	e.reportUnknown(noRollbackID, undecided, g)
+}
+
+// newestRuleBook returns the newest version of the rule book in the capture with its position, or 0
+// if the capture shows none.
+func newestRuleBook(s *snapshots.Snapshot) (version cluster.Version, at text.Position) {
+	if d := s.Document(documents.RuleBook); d != nil {
+		version, at = d.Version, lint.DocumentPos(d)
+	}
+	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
+		if p := &s.Live.Processors[i]; p.RuleBookVersion > version {
+			version, at = p.RuleBookVersion, p.Pos()
+		}
+	}
+	return version, at
+}
+
+// logsWithRuleBook returns the logs that may still contain the given version of the rule book:
+// those that were never trimmed, and those that were trimmed, but perhaps not far enough. version
+// is 0 if it is unknown.
+func (e *evaluator) logsWithRuleBook(version cluster.Version) (never, partly []cluster.LogID) {
+	for partition := range e.Partitions.All() {
+		log := e.Logs.Get(partition.Log)
+		var trimPoint cluster.LSN
+		if log != nil {
+			trimPoint = durability.TrimPoint(e.Snapshot, log)
+		}
+		isPastRecord := func(p snapshots.ProcessorStatus) bool {
+			return version > 0 && p.RuleBookVersion == version && p.LastAppliedLSN != cluster.InvalidLSN && p.LastAppliedLSN <= trimPoint
+		}
+		switch {
+		// only the log servers show a trim within a segment
+		case log != nil && trimPoint == 0 && len(e.Live.LogletWorkers(log.Tail())) > 0:
+			never = append(never, partition.Log)
+		case !slices.ContainsFunc(e.Live.ProcessorsOf(partition.ID), isPastRecord):
+			partly = append(partly, partition.Log)
+		}
+	}
+	return never, partly
+}

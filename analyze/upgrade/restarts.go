@@ -1,0 +1,162 @@
+package upgrade
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/analyze/upgrade/knownfaults"
+	"restate-lint/analyze/whatif"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
+)
+
+// knownFaultID is the rule under which known faults are reported.
+const knownFaultID = "release-with-known-fault"
+
+// planRestarts divides the nodes into those that are done and those that must restart to reach
+// target. An upgrade leaves nodes alone that are already past target.
+//
+// Nodes on the newest release restart last, because older nodes may be unable to take over their
+// work. Among the nodes of one release, those with the lastRole of the change are upgraded last and
+// rolled back first.
+func (e *evaluator) planRestarts(target cluster.Release) {
+	isUpgrade, r := !e.request.To.IsZero(), e.report
+	r.Done, r.Remaining = []Node{}, []Node{}
+	for _, n := range e.members {
+		if order := n.Release.Compare(target); isUpgrade && order < 0 || !isUpgrade && (order > 0 || e.missingVqueues[n.ID]) {
+			r.Remaining = append(r.Remaining, n)
+		} else {
+			r.Done = append(r.Done, n)
+		}
+	}
+	role := e.lastRole(target)
+	rank := func(n Node) (rank int) {
+		if n.node.HasRole(role) {
+			rank++
+			if !n.node.HasRole(cluster.RoleWorker) {
+				rank++
+			}
+		}
+		if !isUpgrade {
+			return -rank
+		}
+		return rank
+	}
+	slices.SortStableFunc(r.Remaining, func(a, b Node) int {
+		if !compat.IsSameMinor(a.Release, b.Release) {
+			return a.Release.Compare(b.Release)
+		}
+		return cmp.Compare(rank(a), rank(b))
+	})
+}
+
+// isComplete reports whether the capture shows that no node has to restart.
+func (e *evaluator) isComplete() bool { return len(e.report.Remaining) == 0 && len(e.members) > 0 }
+
+// lastRole returns the role that causes a known fault on the way to target if it runs a newer
+// release than the workers, or "" if there is none.
+func (e *evaluator) lastRole(target cluster.Release) cluster.Role {
+	for _, fault := range knownfaults.OfMixedReleases() {
+		if fault.BesideRole != cluster.RoleWorker && len(e.exposedWorkers(fault, target)) > 0 {
+			return fault.BesideRole
+		}
+	}
+	return ""
+}
+
+// exposedWorkers returns the workers that a fault of mixed releases can affect on the way to
+// target, each with its affected release. A node counts with the release that it runs and, if it
+// still has to restart, with target. The result is empty unless another node can cause the fault.
+func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Release) []Node {
+	var older, newer []Node
+	add := func(n Node, releases ...cluster.Release) {
+		if slices.MaxFunc(releases, cluster.Release.Compare).Compare(fault.Beside) >= 0 && n.node.HasRole(fault.BesideRole) {
+			newer = append(newer, n)
+		}
+		if i := slices.IndexFunc(releases, fault.Affects); i >= 0 && n.node.HasRole(cluster.RoleWorker) {
+			n.Release = releases[i]
+			older = append(older, n)
+		}
+	}
+	for _, n := range e.report.Done {
+		add(n, n.Release)
+	}
+	for _, n := range e.report.Remaining {
+		add(n, n.Release, target)
+	}
+	return slices.DeleteFunc(older, func(n Node) bool { return len(newer) == 0 || len(newer) == 1 && newer[0].ID == n.ID })
+}
+
+// checkKnownFaults warns of the known faults of target to which the cluster is exposed, and of
+// those of the mixed releases on the way. Call planRestarts first.
+func (e *evaluator) checkKnownFaults(target cluster.Release) {
+	if e.isComplete() {
+		return
+	}
+	reported := make(map[string]bool)
+	warn := func(fault *knownfaults.Fault, release cluster.Release, item Reason) {
+		item.Check, item.GateID, item.Evidence = knownFaultID, fault.ID(), fault.Source()
+		item.Message = fault.Title(release) + ". " + fault.Why
+		if !reported[fault.ID()] {
+			appendReason(&e.report.Warnings, item)
+		}
+		reported[fault.ID()] = true
+	}
+	pass := &lint.Pass{Snapshot: e.Snapshot, Health: e.status}
+	for _, fault := range knownfaults.OfReleases() {
+		if !fault.Affects(target) {
+			continue
+		}
+		item := Reason{Observed: fault.Exposure(pass), Steps: fault.Workaround, isOptional: true}
+		if compat.IsSameMinor(fault.Fixed, target) {
+			item.Steps = append([]remediation.Step{{Do: message.New("Choose {} or newer, which has a fix.", fault.Fixed)}}, item.Steps...)
+		}
+		if item.Observed != "" {
+			warn(fault, target, item)
+		}
+	}
+	for _, fault := range knownfaults.OfMixedReleases() {
+		if workers := e.exposedWorkers(fault, target); len(workers) > 0 && (fault.Exposure == nil || fault.Exposure(pass) != "") {
+			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
+			warn(fault, workers[0].Release, Reason{Observed: observed, Steps: fault.Workaround})
+		}
+	}
+}
+
+func idsOf(nodes []Node) (ids []cluster.NodeID) {
+	for _, n := range nodes {
+		ids = append(ids, n.ID)
+	}
+	return ids
+}
+
+// addRestartStep adds the step that restarts the remaining nodes with target.
+func (e *evaluator) addRestartStep(target cluster.Release) {
+	const oneAtATime = ", one at a time and in this order. Wait until each node is up before you restart the next."
+	ids := idsOf(e.report.Remaining)
+	nodeList, ordering := wording.JoinAnd(ids), oneAtATime
+	switch len(ids) {
+	case 0:
+		nodeList = "all nodes"
+	case 1:
+		ordering = "."
+	}
+	role := e.lastRole(target)
+	hasRole := func(n Node) bool { return n.node.HasRole(role) }
+	if slices.ContainsFunc(e.report.Remaining, hasRole) &&
+		slices.ContainsFunc(e.report.Remaining, func(n Node) bool { return !hasRole(n) }) {
+		ordering += fmt.Sprintf(" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
+	}
+	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
+	step := remediation.Step{Do: do, Command: message.New("restatectl status"), Downtime: remediation.Restart(ids...)}
+	e.report.Steps = e.status.Simulate(append(e.report.Steps, step))
+	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 {
+		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
+	}
+}
