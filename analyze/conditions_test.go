@@ -1,9 +1,12 @@
 package analyze_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
@@ -63,6 +66,42 @@ func TestCheck_ChangeDuringCaptureIsNoFault(t *testing.T) {
 			if (len(r.Findings) == 0) != isChanging {
 				t.Errorf("%s: %d findings of %s if the document changed during the capture: %t", name, len(r.Findings), test.rule, isChanging)
 			}
+		}
+	}
+}
+
+// Three log servers can hold new records, and the old segment depends on N1 alone.
+func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
+	replicated := func(copies int, nodeset string) string {
+		params := fmt.Sprintf(`{"loglet_id":0,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`, copies, nodeset)
+		return fmt.Sprintf(`"kind":"replicated","params":%q`, params)
+	}
+	for name, test := range map[string]struct {
+		segment string
+		want    health.FaultTolerance
+	}{
+		"two copies":                {replicated(2, "[1,2]"), health.ToleratesAnyNode},
+		"one member":                {replicated(1, "[1]"), health.ToleratesNone},
+		"one copy on two members":   {replicated(1, "[1,2]"), health.ToleranceUnknown},
+		"a member without the role": {replicated(2, "[1,4]"), health.ToleratesNone},
+		"the local provider":        {`"kind":"local","params":"0"`, health.ToleranceUnknown},
+	} {
+		var nodes []string
+		for id := 1; id <= 3; id++ {
+			nodes = append(nodes, fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","address":"http://n%[1]d:5122/","current_generation":[%[1]d,1],`+
+				`"roles":["admin","worker","log-server","http-ingress"],"log_server_config":{"storage_state":"read-write"},`+
+				`"metadata_server_config":{"metadata_server_state":"provisioning"},"worker_config":{"worker_state":"active"}}}]`, id))
+		}
+		open := strings.Replace(replicated(2, "[1,2,3]"), `id\":0`, `id\":1`, 1)
+		s := testcapture.ReadArchive(t, name, txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":5,"cluster_name":"c","name_lookup":{},"nodes":[%s,[4,{"Node":{"name":"n4","address":"http://n4:5122/",
+"current_generation":[4,1],"roles":["http-ingress"],"log_server_config":{"storage_state":"read-only"}}}]]}
+-- bifrost_config.json --
+{"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},
+"logs":[[0,{"chain":[[1,{"index":0,%s}],[50,{"index":1,%s}]]}]]}
+`, strings.Join(nodes, ","), test.segment, open)))
+		if got := invariant.Check(t, s, nil, analyze.Options{}).Health; got.FaultTolerance != test.want {
+			t.Errorf("%s: the fault tolerance is %s, want %s: %s", name, got.FaultTolerance, test.want, got.Headline)
 		}
 	}
 }

@@ -130,6 +130,7 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 				f.AddRelated(lint.DocumentPos(other), "another copy, %v", other.Version)
 			}
 			if names[other] != names[kept] {
+				f.Severity = lint.Error // the nodesets of one cluster may have been compared with the nodes of the other
 				f.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q", kept.Key(), names[kept], names[other])
 			}
 		}

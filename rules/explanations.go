@@ -9,7 +9,7 @@ var (
 	nodeLossCausesOutage = lint.Explain(lint.FixedByRepair,
 		"metadata-quorum", "replication-unsatisfiable", "log-not-writable", "partition-not-working", "policy-frozen")
 	nodeLossAffectsNodesets = lint.Explain(lint.SameNode,
-		"nodeset-removed-node", "nodeset-unknown-node", "segment-under-replicated", "role-state-mismatch")
+		"nodeset-removed-node", "segment-under-replicated", "role-state-mismatch")
 
 	// blocksReconfiguration is declared by the rules whose findings keep the cluster from opening
 	// new segments or from moving partitions.

@@ -100,7 +100,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		f.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
 		f.Steps = append(status.ConnectivitySteps(), f.Steps...)
 	default:
-		f.Why = "The log is sealed, and cannot get a new segment because the log servers cannot satisfy the default replication."
+		f.Why = "The log is sealed, and cannot get a new segment because Restate selects no nodeset that satisfies the default replication."
 	}
 	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), isAheadOfLog) {
 		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."

@@ -60,6 +60,9 @@ func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 	}
 	if n.Nodesets.Count(noderefs.Untrimmed) > 0 {
 		finding.Clause = absentMemberClause(pass, node.ID)
+		if node.Removed {
+			finding.Why += " " + idReuseWarning(node.ID)
+		}
 	}
 	return finding
 }

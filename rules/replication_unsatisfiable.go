@@ -38,6 +38,7 @@ var _ = register(lint.Rule{
 		}
 		if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
 			checkLogReplication(pass)
+			checkNodesetRejection(pass)
 		}
 		if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
 			checkPartitionReplication(pass)
@@ -110,6 +111,33 @@ func checkLogReplication(pass *lint.Pass) {
 			alternative{"drain the nodes that have no zone",
 				[]lint.Step{{Command: remediation.DrainLogServer.Command(message.Nodes(selection.Unlocated...))}}},
 		)
+	}
+	pass.Report(f)
+}
+
+// checkNodesetRejection reports a default replication for which Restate can select a nodeset that
+// it then rejects.
+func checkNodesetRejection(pass *lint.Pass) {
+	provider, servers := pass.Snapshot.Logs.ReplicatedProvider(), pass.Snapshot.Nodes.Candidates((*snapshots.Node).IsNodesetCandidate)
+	if !cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).MayBeRejected {
+		return
+	}
+	reliable, isPossible := cluster.LowerForLogs(provider.Replication, servers)
+	if !isPossible { // a log server has no zone
+		reliable = cluster.Replication{Node: uint8(provider.Replication.Copies()), Region: provider.Replication.Region}
+	}
+	f := lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
+		Title:    fmt.Sprintf("With the log replication %v, Restate can select a nodeset in too few zones, and reject it", provider.Replication),
+		Observed: "log servers in " + formatDomains(nodesetCandidates(pass), cluster.ZoneScope),
+		Expected: "a replication that constrains either zones or regions",
+		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
+		Pos:      provider.Pos,
+		Steps:    stepsFor(pass, remediation.LowerLogReplication, message.Args{Text: reliable.String()}),
+	}
+	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
+		f.Severity = lint.Error
 	}
 	pass.Report(f)
 }

@@ -68,6 +68,12 @@ var _ = register(lint.Rule{
 					"The node never responds to log server requests.",
 					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
 			}
+			// Up to Restate 1.4, which records no release, every node has the state member by default.
+			if pass.Health.Evidence().IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero() {
+				report("lacks the metadata-server role, but still counts toward the metadata quorum", "metadata server state member",
+					"The node never votes, so the metadata store tolerates one failure fewer. Removing the node does not change that.",
+					node.MetadataServerStatePos, stepsFor(pass, remediation.RemoveMetadataMember, message.Nodes(node.ID)))
+			}
 			if isWorker(node) && node.WorkerState.IsProvisioning() && workers && mayBeUp {
 				report(provisioning, "worker state provisioning",
 					"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)

@@ -483,7 +483,9 @@ func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
 	next := 0 // rotate the corruptions over the cases
 	for _, c := range loadCases(t) {
 		for _, name := range fileNames(c.files) {
-			if !containsDocument(t, name, c.files[name], documents.BifrostConfig) {
+			// in a file with a partition table, the corruption may hit that document instead
+			if !containsDocument(t, name, c.files[name], documents.BifrostConfig) ||
+				containsDocument(t, name, c.files[name], documents.PartitionTable) {
 				continue
 			}
 			whole := fingerprints(t, c.files, selected)

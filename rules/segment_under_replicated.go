@@ -20,18 +20,22 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Topic: health.TopicData},
 	Explains: []lint.Explanation{lint.Explain(lint.SameLog, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
-		nodes := pass.Snapshot.Nodes
-		intact := cluster.NewPool(nodes.Candidates(func(n *snapshots.Node) bool { return !nodes.Member(n.ID).IsLost() }))
+		model := pass.Health.Evidence().Durability
+		registered := cluster.NewPool(pass.Snapshot.Nodes.Candidates(func(*snapshots.Node) bool { return true }))
 		var weakened, lost noderefs.Segments
 		for segment, placement := range replicatedSegments(pass) {
 			counts := placement.MemberCounts
 			switch copies := placement.Replication.Copies(); {
 			case !pass.Require(copies > 0, documents.BifrostConfig):
 			case counts.Distinct < copies: // the nodeset was always too small, which metadata-corrupt reports
-			case counts.Lost == counts.Distinct:
-				lost = append(lost, segment)
-			case counts.Lost > 0 && intact.ToleratedFailures(placement.Nodeset, placement.Replication) < 0:
-				weakened = append(weakened, segment)
+			case model.MayLackCopies(segment.Metadata()):
+				members := membersOf(pass, segment)
+				left := cluster.IDs(slices.DeleteFunc(members, cluster.Member.IsLost))
+				if len(left) == 0 {
+					lost = append(lost, segment)
+				} else if len(left) < len(members) && registered.ToleratedFailures(left, placement.Replication) < 0 {
+					weakened = append(weakened, segment)
+				}
 			}
 		}
 		describe := func(segment noderefs.Segment) lint.Finding { return describeUnderReplicated(pass, segment) }
@@ -43,7 +47,7 @@ var _ = register(lint.Rule{
 // describeUnderReplicated describes a segment whose intact members cannot satisfy its replication.
 func describeUnderReplicated(pass *lint.Pass, segment noderefs.Segment) lint.Finding {
 	placement := segment.Metadata().Placement
-	members := pass.Snapshot.Nodes.Members(placement.Nodeset)
+	members := membersOf(pass, segment)
 	left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
 	have, want := formatShortfalls(cluster.NewChecker(left, placement.Replication).Shortfalls())
 	f := lint.Finding{

@@ -153,7 +153,7 @@ func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
 				continue
 			}
 			for _, m := range s.Nodes.Members(segment.Placement.Nodeset) {
-				if m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State == cluster.StorageDisabled {
+				if m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State == cluster.StorageDisabled || m.WasNeverLogServer() {
 					absent = append(absent, m.Node)
 				}
 			}

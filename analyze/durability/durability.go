@@ -84,8 +84,9 @@ type Model struct {
 	LogStores LogStores
 
 	capture       *snapshots.Snapshot
-	draining      map[cluster.NodeID]bool   // by worker
-	destinationOf map[cluster.NodeID]string // by worker; "" if the worker has no destination
+	nodes         *snapshots.NodesConfiguration // the effective one, or nil
+	draining      map[cluster.NodeID]bool       // by worker
+	destinationOf map[cluster.NodeID]string     // by worker; "" if the worker has no destination
 	// activeDestinations are the destinations of the workers that can be given new replicas.
 	activeDestinations map[string]bool
 	retainsOneSnapshot bool // all workers keep one snapshot, so the archived LSN is the newest
@@ -98,6 +99,7 @@ func New(s *snapshots.Snapshot, mayStillStart func(cluster.PartitionID, cluster.
 	m := &Model{capture: s, LogStores: inspectLogStores(s)}
 	m.readSettings()
 	metadata := s.EffectiveMetadata()
+	m.nodes = metadata.Nodes
 	for partition := range metadata.Partitions.All() {
 		m.partitions = append(m.partitions, m.newPartition(partition.ID, metadata.Logs.Get(partition.Log), mayStillStart))
 	}

@@ -53,9 +53,10 @@ var inferences = []*Inference{
 		appliesTo: func(p *Partition) bool { return p.hasLogletIn(p.model.LogStores.Damaged) },
 	},
 	{
-		Name:      "possibly-emptied-log-store",
-		Source:    "A log server has no records of the segments that were written while it was down, just as if it had lost its disk.",
-		Doubt:     "{nodes} {has|have} none of the older records, because of either a lost disk or downtime while they were written.",
+		Name:   "possibly-emptied-log-store",
+		Source: "A log server has no records of the segments that were written while it was down, just as if it had lost its disk.",
+		Doubt: "{nodes} {has|have} none of the older records, " +
+			"because of a lost disk, a reused id, or downtime while they were written.",
 		appliesTo: func(p *Partition) bool { return p.hasLogletIn(p.model.LogStores.PossiblyEmptied) },
 	},
 	{

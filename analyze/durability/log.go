@@ -116,10 +116,3 @@ func (m *Model) IsMarkedLost(id cluster.NodeID) bool {
 	member := m.capture.Nodes.Member(id)
 	return member.Class != cluster.Unknown && member.IsLost()
 }
-
-// HasLostCopies reports whether a member of the segment's nodeset has lost its copies of the
-// segment's records, according to the nodes configuration or to LogStores.Damaged.
-func (m *Model) HasLostCopies(id cluster.NodeID, segment *snapshots.Segment) bool {
-	_, damaged := slices.BinarySearch(m.LogStores.Damaged[id], segment.Loglet)
-	return damaged || m.IsMarkedLost(id)
-}

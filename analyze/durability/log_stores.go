@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // LogStores lists the log servers that lack older records without being marked as data-loss. The
@@ -15,8 +16,33 @@ type LogStores struct {
 	// Restored marks those of the damaged servers that run on an older copy of their log store.
 	Restored map[cluster.NodeID]bool
 	// PossiblyEmptied are the servers that may merely have been down while the segments were
-	// written, which is legal and which the capture cannot distinguish from a lost disk.
+	// written, which is legal and which the capture cannot distinguish from a lost disk or from
+	// another server under the same id.
 	PossiblyEmptied map[cluster.NodeID][]cluster.LogletID
+	// Foreign are the servers that run on the log store of another cluster, or of another history
+	// of this one, each with a row that shows it. Loglet ids are the same in all clusters, so such a
+	// server offers foreign records (Restate 1.7.12 and 1.8.1). It is in none of the other maps.
+	Foreign map[cluster.NodeID]*snapshots.LogletWorker
+}
+
+// IsEmpty reports whether no log server is known to lack records.
+func (stores *LogStores) IsEmpty() bool {
+	return len(stores.Damaged)+len(stores.PossiblyEmptied)+len(stores.Foreign) == 0
+}
+
+// defectOf returns the defect of a log server for one loglet, or 0.
+func (stores *LogStores) defectOf(id cluster.NodeID, loglet cluster.LogletID) cluster.Defect {
+	_, damaged := slices.BinarySearch(stores.Damaged[id], loglet)
+	_, empty := slices.BinarySearch(stores.PossiblyEmptied[id], loglet)
+	switch {
+	case stores.Foreign[id] != nil:
+		return cluster.ForeignDisk
+	case damaged:
+		return cluster.EmptiedDisk
+	case empty:
+		return cluster.NoRecords
+	}
+	return 0
 }
 
 // maxSequencerLag is the number of records that a healthy log server may lack although its own node
@@ -32,6 +58,8 @@ type storeHistory struct {
 	sequencedEmpty bool // the node sequenced one of the segments in empty
 	hasOldRecords  bool // the server has records of a log that are older than all that it lacks
 	restored       bool // the server still knows the start of a segment in truncated
+	// foreign is a row whose sequencer is not that of the segment, which never changes.
+	foreign *snapshots.LogletWorker
 }
 
 // inspectLogStores compares what each log server holds with what it must have held.
@@ -47,17 +75,28 @@ func inspectLogStores(s *snapshots.Snapshot) LogStores {
 		Damaged:         make(map[cluster.NodeID][]cluster.LogletID),
 		Restored:        make(map[cluster.NodeID]bool),
 		PossiblyEmptied: make(map[cluster.NodeID][]cluster.LogletID),
+		Foreign:         make(map[cluster.NodeID]*snapshots.LogletWorker),
 	}
 	if s.Live == nil || len(s.Live.Loglets) == 0 {
 		return stores
 	}
 	histories := make(map[cluster.NodeID]*storeHistory)
+	neverRestarted, hasAllRows := make(map[cluster.NodeID]bool), s.IsFullyCaptured(documents.LiveLoglets)
+	for i := range s.Live.Loglets {
+		row := &s.Live.Loglets[i]
+		if histories[row.Node.ID] == nil {
+			histories[row.Node.ID] = new(storeHistory)
+		}
+		neverRestarted[row.Node.ID] = row.Node.Generation == 1 && hasAllRows
+	}
 	for log := range s.Logs.All() {
-		inspectLog(s, log, histories)
+		inspectLog(s, log, histories, neverRestarted)
 	}
 	for id, h := range histories {
 		looksEmptied := !h.hasOldRecords && len(h.empty) > 1
 		switch {
+		case h.foreign != nil:
+			stores.Foreign[id] = h.foreign
 		case h.restored:
 			stores.Damaged[id], stores.Restored[id] = sortedUnion(h.truncated), true
 		case len(h.truncated) > 0, looksEmptied && h.sequencedEmpty:
@@ -69,19 +108,32 @@ func inspectLogStores(s *snapshots.Snapshot) LogStores {
 	return stores
 }
 
-// inspectLog adds the evidence in the rows of one log to the histories of its log servers.
-func inspectLog(s *snapshots.Snapshot, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory) {
+// inspectLog adds the evidence in the rows of one log to the histories of the log servers that
+// reported any row. A server has a row for each loglet that it has been asked about since its start,
+// so only for the servers in neverRestarted does a missing row mean that they have no records.
+func inspectLog(s *snapshots.Snapshot, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool) {
 	trimPoint := TrimPoint(s, log)
 	lacksOlder := make(map[cluster.NodeID]bool)
 	for i := range log.Segments {
 		segment := &log.Segments[i]
 		records, isNeeded := sealedRange(log, i, trimPoint)
-		for _, row := range s.Live.LogletWorkers(segment) {
-			id := row.Node.ID
-			if histories[id] == nil {
-				histories[id] = new(storeHistory)
+		rows := s.Live.LogletWorkers(segment)
+		// a sealed row shows that the tables were not read before the segment was written
+		if isNeeded && slices.ContainsFunc(rows, func(row *snapshots.LogletWorker) bool { return row.Sealed }) {
+			for _, id := range segment.Placement.Nodeset {
+				// an absent row alone never proves a loss, so leave out the sequencer
+				if neverRestarted[id] && id != segment.Sequencer.ID &&
+					!slices.ContainsFunc(rows, func(row *snapshots.LogletWorker) bool { return row.Node.ID == id }) {
+					rows = append(rows, &snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id, Generation: 1}, LocalTail: 1})
+				}
 			}
+		}
+		for _, row := range rows {
+			id := row.Node.ID
 			h, isMember := histories[id], slices.Contains(segment.Placement.Nodeset, id)
+			if h.foreign == nil && row.Sequencer.Generation > 0 && segment.Sequencer.Generation > 0 && row.Sequencer != segment.Sequencer {
+				h.foreign = row
+			}
 			if (isNeeded || log.IsOpen(i)) && isMember && lacksOwnRecords(row, segment, records) {
 				h.truncated = append(h.truncated, segment.Loglet)
 				// An emptied store does not know the sequencer of a segment that it never wrote.

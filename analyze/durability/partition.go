@@ -70,6 +70,11 @@ func (m *Model) newPartition(
 	id cluster.PartitionID, log *snapshots.Log, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool,
 ) *Partition {
 	p := &Partition{ID: id, Log: log, model: m, processors: m.capture.Live.ProcessorsOf(id)}
+	if len(m.LogStores.Foreign) > 0 { // the partition stores on such a disk are foreign too
+		p.processors = slices.DeleteFunc(slices.Clone(p.processors), func(processor snapshots.ProcessorStatus) bool {
+			return m.LogStores.Foreign[processor.Node.ID] != nil
+		})
+	}
 	for i := range p.processors {
 		switch processor := &p.processors[i]; {
 		case processor.IsAheadOfLog():
@@ -211,7 +216,7 @@ func (p *Partition) CanRebuild() Answer {
 }
 
 // Verdict returns the safety of the partition's data. It does not consider records that have fewer
-// copies than their replication property requires; see [Model.HasLostCopies].
+// copies than their replication property requires; see [Model.Members].
 func (p *Partition) Verdict() Verdict {
 	switch gap := p.LastGap(); {
 	case gap != nil && gap.lost:

@@ -31,6 +31,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 		if r.After.Service == health.Outage && r.Before.Service != health.Outage {
 			p.addStepsSection("Remediation if the failure occurs", r.After.Steps)
 		}
+		p.addUnreadableSegments(r)
 		p.addRebuildOutlook(r.Bootstraps, r.Before)
 		p.addGaps(r.Gaps)
 	})
@@ -87,7 +88,8 @@ func (p *page) addRestartPermission(r *whatif.WhatIf) {
 		unchecked = append(unchecked, "Not checked: whether the other nodes can reach the external metadata store. "+
 			"A node that cannot reach it takes over no partitions. A new capture from `restate-lint capture` checks this.")
 	}
-	p.addLine(nodes + " can be restarted" + textIf(unchecked == nil, " safely") + textIf(len(r.AssumedDown) > 1, " at the same time") +
+	isSafe := unchecked == nil && len(r.Unreadable.Certain)+len(r.Unreadable.Possible) == 0
+	p.addLine(nodes + " can be restarted" + textIf(isSafe, " safely") + textIf(len(r.AssumedDown) > 1, " at the same time") +
 		textIf(len(r.Before.Steps) > 0, ", even before the steps above are done") +
 		textIf(unchecked != nil, ", as far as the capture shows") + ".")
 	for _, line := range unchecked {
@@ -97,6 +99,19 @@ func (p *page) addRestartPermission(r *whatif.WhatIf) {
 		p.addLine("This assumes that " + wording.JoinAnd(others) +
 			" can reach each other. Only admin nodes report which peers they can reach.")
 	}
+}
+
+// addUnreadableSegments names the segments that lose, or may lose, their last readable copy.
+func (p *page) addUnreadableSegments(r *whatif.WhatIf) {
+	var pairs [][2]string
+	add := func(label string, ids []cluster.LogletID) {
+		if len(ids) > 0 {
+			pairs = append(pairs, [2]string{label, wording.Count(len(ids), "segment") + ": " + wording.JoinAnd(ids)})
+		}
+	}
+	add("unreadable", r.Unreadable.Certain)
+	add("may be unreadable", r.Unreadable.Possible)
+	p.addPairsSection("Records that a new replica needs, without "+wording.JoinAnd(r.AssumedDown), pairs)
 }
 
 // addRebuildOutlook states whether each partition could be rebuilt if all partition stores were
@@ -227,6 +242,8 @@ func (p *page) addSelection(labels *selectionLabels, replication, without string
 	addField := func(name, text string) { p.addField(12, name, text) }
 	verdict := greenStyle.span("possible")
 	switch effect := singleFailureImpact(a); {
+	case a.MayBeRejected:
+		verdict = boldRedStyle.span("NOT reliable")
 	case !a.Possible:
 		verdict = boldRedStyle.span("NOT possible")
 	case effect != "":
@@ -239,7 +256,10 @@ func (p *page) addSelection(labels *selectionLabels, replication, without string
 	if len(a.WithoutLocation) > 0 {
 		addField("no location", wording.JoinAnd(a.WithoutLocation)+": "+labels.noLocationEffect)
 	}
-	if !a.Possible {
+	if a.MayBeRejected {
+		addField("effect", "Restate spreads a nodeset over the regions only, and rejects its own choice if that spans too few zones: "+
+			"the log then stays sealed. Constrain either zones or regions")
+	} else if !a.Possible {
 		addField("effect", labels.impossibleEffect)
 	}
 	addField("candidates", wording.Count(len(a.Candidates), labels.candidateNoun)+

@@ -168,6 +168,7 @@ func (a *assessor) addNodeFaults() {
 	if len(a.unjoinedPeerAddresses()) > 0 {
 		st.add(Condition{Kind: SelfProvisioned, Nodes: []cluster.NodeID{a.evidence.NodeStates[0].ID}})
 	}
+	st.addIfAny(Condition{Kind: ForeignDisks, Nodes: sortedIDs(a.evidence.Durability.LogStores.Foreign)})
 	a.addMissingNodes()
 	a.addImpairedNodes()
 	a.addHangingIngresses()

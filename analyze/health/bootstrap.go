@@ -35,17 +35,18 @@ const (
 )
 
 // Bootstraps determines whether each partition could be rebuilt if only the workers' partition
-// stores were lost, and groups the partitions by result. The result is empty if the capture has no
-// nodes configuration or mixes two clusters.
-func Bootstraps(e *sim.Evidence) []Bootstrap {
-	list := []Bootstrap{}
+// stores were lost, and groups the partitions by result. The nodes in Unresponsive supply no records.
+// The result is empty if the capture has no nodes configuration or mixes two clusters. st must not
+// have been decoded from a report.
+func (st *Status) Bootstraps() []Bootstrap {
+	list, e := []Bootstrap{}, st.evidence
 	if e.Snapshot.Nodes == nil || e.Snapshot.ClusterMismatch() != nil {
 		return list
 	}
 	scenarios := e.Scenarios()
 	for i := range e.EffectivePartitions {
 		partition := &e.EffectivePartitions[i]
-		source, reason := bootstrapSource(e, scenarios, partition)
+		source, reason := st.bootstrapSource(scenarios, partition)
 		i := slices.IndexFunc(list, func(other Bootstrap) bool { return other.Source == source && other.Reason.Equal(reason) })
 		if i < 0 {
 			i = len(list)
@@ -58,9 +59,8 @@ func Bootstraps(e *sim.Evidence) []Bootstrap {
 
 // bootstrapSource returns what a new replica of the partition would start from. reason is nil if
 // the replica could start.
-func bootstrapSource(
-	e *sim.Evidence, scenarios sim.Scenarios, partition *snapshots.Partition,
-) (source BootstrapSource, reason message.Message) {
+func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.Partition) (source BootstrapSource, reason message.Message) {
+	e := st.evidence
 	latest, leader := e.Snapshot.Repository.Get(partition.ID), e.LeaderStatus(partition.ID)
 	if latest != nil { // Restate prefers a snapshot even if the log is complete
 		if flaw := e.Snapshot.SnapshotDefect(latest); flaw != "" {
@@ -71,15 +71,17 @@ func bootstrapSource(
 	log := e.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
 	overdue, _ := e.OverdueSnapshot(partition.ID)
 	data := e.Durability.Partition(partition.ID)
-	switch covered := data.CanRebuild(); {
+	switch covered, readable := data.CanRebuild(), st.canReadLog(data); {
 	case covered == durability.No:
 		return FromNothing, rebuildObstacle(e, data)
 	case overdue != nil:
 		return FromNothing, message.New("new snapshots are overdue: the snapshot repository may be unreachable")
 	case state.CannotStart || len(state.OverdueReplicas) > 0:
 		return FromNothing, message.New("a replica is trying to start, but does not become ready")
-	case scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
+	case readable == durability.No, scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
 		return FromNothing, message.New("the only copies of some records are on nodes that are down")
+	case readable == durability.Unknown:
+		return FromUndecided, message.New("some records may have no copy on the nodes that are up")
 	case covered == durability.Unknown:
 		return FromUndecided, message.New("the capture does not show the newest snapshot (use restate-lint capture --snapshots BUCKET)")
 	case data.LastGap() != nil || e.Snapshot.Repository.HasPartition(partition.ID) ||

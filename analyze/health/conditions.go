@@ -113,6 +113,9 @@ const (
 	// ReplicasCatchingUp means that Partitions have no active spare replica, because their replicas
 	// on Nodes are starting or replaying the log.
 	ReplicasCatchingUp Kind = "replicas-catching-up"
+	// ForeignDisks means that Nodes run on the data of another cluster, or of another history of this
+	// one.
+	ForeignDisks Kind = "foreign-disks"
 	// RemovedVoters means that removed nodes still count toward the metadata quorum.
 	RemovedVoters Kind = "removed-voters"
 	// SequencersIsolated means that Nodes cannot write to log servers that have been healthy.
@@ -276,6 +279,8 @@ var kindTable = slices.Concat([]kindTraits{
 		"The input has only data directories. The logs cannot be fully checked, because the input lacks the log data of {nodes}.")},
 	{kind: AvailabilityUnknown, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: sayAvailabilityUnknown},
 
+	{kind: ForeignDisks, topic: TopicFault, service: Degraded, isFault: true, perNode: true,
+		sentence: say("{nodes} {runs|run} on the data of another cluster, or of another history of this one.")},
 	{kind: TooFewLogServers, topic: TopicFault, service: Degraded, yields: true, sentence: sayTooFewLogServers},
 	{kind: LogsSealed, topic: TopicFault, service: Degraded, isFault: true, yields: true,
 		phrase: "{is|are} sealed", sentence: sayLogsSealed},

@@ -112,7 +112,7 @@ func (st *Status) addDataRisks() {
 		c := Condition{Kind: UnderReplicated, Nodes: st.details.DataLoss.Nodes}
 		if !slices.ContainsFunc(c.Nodes, func(id cluster.NodeID) bool {
 			node := st.evidence.Node(id)
-			return node == nil || node.Running != sim.Yes || node.StorageState.HoldsNoData()
+			return node == nil || node.Running != sim.Yes || node.StorageState.HoldsNoData() || node.LacksLogServerRole
 		}) {
 			c.Cause = causeUndetectedLoss
 		}

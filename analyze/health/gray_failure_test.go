@@ -44,7 +44,7 @@ func (s *sample) checkFacts(t *testing.T) {
 	}
 	if want, known := s.facts["no fresh start"]; known {
 		var unable []cluster.PartitionID
-		for _, start := range health.Bootstraps(c.Evidence()) {
+		for _, start := range c.Bootstraps() {
 			if start.Source == health.FromNothing {
 				unable = append(unable, start.Partitions...)
 			}

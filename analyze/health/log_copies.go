@@ -52,10 +52,10 @@ func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 			continue
 		}
 		hasLost, count := false, segment.Placement.MemberCounts
-		if count.Lost > count.Unknown || len(model.LogStores.Damaged) > 0 {
-			for _, id := range segment.Placement.Nodeset {
-				if model.HasLostCopies(id, &segment) {
-					c.lostOn[id], hasLost = true, true
+		if model.MayLackCopies(&segment) && e.Snapshot.Nodes != nil {
+			for _, member := range model.Members(&segment) {
+				if member.IsLost() && member.Class != cluster.Unknown { // a node that was never registered lost nothing
+					c.lostOn[member.Node], hasLost = true, true
 				}
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
@@ -13,10 +14,11 @@ type FaultTolerance string
 
 // The values of FaultTolerance.
 const (
-	// ToleratesAnyNode means that the cluster stays available if any single node fails.
+	// ToleratesAnyNode means that the cluster stays available, and that all needed records
+	// stay readable, if any single node fails.
 	ToleratesAnyNode FaultTolerance = "any-one-node"
 	// ToleratesNone means that the capture shows an outage, data at risk, or a node whose failure
-	// causes an outage.
+	// causes an outage or leaves needed records unreadable.
 	ToleratesNone FaultTolerance = "none"
 	// TolerancePending means that the cluster is available and still recovering from a restart. No
 	// node should stop until a later capture has another answer. Status.Awaited has the reasons.
@@ -80,7 +82,11 @@ func (a *assessor) faultTolerance() FaultTolerance {
 		st.Has(PossiblyWiped), st.Has(OnlyDataDirs), a.isPlacementUnobserved():
 		return ToleranceUnknown
 	}
-	return ToleratesAnyNode
+	return toleranceByAnswer[st.readsAfterAnyFailure()]
+}
+
+var toleranceByAnswer = [...]FaultTolerance{
+	durability.No: ToleratesNone, durability.Unknown: ToleranceUnknown, durability.Yes: ToleratesAnyNode,
 }
 
 // isPlacementUnobserved reports whether the capture does not show which replicas could take over.

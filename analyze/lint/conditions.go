@@ -99,9 +99,11 @@ func (p *Pass) titleOf(c health.Condition) string {
 }
 
 // reportFault completes and reports f, which is about a condition of the given kind and has no
-// details. Its steps are the plan for the whole cluster.
+// details. Its steps are the plan for the whole cluster, which repairs faults but adds no redundancy.
 func (p *Pass) reportFault(kind health.Kind, f Finding) {
-	f.Severity, f.Steps = p.rule.Reports[kind], p.Health.Steps
+	if f.Severity = p.rule.Reports[kind]; kind.Topic() != health.TopicRedundancy {
+		f.Steps = p.Health.Steps
+	}
 	f.Observed, f.Expected = "condition: "+string(kind), "no such condition"
 	nodes := p.Snapshot.EffectiveMetadata().Nodes
 	switch {

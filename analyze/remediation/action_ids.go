@@ -109,6 +109,8 @@ const (
 	// probeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
 	// is the address of one of them.
 	probeOtherServers ActionID = "probe-other-servers"
+	// StopForeignNodes applies to Args.Nodes, which have the data of another cluster.
+	StopForeignNodes ActionID = "stop-foreign-nodes"
 	// keepOneCluster applies when servers that were meant to form one cluster may have provisioned
 	// several.
 	keepOneCluster ActionID = "keep-one-cluster"
@@ -292,6 +294,9 @@ const (
 	RemoveMetadataMemberLater ActionID = "remove-metadata-member-later"
 	// DrainLogServer makes the log servers Args.Nodes read-only.
 	DrainLogServer ActionID = "drain-log-server"
+	// DrainFormerLogServer is DrainLogServer for nodes without the log-server role, for which
+	// restatectl 1.7.12 needs --force.
+	DrainFormerLogServer ActionID = "drain-former-log-server"
 	// DrainWorker moves all partitions off the workers Args.Nodes.
 	DrainWorker ActionID = "drain-worker"
 	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being

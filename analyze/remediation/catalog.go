@@ -353,6 +353,12 @@ var catalog = []action{
 		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
 	},
 	{
+		id: StopForeignNodes, phase: phaseFixConfiguration,
+		do: "Stop {nodes}, and keep the data {directory|directories}. Start a node again only with its own data directory. " +
+			"Then ask Restate's developers whether foreign records have reached the logs: no tested repair is known for that.",
+		warning: "Until then, create no snapshot and trim no log: either would make foreign data permanent.",
+	},
+	{
 		id: keepOneCluster, phase: phaseFixConfiguration,
 		do: "Keep the cluster that has your data. " +
 			"On all other servers, set auto-provision = false and restart with an empty data directory, so that they join that cluster.",
@@ -799,6 +805,11 @@ var catalog = []action{
 		id: DrainLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+	},
+	{
+		id: DrainFormerLogServer, phase: phaseDrain,
+		do:      "Make {nodes} read-only. Without the log-server role, {it is|they are} still selected for new log segments.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 	},
 	{
 		id: DrainWorker, phase: phaseDrain,

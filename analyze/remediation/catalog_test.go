@@ -61,7 +61,8 @@ func TestCatalog_RendersSentences(t *testing.T) {
 // An action that has the operator stop or restart a node declares that, so that it is simulated.
 func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
-	exempt := []ActionID{joinExistingCluster, configurePeerAddresses, joinCluster, keepOneCluster, stopUnjoinedServer, AddMetadataAddresses}
+	exempt := []ActionID{joinExistingCluster, configurePeerAddresses, joinCluster, keepOneCluster, stopUnjoinedServer,
+		AddMetadataAddresses, StopForeignNodes}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
 		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.id); want != (a.takesDown != 0) {

@@ -129,6 +129,9 @@ func (p *planner) plan(simulator *simulator) (steps []Step) {
 		probe := message.Args{Nodes: p.status.Unresponsive, Text: p.details.UnjoinedPeers[0]}
 		return ActionSet{probeOtherServers: probe, keepOneCluster: {}}.Steps(p.snapshot)
 	}
+	if foreign := p.evidence.Durability.LogStores.Foreign; len(foreign) > 0 { // or spread the foreign records
+		return ActionSet{StopForeignNodes: message.Nodes(slices.Sorted(maps.Keys(foreign))...)}.Steps(p.snapshot)
+	}
 	tasks := slices.Concat(
 		taskIfAny(CollectDataDirs, message.Nodes(p.details.MissingDataDirs...)),
 		p.resumeWork(),

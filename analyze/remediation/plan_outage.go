@@ -50,17 +50,21 @@ func (p *planner) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster
 	if len(p.details.UnreadableDocuments)+len(p.missing.dataLost) > 0 {
 		return nil // the steps for these problems come first
 	}
-	if repaired.Unanimous((*sim.Scenario).CanPlaceSegment) == sim.No {
+	provider := p.snapshot.Logs.ReplicatedProvider()
+	selectFrom := func(servers []cluster.Member) cluster.Selection {
+		return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize))
+	}
+	mayBeRejected := selectFrom(p.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)).MayBeRejected
+	if mayBeRejected && len(stopped) > 0 || repaired.Unanimous((*sim.Scenario).CanPlaceSegment) == sim.No {
 		if len(p.undoDrain()) > 0 {
 			return nil // undoing the cause keeps the replication
 		}
 		logServers := p.evidence.EffectiveNodes.Candidates(func(n *snapshots.Node) bool {
 			return n.IsNodesetCandidate() && (p.status.IsUp(n.ID) || slices.Contains(p.missing.withData, n.ID) || p.status.IsImpaired(n.ID))
 		})
-		provider := p.snapshot.Logs.DefaultProvider
 		located := filter(logServers, func(m cluster.Member) bool { return m.Location.Zone != "" })
-		if cluster.SelectNodeset(located, provider.Replication, int(provider.TargetNodesetSize)).Possible() {
-			return taskIfAny(DrainUnlocatedServers, message.Nodes(cluster.SelectNodeset(logServers, provider.Replication, 0).Unlocated...))
+		if !mayBeRejected && selectFrom(located).Possible() {
+			return taskIfAny(DrainUnlocatedServers, message.Nodes(selectFrom(logServers).Unlocated...))
 		}
 		if lower, ok := cluster.LowerForLogs(provider.Replication, logServers); ok {
 			return []task{{LowerLogReplication, message.Args{Text: lower.String()}}}

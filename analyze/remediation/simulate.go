@@ -270,7 +270,7 @@ func (p progress) after(step *Step, status *health.Status) progress {
 	switch action := step.Action; {
 	case action == RemoveMetadataMember:
 		p.leftMetadata = registered(p.leftMetadata, step.Args.Nodes)
-	case action == DrainLogServer:
+	case action == DrainLogServer, action == DrainFormerLogServer:
 		p.drained = registered(p.drained, step.Args.Nodes)
 	case action == MoveLogWrites:
 		p.movedLogs = sortedUnique(slices.Concat(p.movedLogs, step.Args.Logs))

@@ -63,7 +63,7 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	case s.evidence.sequencerInBackoff[log.ID]:
 		return No
 	case !sealing && s.hasWriteQuorumIn(c, s.sequencerIndex(c, tail), quorum):
-		return s.staysWritable(c, log, quorum)
+		return min(s.staysWritable(c, log, quorum), s.pendingSegmentWritable(c, log))
 	case sealing && s.hasFMajorityIn(c, -1, quorum), quorum.needsNewNodeset && s.canSealTail(c, tail):
 		return s.canExtend(c, log)
 	}

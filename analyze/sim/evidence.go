@@ -262,6 +262,10 @@ func (e *Evidence) Node(id cluster.NodeID) *Node {
 	return nil
 }
 
+// IsVoter reports whether a node counts toward the metadata quorum. That follows from its state, and
+// not from its roles: Restate 1.8.1 keeps a member that is restarted without the role.
+func (e *Evidence) IsVoter(id cluster.NodeID) bool { return slices.Contains(e.metadataMembers, id) }
+
 // TailSegment returns the last segment of a log's chain, or an empty segment if the chain is not
 // known.
 func (e *Evidence) TailSegment(id cluster.LogID) *snapshots.Segment { return e.logState(id).tail() }

@@ -28,7 +28,7 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 	if epoch := e.Snapshot.Epoch(id); epoch != nil {
 		p.LeadershipFrozen, p.PlacementFrozen = epoch.LeadershipFreeze != nil, epoch.PlacementFreeze != nil
 		if epoch.Current != nil {
-			p.Replicas, p.ReplicasKnown = epoch.Current.ReplicaSet, true
+			p.Replicas, p.ReplicasKnown = slices.DeleteFunc(slices.Clone(epoch.Current.ReplicaSet), e.lacksWorkerRole), true
 		}
 		if epoch.Leader != nil {
 			epochLeader = epoch.Leader.Node.ID
@@ -65,6 +65,13 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 		}
 	}
 	return p
+}
+
+// lacksWorkerRole reports whether a registered node is known to run no replicas. Restate 1.8.1
+// accepts a placement that names such a node.
+func (e *Evidence) lacksWorkerRole(id cluster.NodeID) bool {
+	node := e.Node(id)
+	return node != nil && len(node.Roles) > 0 && !node.HasRole(cluster.RoleWorker)
 }
 
 // queriedAllRunning reports whether some of nodes reported the status of their processors, and all

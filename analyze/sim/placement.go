@@ -17,7 +17,7 @@ type nodesetSelector struct {
 	targetSize  int               // the configured nodeset size, or 0 for automatic
 	selection   cluster.Selection // its Size is 0 if the selection fails
 	// toleratedFailures is the number of unresponsive candidates that leave every possible nodeset
-	// a write quorum. It is -1 if the selection fails.
+	// a write quorum. It is -1 if the selection can fail.
 	toleratedFailures int
 	// locations are the distinct locations of the candidates, up to maxTieBreakers of them.
 	locations []cluster.Location
@@ -48,7 +48,7 @@ func (e *Evidence) newNodesetSelector() *nodesetSelector {
 	selection := cluster.SelectNodeset(selector.candidates, selector.replication, selector.targetSize)
 	selector.selection = selection
 	switch {
-	case !selection.Possible():
+	case !selection.Possible(), selection.MayBeRejected:
 		selector.toleratedFailures = -1
 	case len(selector.candidates) <= maxRankedCandidates:
 		selector.toleratedFailures = max(selection.ToleratedFailures(selector.replication), 0)
@@ -63,11 +63,42 @@ func (selector *nodesetSelector) selectBy(rank func(cluster.Member) int) []clust
 	return cluster.SelectNodeset(ranked, selector.replication, selector.targetSize).Nodeset()
 }
 
+// isAlways reports whether the segment that follows one with the placement previous, which may be
+// nil, is writable, or is not, however Restate breaks ties. A nodeset that Restate rejects has no
+// write quorum either.
+func (selector *nodesetSelector) isAlways(
+	writable bool, sequencer cluster.NodeID, previous *snapshots.Placement, responds func(cluster.Member) bool,
+) bool {
+	return !slices.ContainsFunc(selector.locations, func(preferred cluster.Location) bool {
+		nodeset := selector.selectBy(func(m cluster.Member) (rank int) {
+			if m.Node == sequencer {
+				return -1
+			}
+			if previous == nil || !slices.Contains(previous.Nodeset, m.Node) {
+				rank = 4
+			}
+			if responds(m) == writable { // ties go against the result
+				rank += 2
+			}
+			if m.Location != preferred {
+				rank++
+			}
+			return rank
+		})
+		return cluster.NewChecker(nodeset, selector.replication).WriteQuorum(responds) != writable
+	})
+}
+
 // The rules by which Restate places new segments and starts new replicas.
 var (
 	ruleLeaderOpensSegment = &Rule{
 		Name: "leader-opens-segment", MeasuredOn: on1712And181,
 		Source: "A new leader sealed the log and opened a segment with itself as the sequencer, although the old one had a write quorum.",
+	}
+	ruleSequencerFollowsLeader = &Rule{
+		Name: "sequencer-follows-leader", MeasuredOn: on181,
+		Source: "A leader that was not the sequencer opened a segment within seconds, and took the place of a live member of the nodeset.",
+		Doubt:  "The leader of the partition is about to open a new segment, whose nodeset may include nodes that are down.",
 	}
 	ruleStorageStateOpensSegment = &Rule{
 		Name: "storage-state-opens-segment", MeasuredOn: on181,
@@ -113,6 +144,24 @@ func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *node
 	return nil
 }
 
+// pendingSegmentWritable reports whether component c could write to the segment that the captured
+// leader is about to open in log, because it is not the sequencer. The result is Yes if it is the
+// sequencer or does not change the nodeset, and never No, because a node may fail before the move.
+func (s *Scenario) pendingSegmentWritable(c *component, log *logState) Tristate {
+	e, tail := s.evidence, log.tail()
+	leader := e.Node(e.PartitionState(log.partitionID).Leader)
+	if s.unmodified || c.metadataQuorum == No || e.selector == nil || leader == nil || leader.Running != Yes || !leader.IsNodesetCandidate() ||
+		leader.ID == tail.Sequencer.ID || slices.Contains(tail.Placement.Nodeset, leader.ID) ||
+		s.countUnresponsiveCandidates(c) <= e.selector.toleratedFailures {
+		return Yes
+	}
+	responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
+	if len(e.selector.candidates) <= maxRankedCandidates && e.selector.isAlways(true, leader.ID, tail.Placement, responds) {
+		return Yes
+	}
+	return s.decide(ruleSequencerFollowsLeader, Unknown)
+}
+
 // maxRankedCandidates is the largest number of log servers among which a nodeset is predicted.
 const maxRankedCandidates = 256
 
@@ -138,29 +187,8 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	if len(selector.candidates) > maxRankedCandidates {
 		return Unknown
 	}
-	writableIf := func(sequencer cluster.NodeID, tiesGoToResponsive bool, preferred cluster.Location) bool {
-		nodeset := selector.selectBy(func(m cluster.Member) (rank int) {
-			if m.Node == sequencer {
-				return -1
-			}
-			if previous == nil || !slices.Contains(previous.Nodeset, m.Node) {
-				rank = 4
-			}
-			if responds(m) != tiesGoToResponsive {
-				rank += 2
-			}
-			if m.Location != preferred {
-				rank++
-			}
-			return rank
-		})
-		return cluster.NewChecker(nodeset, selector.replication).WriteQuorum(responds)
-	}
-	// always reports whether the result is the same whichever location wins the remaining ties.
 	always := func(writable bool, sequencer cluster.NodeID) bool {
-		return !slices.ContainsFunc(selector.locations, func(preferred cluster.Location) bool {
-			return writableIf(sequencer, !writable, preferred) != writable
-		})
+		return selector.isAlways(writable, sequencer, previous, responds)
 	}
 	// Leadership may pass through other replicas while failures are detected one by one, so a Yes
 	// must not depend on which node becomes the sequencer.

@@ -85,8 +85,11 @@ func Compare(before, after *State) *Difference {
 	slices.SortStableFunc(d.Events, func(a, b Event) int {
 		return slices.Index(significanceOrder, a.Significance) - slices.Index(significanceOrder, b.Significance)
 	})
-	d.addFindings(before, after)
 	d.IdentityWarning = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
+	if d.IdentityWarning == "" {
+		d.addReusedIDs(before, after)
+	}
+	d.addFindings(before, after)
 	if d.IdentityWarning == "" {
 		d.addLostFeatures(before.storedNodes, after.storedNodes)
 	}
@@ -197,10 +200,10 @@ func (d *Difference) HealthGotWorse() bool {
 	})
 }
 
-// WithContents returns a state with the given facts and findings and the receiver's rule outcomes.
-// The result has no Chains.
+// WithContents returns a state with the given facts and findings and the receiver's capture and
+// rule outcomes. The result has no Chains.
 func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
-	return &State{Facts: facts, Findings: findings, outcomes: state.outcomes, recentRestart: state.recentRestart}
+	return &State{Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, recentRestart: state.recentRestart}
 }
 
 // isTransientFact reports whether fact is a replica set captured just after a node restarted.

@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -358,4 +359,44 @@ func stateFromFacts(facts map[string]factTexts) *statediff.State {
 		panic(err)
 	}
 	return state
+}
+
+// N3 has the only copy of segment 0, and another server takes its id between the two captures.
+func TestCompare_ReportsReplacedServer(t *testing.T) {
+	stateWith := func(version int, name string, generation int) *statediff.State {
+		node := func(id int, name string, generation int) string {
+			return fmt.Sprintf(`[%d,{"Node":{"name":%q,"address":"http://n%[1]d:5122/","current_generation":[%[1]d,%[3]d],`+
+				`"roles":["log-server"],"log_server_config":{"storage_state":"read-write"}}}]`, id, name, generation)
+		}
+		segment := func(index, copies int, nodeset string) string {
+			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`, index, copies, nodeset)
+			return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+10*index, index, params)
+		}
+		s := testcapture.ReadArchive(t, "generated", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":%d,"cluster_name":"c","name_lookup":{"n1":1,"n2":2,%q:3},"nodes":[%s,%s,%s]}
+-- bifrost_config.json --
+{"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[[0,{"chain":[%s,%s]}]]}
+`, version, name, node(1, "n1", 1), node(2, "n2", 1), node(3, name, generation), segment(0, 1, "[3]"), segment(1, 2, "[1,2]"))))
+		return statediff.StateOf(invariant.Check(t, s, rules.All(), analyze.Options{}))
+	}
+	before := stateWith(5, "n3", 4)
+	for name, test := range map[string]struct {
+		after *statediff.State
+		want  int // segments
+	}{
+		"another name":       {stateWith(9, "other", 4), 1},
+		"a lower generation": {stateWith(9, "n3", 1), 1},
+		"a restart":          {stateWith(9, "n3", 5), 0},
+		"an earlier capture": {stateWith(3, "n3", 2), 0},
+	} {
+		got := 0
+		for _, change := range statediff.Compare(before, test.after).Findings {
+			if change.Finding.Rule == "node-id-reused" {
+				got += change.Affected.Len()
+			}
+		}
+		if got != test.want {
+			t.Errorf("%s: the id is reported as reused in %d segments, want %d", name, got, test.want)
+		}
+	}
 }

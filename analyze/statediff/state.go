@@ -35,6 +35,8 @@ type State struct {
 
 	// outcomes maps rule ids to their outcomes. It is nil for a State read from a golden file.
 	outcomes map[string]analyze.Outcome
+	// snapshot is the capture, or nil for a State from a golden file or a saved report.
+	snapshot *snapshots.Snapshot
 	// storedNodes is the nodes configuration from the metadata store, or nil if it was not captured
 	// completely.
 	storedNodes *snapshots.NodesConfiguration
@@ -53,6 +55,7 @@ func StateOf(r *analyze.Result) *State {
 		Facts:    make(map[analyze.Entity]analyze.Facts),
 		Chains:   make(map[cluster.LogID]*snapshots.Log),
 		Findings: r.Findings,
+		snapshot: r.Snapshot,
 		outcomes: make(map[string]analyze.Outcome),
 	}
 	for _, o := range r.Outcomes {

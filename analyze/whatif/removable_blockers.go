@@ -110,7 +110,7 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 		mayBeDown := r.status.IsUnresponsive(node.ID) || r.status.IsImpaired(node.ID) && r.status.LacksEvidence(health.ClaimRemovable)
 		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !mayBeDown,
 			BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
-		b.addIf(isMetadataServer(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
+		b.addIf(r.isVoter(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
 	}
 	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Filter(noderefs.Open), "the node is in the nodeset of", "open segment")
 	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Filter(noderefs.Sealed), "the node is in the nodeset of", "sealed segment")
@@ -162,16 +162,15 @@ func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSu
 	return b
 }
 
-// isMetadataServer reports whether node is a metadata cluster member and has the metadata-server
-// role. restatectl ignores the membership of a node without the role.
-func isMetadataServer(node *snapshots.Node) bool {
-	return node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer)
+// isVoter reports whether node is a member of the metadata cluster, whatever its roles.
+func (r *removalChecker) isVoter(node *snapshots.Node) bool {
+	return node.IsMetadataMember() && (node.HasRole(cluster.RoleMetadataServer) || r.status.Evidence().IsVoter(node.ID))
 }
 
 // remainingMetadataMembers returns the members of the metadata cluster that are not leaving.
 func (r *removalChecker) remainingMetadataMembers(leaving analyze.NodeList) analyze.NodeList {
 	return analyze.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-		return isMetadataServer(node) && !leaving.Has(node.ID)
+		return r.isVoter(node) && !leaving.Has(node.ID)
 	}))
 }
 
@@ -219,6 +218,8 @@ func describeShortage(
 	switch {
 	case answer.Possible:
 		return ""
+	case answer.MayBeRejected:
+		return fmt.Sprintf("for %s %v, Restate may select the remaining %s from too few zones", property, replication, candidates)
 	case len(answer.Shortfalls) == 0:
 		return fmt.Sprintf("%s %v cannot be satisfied while %s no location", property, replication,
 			wording.ListWithVerb(answer.WithoutLocation, "has", "have"))
@@ -242,7 +243,11 @@ func (r *removalChecker) requiredActions(
 		case BlockedByDefaultProvider:
 			needs[remediation.ReplicateLogs] = message.Args{}
 		case BlockedByStorageState:
-			needs[remediation.DrainLogServer] = thisNode
+			if node.HasRole(cluster.RoleLogServer) {
+				needs[remediation.DrainLogServer] = thisNode
+			} else {
+				needs[remediation.DrainFormerLogServer] = thisNode
+			}
 		case BlockedByWorkerState:
 			needs[remediation.DrainWorker] = thisNode
 		case BlockedByMetadataMembership:

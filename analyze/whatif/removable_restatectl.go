@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -67,7 +68,8 @@ func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.
 	case !r.snapshot.IsFullyCaptured(documents.BifrostConfig) || r.references.UndecodableSegments > 0:
 		accepts.Accepts = nil
 	}
-	if isMetadataServer(node) {
+	// restatectl ignores the membership of a node without the role, which then stays a voter
+	if node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer) {
 		return answer(false, ReasonMetadataMember, "metadata server is an active member")
 	}
 	return accepts

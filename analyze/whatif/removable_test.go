@@ -264,7 +264,7 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 		{"metadata membership", func(m *syntheticCluster) {
 			m.nodes[3].metadata, m.nodes[3].roles = "member", []string{"metadata-server"}
 		}, "metadata-member; refuses: metadata server is an active member"},
-		{"membership without the role", func(m *syntheticCluster) { m.nodes[3].metadata = "member" }, "; accepts"},
+		{"membership without the role", func(m *syntheticCluster) { m.nodes[3].metadata = "member" }, "metadata-member; accepts"},
 		{"nodeset", func(m *syntheticCluster) { m.logs[0][0].nodeset = []uint32{1, 2, 4} },
 			"nodeset-open 0_0; refuses: log server is part of a node set of loglet 0_0. You need to trim this loglet before disabling the log server"},
 		{"nodeset of a disabled node", func(m *syntheticCluster) {

@@ -26,7 +26,11 @@ type ReplicationReport struct {
 
 // A NodeSelection is the result of simulating Restate's selection of a nodeset or a replica set.
 type NodeSelection struct {
+	// Possible is true if every selection succeeds.
 	Possible bool `json:"possible"`
+	// MayBeRejected is true if there are enough candidates, but Restate can select a nodeset that
+	// spans too few zones. Possible is then false.
+	MayBeRejected bool `json:"may_be_rejected,omitempty"`
 	// CurrentReplication is the cluster's current default. It is empty if that is unknown or not a
 	// replication property.
 	CurrentReplication string `json:"current_replication,omitempty"`
@@ -40,7 +44,7 @@ type NodeSelection struct {
 	// WithoutLocation are the candidates that lack a location that the property requires. One such
 	// log server makes every nodeset selection fail; replica set selection skips such workers.
 	WithoutLocation []cluster.NodeID `json:"without_location"`
-	// Size is the number of selected nodes, or 0 if selection is impossible. TargetSize is the
+	// Size is the number of selected nodes, or 0 if there are too few candidates. TargetSize is the
 	// configured nodeset size, or 0 for automatic.
 	Size       int `json:"size"`
 	TargetSize int `json:"target_size,omitempty"`
@@ -131,7 +135,7 @@ func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, do
 
 func newNodeSelection(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) NodeSelection {
 	answer := NodeSelection{
-		Possible: chosen.Possible(), Size: chosen.Size,
+		Possible: chosen.Possible() && !chosen.MayBeRejected, MayBeRejected: chosen.MayBeRejected, Size: chosen.Size,
 		Candidates: cluster.IDs(candidates), Shortfalls: analyze.FormatShortfalls(chosen.Shortfalls),
 		WithoutLocation: analyze.OrEmpty(chosen.Unlocated),
 	}

@@ -32,8 +32,11 @@ type WhatIf struct {
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
-	// Bootstraps state how each partition could be rebuilt if all partition stores, and nothing
-	// else, were lost.
+	// Unreadable are the segments that a new replica needs and cannot read while the selected nodes,
+	// and those that are already unresponsive, are down.
+	Unreadable health.UnreadableSegments `json:"unreadable_segments,omitzero"`
+	// Bootstraps state how each partition could be rebuilt meanwhile, if all partition stores were
+	// lost.
 	Bootstraps []health.Bootstrap `json:"bootstraps"`
 	Gaps       []analyze.Gap      `json:"gaps"`
 }
@@ -53,9 +56,9 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 	evidence := result.Health.Evidence()
 	w := &WhatIf{
 		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),
-		Before: result.Health, After: remediation.DiagnoseEvidence(evidence, down...),
-		Bootstraps: health.Bootstraps(evidence), Gaps: analyze.ListGaps(s),
+		Before: result.Health, After: remediation.DiagnoseEvidence(evidence, down...), Gaps: analyze.ListGaps(s),
 	}
+	w.Unreadable, w.Bootstraps = w.After.UnreadableSegments(), w.After.Bootstraps()
 	for _, epoch := range s.EffectiveMetadata().Epochs {
 		if len(down) > 1 && epoch.Current != nil && len(epoch.Current.ReplicaSet) > 1 && isSuperset(down, epoch.Current.ReplicaSet) {
 			w.PausedPartitions = append(w.PausedPartitions, epoch.Partition)

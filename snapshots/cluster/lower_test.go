@@ -33,7 +33,10 @@ func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 			possible func(Replication) bool
 			most     func(int) int
 		}{
-			{LowerForLogs, func(p Replication) bool { return SelectNodeset(members, p, 0).Possible() }, MaxRecommendedCopies},
+			{LowerForLogs, func(p Replication) bool {
+				selection := SelectNodeset(members, p, 0)
+				return selection.Possible() && !selection.MayBeRejected
+			}, MaxRecommendedCopies},
 			{LowerForPartitions, func(p Replication) bool { return SelectReplicas(members, p).Possible() }, maxPartitionCopies},
 		} {
 			if kind.possible(asked) {

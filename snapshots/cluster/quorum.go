@@ -1,19 +1,6 @@
 package cluster
 
-import (
-	"slices"
-	"strconv"
-	"strings"
-)
-
-// Member is one entry of a nodeset, with its properties from the nodes configuration. State and
-// Location are meaningful only if Class is Registered.
-type Member struct {
-	Node     NodeID
-	Class    Class
-	State    StorageState
-	Location Location
-}
+import "slices"
 
 // FMajority is the result of checking whether a set of responding nodes rules out a write quorum
 // among the remaining nodes. That is required to seal a loglet, find its tail or read past a gap.
@@ -253,49 +240,6 @@ type Shortfall struct {
 // property, smallest scope first.
 func (checker *Checker) Shortfalls() []Shortfall {
 	return shortfalls(checker.effective, checker.replication)
-}
-
-// AcceptsWrites reports whether the member stores new records while it is running. For a read-only
-// member this depends on release, which is zero if unknown.
-func (member Member) AcceptsWrites(release Release) bool {
-	return member.Class == Registered && member.State.AcceptsWrites(release)
-}
-
-// CanRespond reports whether the member takes part in sealing and in finding the tail while it is
-// running.
-func (member Member) CanRespond() bool {
-	return member.Class == Registered && member.State.CanRespond()
-}
-
-// IsLost reports whether the member has no usable copy of the nodeset's records.
-func (member Member) IsLost() bool {
-	lost := member.State.HasLostData() || member.State.HoldsNoData()
-	return member.Class == Removed || member.Class == Unknown || member.Class == Registered && lost
-}
-
-// Label returns the member's storage state if it is Registered and not read-write, and otherwise
-// its class. An unknown state is quoted, because it may contain any text.
-func (member Member) Label() string {
-	switch {
-	case member.Class != Registered || member.State.IsActive():
-		return member.Class.String()
-	case member.State.Known():
-		return string(member.State)
-	}
-	return strconv.Quote(string(member.State))
-}
-
-// FormatMembers formats members with their labels: "[N1, N3 (data-loss), N4 (removed)]". Read-write
-// members have no label.
-func FormatMembers(members []Member) string {
-	printed := make([]string, len(members))
-	for i, member := range members {
-		printed[i] = member.Node.String()
-		if label := member.Label(); label != Registered.String() {
-			printed[i] += " (" + label + ")"
-		}
-	}
-	return "[" + strings.Join(printed, ", ") + "]"
 }
 
 // shortfalls returns the scopes at which members, which must be distinct, cannot satisfy

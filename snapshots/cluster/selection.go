@@ -21,6 +21,9 @@ type Selection struct {
 	// Unlocated lists the candidates that lack a required location label. A single one makes
 	// nodeset selection fail, whereas replica set selection skips them.
 	Unlocated []NodeID
+	// MayBeRejected is true if some of the nodesets that Restate can select span too few zones.
+	// Restate then rejects its own choice and tries no other, so the log stays sealed (1.8.1).
+	MayBeRejected bool
 
 	candidates   []Member
 	largestScope Scope // the largest scope that the replication property constrains
@@ -35,8 +38,7 @@ func (selection Selection) Possible() bool { return selection.Size > 0 }
 //
 // As in Restate, every candidate needs a location label at the largest constrained scope, and the
 // nodeset takes from each domain at that scope as many nodes as the domain may have to hold copies.
-// If both zones and regions are constrained, Restate may happen to pick nodes from too few zones,
-// and reject a selection that is predicted to succeed.
+// It does not spread the nodes over the zones of a region; see Selection.MayBeRejected.
 func SelectNodeset(candidates []Member, replication Replication, target int) Selection {
 	candidates = Distinct(candidates)
 	copies := replication.Copies()
@@ -68,7 +70,41 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 		}
 	}
 	selection.Size = min(max(selection.Size, min(NodesetSize(replication, target), len(candidates))), MaxNodesetSize)
+	if largestScope == RegionScope && replication.Zone > 0 {
+		selection.MayBeRejected = selection.fewestZones() < int(replication.Zone)
+	}
 	return selection
+}
+
+// fewestZones returns the smallest number of zones that a nodeset can span if Restate spreads it
+// evenly over the regions.
+func (selection Selection) fewestZones() (zones int) {
+	// For each region, whether each pick adds a zone if the largest zones are used up first.
+	var addsZone [][]bool
+	for _, region := range DomainsAt(RegionScope, selection.candidates) {
+		byZone := DomainsAt(ZoneScope, region)
+		slices.SortFunc(byZone, func(a, b []Member) int { return len(b) - len(a) })
+		picks := make([]bool, len(region))
+		next := len(region) - len(slices.Concat(byZone...)) // nodes without a zone come first
+		for _, zone := range byZone {
+			picks[next] = true
+			next += len(zone)
+		}
+		addsZone = append(addsZone, picks)
+	}
+	for round, left := 0, selection.Size; left > 0; round++ {
+		sameZone, newZone := 0, 0
+		for _, picks := range addsZone {
+			if round < len(picks) && picks[round] {
+				newZone++
+			} else if round < len(picks) {
+				sameZone++
+			}
+		}
+		zones += min(newZone, max(left-sameZone, 0))
+		left -= sameZone + newZone
+	}
+	return zones
 }
 
 // Nodeset returns one nodeset that Restate might select, sorted by node id. Like Restate, it
@@ -192,8 +228,12 @@ func (replication Replication) impliedFactors() Replication {
 // none. Satisfiable factors are kept. The others are lowered to tolerate the loss of one domain:
 // two of three zones, three of five nodes, and at least two. If every server has a zone, the result
 // constrains zones even if replication did not, so that the fewer copies do not share a zone.
+// Restate never rejects a nodeset that it selects for the result.
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
 	lowered := lowerReplication(replication, servers, MaxRecommendedCopies)
+	if SelectNodeset(servers, lowered, 0).MayBeRejected {
+		lowered = Replication{Node: uint8(lowered.Copies()), Region: lowered.Region}
+	}
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
 }
 

@@ -260,3 +260,44 @@ func TestReplicationIsWeakerThan(t *testing.T) {
 		t.Error("a property without a scope is weaker than every other one, and not than itself")
 	}
 }
+
+// Restate takes the nodes of a region in any order, so the oracle tries every order of candidates.
+func TestSelectNodeset_MayBeRejectedMatchesAllOrders(t *testing.T) {
+	random, rejected := rand.New(rand.NewPCG(1, 2)), 0
+	for range 300 {
+		locations := make([]string, 2+random.IntN(5))
+		for i := range locations {
+			locations[i] = fmt.Sprintf("r%d.z%d", random.IntN(2), random.IntN(3))
+		}
+		members, region := membersAt(t, locations...), 1+random.IntN(2)
+		replication := cluster.Replication{Region: uint8(region), Zone: uint8(region + random.IntN(2))}
+		selection, want := cluster.SelectNodeset(members, replication, 0), false
+		var permute func(from int)
+		permute = func(from int) {
+			if from == len(members) {
+				nodeset := cluster.SelectNodeset(members, replication, 0).Nodeset()
+				want = want || len(cluster.NewChecker(nodeset, replication).Shortfalls()) > 0
+			}
+			for i := from; i < len(members) && !want; i++ {
+				members[from], members[i] = members[i], members[from]
+				permute(from + 1)
+				members[from], members[i] = members[i], members[from]
+			}
+		}
+		if selection.Possible() {
+			permute(0)
+		}
+		if selection.MayBeRejected != want {
+			t.Fatalf("%v on %v: MayBeRejected is %t", replication, locations, selection.MayBeRejected)
+		} else if !want {
+			continue
+		}
+		rejected++
+		if lowered, ok := cluster.LowerForLogs(replication, members); !ok || cluster.SelectNodeset(members, lowered, 0).MayBeRejected {
+			t.Errorf("%v on %v is lowered to %v, which may be rejected too", replication, locations, lowered)
+		}
+	}
+	if rejected == 0 {
+		t.Error("no selection was rejected")
+	}
+}

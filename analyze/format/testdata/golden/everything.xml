@@ -27,7 +27,7 @@ error: 4 segments of logs 0-2 still reference N4, which was removed
   also       metadata/bifrost_config.json:99:108: Log 0, segment 8 still references N4, which was removed; nodeset [N4 (removed), N3, N1]
   also       metadata/bifrost_config.json:124:121: Log 1, segment 0 still references N4, which was removed; nodeset [N1, N2, N4 (removed)]
   also       metadata/bifrost_config.json:22:119: Log 2, segment 0 still references N4, which was removed; nodeset [N3, N4 (removed), N2]
-  why        The copies of records on N4 are lost.
+  why        The copies of records on N4 are lost. Until the segments are trimmed, give no new server force-node-id = 4: it would count as a member without the records.
   caused by  removed-too-early@node/N4
   fix        Run: restatectl snapshots create 0-2 --trim-log
   fix        Run: restatectl snapshots create 0-2 --trim-log
@@ -41,7 +41,7 @@ error: N4 was removed too early: 6 log segments still need it
   observed   still referenced by 6 sealed segments (0_0, 0_8, 1_0, 2_0, 3_0 and 3_5)
   expected   no references to a node when it is removed
   related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
-  why        The node's copies are lost, so the affected records have fewer copies than configured.
+  why        The node's copies are lost, so the affected records have fewer copies than configured. Until the segments are trimmed, give no new server force-node-id = 4: it would count as a member without the records.
   fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
   fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
   fix        Run: restatectl snapshots create 0-3 --trim-log

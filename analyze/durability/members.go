@@ -1,0 +1,76 @@
+package durability
+
+import (
+	"iter"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// Members returns the distinct members of the nodeset of a replicated segment, each with all that
+// the capture shows about its copies. See [cluster.Member.Holding].
+func (m *Model) Members(segment *snapshots.Segment) []cluster.Member {
+	members := m.nodes.Members(segment.Placement.Nodeset)
+	for i := 0; i < len(members) && !m.LogStores.IsEmpty(); i++ {
+		if defect := m.LogStores.defectOf(members[i].Node, segment.Loglet); defect != 0 {
+			members[i].Defect = defect
+		}
+	}
+	return members
+}
+
+// MayLackCopies is a fast check for segments whose Members need not be examined. If it returns
+// false, MayHaveCopies is true for all of them.
+func (m *Model) MayLackCopies(segment *snapshots.Segment) bool {
+	return segment.Placement.MemberCounts.Lost > 0 || !m.LogStores.IsEmpty()
+}
+
+// NeededSegments yields the index of each replicated or local segment of the partition's log that a
+// new replica has to read: the open one, and those with records that are neither trimmed nor in a
+// snapshot that every worker can use.
+func (p *Partition) NeededSegments() iter.Seq[int] {
+	return func(yield func(int) bool) {
+		if p.Log == nil {
+			return
+		}
+		obsolete := p.TrimPoint()
+		if p.SnapshotLSN > obsolete && p.snapshotCoversForAll(p.SnapshotLSN) == Yes {
+			obsolete = p.SnapshotLSN
+		}
+		for i := range p.Log.Segments {
+			isStored := p.Log.Segments[i].Placement != nil || p.Log.Segments[i].Kind == snapshots.Local
+			if _, hasRecords := sealedRange(p.Log, i, obsolete); isStored && (hasRecords || p.Log.IsOpen(i)) && !yield(i) {
+				return
+			}
+		}
+	}
+}
+
+// IsReadable reports whether every record of a needed segment has a copy on a node for which
+// isUp is true. It is No if none of these nodes can have a copy, and Unknown if the other members
+// may have been the write quorum of a record. The tables do not show which records a member missed.
+func (m *Model) IsReadable(segment *snapshots.Segment, isUp func(cluster.NodeID) bool) Answer {
+	if segment.Placement == nil { // a local segment is on one worker, which the metadata does not name
+		if slices.ContainsFunc(m.Workers, func(id cluster.NodeID) bool { return !isUp(id) }) {
+			return Unknown
+		}
+		return Yes
+	}
+	var others []cluster.Member
+	maySupply := false
+	for _, member := range m.Members(segment) {
+		holding, _ := member.Holding()
+		serves := member.MayHaveCopies() && member.Defect != cluster.LacksRole && isUp(member.Node)
+		if maySupply = maySupply || serves; !serves || holding != cluster.HoldsCopies {
+			others = append(others, member)
+		}
+	}
+	switch {
+	case !maySupply:
+		return No
+	case len(others) > 0 && cluster.MayBeWriteQuorum(others, segment.Placement.Replication):
+		return Unknown
+	}
+	return Yes
+}

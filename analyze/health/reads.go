@@ -1,0 +1,87 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// UnreadableSegments lists, in ascending order, the segments that a new replica needs and that the
+// responsive log servers cannot supply completely.
+type UnreadableSegments struct {
+	// Certain are the segments of which no responsive node has a copy.
+	Certain []cluster.LogletID `json:"certain,omitempty"`
+	// Possible are the segments of which some records may have been stored only on other nodes.
+	Possible []cluster.LogletID `json:"possible,omitempty"`
+}
+
+// UnreadableSegments returns the needed segments that are unreadable without the nodes in
+// Unresponsive. st must not have been decoded from a report.
+func (st *Status) UnreadableSegments() (u UnreadableSegments) {
+	model := st.evidence.Durability
+	for _, p := range model.Partitions() {
+		for i := range p.NeededSegments() {
+			segment := &p.Log.Segments[i]
+			switch id := cluster.NewLogletID(p.Log.ID, segment.Index); model.IsReadable(segment, st.isResponsive) {
+			case durability.No:
+				u.Certain = append(u.Certain, id)
+			case durability.Unknown:
+				u.Possible = append(u.Possible, id)
+			}
+		}
+	}
+	slices.Sort(u.Certain)
+	slices.Sort(u.Possible)
+	return u
+}
+
+func (st *Status) isResponsive(id cluster.NodeID) bool { return !st.IsUnresponsive(id) }
+
+// canReadLog reports whether the responsive log servers have all records that a new replica of the
+// partition needs.
+func (st *Status) canReadLog(p *durability.Partition) durability.Answer {
+	answer := durability.Yes
+	for i := range p.NeededSegments() {
+		answer = min(answer, st.evidence.Durability.IsReadable(&p.Log.Segments[i], st.isResponsive))
+	}
+	return answer
+}
+
+// readsAfterAnyFailure reports whether all needed segments stay readable if one more node fails. It
+// assumes that no member has lost its copies.
+func (st *Status) readsAfterAnyFailure() durability.Answer {
+	model, answer := st.evidence.Durability, durability.Yes
+	// Only these nodes and the one that fails may be unable to supply their copies.
+	doubtful := make(nodeSet)
+	for i := range st.evidence.NodeStates {
+		id := st.evidence.NodeStates[i].ID
+		holding, _ := st.evidence.EffectiveNodes.Member(id).Holding()
+		doubtful[id] = holding != cluster.HoldsCopies || st.IsUnresponsive(id)
+	}
+	var latest *snapshots.Placement // consecutive segments often share a placement
+	for _, p := range model.Partitions() {
+		for i := range p.NeededSegments() {
+			segment := &p.Log.Segments[i]
+			placement := segment.Placement
+			if placement == nil {
+				answer = min(answer, durability.Unknown)
+				continue
+			} else if placement == latest {
+				continue
+			}
+			latest = placement
+			if placement.Replication.Copies() > 1 && !slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool { return doubtful[id] }) {
+				continue
+			}
+			for _, failed := range placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)] {
+				isUp := func(id cluster.NodeID) bool { return id != failed && st.isResponsive(id) }
+				if answer = min(answer, model.IsReadable(segment, isUp)); answer == durability.No {
+					return answer
+				}
+			}
+		}
+	}
+	return answer
+}

@@ -1,0 +1,37 @@
+package rules
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots/documents"
+)
+
+var _ = register(lint.Rule{
+	ID:       "log-store-foreign",
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveLoglets},
+	Urgency:  lint.Urgency{Topic: health.TopicData, Priority: 60},
+	Reports:  faults{health.ForeignDisks: lint.Error},
+	Explains: []lint.Explanation{
+		nodeLossAffectsNodesets,
+		lint.Explain(lint.SameCluster, "fingerprint-mismatch", "log-records-lost", "partition-not-working", "replica-not-ready"),
+	},
+	Run: func(pass *lint.Pass) {
+		for id, row := range sortedEntries(pass.Health.Evidence().Durability.LogStores.Foreign) {
+			pass.Report(lint.Finding{
+				Subject:  lint.Subject{Node: &id},
+				Phrase:   "has the log store of another cluster, or of another history of this one",
+				Observed: fmt.Sprintf("its sequencer of segment %v is %v", row.Loglet, row.Sequencer),
+				Expected: "the sequencer that the log metadata names, which never changes",
+				Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",
+				Pos:      row.Pos(),
+				Steps:    stepsFor(pass, remediation.StopForeignNodes, message.Nodes(id)),
+			})
+		}
+	},
+})

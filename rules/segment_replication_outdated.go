@@ -1,0 +1,78 @@
+package rules
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+var _ = register(lint.Rule{
+	ID:       "segment-replication-outdated",
+	Severity: lint.Warning,
+	Category: lint.Logs,
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:  lint.Urgency{Topic: health.TopicData},
+	Run: func(pass *lint.Pass) {
+		wanted := defaultReplication(pass)
+		if !selectNodeset(pass, wanted).Possible() {
+			return
+		}
+		pass.RequireDocuments(documents.BifrostConfig)
+		registered := cluster.NewPool(pass.Snapshot.Nodes.Candidates(func(*snapshots.Node) bool { return true }))
+		var weaker, tooFew noderefs.Segments
+		byOnlyMember := make(map[cluster.NodeID]noderefs.Segments)
+		for _, partition := range pass.Health.Evidence().Durability.Partitions() {
+			// a node's cached copy of a log has no position in the stored document
+			if partition.Log == nil || partition.Log != pass.Snapshot.Logs.Get(partition.Log.ID) {
+				continue
+			}
+			for i := range partition.NeededSegments() {
+				segment := noderefs.NewSegment(partition.Log, i, snapshots.TrimPoint{})
+				placement := segment.Metadata().Placement
+				// Other rules report open and local segments, and members that lost their copies.
+				if segment.State == noderefs.Open || placement == nil ||
+					placement.MemberCounts.Lost+placement.MemberCounts.Undetermined > 0 ||
+					placement.Replication.Copies() == 0 || placement.MemberCounts.Distinct < placement.Replication.Copies() {
+					continue
+				}
+				switch isWeaker := placement.Replication.IsWeakerThan(wanted); {
+				case !isWeaker && wanted.Zone+wanted.Region == 0:
+				case placement.MemberCounts.Distinct == 1 && wanted.Copies() > 1:
+					byOnlyMember[placement.Nodeset[0]] = append(byOnlyMember[placement.Nodeset[0]], segment)
+				case registered.ToleratedFailures(placement.Nodeset, wanted) < 0:
+					tooFew = append(tooFew, segment)
+				case isWeaker:
+					weaker = append(weaker, segment)
+				}
+			}
+		}
+		report := func(segments noderefs.Segments, f lint.Finding, phrase, why string) {
+			reportSegments(pass, f, segments, func(segment noderefs.Segment) lint.Finding {
+				return lint.Finding{
+					Phrase:   phrase,
+					Observed: fmt.Sprintf("replication %v", segment.Metadata().Placement.Replication),
+					Expected: "the default replication " + wanted.String(),
+					Why:      "Restate never copies old records to other nodes. " + why,
+					Pos:      segment.Log.ReplicationPos(segment.ChainIndex),
+					Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted),
+				}
+			})
+		}
+		for id, segments := range sortedEntries(byOnlyMember) {
+			report(segments, lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "have their only copy on " + id.String()},
+				"has its only copy on "+id.String(),
+				fmt.Sprintf("While %v is down, no new replica can start. If its disk fails, the records are lost.", id))
+		}
+		const narrow = " on fewer nodes or in fewer zones than the replication now requires"
+		report(tooFew, lint.Finding{PluralPhrase: "are" + narrow}, "is"+narrow,
+			"A failure that new records survive can leave these unreadable.")
+		const weak = " written with less replication than the cluster now requires"
+		report(weaker, lint.Finding{Severity: lint.Note, Subject: lint.Subject{Part: "weaker"}, PluralPhrase: "were" + weak}, "was"+weak,
+			"The nodeset has enough members, but a record that was written while one of them was down has fewer copies.")
+	},
+})
