@@ -252,6 +252,12 @@ type Diff struct {
 // NewDiff compares the check results of two captures. version is the version of restate-lint, for
 // the report header.
 func NewDiff(version string, before, after *analyze.Result) *Diff {
-	return &Diff{analyze.NewHeader(version, after.Snapshot), before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
+	header := analyze.NewHeader(version, after.Snapshot)
+	// The report mentions the nodes of both captures, so it omits the name of a node whose id was reused.
+	header.Inventory.NodeNames = slices.DeleteFunc(header.Inventory.NodeNames, func(named analyze.NodeName) bool {
+		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
+		return earlier != nil && earlier.Name != named.Name
+	})
+	return &Diff{header, before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
 		analyze.DescribeServices(after.Snapshot), Compare(StateOf(before), StateOf(after))}
 }

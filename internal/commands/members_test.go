@@ -49,6 +49,7 @@ var membersChecks = []membersCheck{
 	}},
 	{"diff id-reused-empty-disk/before.tar.gz id-reused-empty-disk/after.tar.gz", 1, map[string]string{
 		`findings.#(fingerprint=="node-id-reused@node/N3/part/segments").kind`: `"new"`, `findings.#(kind=="resolved")`: "",
+		`events.#(fact=="data")`: "",
 	}},
 	{"check id-reused-empty-disk/after.tar.gz", 0, map[string]string{healthPath + `conditions.#(kind=="possibly-wiped").nodes`: `["N3"]`}},
 	{"check id-reused-empty-disk/after-digest.tar.gz", 0, map[string]string{healthPath + `conditions.#(kind=="possibly-wiped").nodes`: `["N3"]`}},
