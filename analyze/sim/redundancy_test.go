@@ -75,7 +75,7 @@ func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
 			}
 		}
 	}
-	if proven < 1000 || unproven < 1000 {
+	if min(proven, unproven) < (proven+unproven)/10 {
 		t.Errorf("counting proved redundancy %d times, and failed to %d times; want many of each", proven, unproven)
 	}
 }
