@@ -63,7 +63,8 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		release := pass.Snapshot.Release()
 		isUnwritable := func(m cluster.Member) bool {
 			return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
-				slices.Contains(status.NodesWithFault(health.FaultWritesRejected), m.Node) || slices.Contains(status.NodesWithFault(health.FaultNoLogServerRole), m.Node)
+				slices.Contains(status.NodesWithFault(health.FaultWritesRejected), m.Node) ||
+				slices.Contains(status.NodesWithFault(health.FaultNoLogServerRole), m.Node)
 		}
 		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)

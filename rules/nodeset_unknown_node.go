@@ -24,7 +24,8 @@ var _ = register(lint.Rule{
 	Urgency:    lint.Urgency{Topic: health.TopicData},
 	Run: func(pass *lint.Pass) {
 		isUnknown := func(m cluster.Member) bool { return m.Class == cluster.Unknown || m.WasNeverLogServer() }
-		for id, segments := range segmentsByMember(pass, func(c *cluster.MemberCounts) int { return c.Lost - c.Removed - c.Disabled }, isUnknown) {
+		mayBeUnknown := func(c *cluster.MemberCounts) int { return c.Lost - c.Removed - c.Disabled }
+		for id, segments := range segmentsByMember(pass, mayBeUnknown, isUnknown) {
 			reportUnknownMember(pass, id, segments)
 		}
 	},
@@ -34,7 +35,8 @@ var _ = register(lint.Rule{
 // is not in the nodes configuration.
 func reportUnknownMember(pass *lint.Pass, id cluster.NodeID, segments noderefs.Segments) {
 	object := id.String() + ", which is not in the nodes configuration"
-	why, firstSteps := "The unknown member never responds, so the segment tolerates one failure fewer. "+idReuseWarning(id), []lint.Step{recaptureNodesStep}
+	why := "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(id)
+	firstSteps := []lint.Step{recaptureNodesStep}
 	if pass.Snapshot.Nodes.Class(id) == cluster.Registered {
 		object = id.String() + ", whose id was reused by a node that was never a log server"
 		why, firstSteps = "The log server with this id was erased from the nodes configuration. Its copies are lost.", nil

@@ -129,7 +129,8 @@ func checkNodesetRejection(pass *lint.Pass) {
 	f := lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
-		Title:    fmt.Sprintf("With the log replication %v, Restate can select a nodeset in too few zones, and reject it", provider.Replication),
+		Title: fmt.Sprintf("With the log replication %v, Restate can select a nodeset in too few zones, and reject it",
+			provider.Replication),
 		Observed: "log servers in " + formatDomains(nodesetCandidates(pass), cluster.ZoneScope),
 		Expected: "a replication that constrains either zones or regions",
 		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",

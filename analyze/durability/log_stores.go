@@ -111,7 +111,9 @@ func inspectLogStores(s *snapshots.Snapshot) LogStores {
 // inspectLog adds the evidence in the rows of one log to the histories of the log servers that
 // reported any row. A server has a row for each loglet that it has been asked about since its start,
 // so only for the servers in neverRestarted does a missing row mean that they have no records.
-func inspectLog(s *snapshots.Snapshot, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool) {
+func inspectLog(
+	s *snapshots.Snapshot, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
+) {
 	trimPoint := TrimPoint(s, log)
 	lacksOlder := make(map[cluster.NodeID]bool)
 	for i := range log.Segments {

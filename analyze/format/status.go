@@ -53,7 +53,8 @@ func (p *page) addVerdict(r *analyze.Result) {
 	p.addLine(styledVerdict(r.Verdict))
 	c := r.Health
 	informative := c.Basis != health.MetadataOnly || c.Service == health.Degraded || c.Service == health.Outage ||
-		c.Has(health.OnlyDataDirs) && c.Service == health.ServiceAvailable || c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
+		c.Has(health.OnlyDataDirs) && c.Service == health.ServiceAvailable ||
+		c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
 	triedToObserve := c.Observed != nil || c.IngressReadsFailed
 	if (statusRank(c) > 0 || p.ShowAll && triedToObserve) && c.Logs.Total+c.Partitions.Total != 0 && informative {
 		p.addStatusRows(currentStatusRows(c))

@@ -124,7 +124,8 @@ func (a *assessor) mayLackServices() bool {
 // addLogFaults adds the conditions that keep logs from getting new segments.
 func (a *assessor) addLogFaults() {
 	st := a.status
-	st.addIfAny(Condition{Kind: LogsSealed, Logs: filter(st.SealedLogs, func(id cluster.LogID) bool { return st.Logs.State(id) != Unavailable })})
+	reopenable := filter(st.SealedLogs, func(id cluster.LogID) bool { return st.Logs.State(id) != Unavailable })
+	st.addIfAny(Condition{Kind: LogsSealed, Logs: reopenable})
 	if !a.isRuledOut((*sim.Scenario).CanPlaceSegment) {
 		return
 	}
@@ -179,7 +180,8 @@ func (a *assessor) addNodeFaults() {
 	st.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
 	nodes, partitions = a.catchingUpReplicas()
 	st.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
-	st.addIfAny(Condition{Kind: RemovedVoters, Nodes: filter(sortedUnique(a.snapshot.Observations.MetadataMembers()), func(id cluster.NodeID) bool {
+	voters := sortedUnique(a.snapshot.Observations.MetadataMembers())
+	st.addIfAny(Condition{Kind: RemovedVoters, Nodes: filter(voters, func(id cluster.NodeID) bool {
 		return a.evidence.EffectiveNodes.Class(id) == cluster.Removed
 	})})
 }

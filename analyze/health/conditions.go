@@ -254,7 +254,8 @@ type kindTraits struct {
 
 // kindTable defines the kinds, in the order in which the headline states them.
 var kindTable = slices.Concat([]kindTraits{
-	{kind: SelfProvisioned, topic: TopicFault, isFault: true, sentence: say("{nodes} provisioned its own cluster, which no other node has joined.")},
+	{kind: SelfProvisioned, topic: TopicFault, isFault: true,
+		sentence: say("{nodes} provisioned its own cluster, which no other node has joined.")},
 
 	{kind: NoResponse, topic: TopicOutage, service: Outage, isFault: true, sentence: sayCaptureFailure},
 	{kind: ServersUnjoined, topic: TopicOutage, service: Outage, isFault: true, sentence: say("{} {has|have} not joined a cluster.")},
@@ -292,7 +293,8 @@ var kindTable = slices.Concat([]kindTraits{
 		"The last valid {document} may exist only in the memory of a running server.")},
 	{kind: RestartUnsafe, topic: TopicFault, sentence: say("Do not restart any node.")},
 	{kind: NodesDown, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayNodesDown},
-	{kind: NodesLostData, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: say("{nodes} {has|have} lost {its|their} log data.")},
+	{kind: NodesLostData, topic: TopicFault, service: Degraded, isFault: true, perNode: true,
+		sentence: say("{nodes} {has|have} lost {its|their} log data.")},
 	{kind: ReplicasUnready, topic: TopicFault, service: Degraded, isFault: true,
 		phrase: "{has a replica that is|have replicas that are} not ready", sentence: sayReplicasUnready},
 }, faultKinds(), []kindTraits{
@@ -314,7 +316,8 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.")},
 	{kind: CannotRebuild, topic: TopicData, isFault: true,
 		phrase: "cannot be rebuilt on another node", sentence: say(
-			"{Partition} cannot be rebuilt on another node: {its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.")},
+			"{Partition} cannot be rebuilt on another node: " +
+				"{its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.")},
 	{kind: DisksNeeded, topic: TopicData, sentence: sayDisksNeeded},
 	{kind: PossiblyWiped, topic: TopicData, isFault: true, perNode: true, sentence: say("{nodes} may have lost records.")},
 

@@ -49,7 +49,8 @@ func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 // are assumed.
 func (a *assessor) recordObservations() {
 	st, e := a.status, a.evidence
-	st.IngressReadsFailed = a.snapshot.IngressReadsFailed && !a.status.hasAssumedFailures && len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
+	st.IngressReadsFailed = a.snapshot.IngressReadsFailed && !a.status.hasAssumedFailures &&
+		len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
 	if a.snapshot.Progress == nil || a.status.hasAssumedFailures {
 		return
 	}

@@ -72,7 +72,8 @@ func (st *Status) readsAfterAnyFailure() durability.Answer {
 				continue
 			}
 			latest = placement
-			if placement.Replication.Copies() > 1 && !slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool { return doubtful[id] }) {
+			if placement.Replication.Copies() > 1 &&
+				!slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool { return doubtful[id] }) {
 				continue
 			}
 			for _, failed := range placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)] {

@@ -105,7 +105,8 @@ func (a *assessor) addRedundancy() {
 	switch {
 	case st.FaultTolerance == ToleratesAnyNode:
 		st.add(Condition{Kind: FaultTolerant, Name: a.criticalZone()})
-	case len(critical.Nodes) == 0 && st.FaultTolerance == ToleranceUnknown && a.isPlacementUnobserved() && !st.LacksEvidence(ClaimFaultTolerant):
+	case len(critical.Nodes) == 0 && st.FaultTolerance == ToleranceUnknown && a.isPlacementUnobserved() &&
+		!st.LacksEvidence(ClaimFaultTolerant):
 		st.add(Condition{Kind: ClaimsUnknown, Cause: causePartitionsUnobserved})
 	case len(critical.Nodes) == 0:
 	case len(a.evidence.NodeStates) == 1 && len(st.Impaired) == 0:

@@ -71,7 +71,8 @@ func (state *State) segmentsOf(id cluster.NodeID) lint.Set {
 			segment := &log.Segments[i]
 			if segment.Placement != nil && slices.Contains(segment.Placement.Nodeset, id) &&
 				noderefs.NewSegment(log, i, trimPoint).State != noderefs.Trimmed {
-				ranges = append(ranges, lint.Range{Log: log.ID, First: uint32(segment.Index), Last: uint32(segment.Index), Severity: lint.Error})
+				index := uint32(segment.Index)
+				ranges = append(ranges, lint.Range{Log: log.ID, First: index, Last: index, Severity: lint.Error})
 			}
 		}
 	}

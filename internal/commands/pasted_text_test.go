@@ -65,7 +65,7 @@ var transports = []func(string) string{
 	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\nJan  2 03:04:05 n1 sh[7]: ") },
 	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\nrestate-1  | ") },
 	func(text string) string { return strings.Repeat("a long banner\n", 5000) + text },
-	func(text string) string { return quoteJSON(text) },
+	quoteJSON,
 	func(text string) string {
 		return `{"Status": "Success", "StandardOutputContent": ` + quoteJSON(text) + "}\n"
 	},

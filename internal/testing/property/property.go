@@ -37,7 +37,9 @@ func Check(t *testing.T, property func(*rapid.T)) {
 
 // Rand returns a generator for a test that draws its cases without rapid. Different values of
 // stream give independent generators.
-func Rand(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed(), stream)) }
+func Rand(stream uint64) *rand.Rand {
+	return rand.New(rand.NewPCG(seed(), stream)) //nolint:gosec // tests need repeatable numbers
+}
 
 // Cases returns the number of random cases for a test that has n of them by default. The result is
 // at least 1.
