@@ -69,7 +69,12 @@ func upgradeVerdict(r *upgrade.Report) richText {
 
 func (p *page) addUpgradeDetails(r *upgrade.Report) {
 	if len(r.Steps) == 0 && r.Verdict == upgrade.VerdictGo {
-		p.addParagraph("All nodes already run ", cmp.Or(r.To, r.RollbackTo).String(), ".")
+		target := cmp.Or(r.To, r.RollbackTo)
+		beyond := ""
+		if slices.ContainsFunc(r.Done, func(n upgrade.Node) bool { return !n.Release.IsZero() && n.Release.Minor != target.Minor }) {
+			beyond = cmp.Or(textIf(r.To.IsZero(), " or older"), " or newer")
+		}
+		p.addParagraph("All nodes already run ", target.String(), beyond, ".")
 	}
 	for _, item := range r.Blockers {
 		item.Steps = nil // the steps of blockers are listed below

@@ -17,7 +17,7 @@ const (
 // release to which it can be rolled back.
 var rollbackConditions = map[int]string{
 	7: " unless features of 1.7 are in use",
-	8: " if all nodes set experimental-enable-vqueues = true",
+	8: " if all nodes set experimental-enable-vqueues = true once a partition has migrated",
 }
 
 // preparationSteps has the steps to take before the first node runs the minor release 1.x, keyed by

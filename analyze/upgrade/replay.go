@@ -42,8 +42,13 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 			undecided.add(at, "%s; the capture does not show whether the logs were trimmed past its last change", source)
 		}
 	} else if !reportsFeatures(e.Snapshot) && !e.declares(NoFeature) && !e.declares(RulesTrimmed) {
-		untrimmed.missing = fmt.Sprintf("%s from a node on 1.7 or newer; or --uses %s if a rule was ever set, otherwise --uses %s",
+		needed := fmt.Sprintf("%s from a node on 1.7 or newer; or --uses %s if a rule was ever set, otherwise --uses %s",
 			documents.LiveProcessors, limit.ID, NoFeature)
+		if e.Live != nil && len(e.Live.Processors) > 0 { // the capture asked, but a node on 1.6 responded
+			undecided.add(e.Live.Processors[0].Pos(), "the capture does not show whether rules were set; that needs %s", needed)
+		} else {
+			untrimmed.missing = needed
+		}
 	}
 	g := &gate{
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),

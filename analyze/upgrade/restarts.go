@@ -156,7 +156,9 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
 	step := remediation.Step{Do: do, Command: message.New("restatectl status"), Downtime: remediation.Restart(ids...)}
 	e.report.Steps = e.status.Simulate(append(e.report.Steps, step))
-	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 {
+	// the loop does not pause for a check between the stop and the start of a node
+	needsManualCheck := slices.ContainsFunc(e.report.Steps, func(step remediation.Step) bool { return step.Do.Equal(checkVqueuesStep.Do) })
+	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 && !needsManualCheck {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
 	}
 }

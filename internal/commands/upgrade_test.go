@@ -88,13 +88,16 @@ var upgradeChecks = []struct {
 	{command: "check --target-version 1.8 upgrade-drops-state-change/before", exit: 2, says: []string{`restate-lint upgrade --to 1\.8\.1`}},
 	// All nodes were healthy halfway from 1.7.12 to 1.6.2, and the change lost no write.
 	{
-		command: "upgrade --rollback-to 1.6.2 halfway-to-1.6/capture",
-		says:    []string{`done N3 \(restate-2\) next N1 \(restate-0\), then N2`, `(?s)Not checked.*concurrency rules`},
+		command: "upgrade --rollback-to 1.6.2 --uses none halfway-to-1.6/capture",
+		says:    []string{`done N3 \(restate-2\) next N1 \(restate-0\), then N2`},
 		never:   []string{`node-query-failed`, `failed to respond`},
 	},
+	// The node on 1.6 that was queried does not show whether concurrency rules were set.
+	{command: "upgrade --rollback-to 1.6.2 halfway-to-1.6/capture", exit: 3, says: []string{`whether rules were set`}},
+	{command: "upgrade --rollback-to 1.7.12 halfway-to-1.6/capture", says: []string{`already run 1\.7\.12 or older`}},
 	{
 		command: "upgrade --to 1.7.12 halfway-to-1.6/capture",
-		says:    []string{`next N3`, `Alternative: go`, `Set no concurrency rule`}, never: []string{`failed to respond`},
+		says:    []string{`next N3`, `Alternative: unknown`, `Set no concurrency rule`}, never: []string{`failed to respond`},
 	},
 	{command: "check halfway-to-1.6/capture", says: []string{`version-skew`}, never: []string{`node-query-failed`, `DEGRADED`}},
 	// A new replica on 1.6.2 did not start until the log was trimmed past the rule.
