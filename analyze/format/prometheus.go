@@ -34,7 +34,7 @@ type sample struct {
 var gauges = []gauge{
 	{"complete", "1 if all input was readable and no rule crashed.", func(r *analyze.Result) []sample {
 		hasCrashed := func(o analyze.Outcome) bool { return o.State == analyze.Crashed }
-		if r.Health == nil || slices.ContainsFunc(r.Gaps, isUnreadable) || slices.ContainsFunc(r.Outcomes, hasCrashed) {
+		if r.Health == nil || slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable) || slices.ContainsFunc(r.Outcomes, hasCrashed) {
 			return []sample{{value: 0}}
 		}
 		return []sample{{value: 1}}

@@ -115,7 +115,7 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 		"testdata/restarts/gate-node-down/capture.tar.gz": {has: []string{
 			`_service{cluster_name="daily",state="degraded"} 1`, `_service{cluster_name="daily",state="available"} 0`,
 			`_partitions{cluster_name="daily",state="no-redundancy"} 4`, `_fault_tolerance{cluster_name="daily",state="none"} 1`,
-			`rule="unknown-node",level="error"} 0`, `_capture_timestamp_seconds{cluster_name="daily"} 17983`,
+			`_complete{cluster_name="daily"} 1`, `rule="unknown-node",level="error"} 0`, `_capture_timestamp_seconds{cluster_name="daily"} 17983`,
 		}},
 		"testdata/restarts/first-node-alone/capture.tar.gz": {
 			has:   []string{`_service{state="outage"} 1`, `_findings{rule="cluster-not-formed",level="error"} 1`},

@@ -69,6 +69,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node."}
+  - name: the fault tolerance stays unknown
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_fault_tolerance{state="unknown"}', values: '1x19'}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: RestateDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node."}
   - name: data is at risk, and then a rule finds an error
     interval: 1m
     input_series:
