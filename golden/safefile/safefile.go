@@ -69,20 +69,22 @@ type File struct {
 // previous content until Commit replaces it atomically. An existing file keeps its mode, and must
 // be writable; a new file gets permissions.
 //
-// If name is a symlink, device or named pipe, such as /dev/stdout, it is written in place.
+// If name is a symlink, device or named pipe, such as /dev/stdout, or a file in a directory that is
+// not writable, it is written in place.
 func Create(name string, permissions fs.FileMode) (*File, error) {
 	before, err := os.Lstat(name)
 	exists := err == nil
 	switch {
 	case exists && !before.Mode().IsRegular():
-		file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, permissions)
-		return &File{file: file}, err
+		return createInPlace(name, permissions)
 	case exists && before.Mode()&0o200 == 0:
 		return nil, errReadOnly
 	}
 	dir, _ := filepath.Split(name)
 	file, err := os.OpenFile(dir+temporaryName(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, permissions)
-	if err != nil {
+	if exists && errors.Is(err, fs.ErrPermission) {
+		return createInPlace(name, permissions)
+	} else if err != nil {
 		return nil, err
 	}
 	f := &File{file: file, target: name}
@@ -93,6 +95,11 @@ func Create(name string, permissions fs.FileMode) (*File, error) {
 		}
 	}
 	return f, nil
+}
+
+func createInPlace(name string, permissions fs.FileMode) (*File, error) {
+	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, permissions)
+	return &File{file: file}, err
 }
 
 var errReadOnly = errors.New("is read-only")
