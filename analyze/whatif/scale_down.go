@@ -21,8 +21,8 @@ type ManifestMatch struct {
 	// starts.
 	Started []cluster.NodeID `json:"started"`
 	Dropped []cluster.NodeID `json:"dropped"`
-	// Unrelated are named like none of the manifest's StatefulSets, and are assumed to be deployed
-	// by other means.
+	// Unrelated are named like none of the manifest's StatefulSets. They are deployed by other
+	// means, or their StatefulSet was deleted.
 	Unrelated []cluster.NodeID `json:"unrelated"`
 	// Unknown says why the manifest cannot be matched, and is empty if it can.
 	Unknown string `json:"unknown,omitempty"`

@@ -95,11 +95,12 @@ func runScaleDown(c *invocation, manifestPath string, others []string) error {
 	if err != nil {
 		return analysisError(s, "", err)
 	}
+	// a node that no StatefulSet names may belong to one that the change deletes
+	c.raiseExitCodeIf(answer.Manifest.Unknown != "" || len(answer.Manifest.Unrelated) > 0, exitUnknown)
 	if len(answer.Nodes) > 0 {
 		return c.writeRemovalReport(s, answer, true)
 	}
 	// A change that removes no node may be the one that repairs the cluster, so its health is no obstacle.
-	c.raiseExitCodeIf(answer.Manifest.Unknown != "", exitUnknown)
 	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
 	return c.writeAnswer(format.Removable(answer, false))
 }
