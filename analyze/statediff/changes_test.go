@@ -160,7 +160,7 @@ func TestCompare_IsSymmetric(t *testing.T) {
 					count(there, statediff.FindingNewlyVisible) > count(back, statediff.FindingUndecided) ||
 					count(there, statediff.FindingNew, statediff.FindingNewlyVisible) !=
 						count(back, statediff.FindingResolved, statediff.FindingSuperseded, statediff.FindingUndecided) {
-					t.Errorf("%s, %s to %s: the findings do not change in the opposite way on the way back", series, a.name, b.name)
+					t.Errorf("%s, %s to %s: the findings do not change in the opposite way in the reverse comparison", series, a.name, b.name)
 				}
 				if a.name == b.name && (there.HasChanges() || len(there.Events) > 0) {
 					t.Errorf("%s, %s differs from itself: %v", series, a.name, there.Events)

@@ -94,7 +94,7 @@ func (p *progressLine) interrupt(write func()) {
 	write()
 }
 
-// stop erases the line for good.
+// stop erases the line, which is not drawn again.
 func (p *progressLine) stop() {
 	p.interrupt(func() {
 		if p != nil && p.timer != nil {

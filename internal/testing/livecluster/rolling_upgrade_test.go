@@ -175,7 +175,7 @@ func TestRollingUpgradeAndBack(t *testing.T) {
 	r.trim()
 	r.moveAll("--to", "1.7.12")
 
-	// A rule closes the way back until the logs are trimmed past it.
+	// A concurrency rule prevents a rollback until the logs are trimmed past it.
 	r.SetRule()
 	r.ask("unknown", "--rollback-to", "1.6.2", "--uses", "none")
 	r.trim()
