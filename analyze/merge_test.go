@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
@@ -27,12 +28,12 @@ func checkLogRules(t *testing.T) *analyze.Result {
 	reportLogs := func(count cluster.LogID) func(*lint.Pass) {
 		return func(pass *lint.Pass) {
 			for log := range count {
-				step := lint.Step{Do: message.New("Repair log {}.", log)}
+				need := remediation.Inspect.Described("Repair log {}.", log)
 				if log == 5 {
-					step.Do = message.New("Do not repair log {}.", log)
+					need.Do = message.New("Do not repair log {}.", log)
 				}
 				pass.Report(lint.Finding{
-					Subject: lint.Subject{Log: &log}, Phrase: "is bad", PluralPhrase: "are bad", Steps: []lint.Step{step},
+					Subject: lint.Subject{Log: &log}, Phrase: "is bad", PluralPhrase: "are bad", Needs: lint.Needs{need},
 				})
 			}
 		}

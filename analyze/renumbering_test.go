@@ -104,7 +104,7 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 // usesOrderAsAge reports whether a result rests on the fact that Restate assigns ids in ascending
 // order: of two nodes at one address the newer one is the renamed server.
 func usesOrderAsAge(r *analyze.Result) bool {
-	return slices.ContainsFunc(r.Health.Steps, func(step remediation.Step) bool {
+	return slices.ContainsFunc(slices.Concat(r.Health.Steps, r.Health.LaterSteps), func(step remediation.Step) bool {
 		return step.Action == remediation.RestoreNodeName || step.Action == remediation.RemoveLeftoverNode
 	})
 }
@@ -125,13 +125,13 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 			t.Fatal(err)
 		}
 		original := invariant.Check(t, testcapture.ReadArchive(t, "original", archive), rules.All(), analyze.Options{})
-		if usesOrderAsAge(original) {
-			continue
-		}
 		for i, file := range archive.Files {
 			archive.Files[i] = txtar.File{Name: reverseNodeIDs(file.Name), Data: []byte(reverseNodeIDs(string(file.Data)))}
 		}
 		renumbered := invariant.Check(t, testcapture.ReadArchive(t, "renumbered", archive), rules.All(), analyze.Options{})
+		if usesOrderAsAge(original) || usesOrderAsAge(renumbered) {
+			continue
+		}
 		want, got := conclusions(original, reversed), conclusions(renumbered, func(id cluster.NodeID) cluster.NodeID { return id })
 		if !slices.Equal(want, got) {
 			t.Errorf("%s, with the new ids:\nonly originally: %s\nonly renumbered: %s", path, linesNotIn(want, got), linesNotIn(got, want))

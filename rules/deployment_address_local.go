@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -40,7 +41,8 @@ var _ = register(lint.Rule{
 			Expected: "an address that reaches the same service from every node",
 			Why:      "Whether a request succeeds depends on which node leads its partition.",
 			Pos:      local[0].EndpointPos,
-			Steps: []lint.Step{{
+			Needs: lint.Needs{{
+				Action:  remediation.ManageServices,
 				Do:      message.New("Register the services of {} again, at an address that all nodes can reach.", wording.JoinAnd(ids)),
 				Command: message.New("restate deployments register URI"),
 			}},

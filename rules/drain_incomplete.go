@@ -56,22 +56,20 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		Pos:      node.StorageStatePos,
 		Related:  related,
 	}
-	actions := remediation.RemovalActions(pass.Health, index, uses, pass.Health.IsUnresponsive(node.ID))
-	actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
+	f.Needs = append(remediation.RemovalNeeds(pass.Snapshot, index, uses), remediation.RecheckRemovable.For(message.Nodes(node.ID)))
 	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
 		f.Pos = node.WorkerStatePos
 		if table := pass.Snapshot.Partitions; table != nil && isPartitionReplicationUnsatisfiable(pass, table) {
 			f.Why += fmt.Sprintf(" Its replicas cannot move: the other workers cannot satisfy the partition replication %v.",
 				table.Replication)
-			actions = remediation.ActionSet{remediation.ReactivateWorker: message.Nodes(node.ID)}
+			f.Needs = remediation.ReactivateWorker.IfAny(message.Nodes(node.ID))
 		}
 	} else if uses.Nodesets.Count(noderefs.Open) == 0 {
 		f.Severity = lint.Note
 	}
 	// no log can leave the node
 	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 {
-		actions = remediation.ActionSet{remediation.RestoreWritable: message.Nodes(servers...)}
+		f.Needs = remediation.RestoreWritable.IfAny(message.Nodes(servers...))
 	}
-	f.Steps = actions.Steps(pass.Snapshot)
 	return f
 }

@@ -36,10 +36,9 @@ var _ = register(lint.Rule{
 				Expected: "a unique address for every node",
 				Why:      "Only one node can respond at this address.",
 				Pos:      same[0].AddressPos,
-				Steps: []lint.Step{
-					{Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
-					restartStep(message.New("Set advertised-address of {} to a unique address, and restart the node.",
-						same[1]), same[1]),
+				Needs: lint.Needs{
+					{Action: remediation.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+					restart(message.New("Give each of these nodes its own advertised-address, and restart those that you changed."), same...),
 				},
 			}
 			down := filter(same, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
@@ -48,15 +47,13 @@ var _ = register(lint.Rule{
 				f.Title = fmt.Sprintf("%s registered as a new node at the address of %s", newest.String(), down[0].String())
 				f.Why = "The server's node-name changed, or a new server took its place. The capture does not show whether the data of " +
 					down[0].ID.String() + " still exists."
-				actions := remediation.ActionSet{}
-				actions.AddRename(down[0], newest)
-				f.Steps = actions.Steps(pass.Snapshot)
+				f.Needs = remediation.RenameNeeds(down[0], newest)
 			} else if oldest := same[0]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(oldest.ID) &&
 				down[0].Name != oldest.Name {
 				f.Title = fmt.Sprintf("%s is a leftover from running the server of %s under another name",
 					down[0].String(), oldest.String())
 				f.Why = "No server will start under that name again."
-				f.Steps = stepsFor(pass, remediation.RemoveLeftoverNode, message.Nodes(down[0].ID))
+				f.Needs = lint.Needs{remediation.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
 			}
 			for _, other := range truncateList(same)[1:] {
 				f.AddRelated(other.AddressPos, "%s has the same address", other.String())

@@ -12,14 +12,12 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// protectDataSteps returns the remediation for a partition that cannot be rebuilt.
-func protectDataSteps(pass *lint.Pass, p *durability.Partition) []lint.Step {
-	actions := remediation.ActionSet{}
-	actions.AddProtectData(pass.Health.Evidence(), p.ID)
-	if len(actions) == 0 {
-		return manualStep("Look for the old disk of a node that had a replica of the partition.")
+// protectData returns the needs of a partition that cannot be rebuilt.
+func protectData(pass *lint.Pass, p *durability.Partition) lint.Needs {
+	if needs := remediation.ProtectDataNeeds(pass.Health.Evidence(), p.ID); len(needs) > 0 {
+		return needs
 	}
-	return actions.Steps(pass.Snapshot)
+	return advise(remediation.Inspect, "Look for the old disk of a node that had a replica of the partition.")
 }
 
 // describeHolders returns one or two sentences that name the records of gap and the disks that have

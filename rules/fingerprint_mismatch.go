@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
@@ -60,9 +61,9 @@ var _ = register(lint.Rule{
 				Why:     "The data directory comes from another cluster, or from an earlier cluster with the same name.",
 				Pos:     first.FingerprintPos,
 				Related: lint.RelatedAt(own.FingerprintPos, "the fingerprint of this cluster"),
-				Steps: []lint.Step{
-					{Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
-					{Do: message.New("Find out which cluster the directory belongs to. " +
+				Needs: lint.Needs{
+					{Action: remediation.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
+					{Action: remediation.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +
 						"Do not delete it: it may be the only copy of that cluster's data.")},
 				},
 			}

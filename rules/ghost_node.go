@@ -37,9 +37,8 @@ var _ = register(lint.Rule{
 					Expected:     "no unused nodes",
 					Why:          "Restate can still select the node for logs and partitions, even if it is not running.",
 					Pos:          node.Pos,
-					Steps: []lint.Step{{Do: message.New("Check whether {} is running.", node), Command: message.New("restatectl status")}, {
-						Do:      message.New("If {} is not running, remove it.", node.ID),
-						Command: remediation.RemoveNodes.Command(message.Nodes(node.ID)),
+					Needs: lint.Needs{{
+						Action: remediation.RemoveNodes, Args: message.Nodes(node.ID), Do: message.New("If {} is not running, remove it.", node),
 					}},
 				})
 			case isDockerHostname(node.Name):
@@ -50,7 +49,7 @@ var _ = register(lint.Rule{
 					Expected: "a name that does not change with the container",
 					Why:      "A replacement container would register as a new node and leave this entry behind.",
 					Pos:      node.NamePos,
-					Steps:    manualStep("Set node-name = {} in the configuration of {}.", node.Name.TOMLString(), node.ID),
+					Needs:    advise(remediation.EditConfiguration, "Set node-name = {} in the configuration of {}.", node.Name.TOMLString(), node.ID),
 				})
 			}
 		}

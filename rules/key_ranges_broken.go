@@ -100,7 +100,7 @@ func reportOrSummarize(pass *lint.Pass, noun string, findings []lint.Finding) {
 
 func reportWithTableRepair(pass *lint.Pass, findings ...lint.Finding) {
 	for _, f := range findings {
-		f.Steps = remediation.RepairDocumentSteps(pass.Snapshot, documents.PartitionTable)
+		f.Needs = remediation.RepairDocumentNeeds(documents.PartitionTable)
 		pass.Report(f)
 	}
 }

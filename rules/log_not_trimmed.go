@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
@@ -38,6 +39,7 @@ var _ = register(lint.Rule{
 			return
 		}
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
+		trim := remediation.TrimNeed(pass.Snapshot, sortedUnion(logIDs(long))...)
 		pass.Report(lint.Finding{
 			Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
 			Title: fmt.Sprintf("%s not being trimmed: log %d has %d segments",
@@ -48,7 +50,7 @@ var _ = register(lint.Rule{
 			Expected: fmt.Sprintf("at most %d segments", maxSegments),
 			Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
 			Pos:      long[0].Pos(),
-			Steps:    trimSteps(pass, long[0].ID),
+			Needs:    append(lint.Needs{trim}, remediation.CompactNeeds(pass.Snapshot, trim)...),
 		})
 	},
 })
@@ -69,11 +71,11 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 			Expected:     "a snapshot after the configured interval",
 			Why:          "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
 			Pos:          leader.Pos(),
-			Steps: []lint.Step{
-				{Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
+			Needs: lint.Needs{
+				{Action: remediation.Inspect, Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
 					"Look for the error in its server log.",
 					leader.Node.ID)},
-				{Command: createSnapshotCommand(partition.ID)},
+				createSnapshot(partition.ID),
 			},
 		})
 	}
@@ -110,7 +112,7 @@ func reportStaleSnapshots(pass *lint.Pass) {
 			Expected: "about " + median.UTC().Format(time.RFC3339),
 			Why:      "The log cannot be trimmed further, and a new replica has many records to replay.",
 			Pos:      latest.Pos,
-			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
+			Needs:    lint.Needs{createSnapshot(latest.Partition)},
 		})
 	}
 }

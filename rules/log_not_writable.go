@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -46,14 +47,10 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		PluralPhrase: "are not writable",
 		Expected:     "a log that accepts writes",
 		Pos:          log.SegmentPos(i),
-		Steps: []lint.Step{{Do: message.New("Reconfigure the log to open a new segment."), Command: reconfigureLogsCommand(log.ID)}, {
-			Do:      message.New("Check that the log has an open segment."),
-			Command: describeLogCommand(log.ID),
-		}},
 	}
 	// restatectl panics on a chain with only a seal marker
 	if i == 0 && tail.Kind == snapshots.SealMarker {
-		f.Steps[0] = restartStep(message.New("Restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID)))
+		f.Needs = adviseRestart(nil, "If the log stays sealed, restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))
 	}
 	if tail.Kind == snapshots.SealMarker {
 		f.Observed = fmt.Sprintf("sealed at LSN %d", tail.BaseLSN)
@@ -83,29 +80,26 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."
 		}
 		f.Related = relatedMembers(pass, members, isUnwritable)
-		restartable := filter(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && status.IsUnresponsive(m.Node) })
-		if first := append(status.ConnectivitySteps(), startNodesSteps(pass, cluster.IDs(restartable))...); len(first) > 0 {
-			f.Steps[0].Do = message.New("If the log is still not writable, reconfigure it to open a new segment.")
-			f.Steps = slices.Concat(first, f.Steps)
-		}
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
 		f.Phrase, f.PluralPhrase = "is permanently sealed", "are permanently sealed"
-		f.Why, f.Steps = "The log can never get another segment, so its partition stays unavailable.", nil
+		f.Why = "The log can never get another segment, so its partition stays unavailable."
+		f.Needs = lint.Needs{unrepairable("A log that is permanently sealed cannot be reopened.")}
 	case !stopped:
 		f.Severity = lint.Warning
 		f.Phrase = "is sealed. Restate opens a new segment automatically at the next write"
 		f.PluralPhrase = "are sealed. Restate opens new segments automatically at the next write"
 		f.Why = "The next write opens a new segment."
-		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: message.New("Wait a minute. Continue only if the log is still sealed.")})
+		if f.Needs == nil {
+			f.Needs = remediation.ReopenLogs.IfAny(message.Logs(log.ID))
+		}
 	case status.Metadata.State == health.Unavailable:
 		f.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
-		f.Steps = append(status.ConnectivitySteps(), f.Steps...)
 	default:
 		f.Why = "The log is sealed, and cannot get a new segment because Restate selects no nodeset that satisfies the default replication."
 	}
 	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), isAheadOfLog) {
 		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
-		f.Steps = []lint.Step{{Command: message.New("restate-lint explain partition-not-working")}}
+		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
 	}
 	return f
 }

@@ -50,7 +50,7 @@ var _ = register(lint.Rule{
 			default:
 				continue
 			}
-			f.Steps = protectDataSteps(pass, p)
+			f.Needs = protectData(pass, p)
 			pass.Report(f)
 		}
 	},

@@ -40,19 +40,15 @@ var _ = register(lint.Rule{
 				Why:          "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 				Pos:          node.StorageStatePos,
 			}
-			actions := replaceSegmentsActions(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
 			switch state := node.StorageState; {
 			case state.HasLostData() && state.IsRetired():
 				if !slices.Contains(pass.Health.Details().DataLoss.Nodes, node.ID) {
 					f.Severity = lint.Warning // no untrimmed record had a copy on the node
 				}
 				f.Why = "Every segment with the node in its nodeset has lost a copy."
-				actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
+				f.Needs = append(remediation.RetireNeeds(pass.Snapshot, named), remediation.RecheckRemovable.For(message.Nodes(node.ID)))
 			case state.AwaitsRepair():
-				actions.AddEmptyDisk(pass.Health, node)
-				if len(named) > 0 {
-					actions[remediation.RestoreOldDisk] = message.Nodes(node.ID)
-				}
+				f.Needs = remediation.LostDataNeeds(&pass.Health.Status, remediation.RetireNeeds(pass.Snapshot, named), node.ID)
 			default:
 				segments := emptied[node.ID]
 				f.Phrase, f.PluralPhrase = "is running, but has lost its older log data", "are running, but have lost their older log data"
@@ -60,11 +56,8 @@ var _ = register(lint.Rule{
 				f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 					"If another node fails now, records can be lost.",
 					wording.Count(len(segments), "log segment"))
-				actions = remediation.ActionSet{}
-				actions.AddTrim(remediation.TrimUnderReplicatedLogs, pass.Snapshot,
-					sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)
+				f.Needs = lint.Needs{remediation.TrimNeed(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
 			}
-			f.Steps = actions.Steps(pass.Snapshot)
 			pass.Report(f)
 		}
 	},

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -52,19 +53,16 @@ var _ = register(lint.Rule{
 				f.Pos = first.Log.SegmentPos(first.ChainIndex)
 			}
 			if logs := open.Logs(); len(logs) > 0 {
-				f.Steps = append(f.Steps, stepsFor(pass, remediation.MoveLogWrites, message.Logs(logs...))...)
+				f.Needs = slices.Concat(f.Needs, remediation.MoveLogWrites.IfAny(message.Logs(logs...)))
 			}
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
-		toReplicated := []lint.Step{{
-			Do:      message.New("Switch to replicated logs."),
-			Command: message.New("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1))),
-		}}
+		toReplicated := lint.Needs{remediation.ReplicateLogsNeed(len(writers))}
 		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
 			Title: "Logs are stored only in the memory of one node",
 			Why:   "Every restart loses all records. The in-memory provider is only for tests.",
-			Steps: toReplicated,
+			Needs: toReplicated,
 		})
 		switch open := local.Filter(noderefs.Open); {
 		case len(open) > 0 || kind(snapshots.Local):
@@ -74,7 +72,7 @@ var _ = register(lint.Rule{
 			report("local", open, kind(snapshots.Local), lint.Finding{
 				Title: "New records are stored on the disk of only one node",
 				Why:   "If that disk fails, the records are lost. No other node can read them or take over.",
-				Steps: toReplicated,
+				Needs: toReplicated,
 			})
 		// an unreadable log may still write to a local segment
 		case len(local) > 0 && pass.IsComplete(documents.BifrostConfig):
@@ -82,21 +80,17 @@ var _ = register(lint.Rule{
 				Severity: lint.Warning,
 				Title:    "Old log segments are stored on the disk of only one node",
 				Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
-				Steps:    trimSteps(pass, local.Logs()...),
+				Needs:    lint.Needs{remediation.TrimNeed(pass.Snapshot, local.Logs()...)},
 			})
 		}
 		if len(writers) > 1 {
 			f := lint.Finding{Title: "Each record has only one copy", Why: "If a log server's disk fails, its records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
-				f.Steps = []lint.Step{{
-					Do:           message.New("Raise the replication to two copies."),
-					Command:      message.New("restatectl config set --log-replication 2 --partition-replication 2"),
-					Verification: message.New("restatectl logs list shows {node: 2} for each log, after a while."),
-				}}
+				f.Needs = lint.Needs{remediation.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
 				if len(writers) == 2 {
-					f.Steps[0].Do = message.New("Start a third node, then raise the replication to two copies.")
-					f.Steps[0].Warning = message.New("Do not raise the replication with only two nodes: every write would need both of them.")
+					f.Needs[0].Do = message.New("Start a third node, then raise the replication to two copies.")
+					f.Needs[0].Warning = message.New("Do not raise the replication with only two nodes: every write would need both of them.")
 				}
 			}
 			report("", single, byDefault, f)

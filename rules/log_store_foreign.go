@@ -30,7 +30,7 @@ var _ = register(lint.Rule{
 				Expected: "the sequencer that the log metadata names, which never changes",
 				Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",
 				Pos:      row.Pos(),
-				Steps:    stepsFor(pass, remediation.StopForeignNodes, message.Nodes(id)),
+				Needs:    lint.Needs{remediation.StopForeignNodes.For(message.Nodes(id))},
 			})
 		}
 	},

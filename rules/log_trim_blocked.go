@@ -1,11 +1,12 @@
 package rules
 
 import (
-	"fmt"
+	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
@@ -18,23 +19,41 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		logs := pass.Health.UntrimmableLogs()
-		down := remediation.NodesBlockingTrim(pass.Snapshot, pass.Health, logs)
 		// The rule does not apply during an outage, which an unreadable log could hide.
-		if len(down) == 0 || !pass.IsComplete(documents.BifrostConfig) {
+		if len(logs) == 0 || pass.Health.Service == health.Outage || !pass.IsComplete(documents.BifrostConfig) {
 			return
 		}
-		first := pass.Snapshot.Logs.Get(logs[0])
-		isDown, areDown := pass.Health.DownPhrases(nodeIDs(down)...)
-		pass.Report(lint.Finding{
-			Subject: lint.DocumentSubject(documents.BifrostConfig, "trim"),
-			Title: fmt.Sprintf("%s cannot be trimmed while %s", wording.Capitalize(wording.NounWithIDs("log", logs)),
-				wording.ListWithVerb(down, isDown, areDown)),
-			Observed: "sealed segments with too few running log servers",
-			Expected: "enough log servers to confirm a trim",
-			Why:      "The logs keep growing, and trimming fails without an error message.",
-			Pos:      first.Pos(),
-			Steps: append(startNodesSteps(pass, []cluster.NodeID{down[0].ID}),
-				stepsFor(pass, remediation.RecreateLostNode, message.Nodes(down[0].ID))...),
+		var members []cluster.NodeID
+		for _, segment := range pass.Health.SegmentsWithoutWriteQuorum() {
+			if !segment.IsOpen {
+				members = append(members, segment.Placement.Nodeset...)
+			}
+		}
+		members = sortedUnion(members)
+		missing := filter(pass.Snapshot.Nodes.Members(members), func(m cluster.Member) bool {
+			return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) || pass.Health.IsImpaired(m.Node)
 		})
+		f := lint.Finding{
+			Subject:  lint.DocumentSubject(documents.BifrostConfig, "trim"),
+			Title:    wording.Capitalize(wording.NounWithIDs("log", logs)) + " cannot be trimmed",
+			Observed: "sealed segments without a write quorum",
+			Expected: "enough log servers to confirm a trim",
+			Why:      "A trim needs a write quorum of the oldest segment. Until then the logs keep growing.",
+			Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
+			Needs:    lint.Needs{remediation.TrimNeed(pass.Snapshot, logs...)},
+		}
+		if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
+			f.Pos = first.Pos()
+		}
+		down := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
+			return slices.Contains(members, n.ID) && pass.Health.IsUnresponsive(n.ID)
+		})
+		if len(down) == len(missing) && len(down) > 0 {
+			isDown, areDown := pass.Health.DownPhrases(nodeIDs(down)...)
+			f.Title += " while " + wording.ListWithVerb(down, isDown, areDown)
+		} else if len(missing) > 0 {
+			f.Title += ": old segments have no write quorum without " + formatNodeIDs(cluster.IDs(missing))
+		}
+		pass.Report(f)
 	},
 })

@@ -47,7 +47,7 @@ var _ = register(lint.Rule{
 				Expected:     "the addresses of all metadata servers",
 				Why:          "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
 				Pos:          setting.Pos(),
-				Steps: []lint.Step{restartStep(
+				Needs: lint.Needs{restart(
 					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
 						wording.JoinAnd(others), node), node)},
 			}

@@ -46,15 +46,15 @@ func reportInvalidValues(pass *lint.Pass) {
 		case text.InvalidValue:
 			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
 			f.Why = "No server can decode this document. Running servers keep using their cached older version."
-			f.Steps = []lint.Step{{Command: recaptureCommand(anomaly.Document)},
-				metadataRepairStep(remediation.RiskRestart, "Do not restart any node")}
+			f.Needs = lint.Needs{{Action: remediation.Recapture, Command: recaptureCommand(anomaly.Document)},
+				forbidRestarts(unrepairable("The metadata is corrupt."), nil)}
 		case text.UnknownValue:
 			f.Severity = lint.Warning
 			f.Title = what + " is " + anomaly.Value + ", which is an unknown value"
 			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
-			f.Steps = []lint.Step{
-				{Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
-				{Command: recaptureCommand(anomaly.Document)},
+			f.Needs = lint.Needs{
+				{Action: remediation.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
+				{Action: remediation.Recapture, Command: recaptureCommand(anomaly.Document)},
 			}
 		default:
 			return
@@ -78,12 +78,12 @@ func reportNodeIDZero(pass *lint.Pass) {
 		Expected: "node ids of 1 or higher",
 		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
 		Pos:      nodes.Get(0).Pos,
-		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
+		Needs:    lint.Needs{recaptureNodes, forbidRestarts(unrepairable("The metadata is corrupt."), nil)},
 	}
 	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
 		f.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
-		f.Steps = manualStep("Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
+		f.Needs = advise(remediation.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
 	pass.Report(f)
 }
@@ -107,7 +107,7 @@ func reportCorruptChains(pass *lint.Pass) {
 		Count:    len(corrupt),
 		Segment:  func(i int) (cluster.LogletID, lint.Severity) { return corrupt[i].ID(), 0 },
 		Describe: func(i int) lint.Finding { return describeCorruptSegment(corrupt[i].Log, corrupt[i].ChainIndex) },
-		Steps:    func(lint.Set) []lint.Step { return chainRepairSteps(pass.Snapshot) },
+		Needs:    func(lint.Set) lint.Needs { return chainRepairNeeds(pass.Snapshot) },
 	})
 }
 
@@ -132,17 +132,17 @@ func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expe
 		Expected: expected,
 		Why:      "Restate and restatectl panic when they read this log.",
 		Pos:      log.Pos(),
-		Steps:    chainRepairSteps(pass.Snapshot),
+		Needs:    chainRepairNeeds(pass.Snapshot),
 	}
 }
 
-// chainRepairSteps returns the remediation for a corrupt log chain. It depends on whether the
+// chainRepairNeeds returns the remediation for a corrupt log chain. It depends on whether the
 // servers have already loaded the corrupt version.
-func chainRepairSteps(s *snapshots.Snapshot) []lint.Step {
+func chainRepairNeeds(s *snapshots.Snapshot) lint.Needs {
 	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
-		return manualStep("Send this capture to Restate's developers, and ask how to repair the log metadata.")
+		return lint.Needs{unrepairable("The log metadata is corrupt.")}
 	}
-	return remediation.RepairDocumentSteps(s, documents.BifrostConfig)
+	return remediation.RepairDocumentNeeds(documents.BifrostConfig)
 }
 
 // corruptSegmentImpact returns a sentence that describes how Restate reacts to the corrupt segment

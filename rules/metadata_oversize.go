@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
@@ -65,8 +66,8 @@ type sizeLimit struct {
 	name, why string
 	// maxSeverity is the severity from sizeErrorPercent on.
 	maxSeverity lint.Severity
-	// steps follow the steps that shrink the document.
-	steps []lint.Step
+	// needs follow those that shrink the document.
+	needs lint.Needs
 }
 
 // severityAt returns the severity of a document of size bytes, or 0 if it is well below the limit.
@@ -114,7 +115,8 @@ func etcdLimits(pass *lint.Pass) (limits []sizeLimit) {
 		request.bytes, request.name = defaultEtcdRequestLimit, "etcd's default request limit"
 	}
 	if request.bytes > 0 && request.bytes < snapshots.EtcdReadLimit {
-		request.steps = []lint.Step{{
+		request.needs = lint.Needs{{
+			Action:  remediation.EditConfiguration,
 			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
 			Warning: message.New("Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
 		}}
@@ -199,14 +201,14 @@ func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact b
 	}
 	switch d.Kind {
 	case documents.SchemaRegistry:
-		f.Steps = []lint.Step{
-			{Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
-			{Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
+		f.Needs = lint.Needs{
+			{Action: remediation.Inspect, Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
+			{Action: remediation.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
 		}
 	case documents.BifrostConfig:
-		f.Steps = trimSteps(pass)
+		f.Needs = lint.Needs{remediation.TrimNeed(pass.Snapshot)}
 	}
-	f.Steps = append(f.Steps, limit.steps...)
+	f.Needs = append(f.Needs, limit.needs...)
 	return f
 }
 

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -37,17 +39,15 @@ var _ = register(lint.Rule{
 			Expected: "a quorum of members that respond",
 			Why:      "No cluster metadata can be changed. If a partition leader fails now, it is not replaced.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
-			Steps:    []lint.Step{{Command: message.New("restatectl metadata-server list-servers")}},
+			Needs:    lint.Needs{{Action: remediation.Inspect, Command: message.New("restatectl metadata-server list-servers")}},
 		}
 		if len(members) > 0 {
 			f.Pos = members[0].MetadataServerStatePos
 		}
-		unresponsive := filter(members, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 		switch {
 		case pass.Health.HasStoreDefect(snapshots.StoreLostEncoding):
 			return // the store responds, and metadata-store-unusable reports the cause
 		case store.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
-			f.Steps = manualStep("Start the metadata store, or restore network connectivity to it.")
 		case store.Members > 0 && store.Alive == 0:
 			f.Title = "The metadata store has no quorum: no member is up"
 		case store.Members > 0:
@@ -56,15 +56,12 @@ var _ = register(lint.Rule{
 			f.Title = "No metadata server is a member of the metadata store"
 			f.Pos = nodes[0].MetadataServerStatePos
 			if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
-				f.Steps = stepsFor(pass, remediation.AddMetadataMember, message.Nodes(server.ID))
+				f.Needs = lint.Needs{remediation.AddMetadataMember.For(message.Nodes(server.ID))}
 			}
 		}
-		if len(unresponsive) > 0 {
-			f.Steps = startNodesSteps(pass, nodeIDs(unresponsive))
-		} else if lacking := filter(members, func(n *snapshots.Node) bool {
-			return !n.HasRole(cluster.RoleMetadataServer)
-		}); len(lacking) > 0 {
-			f.Steps = manualRestart(lacking, "Add metadata-server to the roles of each member that lacks it, and restart those members.")
+		lacking := filter(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) })
+		if len(lacking) > 0 && !slices.ContainsFunc(nodeIDs(members), pass.Health.IsUnresponsive) {
+			f.Needs = adviseRestart(lacking, "Add metadata-server to the roles of each member that lacks it, and restart those members.")
 		}
 		pass.Report(f)
 	},

@@ -25,7 +25,7 @@ var _ = register(lint.Rule{
 			// metadata-corrupt and key-ranges-broken locate the cause
 			if defect.Kind != snapshots.StoreDocumentUndecodable {
 				f := storeDefectFinding(&defect)
-				f.Steps = remediation.StoreRepairSteps(s, defect)
+				f.Needs = remediation.StoreRepairNeeds(defect)
 				pass.Report(f)
 			}
 		}
@@ -41,7 +41,8 @@ var _ = register(lint.Rule{
 			if defect.Document == documents.EpochMetadata {
 				readAgain = message.New("Read the document again. Its epoch must be at least {}.", defect.Used)
 			}
-			f.Steps = []lint.Step{{
+			f.Needs = lint.Needs{{
+				Action:  remediation.Recapture,
 				Do:      readAgain,
 				Command: metadataGetCommand(defect.Key),
 				Warning: message.New("Do not restart any node until you have checked the version."),
@@ -52,7 +53,7 @@ var _ = register(lint.Rule{
 	},
 })
 
-// storeDefectFinding returns the finding for a defect of the metadata store, without steps.
+// storeDefectFinding returns the finding for a defect of the metadata store, without needs.
 func storeDefectFinding(defect *snapshots.StoreDefect) lint.Finding {
 	f := lint.Finding{Subject: lint.Subject{Document: defect.Key}, Pos: defect.Pos}
 	if defect.UsedPos.File != "" {

@@ -45,8 +45,10 @@ var _ = register(lint.Rule{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
 			Expected: "the same snapshot destination on all workers",
 			Pos:      slices.Concat(without, with)[0].Pos(),
-			Steps: append(stepsFor(pass, remediation.ShareSnapshotRepository, message.Args{}),
-				lint.Step{Do: message.New("Create the first snapshots."), Command: message.New("restatectl snapshots create")}),
+			Needs: lint.Needs{
+				{Action: remediation.ShareSnapshotRepository},
+				{Action: remediation.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
+			},
 		}
 		switch {
 		case len(without) > 0 && len(with) > 0:

@@ -6,7 +6,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -66,20 +65,8 @@ var _ = register(lint.Rule{
 			if zone := failedZoneOf(pass, node, dead); zone != "" {
 				f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
 			}
-			switch {
-			case node.StorageState.AwaitsRepair():
+			if node.StorageState.AwaitsRepair() {
 				f.Why = "The node's log server lost its data and refuses to start."
-				f.Steps = []lint.Step{{Command: message.New("restate-lint explain log-server-data-loss")}}
-			case node.StorageState.HoldsNoData():
-				f.Steps = stepsFor(pass, remediation.RemoveDisabledNode, message.Nodes(node.ID))
-			default:
-				actions := remediation.ActionSet{remediation.VerifyNodesOnline: {}}
-				actions.AddStart(pass.Health, node.ID)
-				// during an outage, no data can be moved off the node
-				if pass.Health.Service != health.Outage {
-					actions[remediation.ReplaceLostNode] = message.Nodes(node.ID)
-				}
-				f.Steps = actions.Steps(pass.Snapshot)
 			}
 			addLogEvidence(pass, &f, node.ID, nil)
 			pass.Report(f)

@@ -91,9 +91,9 @@ func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *s
 			{Message: fmt.Sprintf("an earlier segment references %v", before), Pos: log.SequencerPos(earlier)},
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), Pos: node.GenerationPos},
 		},
-		Steps: []lint.Step{
-			{Command: remediation.DrainLogServer.Command(message.Nodes(node.ID))},
-			{Do: message.New("When no log or partition references {} any more, add the server again under a new node name.", node.ID)},
+		Needs: lint.Needs{
+			remediation.DrainLogServer.For(message.Nodes(node.ID)),
+			remediation.EditConfiguration.Described("When no log or partition references {} any more, add the server again under a new node name.", node.ID),
 		},
 	}
 }
@@ -114,6 +114,6 @@ func generationAheadFinding(
 			"or an old nodes configuration was restored and a stale process may not be fenced off.",
 		Pos:     pos,
 		Related: lint.RelatedAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
-		Steps:   []lint.Step{recaptureNodesStep},
+		Needs:   lint.Needs{recaptureNodes},
 	}
 }

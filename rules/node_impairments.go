@@ -83,7 +83,7 @@ func reportHangingIngresses(pass *lint.Pass, expected string) {
 			Expected:     expected,
 			Why:          "Client requests take the same route as the test requests of the capture.",
 			Pos:          node.Pos,
-			Steps:        stepsFor(pass, remediation.ConnectIngresses, message.Nodes(node.ID)),
+			Needs:        lint.Needs{remediation.ConnectIngresses.For(message.Nodes(node.ID))},
 		})
 	}
 }
@@ -101,7 +101,6 @@ func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected s
 		Expected:     expected,
 		Why:          nodeLossImpact(pass),
 		Pos:          node.Pos,
-		Steps:        pass.Health.StepsFor(impairment),
 	}
 	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
 		f.Pos = live.Pos()

@@ -47,7 +47,7 @@ var _ = register(lint.Rule{
 				Expected: "about as many starts as the other nodes",
 				Why:      "The node may be crashing repeatedly.",
 				Pos:      node.GenerationPos,
-				Steps:    []lint.Step{readLogStep(node, nil)},
+				Needs:    lint.Needs{readLog(node, nil)},
 			}
 			if i < len(nodes)-1 {
 				f.Severity = lint.Note

@@ -14,6 +14,9 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
+// nameConflict states what no step of this rule repairs.
+const nameConflict = "The nodes configuration contradicts itself about node names."
+
 var _ = register(lint.Rule{
 	ID:       "node-name-conflict",
 	Severity: lint.Error,
@@ -34,7 +37,7 @@ var _ = register(lint.Rule{
 				Expected: "the names of all registered nodes",
 				Why:      "Every node will register as a new node when it restarts.",
 				Pos:      lint.DocumentPos(nodes.Document),
-				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
+				Needs:    lint.Needs{recaptureNodes, forbidRestarts(unrepairable(nameConflict), nil)},
 			})
 		}
 		lookupByName := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
@@ -52,7 +55,10 @@ var _ = register(lint.Rule{
 				Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
 				Pos:      entry.Pos,
 				Related:  relatedNode(pass, entry.Node),
-				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep("", fmt.Sprintf("Do not start a node named %q", entry.Name))},
+				Needs: lint.Needs{recaptureNodes, {
+					Action: remediation.NoKnownRepair, Do: message.New(nameConflict),
+					Warning: message.New("Do not start a node named {} until the metadata is repaired.", entry.Name.Quoted()),
+				}},
 			})
 		}
 		for _, node := range nodes.Registered(func(node *snapshots.Node) bool { return node.Name != "" && node == owners[node.Name][0] }) {
@@ -74,8 +80,8 @@ func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 		Expected: "a unique name for every node",
 		Why:      "A node looks up its entry by name, so only one of these nodes can run.",
 		Pos:      nodes[0].NamePos,
-		Steps: []lint.Step{{Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
-			{Do: message.New("Give every server a unique node-name.")}},
+		Needs: lint.Needs{{Action: remediation.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+			{Action: remediation.EditConfiguration, Do: message.New("Give every server a unique node-name.")}},
 	}
 	for _, other := range truncateList(nodes)[1:] {
 		f.AddRelated(other.NamePos, "%v has the same name", other.ID)
@@ -93,7 +99,7 @@ func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapsh
 		Expected: fmt.Sprintf("%q maps to %v", node.Name, node.ID),
 		Why:      fmt.Sprintf("%v will register as a new node when it restarts, and leave this entry behind.", node.ID),
 		Pos:      node.NamePos,
-		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart "+node.String())},
+		Needs:    lint.Needs{recaptureNodes, forbidRestarts(unrepairable(nameConflict), node)},
 	}
 	if entry != nil {
 		f.Title = fmt.Sprintf("The nodes configuration maps the name %q to the wrong node: to %v instead of %v", node.Name, entry.Node, node.ID)

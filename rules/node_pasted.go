@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -24,7 +25,7 @@ func reportPastedDataLoss(pass *lint.Pass) {
 			Expected:     "a log server with its data",
 			Why:          "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 			Pos:          node.StorageStatePos,
-			Steps:        exportMetadataSteps(pass.Snapshot),
+			Needs:        exportMetadata(pass.Snapshot),
 		})
 	}
 }
@@ -47,7 +48,8 @@ func reportPastedDownNodes(pass *lint.Pass) {
 			Expected:     "a node that is up",
 			Why:          "Pasted output does not show whether the cluster is available without the node.",
 			Pos:          observation.Pos(),
-			Steps: []lint.Step{{
+			Needs: lint.Needs{{
+				Action:  remediation.Recapture,
 				Do:      message.New("Take a full capture, and run `restate-lint check` on it. Do not restart any node until then."),
 				Command: message.Verbatim("restate-lint capture | sh").RedirectTo("capture.tar"),
 			}},

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -57,7 +58,7 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Lo
 				Pos: loglets[i].Pos,
 			}
 		},
-		Steps: func(lint.Set) []lint.Step { return exportMetadataSteps(pass.Snapshot) },
+		Needs: func(lint.Set) lint.Needs { return exportMetadata(pass.Snapshot) },
 	})
 }
 
@@ -85,21 +86,24 @@ func formatPresences(s *snapshots.Snapshot, nodeset []cluster.NodeID) string {
 	return "[" + strings.Join(members, ", ") + "]"
 }
 
-// exportMetadataSteps returns the steps that export the documents for which pasted output stands
+// exportMetadata returns the needs that export the documents for which pasted output stands
 // in. The nodes configuration comes last, so that it includes every node that the log metadata
 // references.
-func exportMetadataSteps(s *snapshots.Snapshot) []lint.Step {
+func exportMetadata(s *snapshots.Snapshot) lint.Needs {
 	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
 	if s.Logs != nil {
-		return []lint.Step{{
+		return lint.Needs{{
+			Action:  remediation.Recapture,
 			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
 			Command: metadataGetCommand(documents.NodesConfig),
 		}}
 	}
-	return []lint.Step{{
+	return lint.Needs{{
+		Action:  remediation.Recapture,
 		Do:      message.New("Export the log metadata. " + reason),
 		Command: metadataGetCommand(documents.BifrostConfig),
 	}, {
+		Action:  remediation.Recapture,
 		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
 		Command: metadataGetCommand(documents.NodesConfig),
 	}}

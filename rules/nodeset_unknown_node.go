@@ -36,13 +36,13 @@ var _ = register(lint.Rule{
 func reportUnknownMember(pass *lint.Pass, id cluster.NodeID, segments noderefs.Segments) {
 	object := id.String() + ", which is not in the nodes configuration"
 	why := "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(id)
-	firstSteps := []lint.Step{recaptureNodesStep}
+	firstNeeds := lint.Needs{recaptureNodes}
 	if pass.Snapshot.Nodes.Class(id) == cluster.Registered {
 		object = id.String() + ", whose id was reused by a node that was never a log server"
-		why, firstSteps = "The log server with this id was erased from the nodes configuration. Its copies are lost.", nil
+		why, firstNeeds = "The log server with this id was erased from the nodes configuration. Its copies are lost.", nil
 	}
 	f := lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: absentMemberClause(pass, id)}
-	f.Steps = firstSteps
+	f.Needs = firstNeeds
 	reportSegments(pass, f, segments, func(segment noderefs.Segment) lint.Finding {
 		placement := segment.Metadata().Placement
 		responsive := filter(membersOf(pass, segment), func(m cluster.Member) bool { return m.CanRespond() && !m.WasNeverLogServer() })

@@ -35,7 +35,7 @@ var _ = register(lint.Rule{
 				Subject:  lint.Subject{Partition: &partition.ID},
 				Expected: "exactly one working leader",
 				Pos:      partition.Pos,
-				Steps:    []lint.Step{listPartitionsStep},
+				Needs:    lint.Needs{listPartitions},
 			}
 			if len(processors) > 0 {
 				f.Pos = processors[0].Pos()
@@ -43,10 +43,10 @@ var _ = register(lint.Rule{
 			sampled := pass.Health.Evidence().LeaderProgress(partition)
 			leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
 			if leader != nil && sampled.Trend == snapshots.NotCompared {
-				explainStall(pass, leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
+				explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
 				f.Pos = leader.Pos()
 			} else if sampled.Trend == snapshots.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
-				explainStall(pass, sampled.Leader, sampled.Applied, sampled.Backlog, &f)
+				explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
 				f.Pos = sampled.Pos()
 			} else if isPartitionDown(pass, partition.ID) {
 				explainUnavailable(pass, partition, processors, &f)
@@ -73,11 +73,11 @@ func isHandover(pass *lint.Pass, id cluster.PartitionID) bool {
 
 // explainStall fills in f for a leader that has applied its log up to the LSN applied, and not the
 // backlog records after it.
-func explainStall(pass *lint.Pass, leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.Finding) {
+func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.Finding) {
 	f.Phrase, f.PluralPhrase = "has a stalled leader", "have stalled leaders"
 	f.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
 	f.Why = fmt.Sprintf("%v is the leader, but has not applied %s.", leader, wording.Count(int(backlog), "pending record"))
-	f.Steps = stalledPartitionSteps(pass, leader)
+	f.Needs = stalledPartitionNeeds(leader)
 }
 
 // isAheadOfLog reports whether the partition processor has applied records that its log does not
@@ -105,43 +105,34 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		f.PluralPhrase = "are unavailable: some records of their logs can no longer be read"
 		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
 			partition.Log)
-		f.Steps = append([]lint.Step{
-			{
-				Do:      message.New("Back up the data directories of {}.", formatNodeIDs(processorNodeIDs(processors))),
-				Warning: message.New("Do not delete any data: that can make the loss permanent."),
-			},
-			{Do: message.New("Inspect the segments of the log."), Command: describeLogCommand(partition.Log)},
-		}, eitherOrSteps(
-			alternative{"restore the lost records", manualStep("Bring back the log servers that stored them.")},
-			alternative{"discard the partition's state, but only if the log was recreated on purpose",
-				manualStep("Move the old partition store aside, so that the replica starts from a snapshot.")},
-		)...)
+		f.Needs = lint.Needs{
+			remediation.PreservePartitionStores.For(message.Args{Nodes: processorNodeIDs(processors), Partitions: []cluster.PartitionID{partition.ID}}),
+			{Action: remediation.NoKnownRepair, Args: message.Partitions(partition.ID)},
+		}
 	case pass.Snapshot.RejectedWrite(partition.Log) != nil:
 		rejected := pass.Snapshot.RejectedWrite(partition.Log)
 		f.Phrase = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
 		f.PluralPhrase = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)
 		f.AddRelated(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")
-		f.Steps = remediation.StoreRepairSteps(pass.Snapshot, pass.Health.StoreDefects...)
 	case len(reasons) > 0:
 		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
 		f.Phrase, f.PluralPhrase = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
-		f.Steps = []lint.Step{{Command: describeLogCommand(partition.Log)}}
+		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: describeLogCommand(partition.Log)}}
 	case len(processors) == 0:
 	case allMatch(processors, isStarting):
 		f.Why += " All its replicas are still starting."
-		f.Steps = []lint.Step{readLogStep(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
+		f.Needs = lint.Needs{readLog(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
 	case epoch != nil && epoch.LeadershipFreeze != nil:
-		f.Steps = stepsFor(pass, remediation.UnfreezeLeadership, message.Partitions(partition.ID))
+		f.Needs = lint.Needs{remediation.UnfreezeLeadership.For(message.Partitions(partition.ID))}
 	default:
-		f.Steps = stalledPartitionSteps(pass, processorNodeIDs(processors)...)
+		f.Needs = stalledPartitionNeeds(processorNodeIDs(processors)...)
 	}
 }
 
-// stalledPartitionSteps returns the remediation for a partition that has replicas on the given
-// nodes but no working leader. It sorts ids.
-func stalledPartitionSteps(pass *lint.Pass, ids ...cluster.NodeID) []lint.Step {
-	slices.Sort(ids)
-	return remediation.ActionSet{remediation.AwaitNewLeaders: {}, remediation.RestartNodes: message.Nodes(ids...)}.Steps(pass.Snapshot)
+// stalledPartitionNeeds returns the needs of a partition that has replicas on the given nodes but no
+// working leader.
+func stalledPartitionNeeds(ids ...cluster.NodeID) lint.Needs {
+	return append(lint.Needs{{Action: remediation.AwaitNewLeaders}}, remediation.RestartNodes.IfAny(message.Nodes(sortedUnion(ids)...))...)
 }

@@ -35,7 +35,7 @@ var _ = register(lint.Rule{
 					Expected:     "a log for every partition",
 					Why:          "All requests to the partition hang.",
 					Pos:          partition.Pos,
-					Steps:        []lint.Step{{Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkersStep(pass)},
+					Needs:        lint.Needs{{Action: remediation.Recapture, Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), unrepairable("The log metadata lacks the log of a partition.")},
 				})
 			}
 		}
@@ -49,6 +49,7 @@ var _ = register(lint.Rule{
 					Expected: "a log for every partition",
 					Why:      "Each of these partitions would apply the records of the others.",
 					Pos:      table.Get(ids[0]).Pos,
+					Needs:    lint.Needs{unrepairable("The partition table gives several partitions the same log.")},
 				})
 			}
 		}
@@ -56,18 +57,18 @@ var _ = register(lint.Rule{
 	},
 })
 
-// stopWorkersStep returns the step that keeps the workers from creating a missing log anew.
-func stopWorkersStep(pass *lint.Pass) lint.Step {
+// stopWorkers returns the need that keeps the workers from creating a missing log anew.
+func stopWorkers(pass *lint.Pass) lint.Need {
 	workers := pass.Health.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
-	step := lint.Step{
-		Do:       message.New("Stop the workers before they write to an empty log. Then ask Restate's developers to help repair the metadata."),
-		Downtime: remediation.Downtime{Nodes: nodeIDs(workers), Permanent: true, Together: true},
+	need := lint.Need{
+		Action: remediation.StopWorkers,
+		Do:     message.New("Stop the workers before they write to an empty log."),
 	}
 	if !pass.Health.Details().Assessed || len(workers) == 0 { // nothing can be simulated
-		step.Warning = message.New("No partition is available while the workers are stopped. " +
+		need.Warning = message.New("No partition is available while the workers are stopped. " +
 			"If they are metadata servers, the metadata store stops too.")
 	}
-	return step
+	return need
 }
 
 // noProcessorStarted reports whether the workers have partition processors, and all of them are
@@ -95,6 +96,6 @@ func reportOrphanedLogs(pass *lint.Pass) {
 		Expected: "a partition for every log",
 		Why:      "A log without a partition is never trimmed, so the nodes in its nodesets cannot be removed.",
 		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
-		Steps:    []lint.Step{{Command: metadataGetCommand(documents.PartitionTable)}},
+		Needs:    lint.Needs{{Action: remediation.Recapture, Command: metadataGetCommand(documents.PartitionTable)}},
 	})
 }

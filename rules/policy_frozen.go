@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 				is, are = "is unavailable", "are unavailable"
 			}
 			if freeze := epoch.PlacementFreeze; freeze != nil {
-				f := freezeFinding(pass, id, freeze, "placement-freeze", remediation.UnfreezePlacement)
+				f := freezeFinding(id, freeze, "placement-freeze", remediation.UnfreezePlacement)
 				f.Phrase = "is pinned to its current nodes, because its placement is frozen"
 				f.PluralPhrase = "are pinned to their current nodes, because their placement is frozen"
 				f.Why = "Lost replicas are not replaced."
@@ -48,14 +48,11 @@ var _ = register(lint.Rule{
 					f.Phrase = is + ": its placement is frozen on " + where
 					f.PluralPhrase = are + ": their placement is frozen on " + where
 					f.Why = "The freeze keeps other nodes from taking over."
-					f.Steps[0].Do = message.New("If the nodes cannot be started, " +
-						"unfreeze the placement so that other nodes can run the partition.")
-					f.Steps = append(startNodesSteps(pass, on), f.Steps...)
 				}
 				pass.Report(f)
 			}
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
-				f := freezeFinding(pass, id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
+				f := freezeFinding(id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
 				f.Phrase, f.PluralPhrase = "has a frozen leader election", "have a frozen leader election"
 				f.Why = "If the leader fails, no other node can take over."
 				if why := leaderLossReason(pass, epoch); why != "" {
@@ -77,7 +74,7 @@ var _ = register(lint.Rule{
 					Expected: "a pin that matches a replica",
 					Why:      "The pin has no effect: any replica can become the leader.",
 					Pos:      pin.Pos,
-					Steps:    stepsFor(pass, remediation.UnpinLeader, message.Partitions(id)),
+					Needs:    lint.Needs{remediation.UnpinLeader.For(message.Partitions(id))},
 				})
 			}
 		}
@@ -86,15 +83,13 @@ var _ = register(lint.Rule{
 
 // freezeFinding returns the fields that findings about placement and leadership freezes share.
 // unfreeze is the action that lifts the freeze.
-func freezeFinding(
-	pass *lint.Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze remediation.ActionID,
-) lint.Finding {
+func freezeFinding(id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze remediation.ActionID) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Partition: &id, Part: part},
 		Observed: fmt.Sprintf("frozen with the reason %q", freeze.Reason),
 		Expected: "no freeze outside of maintenance",
 		Pos:      freeze.Pos,
-		Steps:    stepsFor(pass, unfreeze, message.Partitions(id)),
+		Needs:    lint.Needs{unfreeze.For(message.Partitions(id))},
 	}
 }
 

@@ -6,9 +6,9 @@
 // engine. A rule's documentation is in docs/<rule id>.md, and its test cases are in testdata/<rule
 // id>.
 //
-// Findings take common remediation steps from the actions of package remediation. A step that only
-// one rule needs is written in that rule's file as a constant template with arguments:
-// manualStep("Set {} to 2.", setting).
+// A finding states its Needs as actions of package remediation, and the planner turns them into
+// steps. Advice that only one rule gives is written in that rule's file, as a general action with a
+// constant template: advise(remediation.EditConfiguration, "Set {} to 2.", setting).
 package rules
 
 import (

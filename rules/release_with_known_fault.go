@@ -32,12 +32,12 @@ var _ = register(lint.Rule{
 				Expected: "a release with a fix, when one is available",
 				Why:      bug.Why,
 				Pos:      affected[0].ReleasePos,
-				Steps:    bug.Workaround,
+				Needs:    bug.Workaround,
 			}
 			if !bug.Fixed.IsZero() {
 				f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
-				f.Steps = append(slices.Clip(f.Steps),
-					restartStep(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
+				f.Needs = append(slices.Clip(f.Needs),
+					restart(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
 						bug.Fixed, rollingRestartSuffix(affected)), affected...))
 			}
 			if f.Observed != "" {

@@ -38,10 +38,10 @@ var _ = register(lint.Rule{
 func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index) lint.Finding {
 	n := index.Lookup(node.ID)
 	listed, related := describeReferences(n)
-	actions, left := remediation.RemovalActions(pass.Health, index, n, true), "removed"
+	needs, left := remediation.RemovalNeeds(pass.Snapshot, index, n), "removed"
 	if !node.Removed {
 		left = "disabled"
-		actions[remediation.EnableLogServerReads] = message.Nodes(n.ID)
+		needs = append(needs, remediation.EnableLogServerReads.IfAny(message.Nodes(n.ID)).In(remediation.DiskKept)...)
 	}
 	finding := lint.Finding{
 		Subject:      nodeSubject(node),
@@ -52,7 +52,7 @@ func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		Why:          "The node's copies are lost, so the affected records have fewer copies than configured.",
 		Pos:          node.Pos,
 		Related:      related,
-		Steps:        actions.Steps(pass.Snapshot),
+		Needs:        needs,
 	}
 	if !node.Removed {
 		finding.Why = "Restate no longer reads the node's copies, so the affected records have fewer copies than configured."

@@ -35,11 +35,11 @@ var _ = register(lint.Rule{
 			f := lint.Finding{
 				Subject: lint.Subject{Partition: &id}, Phrase: phrase, PluralPhrase: pluralPhrase, Observed: observed,
 				Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
-				Steps: []lint.Step{listPartitionsStep},
+				Needs: lint.Needs{listPartitions},
 			}
 			if node != 0 {
 				f.Subject.Node = new(node)
-				f.Steps = append(f.Steps, readLogStep(node, message.New("Look for the reason why the replica does not start.")))
+				f.Needs = append(f.Needs, readLog(node, message.New("Look for the reason why the replica does not start.")))
 				addLogEvidence(pass, &f, node, &id)
 			}
 			pass.Report(f)

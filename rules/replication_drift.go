@@ -43,7 +43,6 @@ func checkDeclaredReplication(pass *lint.Pass) {
 		if err != nil || !configured.IsWeakerThan(declared) || !selectNodeset(pass, declared).Possible() {
 			return false
 		}
-		argument := replicationArgument(declared)
 		pass.Report(lint.Finding{
 			Subject:  lint.SettingSubject("default-replication"),
 			Title:    fmt.Sprintf("default-replication is set to %v, but the cluster uses %v", declared, configured),
@@ -53,9 +52,7 @@ func checkDeclaredReplication(pass *lint.Pass) {
 				"New records have fewer copies than the setting suggests.",
 			Pos:     at,
 			Related: lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-			Steps: []lint.Step{
-				{Command: message.New("restatectl config set --log-replication {} --partition-replication {}", argument, argument)},
-			},
+			Needs:   lint.Needs{remediation.RaiseReplication.For(message.Args{Replication: declared})},
 		})
 		return true
 	}
@@ -101,10 +98,7 @@ func checkLogDrift(pass *lint.Pass) {
 		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
 		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
 		Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-		Steps: []lint.Step{{
-			Do:      message.New("Reconfigure these logs, so that their new segments get the configured replication."),
-			Command: reconfigureLogsCommand(logIDs(behind)...),
-		}},
+		Needs:    remediation.MoveLogWrites.IfAny(message.Logs(logIDs(behind)...)),
 	})
 }
 
@@ -130,10 +124,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 			Why:      "These partitions have fewer replicas, or replicas in fewer zones, than configured.",
 			Pos:      first.Current.ReplicationPos,
 			Related:  lint.RelatedAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
-			Steps: []lint.Step{{
-				Do:      message.New("On Restate 1.4 to 1.7.2, reconfigure each affected partition. Later releases do this automatically."),
-				Command: message.New("restatectl partitions reconfigure --id {}", first.Partition),
-			}},
+			Needs:    lint.Needs{remediation.ReconfigurePartitions.For(message.Partitions(ids...))},
 		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
@@ -141,7 +132,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 			for _, epoch := range truncateList(epochs) {
 				f.AddRelated(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
-			f.Steps = stepsFor(pass, remediation.UnfreezePlacement, message.Partitions(ids...))
+			f.Needs = lint.Needs{remediation.UnfreezePlacement.For(message.Partitions(ids...))}
 		}
 		pass.Report(f)
 	}

@@ -60,10 +60,11 @@ func checkLogReplication(pass *lint.Pass) {
 	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)
 	selection := selectNodeset(pass, replication)
 	candidates := nodesetCandidates(pass)
-	remedies := replicationRemedies(pass, cluster.RoleLogServer, replication, candidates)
+	needs := lint.Needs{{Action: remediation.AddLogServer}}
 	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); len(servers) > 0 {
-		undo := []lint.Step{{Command: remediation.RestoreWritable.Command(message.Nodes(servers...))}}
-		remedies = append([]alternative{{"make the read-only log servers writable again", undo}}, remedies...)
+		needs = remediation.RestoreWritable.IfAny(message.Nodes(servers...))
+	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
+		needs = lint.Needs{remediation.LowerLogReplication.For(message.Args{Replication: lower})}
 	}
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
@@ -72,7 +73,7 @@ func checkLogReplication(pass *lint.Pass) {
 		Expected: "log servers that can satisfy the default replication " + replication.String(),
 		Why:      "Restate accepted this replication, but will eventually seal every log and be unable to open a new segment.",
 		Pos:      logs.DefaultProvider.Pos,
-		Steps:    eitherOrSteps(remedies...),
+		Needs:    needs,
 	}
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
@@ -92,25 +93,18 @@ func checkLogReplication(pass *lint.Pass) {
 		}
 		f.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
 		f.AddRelated(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
-		f.Steps = append(f.Steps, lint.Step{
-			Do:      message.New("Reconfigure any log that is still sealed afterwards."),
-			Command: reconfigureLogsCommand(logIDs(closed)...),
-		})
 	}
 	if len(selection.Shortfalls) > 0 {
 		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls, "is eligible", "are eligible")
 	} else {
 		f.Title += "the default replication needs zones, but there is no zone for " + formatNodeIDs(selection.Unlocated)
-		f.Steps = eitherOrSteps(
-			alternative{"give each node a zone",
-				[]lint.Step{{
-					Do: message.New("Set `location` in the configuration of {}, and restart each changed node.",
-						formatNodeIDs(selection.Unlocated)),
-					Downtime: remediation.Restart(selection.Unlocated...),
-				}}},
-			alternative{"drain the nodes that have no zone",
-				[]lint.Step{{Command: remediation.DrainLogServer.Command(message.Nodes(selection.Unlocated...))}}},
-		)
+		unlocated := filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(selection.Unlocated, n.ID) })
+		located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(unlocated, n) })
+		if cluster.SelectNodeset(located, replication, 0).Possible() {
+			f.Needs = remediation.DrainUnlocatedServers.IfAny(message.Nodes(selection.Unlocated...))
+		} else {
+			f.Needs = adviseRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", formatNodeIDs(selection.Unlocated))
+		}
 	}
 	pass.Report(f)
 }
@@ -135,7 +129,7 @@ func checkNodesetRejection(pass *lint.Pass) {
 		Expected: "a replication that constrains either zones or regions",
 		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
 		Pos:      provider.Pos,
-		Steps:    stepsFor(pass, remediation.LowerLogReplication, message.Args{Text: reliable.String()}),
+		Needs:    lint.Needs{remediation.LowerLogReplication.For(message.Args{Replication: reliable})},
 	}
 	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
 		f.Severity = lint.Error
@@ -178,12 +172,12 @@ func checkPartitionReplication(pass *lint.Pass) {
 		f.Title = "Independently of the logs, " + wording.Uncapitalize(f.Title)
 	}
 	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
-	alternatives := replicationRemedies(pass, cluster.RoleWorker, table.Replication, candidates)
+	f.Needs = lint.Needs{{Action: remediation.AddWorker}}
 	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(nodeIDs(slices.Concat(candidates, left))), table.Replication).Possible() {
-		alternatives = append([]alternative{{"reactivate the workers",
-			[]lint.Step{{Command: remediation.ReactivateWorker.Command(message.Nodes(nodeIDs(left)...))}}}}, alternatives...)
+		f.Needs = remediation.ReactivateWorker.IfAny(message.Nodes(nodeIDs(left)...))
+	} else if lower, ok := cluster.LowerForPartitions(table.Replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
+		f.Needs = lint.Needs{remediation.LowerPartitionReplication.For(message.Args{Replication: lower})}
 	}
-	f.Steps = eitherOrSteps(alternatives...)
 	if cluster.SelectReplicas(withProvisioning, table.Replication).Possible() {
 		f.Severity = lint.Warning
 		f.Observed += "; enough once the provisioning nodes are ready"
@@ -196,51 +190,6 @@ func checkPartitionReplication(pass *lint.Pass) {
 func isPartitionReplicationUnsatisfiable(pass *lint.Pass, table *snapshots.Partitions) bool {
 	return table.Replication.Copies() > 0 && hasWorkerStates(pass) &&
 		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.ReplicaCandidateFilter()), table.Replication).Possible()
-}
-
-// replicationRemedies returns the alternatives that make a replication property satisfiable by the
-// candidates with the given role: lowering the property, or adding servers. Adding servers is
-// offered if the property involves zones or regions, or cannot be lowered.
-func replicationRemedies(
-	pass *lint.Pass, role cluster.Role, replication cluster.Replication, candidates []*snapshots.Node,
-) (alternatives []alternative) {
-	server, what := "log servers", "log"
-	lowered := cluster.LowerForLogs
-	if role == cluster.RoleWorker {
-		server, what = "workers", "partition"
-		lowered = cluster.LowerForPartitions
-	}
-	if lower, ok := lowered(replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
-		when := "lower the replication"
-		if max(replication.Zone, replication.Region) > 1 && max(lower.Zone, lower.Region) <= 1 {
-			when += ", which allows all copies to be in one zone"
-		}
-		command := message.New("restatectl config set --{}-replication {}", what, replicationArgument(lower))
-		// the same command as in the remediation plan
-		if role == cluster.RoleLogServer && lower.Zone+lower.Region > 0 {
-			command = remediation.LowerLogReplication.Command(message.Args{Text: lower.String()})
-		}
-		alternatives = append(alternatives, alternative{when, []lint.Step{{Command: command}}})
-	}
-	if replication.Zone == 0 && replication.Region == 0 {
-		if len(alternatives) == 0 {
-			alternatives = append(alternatives, alternative{"increase the number of " + server, manualStep("Add {}.", server)})
-		}
-		return alternatives
-	}
-	return append(alternatives, alternative{"increase the number of " + server, []lint.Step{
-		{Do: message.New("Add {} in new zones or regions. Currently there {} in {} and {}.", server,
-			wording.Plural(len(candidates), "is ", "are ")+wording.Count(len(candidates), "node"),
-			formatDomains(candidates, cluster.ZoneScope), formatDomains(candidates, cluster.RegionScope))},
-	}})
-}
-
-// replicationArgument formats a replication property as a shell argument for restatectl.
-func replicationArgument(replication cluster.Replication) string {
-	if replication.Zone == 0 && replication.Region == 0 {
-		return strconv.Itoa(replication.Copies())
-	}
-	return "'" + replication.String() + "'"
 }
 
 // formatDomains counts and names the zones or regions of the nodes, as in "2 zones (eu.a and

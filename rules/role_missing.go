@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -34,7 +33,7 @@ var _ = register(lint.Rule{
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
 				Pos:      nodes[0].RolesPos,
-				Steps:    stepsFor(pass, remediation.EndMetadataMigration, message.Args{}),
+				Needs:    lint.Needs{{Action: remediation.EndMetadataMigration}},
 			})
 			return
 		}
@@ -60,7 +59,7 @@ var _ = register(lint.Rule{
 				Expected: fmt.Sprintf("nodes with the %s role", duty.role),
 				Why:      duty.why,
 				Pos:      nodes[0].RolesPos,
-				Steps:    manualRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
+				Needs:    adviseRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
 			})
 		}
 	},

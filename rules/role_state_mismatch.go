@@ -25,7 +25,7 @@ var _ = register(lint.Rule{
 		}
 		workers := hasWorkerStates(pass)
 		for _, node := range nodes {
-			report := func(phrase, observed, why string, at text.Position, steps []lint.Step) {
+			report := func(phrase, observed, why string, at text.Position, needs lint.Needs) {
 				pass.Report(lint.Finding{
 					Subject:  nodeSubject(node),
 					Phrase:   phrase,
@@ -34,13 +34,13 @@ var _ = register(lint.Rule{
 					Why:      why,
 					Pos:      at,
 					Related:  lint.RelatedAt(node.RolesPos, "the roles of %v", node.ID),
-					Steps:    steps,
+					Needs:    needs,
 				})
 			}
 			logServer := node.HasRole(cluster.RoleLogServer)
-			read := manualStep("Look in the server log of {} for the reason why the role does not start.", node)
-			restart := func(sentence message.Template) []lint.Step {
-				return manualRestart([]*snapshots.Node{node}, sentence, node)
+			read := advise(remediation.Inspect, "Look in the server log of {} for the reason why the role does not start.", node)
+			restartNode := func(sentence message.Template) lint.Needs {
+				return adviseRestart([]*snapshots.Node{node}, sentence, node)
 			}
 			// A node leaves the provisioning state when it starts, so node-dead covers one that is down.
 			const provisioning = "is still in the provisioning state, so not all of its roles are in use"
@@ -49,7 +49,7 @@ var _ = register(lint.Rule{
 			case logServer && node.StorageState.IsProvisioning() && isInNodeset(pass, node):
 				report("is not used for new log segments, because its storage state was reset to `provisioning`", "storage state provisioning",
 					"No new segment is placed on the node until its log server starts again.", node.StorageStatePos,
-					restart("If {} still has its original disk, restart the node now to make its log server read-write. "+
+					restartNode("If {} still has its original disk, restart the node now to make its log server read-write. "+
 						"If the disk was replaced, do not restart the node until you have trimmed the logs."))
 			case logServer && node.StorageState.IsProvisioning() && mayBeUp:
 				report(provisioning, "storage state provisioning",
@@ -62,17 +62,17 @@ var _ = register(lint.Rule{
 				}
 				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",
-					node.StorageStatePos, manualStep("Remove log-server from the roles of {} before its next restart.", node))
+					node.StorageStatePos, advise(remediation.EditConfiguration, "Remove log-server from the roles of {} before its next restart.", node))
 			case !logServer && node.StorageState.IsActive():
 				report("lacks the log-server role, but Restate still selects it for nodesets", "storage state read-write",
 					"The node never responds to log server requests.",
-					node.StorageStatePos, stepsFor(pass, remediation.AddLogServerRole, message.Nodes(node.ID)))
+					node.StorageStatePos, lint.Needs{remediation.AddLogServerRole.For(message.Nodes(node.ID))})
 			}
 			// Up to Restate 1.4, which records no release, every node has the state member by default.
 			if pass.Health.Evidence().IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero() {
 				report("lacks the metadata-server role, but still counts toward the metadata quorum", "metadata server state member",
 					"The node never votes, so the metadata store tolerates one failure fewer. Removing the node does not change that.",
-					node.MetadataServerStatePos, stepsFor(pass, remediation.RemoveMetadataMember, message.Nodes(node.ID)))
+					node.MetadataServerStatePos, lint.Needs{remediation.RemoveMetadataMember.For(message.Nodes(node.ID))})
 			}
 			if isWorker(node) && node.WorkerState.IsProvisioning() && workers && mayBeUp {
 				report(provisioning, "worker state provisioning",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
@@ -54,7 +55,7 @@ func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
 
 // reportSetting reports the finding f about a setting of a server. Servers can share files and
 // variables, so each position is reported only once. It sets the subject, and fills in defaults for
-// an empty position, title, explanation or list of steps.
+// an empty position, title, explanation or list of needs.
 func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
 	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
 	if pass.ReportedPositions[f.Pos] {
@@ -65,8 +66,8 @@ func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string,
 	f.Subject = lint.SettingSubject(subjectPart(setting))
 	f.Title = cmp.Or(f.Title, written+" "+f.Phrase)
 	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
-	if f.Steps == nil {
-		f.Steps = manualStep("Set {} to {}.", written, f.Expected)
+	if f.Needs == nil {
+		f.Needs = advise(remediation.EditConfiguration, "Set {} to {}.", written, f.Expected)
 	}
 	pass.Report(f)
 }

@@ -15,22 +15,16 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// stepsByLoggedReason maps the failure reasons that servers log to their remediation.
-var stepsByLoggedReason = map[serverlog.Reason]lint.Step{
-	serverlog.ReasonDiskFull:      restartStep(message.New("Free space on the node's disk, then restart the node.")),
-	serverlog.ReasonNewerMetadata: restartStep(message.New("Restart all nodes with the newer release.")),
-}
-
-// readLogStep returns the step to read a node's server log. hint, which may be nil, is appended as
-// a second sentence.
-func readLogStep(node fmt.Stringer, hint message.Message) lint.Step {
-	return lint.Step{Action: remediation.DiagnoseCrashLoop, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
+// readLog returns the need to read a node's server log. hint, which may be nil, is appended as a
+// second sentence.
+func readLog(node fmt.Stringer, hint message.Message) lint.Need {
+	return lint.Need{Action: remediation.Inspect, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
 }
 
 // addLogEvidence extends f with the cause and the start time of a failure, if a captured server log
 // has an unresolved error about it. If partition is nil, it looks for an error of the node.
 // Otherwise it looks for an error of the partition on that node, or on any node if node is 0. The
-// step to read the server log is then replaced by a specific remediation, if one is known.
+// needs of f are then replaced by a specific remediation, if one is known.
 func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
 	t := loggedErrorOf(p, node, partition)
 	if t == nil {
@@ -46,20 +40,17 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 	if t.Kind == serverlog.FatalError { // the steps that start a node already respond to its error
 		return
 	}
-	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s lint.Step) bool { return s.Action == remediation.DiagnoseCrashLoop })
-	switch remedy, known := stepsByLoggedReason[t.Reason]; {
+	switch writer := p.Snapshot.WriterOf(t); {
 	case t.Subject != "":
-		f.Steps = stepsFor(p, remediation.KillInvocation, message.Args{Partitions: []cluster.PartitionID{*partition}, Text: t.Subject})
+		f.Needs = remediation.KillInvocation.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Invocations: []string{t.Subject}})
 	case t.Reason == serverlog.ReasonForeignSnapshots:
-		f.Steps = append(stepsFor(p, remediation.ChangeSnapshotDestination, message.Args{}), f.Steps...)
-	case known:
-		if t.Reason == serverlog.ReasonDiskFull {
-			remedy.Downtime = remediation.Restart(p.Snapshot.WriterOf(t))
-		}
-		f.Steps = append([]lint.Step{remedy}, f.Steps...)
+		f.Needs = lint.Needs{{Action: remediation.ChangeSnapshotDestination}}
+	case t.Reason == serverlog.ReasonDiskFull:
+		f.Needs = remediation.FreeDiskSpace.IfAny(message.Nodes(writer))
+	case t.Reason == serverlog.ReasonNewerMetadata:
+		f.Needs = lint.Needs{{Action: remediation.UndoDowngrade}}
 	case partition != nil:
-		args := message.Args{Partitions: []cluster.PartitionID{*partition}, Nodes: []cluster.NodeID{p.Snapshot.WriterOf(t)}}
-		f.Steps = append(stepsFor(p, remediation.FixReplicaError, args), f.Steps...)
+		f.Needs = remediation.FixReplicaError.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Nodes: []cluster.NodeID{writer}})
 	}
 }
 
@@ -99,11 +90,8 @@ func reportRepositoryErrors(pass *lint.Pass) {
 			Expected:     "a snapshot repository that all workers can read and write",
 			Why:          "While the repository fails, no snapshot is created, and a new replica of a trimmed log cannot start.",
 			Pos:          m.Source.Pos(m.Offset, ""),
-			Steps: []lint.Step{{
-				Do: message.New("Check the credentials, permissions and network access for worker.snapshots.destination. " +
-					"Then create a snapshot."),
-				Command: createSnapshotCommand(cluster.PartitionID(m.ID)),
-			}},
+			Needs: append(advise(remediation.Inspect, "Check the credentials, permissions and network access for worker.snapshots.destination."),
+				createSnapshot(cluster.PartitionID(m.ID))),
 		})
 	}
 }

@@ -74,7 +74,7 @@ var _ = register(lint.Rule{
 					Why:          "The server has not reloaded the file, or reads a different file.",
 					Pos:          config.Pos(settings[0]),
 					Related:      lint.RelatedAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
-					Steps:        []lint.Step{{Do: sentence, Downtime: remediation.Restart(id)}},
+					Needs:        lint.Needs{{Action: remediation.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
 				})
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/wording"
@@ -33,7 +34,7 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 			Title:    "The configuration is not valid TOML",
 			Expected: "TOML",
 			Pos:      config.SyntaxErrorPos,
-			Steps:    manualStep("Correct this line. Strings need quotes, and each key may appear only once."),
+			Needs:    advise(remediation.EditConfiguration, "Correct this line. Strings need quotes, and each key may appear only once."),
 		})
 	}
 	for setting, value := range config.All() {
@@ -53,7 +54,7 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 	for _, setting := range slices.Sorted(maps.Keys(missing)) {
 		if serverconfig.IgnoredPrefix(setting, release) == "" {
 			names := wording.JoinAnd(mapSlice(missing[setting], func(name string) string { return config.SpellingLike(name, setting) }))
-			f := lint.Finding{Phrase: "needs " + names, Expected: names + " as well", Steps: manualStep("Set {} as well.", names)}
+			f := lint.Finding{Phrase: "needs " + names, Expected: names + " as well", Needs: advise(remediation.EditConfiguration, "Set {} as well.", names)}
 			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, f))
 		}
 	}
@@ -89,7 +90,7 @@ func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting str
 			}
 			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.IsSetInFile(setting) &&
 				serverconfig.ShellSafePlaceholderPattern.MatchString(found) {
-				f.Steps = manualStep("In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
+				f.Needs = advise(remediation.EditConfiguration, "In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
 					strings.TrimSuffix(variable, ")"), config.Spelling(setting))
 			}
 			reportSetting(pass, config, setting, f)

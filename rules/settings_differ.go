@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -56,7 +57,7 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 				Why:      "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
 				Pos: groups[len(groups)-1][0].position(key),
-				Steps: []lint.Step{restartStep(
+				Needs: lint.Needs{restart(
 					message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
 			})
 		}
@@ -89,12 +90,15 @@ func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
 		Expected: "auto-provision on at most one node",
 		Why:      "A node that starts with an empty disk creates a new cluster instead of joining the other nodes.",
 		Pos:      provisioners[0].position(autoProvisionSetting),
-		Steps:    manualStep("Set {} = false on all nodes but one.", written),
+		Needs:    advise(remediation.EditConfiguration, "Set {} = false on all nodes but one.", written),
 	}
 	// provisioning would damage such a store further
 	if provisioners[0].shared && len(pass.Health.StoreDefects) == 0 {
-		f.Steps = []lint.Step{{Do: message.New("Set {} = false.", written)},
-			{Do: message.New("When all nodes are running, provision the cluster."), Command: message.New("restatectl provision")}}
+		f.Needs = lint.Needs{{Action: remediation.EditConfiguration, Do: message.New("Set {} = false.", written)},
+			{
+				Action: remediation.EditConfiguration, Do: message.New("When all nodes are running, provision the cluster, unless it exists."),
+				Command: message.New("restatectl provision"),
+			}}
 	}
 	if pass.Snapshot.HasOnlySettings() && len(pass.Snapshot.DeploymentFiles) > 0 {
 		f.Severity = lint.Error

@@ -31,7 +31,7 @@ var _ = register(lint.Rule{
 				Why: "The cluster was restored from an older backup. Restate discards new snapshots, and a replica that starts " +
 					"from this snapshot mixes two histories and loses acknowledged writes.",
 				Pos:   snapshotPos(s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)),
-				Steps: protectDataSteps(pass, p),
+				Needs: protectData(pass, p),
 			})
 		}
 	},

@@ -41,16 +41,12 @@ var _ = register(lint.Rule{
 				}
 				f.Subject = lint.Subject{Partition: &id}
 				f.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
-				f.Steps = []lint.Step{
-					{Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
-					{Command: createSnapshotCommand(id)},
+				f.Needs = lint.Needs{
+					{Action: remediation.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
+					createSnapshot(id),
 				}
 				if name, fingerprint := s.OriginMismatch(o); name || fingerprint {
-					f.Steps[0] = lint.Step{
-						Do:       message.New("Give this cluster its own worker.snapshots.destination, and restart its nodes."),
-						Warning:  message.New("Do not delete any snapshot: the other cluster needs them."),
-						Downtime: remediation.Restart(),
-					}
+					f.Needs[0] = lint.Need{Action: remediation.ChangeSnapshotDestination}
 				}
 				pass.Report(f)
 			}
@@ -163,13 +159,11 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 			Expected:     "the snapshot's directory with its metadata.json",
 			Why:          "A new replica of the partition cannot start from this snapshot.",
 			Pos:          s.Pos,
-			Steps: []lint.Step{{
-				Do:      message.New("Create a snapshot while a node with a replica of the partition is running."),
-				Command: createSnapshotCommand(latest.Partition),
-			}, listPartitionsStep},
+			Needs:        lint.Needs{createSnapshot(latest.Partition)},
 		}
 		if repo.IsCopy {
-			f.Steps = slices.Insert(f.Steps, 0, lint.Step{
+			f.Needs = slices.Insert(f.Needs, 0, lint.Need{
+				Action: remediation.Recapture,
 				Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
 					"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
 			})
@@ -212,7 +206,7 @@ func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 			Expected: "snapshots in order from latest to oldest",
 			Why:      "latest.json was edited, or two clusters write to it.",
 			Pos:      s.Pos,
-			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
+			Needs:    lint.Needs{createSnapshot(latest.Partition)},
 		})
 		return
 	}

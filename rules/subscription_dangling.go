@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
@@ -49,7 +50,7 @@ var _ = register(lint.Rule{
 				Expected: "a registered service and handler",
 				Why:      "The topic's records are not delivered.",
 				Pos:      subscription.Pos,
-				Steps:    []lint.Step{{Command: message.New("restate subscriptions list")}},
+				Needs:    lint.Needs{{Action: remediation.Inspect, Command: message.New("restate subscriptions list")}},
 			})
 		}
 	},
@@ -64,7 +65,7 @@ func reportMissingKafkaCluster(pass *lint.Pass, subscription *schema.Subscriptio
 		Expected: "a Kafka cluster in the schema registry or in restate.toml",
 		Why:      "The topic's records are not delivered. A rollback to Restate 1.6 erases Kafka clusters that the admin API created.",
 		Pos:      subscription.Pos,
-		Steps: manualStep("Create Kafka cluster {} again, through the admin API or in [[ingress.kafka-clusters]] of restate.toml. "+
+		Needs: advise(remediation.ManageServices, "Create Kafka cluster {} again, through the admin API or in [[ingress.kafka-clusters]] of restate.toml. "+
 			"If the subscription is obsolete, delete it instead.", name),
 	})
 }

@@ -223,8 +223,22 @@ var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+ 
 func checkNothingIsPrintedTwice(t *testing.T, r *analyze.Result) bool {
 	report := printReport(t, r, "text", format.TextOptions{})
 	details := findingDetailPattern.FindAllStringSubmatch(report, -1)
+	steps := slices.Concat(r.Health.Steps, r.Health.LaterSteps)
+	for _, f := range r.Findings {
+		for _, step := range f.Steps {
+			if step.Number == 0 {
+				steps = append(steps, step)
+			}
+		}
+	}
 	for _, detail := range details {
-		if strings.Count(report, detail[1]) > 1 {
+		withCommand := 0 // different steps can have the same command
+		for _, step := range steps {
+			if step.Command != nil && strings.HasSuffix(detail[1], " "+step.Command.String()+"\n") {
+				withCommand++
+			}
+		}
+		if strings.Count(report, detail[1]) > max(1, withCommand) {
 			t.Errorf("%s: %q is printed twice in\n%s", r.Name, detail[1], report)
 		}
 	}
@@ -271,7 +285,7 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
 // Only the instruction of a step repeats the name of a node.
 func checkNodesAreNamedOnce(t *testing.T, r *analyze.Result) bool {
 	report := strings.Join(strings.Fields(printReport(t, r, "text", format.TextOptions{})), " ")
-	steps := slices.Clone(r.Health.Steps)
+	steps := slices.Concat(r.Health.Steps, r.Health.LaterSteps)
 	for i := range r.Findings {
 		steps = append(steps, r.Findings[i].Steps...)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -41,7 +42,7 @@ var _ = register(lint.Rule{
 			Expected: "one release on all nodes",
 			Pos:      first.ReleasePos,
 			Related:  lint.RelatedAt(last.ReleasePos, "%v runs %v", last.ID, newest),
-			Steps:    skewSteps(pass, running),
+			Needs:    skewNeeds(pass, running),
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
@@ -59,7 +60,8 @@ var _ = register(lint.Rule{
 			f.Why = "A node without a release runs Restate 1.5 or older, " +
 				"or a node with Restate 1.5 was the last to write the nodes configuration."
 			f.Pos = unversioned[0].ReleasePos
-			f.Steps = []lint.Step{{
+			f.Needs = lint.Needs{{
+				Action:  remediation.Inspect,
 				Do:      message.New("Check the release on each of these nodes."),
 				Command: message.New("restate-server --version"),
 			}}
@@ -70,9 +72,9 @@ var _ = register(lint.Rule{
 	},
 })
 
-// skewSteps returns the steps that bring the oldest of the running nodes one release closer to the
+// skewNeeds returns the needs that bring the oldest of the running nodes one release closer to the
 // newest. running must be sorted by release.
-func skewSteps(pass *lint.Pass, running []*snapshots.Node) []lint.Step {
+func skewNeeds(pass *lint.Pass, running []*snapshots.Node) lint.Needs {
 	oldest, newest := running[0].Release, running[len(running)-1].Release
 	next := compat.NextRelease(oldest, newest)
 	behind := filter(running, func(n *snapshots.Node) bool { return n.Release.Compare(next) < 0 })
@@ -82,11 +84,12 @@ func skewSteps(pass *lint.Pass, running []*snapshots.Node) []lint.Step {
 			"once the newer nodes restart, requests with an idempotency key can run twice.", oldest)
 	}
 	sentence := message.New("Upgrade {} to {}{}.{}", wording.JoinAnd(behind), next, rollingRestartSuffix(behind), caution)
-	upgrade := restartStep(sentence, behind...)
+	upgrade := restart(sentence, behind...)
 	if next == newest {
-		return []lint.Step{upgrade}
+		return lint.Needs{upgrade}
 	}
-	return []lint.Step{upgrade, {
+	return lint.Needs{upgrade, {
+		Action:  remediation.CaptureAgain,
 		Do:      message.New("Leave the newer nodes as they are. Capture the cluster again, and check the next upgrade."),
 		Command: message.New("restate-lint upgrade --to {} CAPTURE", newest),
 	}}

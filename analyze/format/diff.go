@@ -137,6 +137,7 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, findings []lint.Fin
 	p.addSection(changeKindTitles[kind])
 	r := &analyze.Result{Findings: findings}
 	if kind != statediff.FindingResolved && kind != statediff.FindingSuperseded {
+		p.omitsPlan = true
 		p.addProblems(r.Problems(), TextOptions{ShowSuppressed: true}.visibleSuppressed(r))
 		return
 	}

@@ -90,7 +90,7 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	}
 	if len(f.Steps) > 0 {
 		p.addItem(gutter+1, 0, label("remediation")).noWrap = true
-		p.addBlock(block{Kind: stepsBlock, indent: gutter + 3, Steps: f.Steps, Numbered: true})
+		p.addBlock(block{Kind: stepsBlock, indent: gutter + 3, Steps: f.Steps, Numbered: true, isPart: true})
 	}
 }
 

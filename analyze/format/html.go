@@ -66,6 +66,8 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"chart":          newTimelineChart,
 		"sentence":       wording.Capitalize,
 		"stateClass":     stateClass,
+		"heading":        remediation.Heading,
+		"laterTitle":     laterTitle,
 		"odd":            func(i int) bool { return i%2 == 1 },
 		"percent":        func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
 		"add":            func(a, b int) int { return a + b },
@@ -192,7 +194,7 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	text := &page{}
 	text.addLine(c.Subtitle).noWrap = true
 	text.addVerdict(r)
-	text.addStepsSection("Remediation", r.Health.Steps)
+	text.addPlan(r.Health)
 	c.PlainText = string(renderText(text))
 	if r.Timeline != nil {
 		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(maxEventsShown))

@@ -27,7 +27,7 @@ var (
 	unreviewedContentPattern = regexp.MustCompile(`(?s)(<style>|<script[^>]*>|<details class="rule">).*?(</style>|</script>|</details>)`)
 	cspHashPattern           = regexp.MustCompile(`sha256-[^']*`)
 	tagPattern               = regexp.MustCompile(`<[^>]*>`)
-	allowedTagPattern        = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type)(="[^"<>]*")?| href="#capture-[0-9]+")*)>$`)
+	allowedTagPattern        = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type|value)(="[^"<>]*")?| href="#capture-[0-9]+")*)>$`)
 )
 
 // assertWellFormedHTML checks that every tag has a form that the template produces, so that no

@@ -49,7 +49,7 @@ func markdownBlock(b *block) (lines []string) {
 	case stepsBlock:
 		for i, step := range b.Steps {
 			parts := step.Text()
-			parts.Do = joinNonEmpty(" ", b.InstructionLabel, wording.Capitalize(parts.Do))
+			parts.Do = joinNonEmpty(" ", b.LabelOf(i), remediation.Heading(b.Steps, i), wording.Capitalize(parts.Do))
 			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), parts)...)
 		}
 		return lines

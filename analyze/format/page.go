@@ -43,12 +43,15 @@ type page struct {
 	blocks []*block
 	// the list item under which further indented blocks are nested, or nil
 	openItem *block
-	// shownSteps and listedNodesets are the remediation steps, and the segments and logs with their
-	// nodesets, that the page already has. Problems do not repeat them.
-	shownSteps     []remediation.Step
+	// listedNodesets are the segments and logs whose nodesets the page already has. Problems do not
+	// repeat them.
 	listedNodesets nodesetLister
-	// status is the status whose remediation plan is on the page, or nil.
-	status *remediation.Diagnosis
+	// hasPlan is true if the page has a remediation plan for errors or conditions.
+	hasPlan bool
+	// omitsPlan is true if the page lists problems without the plan that has their steps.
+	omitsPlan bool
+	// listedSteps are the steps under the problems so far, by problem.
+	listedSteps [][]remediation.Step
 	// mentions keeps the blocks from repeating the names of nodes. It is nil on a page that is not
 	// about one cluster.
 	mentions *wording.NodeMentions
@@ -94,11 +97,31 @@ type block struct {
 	// A body that exceeds the terminal width is wrapped, unless noWrap keeps it on one line or
 	// truncate shortens it.
 	noWrap, truncate bool
+	// isPart is true for the steps of a finding, which have only the numbers that the plan gave them.
+	isPart bool
 }
 
 // stepNumber returns the prefix of the step at index i, such as "1. ", or "" if the block is not
-// numbered.
-func (b *block) stepNumber(i int) string { return textIf(b.Numbered, fmt.Sprintf("%d. ", i+1)) }
+// numbered. A step of a plan keeps the number that it has there.
+func (b *block) stepNumber(i int) string {
+	switch hasNumbers := slices.ContainsFunc(b.Steps, func(step remediation.Step) bool { return step.Number > 0 }); {
+	case !b.Numbered:
+		return ""
+	case !hasNumbers && !b.isPart:
+		return fmt.Sprintf("%d. ", i+1)
+	case b.Steps[i].Number == 0:
+		return "-  "
+	}
+	return fmt.Sprintf("%d. ", b.Steps[i].Number)
+}
+
+// LabelOf returns the label of the instruction of step i, or "" if the block has none.
+func (b *block) LabelOf(i int) string {
+	if i > 0 && b.InstructionLabel != "" {
+		return "Then:"
+	}
+	return b.InstructionLabel
+}
 
 // A statusRow summarizes the health of one subsystem: the metadata store, logs, partitions or data.
 type statusRow struct {
@@ -139,6 +162,9 @@ func (p *page) nameNodesOnce(b *block) {
 		for _, part := range []*string{&text.Do, &text.Warning, &text.Verification} {
 			p.mentions.NameOnce(part)
 		}
+		when := b.Steps[i].When.String()
+		p.mentions.NameOnce(&when)
+		b.Steps[i].When = message.Verbatim(when)
 		b.Steps[i].Warning, b.Steps[i].Verification = message.Verbatim(text.Warning), message.Verbatim(text.Verification)
 	}
 }

@@ -6,9 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -36,7 +34,7 @@ func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Findi
 	}
 }
 
-// addProblem adds a problem's title, rule, position, nodesets, effects and first remediation step.
+// addProblem adds a problem's title, rule, position, nodesets, effects and steps.
 func (p *page) addProblem(problem *analyze.Problem) {
 	first := problem.Causes[0]
 	p.addSeverityItem(severityStyles[problem.Severity], problem.Severity, groupTitle(problem.Causes), ruleTag(first))
@@ -60,8 +58,23 @@ func (p *page) addProblem(problem *analyze.Problem) {
 		p.addLabelled(problemIndent, "Effect:", groupTitle(effects), ruleTag(effects[0])).labelWidth = stepLabelWidth - 1
 		p.addNodesets(problemIndent+2, effects)
 	}
-	if !p.isPlannedFor(problem) {
-		p.addFirstStep(first, p.fixLabel(problem))
+	p.addOwnSteps(problem)
+}
+
+// addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
+// earlier problem that has the same commands.
+func (p *page) addOwnSteps(problem *analyze.Problem) {
+	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step remediation.Step) bool { return step.Number > 0 && !p.omitsPlan })
+	isListed := func(earlier []remediation.Step) bool { return slices.EqualFunc(earlier, own, remediation.Step.Equal) }
+	switch {
+	case len(own) == 0:
+	case slices.ContainsFunc(p.listedSteps, isListed):
+		p.addLabelled(problemIndent, p.fixLabel(problem), "The same steps as above.").labelWidth = stepLabelWidth - 1
+	default:
+		if slices.ContainsFunc(own, func(step remediation.Step) bool { return step.Command != nil }) {
+			p.listedSteps = append(p.listedSteps, own)
+		}
+		p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: own, InstructionLabel: p.fixLabel(problem)})
 	}
 }
 
@@ -181,64 +194,11 @@ func markMembers(nodeset string) (spans richText) {
 	return joinSpans(spans, nodeset[end:])
 }
 
-// isPlannedFor reports whether the remediation plan on the page replaces the problem's own steps.
-func (p *page) isPlannedFor(problem *analyze.Problem) bool {
-	f := problem.Causes[0]
-	if isNodesetReference(f) { // the plan has the same commands, with explanations
-		return p.status != nil && len(p.status.Steps) > 0 && len(f.Steps) > 0 && f.Steps[0].Do == nil
-	}
-	return p.status != nil && len(p.status.Steps) > 0 && p.status.Service != health.ServiceAvailable &&
-		f.Condition != "" && (problem.Outage || f.Subject.Document == "")
-}
-
 // fixLabel returns the label of a problem's own step. The step for a warning must not compete with
 // the first step of a remediation plan.
 func (p *page) fixLabel(problem *analyze.Problem) string {
-	if problem.Severity < lint.Error && p.status != nil && len(p.status.Steps) > 0 {
+	if problem.Severity < lint.Error && p.hasPlan {
 		return "Later:"
 	}
 	return "Fix:"
-}
-
-// addFirstStep adds the first remediation step of f under label, and any warning against restarting
-// nodes. It omits the steps and warnings that the page already has, and the verification of a
-// harmless step.
-func (p *page) addFirstStep(f *lint.Finding, label string) {
-	if len(f.Steps) == 0 {
-		return
-	}
-	unlessShown := func(warning message.Message) message.Message {
-		if slices.ContainsFunc(p.shownSteps, func(shown remediation.Step) bool { return shown.Warning.String() == warning.String() }) {
-			return nil
-		}
-		return warning
-	}
-	step := f.Steps[0]
-	if slices.ContainsFunc(p.shownSteps, func(shown remediation.Step) bool { return isSameAction(shown, step) }) {
-		step = remediation.Step{}
-		// a dangerous command is never shown without its warning
-	} else if step.Risk != remediation.RiskCommand {
-		step.Warning, step.Verification = unlessShown(step.Warning), nil
-	}
-	p.shownSteps = append(p.shownSteps, step)
-	if restart := unlessShown(f.RestartWarning()); restart != nil {
-		step.Warning = restart.Append(step.Warning)
-		p.shownSteps = append(p.shownSteps, remediation.Step{Warning: restart})
-	}
-	if step.Do != nil || step.Command != nil || step.Warning != nil {
-		p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: []remediation.Step{step},
-			InstructionLabel: textIf(step.Do != nil, label)})
-	}
-}
-
-// isSameAction reports whether two steps perform the same action, possibly on different sets of
-// nodes. It compares rendered text, because that is all that a saved report has.
-func isSameAction(a, b remediation.Step) bool {
-	switch {
-	case a.Action != "" && a.Action == b.Action:
-		return true
-	case a.Command != nil || b.Command != nil:
-		return a.Command.String() == b.Command.String()
-	}
-	return a.Do != nil && a.Do.String() == b.Do.String()
 }

@@ -70,20 +70,16 @@ func (p *page) addResult(r *analyze.Result) {
 		p.addBlankLine()
 	}
 	p.addVerdict(r)
+	p.hasPlan = len(r.Health.Steps) > 0
 	if hasFindings && p.MinSeverity == lint.Warning {
 		problems = append(problems, notesInVerdict(r)...)
 	}
-	plan := r.Health.Steps
-	if !p.ShowAll {
-		plan = withPrerequisite(r.Health, problems)
-	}
-	p.status, p.shownSteps = r.Health, slices.Clone(plan)
 	if isUrgent(r.Health) {
-		p.addStepsSection("Remediation", plan)
+		p.addPlan(r.Health)
 		p.addFindings(problems, suppressed)
 	} else {
 		p.addFindings(problems, suppressed)
-		p.addStepsSection("Remediation", plan)
+		p.addPlan(r.Health)
 	}
 	p.addRuleCrashes(r)
 	if p.ShowAll {
@@ -113,18 +109,18 @@ func isUrgent(c *remediation.Diagnosis) bool {
 	return c.Service == health.Outage || len(c.Steps) > 0 && c.Steps[0].Risk == remediation.RiskRestart
 }
 
-// withPrerequisite returns the remediation plan of c. A step of one of problems comes first if it
-// may make the plan unnecessary, unless the plan is empty or urgent.
-func withPrerequisite(c *remediation.Diagnosis, problems []*analyze.Problem) []remediation.Step {
-	if len(c.Steps) == 0 || isUrgent(c) {
-		return c.Steps
+// addPlan adds the numbered steps of c.
+func (p *page) addPlan(c *remediation.Diagnosis) {
+	p.addStepsSection("Remediation", c.Steps)
+	p.addStepsSection(laterTitle(c), c.LaterSteps)
+}
+
+// laterTitle returns the title of the steps that only warnings need.
+func laterTitle(c *remediation.Diagnosis) string {
+	if len(c.Steps) == 0 {
+		return "Remediation"
 	}
-	for _, problem := range problems {
-		if steps := problem.Causes[0].Steps; len(steps) > 0 && steps[0].Action.MayReplacePlan() {
-			return slices.Concat(steps[:1], c.Steps)
-		}
-	}
-	return c.Steps
+	return "Later, for the warnings"
 }
 
 // addFindings adds every finding in full if ShowAll is set, and otherwise a section with the

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -97,7 +98,11 @@ func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })
 	if len(f.Steps) > 0 {
-		properties["steps"] = f.Steps
+		steps := slices.Clone(f.Steps)
+		for i := range steps { // the arguments can list thousands of logs, which the command has as ranges
+			steps[i].Args = message.Args{}
+		}
+		properties["steps"] = steps
 	}
 	if !f.Affected.IsZero() {
 		properties["affected"] = sarifObject{"unit": f.Affected.Unit, "count": f.Active().Len()}

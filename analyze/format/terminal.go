@@ -38,7 +38,10 @@ func (s *terminalWriter) writeBlock(b *block) {
 		s.writeStatusRows(b.StatusRows)
 	case b.Kind == stepsBlock:
 		for i, step := range b.Steps {
-			s.writeStep(prefix+b.stepNumber(i), b.InstructionLabel, step.Text())
+			if heading := remediation.Heading(b.Steps, i); heading != "" {
+				s.writeWrapped(prefix, s.Palette.paint(boldStyle, heading))
+			}
+			s.writeStep(prefix+b.stepNumber(i), b.LabelOf(i), step.Text())
 		}
 	case b.Kind == eventsBlock:
 		s.writeEvents(b.Timeline, b.Events)

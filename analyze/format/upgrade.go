@@ -86,9 +86,7 @@ func (p *page) addUpgradeDetails(r *upgrade.Report) {
 	}
 	p.addStepsSection("Steps", r.Steps)
 	for _, item := range r.Warnings {
-		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool {
-			return slices.ContainsFunc(r.Steps, step.Equal)
-		})
+		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool { return step.Number > 0 })
 		p.addUpgradeItem(boldMagentaStyle.span("warning"), item)
 	}
 	for i, item := range r.Undecided {

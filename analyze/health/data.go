@@ -23,10 +23,10 @@ func (a *assessor) assessData() {
 	if len(copies.lostOn) > 0 {
 		st.worsenData(AtRisk)
 	}
-	loss.HasUnknownMembers, loss.OpenLogs, st.dependsOnLostNodes = copies.hasUnknownMembers, copies.openLogs, copies.dependsOnLostNodes
-	if len(st.Unresponsive) > 0 {
-		st.untrimmable = sync.OnceValue(func() []cluster.LogID { return copies.untrimmableLogs(st.details.Scenarios[0]) })
-	}
+	loss.HasUnknownMembers, loss.OpenLogs, loss.Logs = copies.hasUnknownMembers, copies.openLogs, copies.damagedLogs
+	st.withoutWriteQuorum = sync.OnceValue(func() []LogPlacement {
+		return copies.withoutQuorum(st.details.Scenarios, len(st.Unresponsive)+len(st.Impaired) == 0, (*sim.Scenario).HasWriteQuorum)
+	})
 	if len(a.evidence.EffectivePartitions) > 0 { // otherwise a log may belong to no partition
 		for _, partition := range a.evidence.Durability.Partitions() {
 			st.addPartitionData(partition)

@@ -82,6 +82,9 @@ type DataLoss struct {
 	Nodes []cluster.NodeID
 	// OpenLogs are the logs that still write to one of Nodes, or to a node that never existed.
 	OpenLogs []cluster.LogID
+	// Logs are those with any untrimmed segment that lost copies or has an unknown member, in
+	// ascending order.
+	Logs []cluster.LogID
 	// HasUnknownMembers is true if a nodeset references a node that never existed. No records were
 	// lost, but the segment has to be trimmed to remove the reference.
 	HasUnknownMembers bool

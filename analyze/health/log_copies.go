@@ -17,9 +17,10 @@ type logCopies struct {
 	lostOn nodeSet
 	// openLogs are the logs whose open segment lost copies or has an unknown member, in ascending
 	// order.
-	openLogs                          []cluster.LogID
+	openLogs []cluster.LogID
+	// damagedLogs are those of which any untrimmed segment did, in ascending order.
+	damagedLogs                       []cluster.LogID
 	hasUndecodable, hasUnknownMembers bool
-	dependsOnLostNodes                bool // see Status.DependsOnLostNodes
 }
 
 func findLogCopies(e *sim.Evidence) *logCopies {
@@ -42,7 +43,7 @@ func findLogCopies(e *sim.Evidence) *logCopies {
 // addLog checks the untrimmed segments of a log for missing copies.
 func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 	c.logs = append(c.logs, log)
-	model, trimmed := e.Durability, e.TrimPoint(log.ID)
+	model, trimmed, isDamaged := e.Durability, e.TrimPoint(log.ID), false
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
 		if i+1 < len(log.Segments) {
@@ -60,28 +61,43 @@ func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 			}
 		}
 		c.hasUnknownMembers = c.hasUnknownMembers || count.Unknown > 0
+		isDamaged = isDamaged || hasLost || count.Unknown > 0
 		if log.IsOpen(i) && (hasLost || count.Unknown > 0) {
 			c.openLogs = append(c.openLogs, log.ID)
 		}
-		if !hasLost || c.dependsOnLostNodes {
-			continue
-		}
-		if checker := e.QuorumChecker(segment.Placement); checker != nil {
-			// a node that is only down can return
-			c.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return !model.IsMarkedLost(m.Node) })
-		}
+	}
+	if isDamaged {
+		c.damagedLogs = append(c.damagedLogs, log.ID)
 	}
 }
 
-// untrimmableLogs returns the result of Status.UntrimmableLogs for a scenario.
-func (c *logCopies) untrimmableLogs(scenario *sim.Scenario) (ids []cluster.LogID) {
+// A LogPlacement is a placement that one or more segments of a log have.
+type LogPlacement struct {
+	Log       cluster.LogID
+	Placement *snapshots.Placement
+	// IsOpen is true for the placement of the open segment, and false for that of sealed ones.
+	IsOpen bool
+}
+
+// withoutQuorum returns the placements for which quorum is No in some scenario, by ascending log.
+// With allUp, it examines only those with a member that has lost its copies.
+func (c *logCopies) withoutQuorum(
+	scenarios sim.Scenarios, allUp bool, quorum func(*sim.Scenario, *snapshots.Placement) sim.Tristate,
+) (list []LogPlacement) {
+	lacks, listed := make(map[*snapshots.Placement]bool), make(map[LogPlacement]bool)
 	for _, log := range c.logs {
 		for i := range log.Segments {
-			if placement := log.Segments[i].Placement; placement != nil && !log.IsOpen(i) && scenario.CanSeal(placement) == sim.No {
-				ids = append(ids, log.ID)
-				break
+			placement := log.Segments[i].Placement
+			if placement == nil || allUp && placement.MemberCounts.Lost == 0 {
+				continue
+			}
+			if _, known := lacks[placement]; !known {
+				lacks[placement] = scenarios.Worst(func(s *sim.Scenario) sim.Tristate { return quorum(s, placement) }) == sim.No
+			}
+			if entry := (LogPlacement{log.ID, placement, log.IsOpen(i)}); lacks[placement] && !listed[entry] {
+				list, listed[entry] = append(list, entry), true
 			}
 		}
 	}
-	return ids
+	return list
 }

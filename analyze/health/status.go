@@ -89,9 +89,8 @@ type Status struct {
 	evidence           *sim.Evidence
 	facts              *captureFacts
 	details            Details
-	hasAssumedFailures bool                   // the caller assumed a running node to be down
-	untrimmable        func() []cluster.LogID // see UntrimmableLogs; nil if all nodes respond
-	dependsOnLostNodes bool                   // see DependsOnLostNodes
+	hasAssumedFailures bool                  // the caller assumed a running node to be down
+	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
 	// impacts maps each critical node to the effect of its failure.
 	impacts map[cluster.NodeID]*Impact
 }
@@ -238,19 +237,25 @@ func (st *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(st.impacts
 // configured with the addresses of other metadata servers.
 func (st *Status) SelfProvisioned() bool { return st.Has(SelfProvisioned) }
 
-// UntrimmableLogs returns, in ascending order, the logs with an old segment that has too few
-// responsive log servers to be trimmed. Restate retries the trim indefinitely, and restatectl
-// reports no error.
-func (st *Status) UntrimmableLogs() []cluster.LogID {
-	if st.untrimmable == nil {
+// SegmentsWithoutWriteQuorum returns the placements whose working members are no write quorum, by
+// ascending log. The caller must not modify the result.
+func (st *Status) SegmentsWithoutWriteQuorum() []LogPlacement {
+	if st.withoutWriteQuorum == nil {
 		return nil
 	}
-	return st.untrimmable()
+	return st.withoutWriteQuorum()
 }
 
-// DependsOnLostNodes reports whether some log can be neither written nor trimmed without nodes that
-// lost their data.
-func (st *Status) DependsOnLostNodes() bool { return st.dependsOnLostNodes }
+// UntrimmableLogs returns, in ascending order, the logs with a sealed segment that has no write
+// quorum. Measured with Restate 1.7.12 and 1.8.1: that segment and all later ones stay in the chain.
+func (st *Status) UntrimmableLogs() (ids []cluster.LogID) {
+	for _, segment := range st.SegmentsWithoutWriteQuorum() {
+		if !segment.IsOpen {
+			ids = append(ids, segment.Log)
+		}
+	}
+	return slices.Compact(ids)
+}
 
 // IsValid reports whether Service and Data have known values, and a condition is stated. Use it
 // to check a status that was decoded from a report.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -41,8 +41,8 @@ type source struct {
 	element func(i int) Range
 	// describe returns the finding about only element i.
 	describe func(i int) Finding
-	// steps returns the remediation for the set active, whose first example is first.
-	steps func(active Set, first *Finding) []Step
+	// needs returns the needs of the set active, whose first example is first.
+	needs func(active Set, first *Finding) Needs
 	// maxExamples is MaxExamples, or 1 for a finding without details.
 	maxExamples int
 }
@@ -103,7 +103,7 @@ func (s *source) describeAll(set Set) iter.Seq[*Finding] {
 
 // SetAffected replaces f.Affected with set, which must not be empty. The finding takes the severity
 // of the most severe unsuppressed range, and is suppressed if all ranges are. Its title, examples,
-// details and steps then describe the active part of set, as far as they can: a finding from a
+// details and needs then describe the active part of set, as far as they can: a finding from a
 // saved report can only lose examples.
 func (f *Finding) SetAffected(set Set) {
 	worst := slices.MaxFunc(set.Ranges, compareWeight)
@@ -141,7 +141,7 @@ func (f *Finding) describe(active Set) {
 		for one := range f.source.describeAll(active.Filter(func(r Range) bool { return r.Severity == severity })) {
 			if len(f.Examples) == 0 {
 				f.Nodeset, f.Observed, f.Expected, f.Why, f.Pos = one.Nodeset, one.Observed, one.Expected, one.Why, one.Pos
-				f.Related, f.Steps = one.Related, f.source.steps(active, one)
+				f.Related, f.Needs = one.Related, f.source.needs(active, one)
 			}
 			if f.Examples = append(f.Examples, one.AsOccurrence()); len(f.Examples) == f.source.maxExamples {
 				return
@@ -188,9 +188,9 @@ func (f *Finding) MergeKey() (key string, ok bool) {
 		return "", false
 	}
 	words := []string{f.Rule, string(unit), f.Subject.withoutElement().Key(), f.PluralPhrase}
-	for i := range f.Steps {
-		step := &f.Steps[i]
-		words = step.Warning.AppendTemplates(step.Command.AppendTemplates(step.Do.AppendTemplates(words)))
+	for i := range f.Needs {
+		need := &f.Needs[i]
+		words = need.Warning.AppendTemplates(need.Command.AppendTemplates(need.Do.AppendTemplates(append(words, string(need.Action)))))
 	}
 	return strings.Join(words, "\x00"), true
 }
@@ -210,23 +210,35 @@ func Merge(members []*Finding) Finding {
 			return element
 		},
 		describe: func(i int) Finding { return *members[i] },
-		steps: func(active Set, first *Finding) []Step {
-			_, element := first.Subject.Element()
-			others := active.Without(Set{unit, []Range{element}})
-			if !slices.ContainsFunc(members, func(f *Finding) bool {
-				return others.Find(&f.Subject) != nil && !slices.EqualFunc(f.Steps, first.Steps, isSameStep)
-			}) {
-				return first.Steps
-			}
-			return append(slices.Clip(first.Steps), Step{Do: message.New("These steps are for {}. Repeat them for {}.",
-				first.Subject.DisplayName(), others.String())})
-		},
+		needs:    func(active Set, first *Finding) Needs { return mergedNeeds(members, active, first) },
 	}
 	merged.SetAffected(collect(unit, merged.source.elements))
 	return merged
 }
 
-func isSameStep(a, b Step) bool { return a.Do.Equal(b.Do) && a.Command.Equal(b.Command) }
+// mergedNeeds returns the needs of those of members that are in active. The planner merges them
+// across logs and partitions, unless they have their own wording. Those are taken from first alone.
+func mergedNeeds(members []*Finding, active Set, first *Finding) Needs {
+	_, element := first.Subject.Element()
+	needs, others, wordingDiffers := slices.Clone(first.Needs), active.Without(Set{active.Unit, []Range{element}}), false
+	for _, f := range members {
+		if others.Find(&f.Subject) == nil {
+			continue
+		}
+		for i, need := range f.Needs {
+			if !need.IsWorded() {
+				needs = append(needs, need)
+			} else if !need.Do.Equal(first.Needs[i].Do) || !need.Command.Equal(first.Needs[i].Command) {
+				wordingDiffers = true
+			}
+		}
+	}
+	if wordingDiffers {
+		needs = append(needs, remediation.Inspect.Described("These steps are for {}. Repeat them for {}.",
+			first.Subject.DisplayName(), others.String()))
+	}
+	return needs
+}
 
 // Segments lists the segments that one cause affects, for Pass.ReportSegments.
 type Segments struct {
@@ -238,8 +250,8 @@ type Segments struct {
 	// Pos and Related. It is called only for segments that are printed, possibly after the rule has
 	// returned.
 	Describe func(i int) Finding
-	// Steps returns the remediation for a subset of the segments.
-	Steps func(Set) []Step
+	// Needs returns the needs of a subset of the segments.
+	Needs func(Set) Needs
 }
 
 // ReportSegments adds one finding that affects the segments, unless there are none. finding must
@@ -273,10 +285,10 @@ func (p *Pass) ReportSegments(finding Finding, segments Segments) {
 			one.fillDefaults()
 			return one
 		},
-		steps: func(active Set, _ *Finding) []Step { return p.checkSteps(segments.Steps(active)) },
+		needs: func(active Set, _ *Finding) Needs { return segments.Needs(active) },
 	}
 	if !p.WantsDetails() {
-		finding.source.maxExamples, finding.source.steps = 1, func(Set, *Finding) []Step { return []Step{} }
+		finding.source.maxExamples, finding.source.needs = 1, func(Set, *Finding) Needs { return nil }
 	}
 	finding.SetAffected(collect(SegmentUnit, finding.source.elements))
 	p.Findings = append(p.Findings, finding)

@@ -99,11 +99,10 @@ func (p *Pass) titleOf(c health.Condition) string {
 }
 
 // reportFault completes and reports f, which is about a condition of the given kind and has no
-// details. Its steps are the plan for the whole cluster, which repairs faults but adds no redundancy.
+// details.
 func (p *Pass) reportFault(kind health.Kind, f Finding) {
-	if f.Severity = p.rule.Reports[kind]; kind.Topic() != health.TopicRedundancy {
-		f.Steps = p.Health.Steps
-	}
+	f.Severity = p.rule.Reports[kind]
+	f.Needs = Needs{{Action: remediation.Inspect, Command: message.New("restate-lint explain {}", p.rule.ID)}}
 	f.Observed, f.Expected = "condition: "+string(kind), "no such condition"
 	nodes := p.Snapshot.EffectiveMetadata().Nodes
 	switch {
@@ -116,9 +115,6 @@ func (p *Pass) reportFault(kind health.Kind, f Finding) {
 		f.Pos = text.Position{File: p.Snapshot.Gaps[0].Source}
 	case p.Snapshot.Manifest != nil && p.Snapshot.Manifest.Source != nil:
 		f.Pos = p.Snapshot.Manifest.Source.Pos(0, "")
-	}
-	if len(f.Steps) == 0 {
-		f.Steps = []remediation.Step{{Command: message.New("restate-lint explain {}", p.rule.ID)}}
 	}
 	p.Report(f)
 }

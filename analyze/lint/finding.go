@@ -66,8 +66,10 @@ type Finding struct {
 	CausedBy []string `json:"caused_by,omitempty"`
 	// Related lists other positions that support the finding, usually in another document.
 	Related []Related `json:"related"`
-	// Steps are the remediation steps, in order. They never tell the operator to edit metadata by
-	// hand.
+	// Needs are the actions that resolve the finding. They never have the operator edit metadata by
+	// hand. A rule need not repeat what the finding's Condition or its causes need.
+	Needs Needs `json:"-"`
+	// Steps are the finding's part of the remediation plan, in order. The engine sets them.
 	Steps []Step `json:"steps"`
 	// Suppressed is nil unless the finding, and thus every range of Affected, is suppressed.
 	Suppressed *Suppression `json:"suppressed,omitempty"`
@@ -120,6 +122,12 @@ func (f *Finding) FullMessage() string {
 	}
 	return strings.Join(parts, "")
 }
+
+// A Need is one action that a finding asks for.
+type Need = remediation.Need
+
+// Needs is a list of needs.
+type Needs = remediation.Needs
 
 // A Step is one remediation step for the operator.
 type Step = remediation.Step

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"sync"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
@@ -57,7 +56,7 @@ type Rule struct {
 	// document, becomes a finding with the given severity and the sentence of the condition.
 	Reports map[health.Kind]Severity
 	// Details lists further kinds of condition that the rule's findings give the details of. The
-	// verdict does not repeat such a finding, and the plan of an unhealthy cluster replaces its steps.
+	// verdict does not repeat such a finding, and its steps include those for the condition.
 	Details []health.Kind
 	// Degrades is true if each warning or error of the rule is a fault that the assessment does not
 	// know. It becomes a condition of the cluster's status, which is then degraded at best.
@@ -167,7 +166,6 @@ type Pass struct {
 	rule       *Rule
 	request    Request
 	usedTarget bool
-	mismatch   func() *snapshots.Contradiction // caches Snapshot.ClusterMismatch
 	// Findings holds the reported findings in order, including those reported before a panic.
 	Findings []Finding
 	// MissingDocuments lists the documents that the rule needed and found absent or incomplete.
@@ -189,7 +187,7 @@ type Request struct {
 // Check runs the rule on a capture and returns the finished pass. status is the capture's assessed
 // health. If the rule panics, the pass records the panic and keeps the earlier findings.
 func (r *Rule) Check(snapshot *snapshots.Snapshot, status *remediation.Diagnosis, request Request) (pass *Pass) {
-	pass = &Pass{Snapshot: snapshot, Health: status, rule: r, request: request, mismatch: sync.OnceValue(snapshot.ClusterMismatch)}
+	pass = &Pass{Snapshot: snapshot, Health: status, rule: r, request: request}
 	pass.ReportedPositions = make(map[text.Position]bool)
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
@@ -216,40 +214,24 @@ func (p *Pass) Target() cluster.Release {
 // same for every target.
 func (p *Pass) DependsOnTarget() bool { return p.usedTarget }
 
-// Report adds a finding. Steps with a Downtime are simulated, and warn of what they make
-// unavailable.
+// Report adds a finding.
 //
 // A rule about logs or partitions reports each of them, with a PluralPhrase. The engine finds the
 // causes of each, and then merges those that agree into one finding. For segments, see
 // ReportSegments.
 func (p *Pass) Report(finding Finding) {
 	finding.fillDefaults()
-	finding.Message, finding.Steps = finding.FullMessage(), p.checkSteps(finding.Steps)
+	finding.Message = finding.FullMessage()
 	p.Findings = append(p.Findings, finding)
 }
 
 // maxDetailedFindings is the number of a rule's findings for which WantsDetails is true.
 const maxDetailedFindings = 256
 
-// WantsDetails reports whether the next finding should have steps and more than one example. Rules
+// WantsDetails reports whether the next finding should have needs and more than one example. Rules
 // whose findings are not bounded by the size of a real cluster ask it, because hostile input can
 // name thousands of unknown nodes. No limit applies to the findings, or to the sets they affect.
 func (p *Pass) WantsDetails() bool { return len(p.Findings) < maxDetailedFindings }
-
-// checkSteps returns a copy of steps that is safe to follow for this capture, and is never nil.
-func (p *Pass) checkSteps(steps []Step) []Step {
-	steps = p.Health.Simulate(steps) // a copy: rules share steps between findings and captures
-	for i := range steps {
-		steps[i].Command = steps[i].Command.SparingInputs(p.Snapshot)
-	}
-	if p.mismatch() != nil { // a command could change the wrong one of two clusters
-		steps = slices.DeleteFunc(steps, func(step Step) bool { return step.Action != remediation.CaptureSeparately })
-	}
-	if steps == nil {
-		return []Step{}
-	}
-	return steps
-}
 
 // MarkMissing records that the rule needs a document that is absent, incomplete or undecodable.
 // Unless the rule reports a finding, its outcome is then undecided.

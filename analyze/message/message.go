@@ -23,19 +23,29 @@ import (
 // Args are the values for the named placeholders of a Template: the nodes, logs and partitions that
 // a statement or an action is about. Logs and Partitions must be in ascending order.
 type Args struct {
-	Nodes []cluster.NodeID
+	Nodes []cluster.NodeID `json:"nodes,omitempty"`
 	// OtherNodes is a second list of nodes: those that are started after Nodes, or the two ends of
 	// a broken link.
-	OtherNodes []cluster.NodeID
+	OtherNodes []cluster.NodeID `json:"other_nodes,omitempty"`
 	// Groups are the components of a network partition, the largest first.
-	Groups     [][]cluster.NodeID
-	Logs       []cluster.LogID
-	Partitions []cluster.PartitionID
+	Groups     [][]cluster.NodeID    `json:"groups,omitempty"`
+	Logs       []cluster.LogID       `json:"logs,omitempty"`
+	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+	Document   documents.Kind        `json:"document,omitempty"`
+	// Replication is a replication property to configure.
+	Replication cluster.Replication `json:"replication,omitzero"`
+	// Invocations are invocation ids, which are safe to use in a shell.
+	Invocations []string `json:"invocations,omitempty"`
 	// Count and Total are the values of {count} and {total}.
-	Count, Total int
-	Document     documents.Kind
-	// Text is the value of {} in Expand, such as a replication property or an address.
-	Text string
+	Count, Total int `json:"-"`
+	// Text is the value of {} in Expand: a name or a phrase, such as that of a metadata store.
+	Text string `json:"-"`
+}
+
+// IsZero reports whether none of the fields that JSON has is set.
+func (a *Args) IsZero() bool {
+	return len(a.Nodes)+len(a.OtherNodes)+len(a.Groups)+len(a.Logs)+len(a.Partitions)+len(a.Invocations) == 0 &&
+		a.Document == "" && a.Replication == cluster.Replication{}
 }
 
 // Nodes returns Args that list only the given nodes.
@@ -57,12 +67,13 @@ func Partitions(ids ...cluster.PartitionID) Args { return Args{Partitions: ids} 
 //	{link start}            the first of OtherNodes
 //	{link end}              the second of OtherNodes
 //	{network partition}     a sentence that names the components in Groups
-//	{log names}             "logs 1 and 3"
+//	{log names}             "logs 1 and 3"; {Log names} is the capitalized form
 //	{logs}                  Logs as --log-id options (see RangeArgs)
 //	{log args}              Logs as positional arguments (see RangeArgs)
 //	{partition}             "partitions 1 and 3"; {Partition} is the capitalized form
 //	{partition args}        Partitions as positional arguments (see RangeArgs)
 //	{exact partition args}  the same, but a long list is truncated instead of widened
+//	{replication}           Replication as a command argument: 2, or '{zone: 2}'
 //	{count}                 Count
 //	{total}                 Total
 //	{document}              the name of Document
@@ -241,9 +252,9 @@ func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 	case "{other nodes}":
 		return wording.JoinAnd(a.nodeNames(a.OtherNodes, mentioned))
 	case "{link start}":
-		return a.OtherNodes[0].String()
+		return wording.Join(a.OtherNodes[:min(1, len(a.OtherNodes))], "")
 	case "{link end}":
-		return a.OtherNodes[1].String()
+		return wording.Join(a.OtherNodes[min(1, len(a.OtherNodes)):min(2, len(a.OtherNodes))], "")
 	case "{ids}":
 		return wording.Join(a.Nodes, ",")
 	case "{network partition}":
@@ -254,6 +265,13 @@ func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 		return RangeArgs(" ", a.Logs)
 	case "{log names}":
 		return wording.NounWithIDs("log", a.Logs)
+	case "{Log names}":
+		return wording.NounWithIDs("Log", a.Logs)
+	case "{replication}":
+		if a.Replication.Zone == 0 && a.Replication.Region == 0 {
+			return strconv.Itoa(int(a.Replication.Node))
+		}
+		return "'" + a.Replication.String() + "'"
 	case "{partition args}":
 		return RangeArgs(" ", a.Partitions)
 	// never widen the range: other partitions may be frozen on purpose

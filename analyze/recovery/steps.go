@@ -191,7 +191,7 @@ func (r *Plan) describeAction(a Action, request Request) (step remediation.Step)
 	case AddMetadataMembers:
 		step = remediation.Step{
 			Do:           r.nodesMessage(a.Nodes, "Add {nodes} back to the metadata cluster."),
-			Command:      remediation.JoinMetadataAfterTrim.Command(message.Nodes(a.Nodes...)),
+			Command:      remediation.JoinMetadataStore.Command(message.Nodes(a.Nodes...)),
 			Verification: newMessage("restatectl status shows all nodes as Member."),
 		}
 	case RegisterServices:

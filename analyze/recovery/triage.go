@@ -151,7 +151,8 @@ func (r *Plan) planRestartOnly() {
 	s := r.capture
 	r.Survivors = r.nodeIDs(func(n *snapshots.Node) bool { return !r.isLost(n) })
 	works := r.nodesMessage(r.Survivors, "the cluster will be available again once {nodes} {is|are} running.")
-	r.Steps = remediation.ActionSet{remediation.StartNodes: message.Nodes(r.Survivors...), remediation.VerifyNodesOnline: {}}.Steps(s)
+	start := remediation.Needs{remediation.StartNodes.For(message.Nodes(r.Survivors...)), {Action: remediation.VerifyNodesOnline}}
+	r.Steps = remediation.Diagnose(s).Plan(remediation.Request{Needs: start, Stage: remediation.Aside}).Part(0)
 	unaccounted := r.unaccountedNodes()
 	if len(unaccounted) == 0 || len(r.usedDirs) == 0 {
 		r.Headline = r.Headline.Append(newMessage("No recovery is needed:"), works)

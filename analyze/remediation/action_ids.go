@@ -1,8 +1,36 @@
 package remediation
 
-// The actions of the catalog, grouped by phase. Each comment describes when the action applies, and
-// which fields of message.Args it uses.
+// The actions of the catalog, grouped by topic. The catalog gives their order. Each comment
+// describes when the action applies, and which fields of message.Args it uses.
 const (
+	// The general actions have no wording in the catalog, so a need for one must have its own.
+	// NoKnownRepair is the exception.
+
+	// Inspect has the operator look something up, without changing anything.
+	Inspect ActionID = "inspect"
+	// Recapture has the operator export or copy some input again.
+	Recapture ActionID = "recapture"
+	// CaptureAgain ends a plan whose further steps depend on a new capture.
+	CaptureAgain ActionID = "capture-again"
+	// EditConfiguration changes a configuration file, a manifest or the machines. It needs no restart
+	// now.
+	EditConfiguration ActionID = "edit-configuration"
+	// ManageServices changes deployments, invocations or subscriptions.
+	ManageServices ActionID = "manage-services"
+	// ChooseRelease has the operator pick the release for an upgrade or a rollback.
+	ChooseRelease ActionID = "choose-release"
+	// CheckVqueues has the operator find out, between the stop and the start of a node, whether its
+	// partitions have migrated to vqueues.
+	CheckVqueues ActionID = "check-vqueues"
+	// RestartWithChange restarts Args.Nodes one at a time, with another configuration or release. An
+	// empty list means any node.
+	RestartWithChange ActionID = "restart-with-change"
+	// StopWorkers stops all workers, and leaves them stopped.
+	StopWorkers ActionID = "stop-workers"
+	// NoKnownRepair states what no tested step repairs. Without wording, that is the lost data of
+	// Args.Partitions. With RiskRestart, the plan restarts none of Args.Nodes, or no node at all.
+	NoKnownRepair ActionID = "no-known-repair"
+
 	// CaptureSeparately applies to a capture that mixes documents of two clusters.
 	CaptureSeparately ActionID = "capture-separately"
 	// SaveCachedMetadata saves Args.Document from the servers' memory when its stored copy is
@@ -26,6 +54,7 @@ const (
 	saveNodeState          ActionID = "save-node-state"
 	reconnectOriginalStore ActionID = "restore-store-contents"
 	// shrinkStoredDocument applies to Args.Document if it is too large for the nodes to read.
+	// Args.Text is its key in the metadata store.
 	shrinkStoredDocument ActionID = "shrink-stored-document"
 	// makeRoomForLogMetadata applies to a store that rejects the log metadata as too large.
 	makeRoomForLogMetadata ActionID = "make-room-for-log-metadata"
@@ -53,8 +82,7 @@ const (
 	// configurePeerAddresses applies to a server that has not found its cluster, although the
 	// cluster may be running.
 	configurePeerAddresses ActionID = "configure-peer-addresses"
-	// provisionCluster creates a new cluster. Args.Text is the --address option with a leading
-	// space, or empty.
+	// provisionCluster creates a new cluster.
 	provisionCluster ActionID = "provision-cluster"
 	// joinCluster applies to servers whose logs show that they never joined a cluster. Args.Text
 	// names them.
@@ -68,6 +96,8 @@ const (
 	// RecaptureNodes rules out that a finding stems from a nodes configuration that is older than
 	// the other documents.
 	RecaptureNodes ActionID = "recapture-nodes"
+	// CheckNodesOnline applies when a later step depends on nodes that were not seen running.
+	CheckNodesOnline ActionID = "check-nodes-online"
 	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
 	ProbeNodes ActionID = "probe-nodes"
 	// recoverFromSnapshots applies to a capture that contains only partition snapshots.
@@ -79,11 +109,12 @@ const (
 	// RestoreMetadataStore applies to an unresponsive external metadata store. Args.Text names the
 	// store.
 	RestoreMetadataStore ActionID = "restore-metadata-store"
-	// RestoreNetwork applies to a network partition between the components Args.Groups.
+	// RestoreNetwork applies to a network partition between the components Args.Groups. Args.Nodes
+	// are the nodes that it impairs.
 	RestoreNetwork ActionID = "restore-network"
 
 	// RestoreNodeName applies to a server that was restarted under another node name. Args.Nodes
-	// is its new entry, Args.OtherNodes its original entry, and Args.Text the original name.
+	// is its new entry, and Args.OtherNodes its original entry, which must not be empty.
 	RestoreNodeName ActionID = "restore-node-name"
 	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
 	// Args.Nodes, no longer exists.
@@ -96,7 +127,8 @@ const (
 	// ChangeSnapshotDestination applies when the snapshot repository is known to belong to another
 	// cluster.
 	ChangeSnapshotDestination ActionID = "change-snapshot-destination"
-	// RestoreOldDisk applies to Args.Nodes, which started without their log data.
+	// RestoreOldDisk applies to Args.Nodes, which started without their log data. It belongs to the
+	// branch DiskKept.
 	RestoreOldDisk ActionID = "restore-old-disk"
 	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
 	// intact.
@@ -109,7 +141,8 @@ const (
 	// probeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
 	// is the address of one of them.
 	probeOtherServers ActionID = "probe-other-servers"
-	// StopForeignNodes applies to Args.Nodes, which have the data of another cluster.
+	// StopForeignNodes applies to Args.Nodes, which have the data of another cluster. The plan then
+	// has no steps for other problems.
 	StopForeignNodes ActionID = "stop-foreign-nodes"
 	// keepOneCluster applies when servers that were meant to form one cluster may have provisioned
 	// several.
@@ -143,9 +176,9 @@ const (
 	// UseWorkingIngresses routes client requests to Args.Nodes, whose ingress reads succeeded, and
 	// away from Args.OtherNodes, whose reads timed out.
 	UseWorkingIngresses ActionID = "use-working-ingresses"
-	// expectTimeouts replaces UseWorkingIngresses if no ingress is known to reach all leaders.
+	// ExpectTimeouts replaces UseWorkingIngresses if no ingress is known to reach all leaders.
 	// Args.Text names the partitions that responded through each ingress.
-	expectTimeouts ActionID = "expect-timeouts"
+	ExpectTimeouts ActionID = "expect-timeouts"
 	// ConnectIngresses repairs the links from Args.Nodes, whose ingress reads timed out, to the
 	// partition leaders.
 	ConnectIngresses ActionID = "connect-ingresses"
@@ -157,7 +190,7 @@ const (
 	// UnfreezeLeadership applies to Args.Partitions, whose leader election is frozen.
 	UnfreezeLeadership ActionID = "unfreeze-leadership"
 	// KillInvocation applies to Args.Partitions, whose processors an invocation crashes repeatedly.
-	// Args.Text is the invocation id.
+	// Args.Invocations has the invocations.
 	KillInvocation ActionID = "kill-invocation"
 
 	// KillHungProcess applies to the unresponsive Args.Nodes, which did not refuse connections, so
@@ -202,10 +235,11 @@ const (
 	// ShareSnapshotRepository applies when a snapshot is needed, and the workers have no snapshot
 	// destination or different ones.
 	ShareSnapshotRepository ActionID = "share-snapshot-repository"
-	// AbandonSnapshots applies to Args.Partitions, whose snapshots are newer than their logs.
+	// AbandonSnapshots applies to Args.Partitions, whose snapshots are newer than their logs. It
+	// stops all workers together, changes their snapshot destination, and snapshots all partitions.
 	AbandonSnapshots ActionID = "abandon-snapshots"
-	// CreateMissingSnapshots applies to Args.Partitions, whose logs were trimmed beyond their
-	// newest snapshots.
+	// CreateMissingSnapshots applies to Args.Partitions, whose snapshots are missing, unusable or
+	// outdated. An empty list means all partitions.
 	CreateMissingSnapshots ActionID = "create-missing-snapshots"
 
 	// DiagnoseCrashLoop applies to the crash-looping Args.Nodes.
@@ -217,8 +251,8 @@ const (
 	// AddLogServerRole applies to Args.Nodes, which are in active nodesets and lack the log-server
 	// role.
 	AddLogServerRole ActionID = "add-log-server-role"
-	// RejoinMetadataStore applies to a member of the metadata store that is on standby and does not
-	// vote.
+	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
+	// standby and does not vote.
 	RejoinMetadataStore ActionID = "rejoin-metadata-store"
 
 	// EndSequencerBackoff applies to Args.Logs, whose sequencers are waiting to retry a write.
@@ -234,18 +268,18 @@ const (
 	RemoveDisabledNode ActionID = "remove-disabled-node"
 	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
 	ReplaceLostNode ActionID = "replace-lost-node"
-	// RecreateLostNode applies to Args.Nodes, which are down and without which some logs can be
-	// neither written nor trimmed. Args.OtherNodes could be recreated instead.
+	// RecreateLostNode applies to Args.Nodes, a single node that a quorum needs and whose disk may
+	// be lost. The same applies to Args.OtherNodes, which are recreated one at a time.
 	RecreateLostNode ActionID = "recreate-lost-node"
 
 	// DrainUnlocatedServers applies to the log servers Args.Nodes, which lack the location that the
 	// log replication requires.
 	DrainUnlocatedServers ActionID = "drain-unlocated-servers"
-	// LowerLogReplication sets the log replication to Args.Text, which the log servers can satisfy.
+	// LowerLogReplication sets the log replication to Args.Replication, which the log servers can
+	// satisfy.
 	LowerLogReplication ActionID = "lower-log-replication"
-	// RepairLogMetadata applies to Args.Logs, which cannot be sealed because too many members of
-	// their nodesets are not in the nodes configuration.
-	RepairLogMetadata ActionID = "repair-log-metadata"
+	// LowerPartitionReplication is like LowerLogReplication, for the partitions and the workers.
+	LowerPartitionReplication ActionID = "lower-partition-replication"
 	// ReopenLogs applies to Args.Logs, which are sealed and can get a new segment.
 	ReopenLogs ActionID = "reopen-logs"
 
@@ -275,23 +309,31 @@ const (
 	ReactivateWorker ActionID = "reactivate-worker"
 	// AddNode adds capacity before nodes are removed. Args.Text describes what would be missing.
 	AddNode ActionID = "add-node"
-	// ConfigureSnapshotsBeforeDrain is ConfigureSnapshots at an earlier point, before nodes are
-	// drained.
-	ConfigureSnapshotsBeforeDrain ActionID = "configure-snapshots-before-drain"
-	// ReplicateLogs applies when new log segments would be stored on a single node.
+	// AddLogServer applies when there are too few log servers for the log replication.
+	AddLogServer ActionID = "add-log-server"
+	// AddWorker applies when there are too few workers for the partition replication.
+	AddWorker ActionID = "add-worker"
+	// ConfigureSnapshots applies when a trim is needed, and no snapshot repository is configured.
+	ConfigureSnapshots ActionID = "configure-snapshots"
+	// ReplicateLogs applies when new log segments would be stored on a single node. It sets the
+	// log replication to Args.Replication.
 	ReplicateLogs ActionID = "replicate-logs"
+	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
+	RaiseReplication ActionID = "raise-replication"
+	// RaisePartitionReplication sets the partition replication to Args.Replication.
+	RaisePartitionReplication ActionID = "raise-partition-replication"
+	// ReconfigurePartitions gives Args.Partitions, which must not be empty, replica sets with the
+	// configured replication.
+	ReconfigurePartitions ActionID = "reconfigure-partitions"
 	// AddMetadataMember adds Args.Nodes to the metadata store, in place of a member that is being
-	// removed.
+	// removed, or because the store has too few members.
 	AddMetadataMember ActionID = "add-metadata-member"
 	// AddMetadataServer applies when the last metadata server is to be removed.
 	AddMetadataServer ActionID = "add-metadata-server"
 
-	// RemoveMetadataMember applies to the metadata servers Args.Nodes, which are being removed or
-	// lost their data.
+	// RemoveMetadataMember applies to the metadata servers Args.Nodes, which are being removed, or
+	// lost their data or their role.
 	RemoveMetadataMember ActionID = "remove-metadata-member"
-	// RemoveMetadataMemberLater applies to the metadata servers Args.Nodes, which can only leave after
-	// other members are back online.
-	RemoveMetadataMemberLater ActionID = "remove-metadata-member-later"
 	// DrainLogServer makes the log servers Args.Nodes read-only.
 	DrainLogServer ActionID = "drain-log-server"
 	// DrainFormerLogServer is DrainLogServer for nodes without the log-server role, for which
@@ -300,44 +342,32 @@ const (
 	// DrainWorker moves all partitions off the workers Args.Nodes.
 	DrainWorker ActionID = "drain-worker"
 	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being
-	// removed.
+	// removed or cannot lead them.
 	UnpinLeader ActionID = "unpin-leader"
-	// UnfreezePlacement applies to Args.Partitions, whose placement is frozen on nodes that are
-	// down or being removed.
+	// UnfreezePlacement applies to Args.Partitions, whose placement is frozen.
 	UnfreezePlacement ActionID = "unfreeze-placement"
 	// AwaitPartitionsMoved waits until no partition runs on Args.Nodes.
 	AwaitPartitionsMoved ActionID = "await-partitions-moved"
 	// AwaitActiveReplicas applies to Args.Partitions, whose new replicas have not caught up.
 	AwaitActiveReplicas ActionID = "await-active-replicas"
 
-	// AllowEmptyDiskBeforeTrim applies to the log servers Args.Nodes, which lost their data and
-	// without which some logs can be neither written nor trimmed.
-	AllowEmptyDiskBeforeTrim ActionID = "allow-empty-disk-before-trim"
-	// StartEmptyBeforeTrim starts Args.Nodes with an empty data directory.
-	StartEmptyBeforeTrim ActionID = "start-empty-before-trim"
-	// AwaitWritableBeforeTrim waits until the log servers Args.Nodes accept writes.
-	AwaitWritableBeforeTrim ActionID = "await-writable-before-trim"
-	// joinMetadataBeforeTrim adds Args.Nodes to the metadata store again.
-	joinMetadataBeforeTrim ActionID = "join-metadata-before-trim"
-	// reconfigureLogsBeforeTrim lets Args.Logs write to the restarted log servers.
-	reconfigureLogsBeforeTrim ActionID = "reconfigure-logs-before-trim"
-
-	// MoveLogWrites applies to Args.Logs, which write to nodes that are being removed, lost their
-	// data, or are not in the nodes configuration.
+	// MoveLogWrites gives Args.Logs a new segment, because the open one has an outdated replication
+	// or provider, or members that are being removed, lost their data, or are not in the nodes
+	// configuration. An empty list means all logs.
 	MoveLogWrites ActionID = "move-log-writes"
 
-	// ConfigureSnapshots applies when no snapshot repository is configured.
-	ConfigureSnapshots ActionID = "configure-snapshots"
 	// locateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
 	locateRecords ActionID = "locate-records"
-	// TrimUnderReplicatedLogs applies to Args.Partitions, whose logs have old segments with missing
-	// copies.
-	TrimUnderReplicatedLogs ActionID = "trim-under-replicated-logs"
-	// TrimLogs applies to Args.Partitions, whose logs have old segments that are otherwise intact.
+	// CheckSnapshotRepository applies when the capture does not show whether the workers share a
+	// snapshot repository.
+	CheckSnapshotRepository ActionID = "check-snapshot-repository"
+	// StartStandIn starts an empty log server under each of the ids Args.Nodes, which are not in the
+	// nodes configuration, so that their segments have a write quorum again. Measured with Restate
+	// 1.7.12 and 1.8.1, for removed nodes: the trim then succeeds, and no acknowledged write is
+	// lost. See segmentPrecondition for the open segments that a stand-in would damage.
+	StartStandIn ActionID = "start-stand-in"
+	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimNeed.
 	TrimLogs ActionID = "trim-logs"
-	// ConfigureSnapshotsIfMissing applies when the capture does not show whether a snapshot
-	// repository is configured.
-	ConfigureSnapshotsIfMissing ActionID = "configure-snapshots-if-missing"
 	// RepeatTrim trims the logs of Args.Partitions a second time. Measured with Restate 1.7.12 and
 	// 1.8.1: the first trim of a segment that a node has not read since its start usually does
 	// nothing, and reports success.
@@ -345,24 +375,29 @@ const (
 	// VerifyLogsTrimmed checks that Args.Logs were trimmed. An idle partition creates no new
 	// snapshot, so one attempt may not be enough.
 	VerifyLogsTrimmed ActionID = "verify-logs-trimmed"
+	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
+	CompactStorage ActionID = "compact-storage"
 
 	// ReplaceRestoredNode applies to Args.Nodes, whose disks may have been restored from older
-	// backups. Args.Text is the id of the node to replace first.
+	// backups.
 	ReplaceRestoredNode ActionID = "replace-restored-node"
-	// allowEmptyDiskAfterTrim applies to the log servers Args.Nodes, whose lost data is no longer
-	// needed.
-	allowEmptyDiskAfterTrim ActionID = "allow-empty-disk-after-trim"
-	// StartEmptyAfterTrim starts Args.Nodes with an empty data directory.
-	StartEmptyAfterTrim ActionID = "start-empty-after-trim"
-	// AwaitWritableAfterTrim waits until the log servers Args.Nodes accept writes.
-	AwaitWritableAfterTrim ActionID = "await-writable-after-trim"
-	// JoinMetadataAfterTrim adds Args.Nodes to the metadata store again.
-	JoinMetadataAfterTrim ActionID = "join-metadata-after-trim"
-	// reconfigureLogsAfterTrim lets Args.Logs write to the restarted log servers.
-	reconfigureLogsAfterTrim ActionID = "reconfigure-logs-after-trim"
+	// AllowEmptyDisk applies to the log servers Args.Nodes, which lost their data.
+	AllowEmptyDisk ActionID = "allow-empty-disk"
+	// StartEmpty starts Args.Nodes with an empty data directory.
+	StartEmpty ActionID = "start-empty"
+	// AwaitWritable waits until the log servers Args.Nodes accept writes.
+	AwaitWritable ActionID = "await-writable"
+	// JoinMetadataStore adds Args.Nodes to the metadata store after StartEmpty, or as its third
+	// member.
+	JoinMetadataStore ActionID = "join-metadata-store"
+	// UseAllLogServers gives Args.Logs new segments that include the log servers that are back.
+	UseAllLogServers ActionID = "use-all-log-servers"
 
 	// ContinueRemoval applies to Args.Nodes, which are down and were already drained.
 	ContinueRemoval ActionID = "continue-removal"
+	// RemoveStandIn follows StartStandIn. The stand-ins Args.Nodes join new nodesets within seconds,
+	// so the operator keeps them, or drains them before they stop.
+	RemoveStandIn ActionID = "remove-stand-in"
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
 	RecheckRemovable ActionID = "recheck-removable"
 	// StopNodes stops Args.Nodes, which are being removed and still running.

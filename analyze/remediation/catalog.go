@@ -1,5 +1,7 @@
 package remediation
 
+import "restate-lint/analyze/message"
+
 // Warnings that several actions share.
 const (
 	neverEmptyWarning   = "Never start an existing node with an empty data directory: its records would be lost."
@@ -13,26 +15,8 @@ const (
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
-// Instructions and warnings that replace those in the catalog for some arguments. See
-// action.instantiate and buildSteps.
-const (
-	repeatAfterRepairInstruction  = "After the repair, run {}. When it returns full results, take a new capture."
-	emptyDiskUnneededInstruction  = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
-	startEmptyUnneededInstruction = "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}."
-	brokenLinkInstruction         = "Find out why the connection between {other nodes} fails. " +
-		"Check the network link and the advertised-address of both nodes."
-	noRedirectInstruction = "Until connectivity is restored, expect some client requests to hang: " +
-		"{link start} and {link end} cannot forward requests to each other."
-	startKnownReleaseInstruction  = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
-	recreateOthersInstruction     = " The same applies to {other nodes}. Recreate one node at a time, and capture again after each."
-	onlyLostNodesInstruction      = " In the command, list only the nodes that are lost."
-	keepHostsAfterRestartsWarning = "After the restarts, keep the nodes that host {partition} running until this command succeeds: " +
-		"they hold the only copies of the data."
-	startInOrderInstruction  = "Start {nodes} first, then {other nodes}, with their existing data directories."
-	probeLocalInstruction    = "Check whether {any} is hung: the other nodes get no response from {it|them}. " + killHungInstruction
-	thirdMemberInstruction   = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
-	moveNamedLogsInstruction = "Reconfigure {log names}, so that new records go only to writable log servers."
-)
+// untestedNotice ends the instruction of an action that no test has run.
+const untestedNotice = "This step is untested: it has not been run on a test cluster."
 
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
 // fail, so the operator has to read their output.
@@ -44,26 +28,15 @@ const (
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
 )
 
-// Instructions and commands that are used more than once, mostly by actions that exist in two
-// phases.
+// Instructions and commands that are used more than once.
 const (
-	probeCommand                  = "restatectl --address {} status"
-	killHungInstruction           = "If {any} does not respond although its process is running, kill that process."
-	emptyDiskInstruction          = "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk."
-	killInvocationCommand         = "restate invocations kill "
-	allowEmptyDiskCommand         = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	configureSnapshotsInstruction = "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
-		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
-	trimInstruction       = "Create snapshots and trim the logs, so that the cluster no longer needs the old log segments."
+	probeCommand          = "restatectl --address {} status"
+	killHungInstruction   = "If {any} does not respond although its process is running, kill that process."
+	killInvocationCommand = "restate invocations kill "
+	allowEmptyDiskCommand = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
+	awaitWritableCommand  = "restatectl nodes list --extra"
 	trimCommand           = "restatectl snapshots create{partition args} --trim-log"
-	startEmptyInstruction = "If the old {disk is|disks are} permanently lost, " +
-		"make sure that the data {directory|directories} of {nodes} {is|are} empty, and start the {node|nodes}."
-	awaitWritableInstruction = "Wait until {nodes} {is|are} listed as Alive and read-write."
-	awaitWritableCommand     = "restatectl nodes list --extra"
-	useAllNodesInstruction   = "Reconfigure the logs so that they use all log servers again."
-	useAllNodesCommand       = "restatectl logs reconfigure{logs}"
-	joinMetadataInstruction  = "Add {nodes} to the metadata store again."
-	joinMetadataCommand      = "restatectl metadata-server add-node {ids}"
+	removableCommand      = "restate-lint capture | sh | restate-lint removable {ids} -"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
@@ -84,6 +57,13 @@ var catalog = []action{
 		id: RepairStoredDocument, phase: phasePreserve,
 		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
 			"Send them the saved file and this capture.",
+
+		effect: leavesOutcomeOpen,
+	},
+	{
+		id: StopWorkers, phase: phasePreserve, isGeneral: true, isUntested: true,
+
+		requires: requires(livenessIsKnown), effect: leavesOutcomeOpen, takesDown: stopsWorkers,
 	},
 	{
 		id: saveNodeState, phase: phasePreserve,
@@ -98,6 +78,8 @@ var catalog = []action{
 			"If its latest contents still exist, put them back. Otherwise send this capture to Restate's developers, " +
 			"and ask how to repair the store.",
 		verification: "A new capture shows no defect of the metadata store.",
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: compactEtcd, phase: phasePreserve,
@@ -116,6 +98,8 @@ var catalog = []action{
 		do:           "Clear the alarm. An etcd that is restored from a snapshot with the alarm needs this step too.",
 		command:      "etcdctl alarm disarm",
 		verification: "`etcdctl alarm list` prints nothing.",
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: restoreContentEncoding, phase: phasePreserve,
@@ -125,6 +109,8 @@ var catalog = []action{
 		warning:      "Do not restart any node until the header is restored: the node would fail to start.",
 		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
 		risk:         RiskRestart,
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: makeRoomForLogMetadata, phase: phasePreserve,
@@ -133,6 +119,8 @@ var catalog = []action{
 		warning:      "Do not restart any Restate node until then: its partitions would get no new leader.",
 		verification: "`restatectl partitions list` shows a leader for each partition.",
 		risk:         RiskRestart,
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: shrinkStoredDocument, phase: phasePreserve,
@@ -141,6 +129,8 @@ var catalog = []action{
 		warning:      "Do not restart any node until the {document} can be read again.",
 		verification: "`restatectl metadata get --key {}` prints the document.",
 		risk:         RiskRestart,
+
+		effect: leavesOutcomeOpen,
 	},
 
 	{
@@ -200,6 +190,8 @@ var catalog = []action{
 		command:      "restatectl provision{}",
 		warning:      "This command creates a new, empty cluster. Never run it if the cluster, or any of its data, already exists.",
 		verification: "`restatectl status` shows all nodes.",
+
+		vary: varyProvision,
 	},
 	{
 		id: joinCluster, phase: phaseReachCluster,
@@ -228,7 +220,17 @@ var catalog = []action{
 		command:    "restatectl metadata get -k nodes_config",
 		outputFile: "nodes_config.json",
 
-		mayReplacePlan: true,
+		isDone: areNodesCurrent,
+	},
+	{id: Recapture, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	{id: Inspect, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	{
+		id: CheckNodesOnline, phase: phaseInvestigate,
+		do: "Check that the nodes are online, because the next steps depend on them. " +
+			"If one is offline unexpectedly, capture the running cluster, and follow that report instead.",
+		command: "restatectl status",
+
+		effect: confirms,
 	},
 	{
 		id: ProbeNodes, phase: phaseInvestigate,
@@ -236,6 +238,8 @@ var catalog = []action{
 			"If {it|one of them} returns a status, it is running but isolated from its peers: restore connectivity first.",
 		command: probeCommand,
 		warning: noRestartWarning,
+
+		vary: varyProbe, forbidsRestart: ofAnyNode,
 	},
 	{
 		id: recoverFromSnapshots, phase: phaseInvestigate,
@@ -246,6 +250,8 @@ var catalog = []action{
 		id: CollectDataDirs, phase: phaseInvestigate,
 		do: "Add {a copy|copies} of the data {directory|directories} of {nodes} to the directory that you checked, then check it again. " +
 			"If {that disk is|those disks are} permanently lost, see `restate-lint recover --help`.",
+
+		effect: leavesOutcomeOpen,
 	},
 
 	{
@@ -253,19 +259,24 @@ var catalog = []action{
 		do:           "Restore the metadata store ({}), or the network connection to it.",
 		warning:      "Do not restart any node until the metadata store responds: the node would fail to start.",
 		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
+
+		effect: leavesOutcomeOpen, forbidsRestart: ofAnyNode,
 	},
 	{
 		id: RestoreNetwork, phase: phaseRestoreConnectivity,
 		do:           "Restore network connectivity. {network partition}",
 		warning:      noRestartWarning,
 		verification: verifyNoneOffline,
+
+		effect: effects(restoresNodes, leavesOutcomeOpen), forbidsRestart: ofAnyNode,
 	},
 
 	{
 		id: EndMetadataMigration, phase: phaseFixConfiguration,
 		do: "When the migration is complete, restart the nodes without --metadata-migration-mode.",
 
-		takesDown: restartsAnyNode,
+		takesDown: restartsNodes,
+		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
 		id: SetPartitionCount, phase: phaseFixConfiguration,
@@ -273,26 +284,17 @@ var catalog = []action{
 		command:      "restatectl config set --num-partitions COUNT",
 		warning:      "The number of partitions cannot be changed afterwards.",
 		verification: verifyAllHaveLeaders,
+
+		requires: requires(metadataIsWritable), effect: leavesOutcomeOpen,
 	},
 	{
 		id: RestoreNodeName, phase: phaseFixConfiguration,
 		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
-			"If the data directory of {other nodes} is still in base-dir, set node-name = {} on {nodes} and restart it, " +
-			"so that it becomes {other nodes} again. " +
-			"If the directory is gone, skip this step: the server would not start under the old name.",
+			"With the data directory of {other nodes} in base-dir, set node-name = {} on {nodes} and restart it, " +
+			"so that it becomes {other nodes} again.",
 		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
 
-		takesDown: restartsNodes,
-	},
-	{
-		id: RemoveReplacedNode, phase: phaseFixConfiguration,
-		do:      "If the data directory of {nodes} is gone, keep the new node-name and remove {nodes}. This command prints the steps.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
-	},
-	{
-		id: RemoveLeftoverNode, phase: phaseFixConfiguration,
-		do:      "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. This command prints the steps.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+		vary: varyNodeName, requires: restartPreconditions, effect: usesOldDisks, takesDown: restartsNodes,
 	},
 	{
 		id: CheckSnapshotDestination, phase: phaseFixConfiguration,
@@ -301,7 +303,8 @@ var catalog = []action{
 		warning:      "Do not delete any snapshot: another cluster may need it.",
 		verification: verifyAllHaveLeaders,
 
-		takesDown: restartsAnyNode,
+		takesDown: restartsNodes,
+		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
 		id: ChangeSnapshotDestination, phase: phaseFixConfiguration,
@@ -309,27 +312,29 @@ var catalog = []action{
 		warning:      "Do not delete any snapshot: the other cluster needs it.",
 		verification: verifyAllHaveLeaders,
 
-		takesDown: restartsAnyNode,
+		takesDown: restartsNodes,
+		requires:  requires(livenessIsKnown, restartIsAllowed), effect: effects(sharesRepository, leavesOutcomeOpen),
 	},
 	{
 		id: RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "If you still have the old {disk|disks} of {nodes}, restore {its|their} data: " +
-			"reattach the {disk|disks}, run the command below, start the {node|nodes}, and check a new capture. " +
-			"If the {disk is|disks are} gone, start at the next step instead.",
+		do: "Restore the data of {nodes}: reattach the {disk|disks}, run the command below, " +
+			"start the {node|nodes}, and check a new capture.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
+
+		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
 	{
 		id: EnableLogServerReads, phase: phaseFixConfiguration,
-		do: "If the data of {nodes} is intact, make it readable again: run this command, " +
+		do: "Make the data of {nodes} readable again: run this command, " +
 			"then start the {node with its|nodes with their} existing data {directory|directories}. " +
 			"Keep the {node|nodes} until the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
 		risk:    RiskCommand,
 
-		mayReplacePlan: true,
+		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
 	{
 		id: FixClock, phase: phaseFixConfiguration,
@@ -337,6 +342,7 @@ var catalog = []action{
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
 		warnKeepRunning: true,
+		effect:          restoresNodes,
 	},
 	{
 		id: DiagnoseDeadVerdict, phase: phaseFixConfiguration,
@@ -345,6 +351,7 @@ var catalog = []action{
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
 		warnKeepRunning: true,
+		effect:          restoresNodes,
 	},
 	{
 		id: probeOtherServers, phase: phaseFixConfiguration,
@@ -357,6 +364,8 @@ var catalog = []action{
 		do: "Stop {nodes}, and keep the data {directory|directories}. Start a node again only with its own data directory. " +
 			"Then ask Restate's developers whether foreign records have reached the logs: no tested repair is known for that.",
 		warning: "Until then, create no snapshot and trim no log: either would make foreign data permanent.",
+
+		isExclusive: true,
 	},
 	{
 		id: keepOneCluster, phase: phaseFixConfiguration,
@@ -364,6 +373,8 @@ var catalog = []action{
 			"On all other servers, set auto-provision = false and restart with an empty data directory, so that they join that cluster.",
 		warning:      "Back up each data directory before you empty it.",
 		verification: "`restatectl status` shows all nodes.",
+
+		isExclusive: true,
 	},
 	{
 		id: FixAddressPlaceholder, phase: phaseFixConfiguration,
@@ -373,13 +384,20 @@ var catalog = []action{
 
 		warnKeepRunning: true,
 		takesDown:       restartsNodes,
+		requires:        restartPreconditions, effect: restoresNodes,
 	},
+	{id: EditConfiguration, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{id: ManageServices, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{id: ChooseRelease, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{id: CheckVqueues, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
 
 	{
 		id: ConnectLogServers, phase: phaseFixReachability,
 		do: "Restore network connectivity between {nodes} and the log servers. " +
 			"All log servers are running, but too few are reachable to write records.",
 		verification: verifyAllHaveLeaders,
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: FixNodeReachability, phase: phaseFixReachability,
@@ -388,6 +406,7 @@ var catalog = []action{
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true,
+		vary:            varyReachability, effect: restoresNodes,
 	},
 	{
 		id: diagnoseHangingNode, phase: phaseFixReachability,
@@ -395,6 +414,7 @@ var catalog = []action{
 			"low memory or an attached debugger.",
 
 		warnKeepRunning: true,
+		effect:          restoresNodes,
 	},
 	{
 		id: DiagnoseFlakyNode, phase: phaseFixReachability,
@@ -402,6 +422,7 @@ var catalog = []action{
 			"Check for packet loss, which may affect only large packets, and for an overloaded machine.",
 
 		warnKeepRunning: true,
+		effect:          restoresNodes,
 	},
 	{
 		id: ConnectMetadataStore, phase: phaseFixReachability,
@@ -409,12 +430,14 @@ var catalog = []action{
 		warning: "Do not restart a node that cannot reach the metadata store: the node would fail to start.",
 
 		warnKeepRunning: true,
+		effect:          restoresNodes, forbidsRestart: ofOwnNodes,
 	},
 	{
 		id: ConnectIngresses, phase: phaseFixReachability,
 		do: "Find out why {nodes} cannot reach every partition leader. Check for a broken network link and for an overloaded machine.",
 
 		warnKeepRunning: true,
+		effect:          leavesOutcomeOpen,
 	},
 	{
 		id: captureOnNode, phase: phaseFixReachability,
@@ -422,12 +445,15 @@ var catalog = []action{
 			"then the problem is the connection from your machine to {it|them}.",
 		command:    "restate-lint capture | ssh NODE sh",
 		outputFile: "capture.tar",
+
+		effect: restoresNodes,
 	},
 	{
 		id: readCaptureError, phase: phaseFixReachability,
 		do: "Read the error that restatectl reported for {nodes} in capture.json. Then capture again.",
 
 		warnKeepRunning: true,
+		effect:          restoresNodes,
 	},
 
 	{
@@ -438,6 +464,9 @@ var catalog = []action{
 		id: RedirectRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"{link start} and {link end} cannot forward requests to each other, so requests to them may hang.",
+
+		vary: instructionIf(hasNoNodes, "Until connectivity is restored, expect some client requests to hang: "+
+			"{link start} and {link end} cannot forward requests to each other."),
 	},
 	{
 		id: UseWorkingIngresses, phase: phaseMitigate,
@@ -445,7 +474,7 @@ var catalog = []action{
 			"Test requests through {other nodes} timed out.",
 	},
 	{
-		id: expectTimeouts, phase: phaseMitigate,
+		id: ExpectTimeouts, phase: phaseMitigate,
 		do: "Until connectivity is restored, let clients retry through another node. " +
 			"No node is known to reach all partitions. These responded: {}.",
 	},
@@ -453,17 +482,23 @@ var catalog = []action{
 		id: RestoreWritable, phase: phaseMitigate,
 		do:      "{nodes} {is|are} read-only, which now leaves too few writable log servers. Make {nodes} writable again.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
+
+		requires: requires(metadataIsWritable), effect: effects(restoresNodes, matchesLogServers), isDone: areLogServersMatched,
 	},
 	{
 		id: moveToWritableServers, phase: phaseMitigate,
 		do:           "Reconfigure {log names}, so that new records go to the writable log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
+
+		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
 	},
 	{
 		id: UnfreezeLeadership, phase: phaseMitigate,
 		do:      "Unfreeze leader election for {partition}.",
 		command: "restatectl partitions {} unfreeze{exact partition args}",
+
+		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
 	{
 		id: KillInvocation, phase: phaseMitigate,
@@ -473,6 +508,9 @@ var catalog = []action{
 		command:      killInvocationCommand + "{}",
 		warning:      keepDataDirsWarning,
 		verification: verifyAllHaveLeaders,
+
+		effect: leavesOutcomeOpen,
+		vary:   varyKillInvocations, isSingular: true,
 	},
 
 	{
@@ -480,6 +518,8 @@ var catalog = []action{
 		do: "Check whether {any} is hung: query {it|them} from another node. " +
 			killHungInstruction,
 		command: probeCommand,
+
+		vary: varyHungProcess,
 	},
 	{
 		id: stopUnjoinedServer, phase: phaseStartNodes,
@@ -488,63 +528,89 @@ var catalog = []action{
 			"Then set its node-name to {}, depending on which node's data directory it uses. " +
 			"Only one of these nodes can run at that address.",
 		warning: "Do not run `restatectl provision`, even if the server asks for it: it would create a new, empty cluster.",
+
+		vary: varyUnjoinedServer,
 	},
 	{
 		id: StartAnyNode, phase: phaseStartNodes,
 		do:      "Start {any} with its existing data directory. Starting {this node|any one of them} is enough to end the outage.",
 		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: StartNodes, phase: phaseStartNodes,
 		do:      "Start {nodes} with {its|their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
+
+		vary:   varyStart,
+		effect: effects(restoresNodes, restoresOtherNodes), isDone: areNodesRestored,
 	},
 	{
 		id: AwaitStartup, phase: phaseStartNodes,
 		do: "Capture again in a minute. If {nodes} {is|are} still starting, " +
 			"look for the cause in {its server log|their server logs}.",
 		warning: "Do not restart a node that is starting.",
+
+		effect: leavesOutcomeOpen, forbidsRestart: ofOwnNodes,
 	},
 	{
 		id: FindOfflineNodes, phase: phaseStartNodes,
 		do:      "Find the nodes that are offline, and start them with their existing data directories. Then capture again.",
 		command: "restatectl status",
 		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: StartIfExited, phase: phaseStartNodes,
 		do:      "If the process on {any} has exited, start it with its existing data directory.",
 		warning: neverEmptyWarning,
+
+		effect: restoresNodes, isDone: areNodesRestored,
 	},
 	{
 		id: StartOtherNodes, phase: phaseStartNodes,
 		do: "Start any node that is still down.",
+
+		effect: restoresNodes,
 	},
 	{
 		id: freeDiskAndStart, phase: phaseStartNodes,
 		do:      "Free disk space on {nodes}, then start {it with its|them with their} existing data {directory|directories}.",
 		warning: keepDataDirsWarning,
+
+		vary: quoteExitErrors, effect: restoresNodes,
 	},
 	{
 		id: fixClusterName, phase: phaseStartNodes,
 		do:      "{nodes} {has|have} the wrong cluster name. Set cluster-name to the name of this cluster{}, and start the {node|nodes}.",
 		warning: neverEmptyWarning,
+
+		vary: varyClusterName, effect: restoresNodes,
 	},
 	{
 		id: startPreviousRelease, phase: phaseStartNodes,
 		do:      "Start {nodes} again with the release that {it|they} ran before. Then upgrade one minor release at a time.",
 		warning: neverEmptyWarning,
+
+		vary: varyPreviousRelease, effect: restoresNodes,
 	},
 	{
 		id: setAsideCorruptData, phase: phaseStartNodes,
 		do:      "Keep a copy of the data {directory|directories} of {nodes}, and replace the {node|nodes}: {its|their} files are damaged.",
 		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
+		vary:   quoteExitErrors,
 	},
 	{
 		id: fixLoggedError, phase: phaseStartNodes,
 		do: "Fix the error with which {nodes} exited, " +
 			"then start {it with its|them with their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
+
+		vary: quoteExitErrors, effect: restoresNodes,
 	},
 	{
 		id: AddMetadataAddresses, phase: phaseStartNodes,
@@ -556,6 +622,8 @@ var catalog = []action{
 		do:      "Check that all nodes are online. If a node exits after you start it, look for the cause in its server log.",
 		command: "restatectl status",
 		warning: "Do not stop {any} until all nodes are back online.",
+
+		vary: varyVerifyOnline, effect: confirms,
 	},
 
 	{
@@ -564,28 +632,35 @@ var catalog = []action{
 		warning: keepDataDirsWarning,
 	},
 	{
-		id: RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
+		id: RecallDrainedWorker, phase: phaseSnapshotBeforeRestart, isUntested: true,
 		do: "Reactivate {nodes} as {a worker|workers}, so that the partitions resume. " +
 			"{nodes} {was|were} drained, but probably still {has|have} the partition data.",
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 		verification: verifyAllHaveLeaders,
+
+		requires: requires(metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
+	},
+	{
+		// Measured with Restate 1.8.1: while workers restarted one at a time, replicas moved to the
+		// others and imported the old snapshots, which lost 21 of 82 acknowledged writes.
+		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
+		do: "Stop using the existing snapshots of {partition}: the logs seem to have been restored from an older backup. " +
+			"Stop all workers gracefully, at the same time. On each, set worker.snapshots.destination to the same new, empty location. " +
+			"Then start them all, and create snapshots. The first attempt may fail while the partitions start.",
+		command: "restatectl snapshots create",
+		warning: "Do not restart single workers, add a worker or delete a partition store before this step is done: " +
+			"a new replica would start from the wrong snapshot, and lose acknowledged writes.",
+		verification: verifySnapshotted,
+
+		requires: requires(livenessIsKnown, restartIsAllowed), effect: effects(sharesRepository, snapshotsAllPartitions),
+		takesDown: stopsWorkers, forbidsRestart: ofAnyNode,
 	},
 	{
 		id: ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
 		do:      "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
 		warning: gracefulStopWarning,
 
-		takesDown: restartsAnyNode,
-	},
-	{
-		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
-		do: "Stop using the existing snapshots of {partition}: the logs seem to have been restored from an older backup. " +
-			"On all workers, set worker.snapshots.destination to a new, empty location. Restart the workers one at a time, then create snapshots.",
-		command:      "restatectl snapshots create",
-		warning:      "Do not add a worker or delete a partition store before this step is done: a new replica would start from the wrong snapshot.",
-		verification: verifySnapshotted,
-
-		takesDown: restartsAnyNode,
+		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
 	{
 		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
@@ -593,6 +668,9 @@ var catalog = []action{
 		command:      "restatectl snapshots create{partition args}",
 		warning:      "Keep the nodes that host {partition} running until this command succeeds: they hold the only copies of the data.",
 		verification: verifySnapshotted,
+
+		vary: varySnapshotWarning, requires: requires(snapshotsMatchLogs, repositoryMayBeShared),
+		effect: createsSnapshots, isDone: areSnapshotsCreated,
 	},
 
 	{
@@ -601,6 +679,7 @@ var catalog = []action{
 		verification: "Requests get a response again.",
 
 		takesDown: restartsNodes,
+		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
 		id: DiagnoseCrashLoop, phase: phaseRepairNodes,
@@ -609,6 +688,7 @@ var catalog = []action{
 		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
 
 		warnKeepRunning: true,
+		effect:          restoresNodes,
 	},
 	{
 		id: RenewGeneration, phase: phaseRepairNodes,
@@ -617,6 +697,7 @@ var catalog = []action{
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
+		requires: restartPreconditions, effect: restoresNodes,
 	},
 	{
 		id: FreeDiskSpace, phase: phaseRepairNodes,
@@ -625,6 +706,7 @@ var catalog = []action{
 		verification: "`restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers'` shows true for {nodes}.",
 
 		warnKeepRunning: true, takesDown: restartsNodes,
+		requires: restartPreconditions, effect: restoresNodes,
 	},
 	{
 		id: AddLogServerRole, phase: phaseRepairNodes,
@@ -632,6 +714,7 @@ var catalog = []action{
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
 		warnKeepRunning: true, takesDown: restartsNodes,
+		requires: restartPreconditions, effect: restoresNodes,
 	},
 	{
 		id: RejoinMetadataStore, phase: phaseRepairNodes,
@@ -640,6 +723,13 @@ var catalog = []action{
 		command:      "restatectl metadata-server remove-node {ids}",
 		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
+
+		requires: requires(metadataIsWritable), effect: restoresNodes, isSingular: true,
+	},
+	{
+		id: RestartWithChange, phase: phaseRepairNodes, isGeneral: true,
+
+		requires: restartPreconditions, effect: leavesOutcomeOpen, takesDown: restartsNodes,
 	},
 
 	{
@@ -647,6 +737,8 @@ var catalog = []action{
 		do:           "Reconfigure {log names} to resume writes now, or wait up to 75 seconds for the automatic retry.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
+
+		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
 	},
 
 	{
@@ -662,16 +754,30 @@ var catalog = []action{
 			"It creates a new, empty cluster with the same name.",
 	},
 	{
+		id: RemoveReplacedNode, phase: phaseHandlePermanentLoss,
+		do:      "Keep the new node-name, and remove {nodes}. This command prints the steps.",
+		command: removableCommand,
+
+		effect: leavesOutcomeOpen,
+	},
+	{
+		id: RemoveLeftoverNode, phase: phaseHandlePermanentLoss,
+		do:      "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. This command prints the steps.",
+		command: removableCommand,
+	},
+	{
 		id: RemoveDisabledNode, phase: phaseHandlePermanentLoss,
 		do: "Remove {nodes}: {it|they} cannot start again, because {its log server is|their log servers are} disabled. " +
 			"This command prints the steps.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+		command: removableCommand,
 	},
 	{
 		id: ReplaceLostNode, phase: phaseHandlePermanentLoss,
 		do: "If {any} is permanently lost or its data is corrupt, add a new node to replace it. " +
 			"Then run this command, which prints the steps to remove the old node.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+		command: removableCommand,
+
+		vary: appendIf(hasSeveralNodes, "In the command, list only the nodes that are lost."),
 	},
 	{
 		id: RecreateLostNode, phase: phaseHandlePermanentLoss,
@@ -682,6 +788,9 @@ var catalog = []action{
 			"Before you run it, start all other nodes. After the command, a record is permanently lost unless a running node has a copy.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
 		risk:         RiskCommand,
+
+		vary:     appendIf(hasOtherNodes, "The same applies to {other nodes}. Recreate one node at a time, and capture again after each."),
+		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: effects(restoresNodes, restoresOtherNodes), isSingular: true,
 	},
 
 	{
@@ -689,29 +798,44 @@ var catalog = []action{
 		do: "Make {nodes} read-only until {it has|they have} a location. " +
 			"Restate cannot select a nodeset while a read-write log server has no zone.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+
+		requires: requires(metadataIsWritable), effect: effects(drainsLogServers, matchesLogServers),
 	},
 	{
 		id: LowerLogReplication, phase: phaseReopenLogs,
-		do:      "Lower the log replication to a value that the log servers can satisfy.",
-		command: "restatectl config set --log-replication '{}'",
+		do:      "Lower the log replication to a value that suits the log servers.",
+		command: "restatectl config set --log-replication {replication}",
+		warning: "New records then have fewer copies. To keep the replication, add log servers instead.",
+		risk:    RiskRedundancy,
+
+		vary: varyLowerReplication, requires: requires(metadataIsWritable), effect: matchesLogServers, isDone: areLogServersMatched,
+		isSingular: true,
 	},
 	{
-		id: RepairLogMetadata, phase: phaseReopenLogs,
-		do: "Ask Restate's developers to help repair the log metadata. " +
-			"No command can reopen {log names}, because sealing requires nodes that are not in the nodes configuration.",
+		id: LowerPartitionReplication, phase: phaseReopenLogs,
+		do:      "Lower the partition replication to a value that the workers can satisfy.",
+		command: "restatectl config set --partition-replication {replication}",
+		warning: "Each partition then has fewer replicas. To keep the replication, add workers instead.",
+		risk:    RiskRedundancy,
+
+		vary: varyLowerReplication, requires: requires(metadataIsWritable), effect: matchesWorkers, isDone: areWorkersMatched,
+		isSingular: true,
 	},
 	{
 		id: ReopenLogs, phase: phaseReopenLogs,
 		do:           "Optionally, reconfigure {log names} to open a new segment now.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
+
+		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
 	},
 
 	{
 		id: StartNewerRelease, phase: phaseRecoverPartitions,
 		do: "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data directories.",
 
-		takesDown: restartsAnyNode,
+		takesDown: restartsNodes,
+		requires: restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
 		id: VerifyPartitionsActive, phase: phaseRecoverPartitions,
@@ -725,28 +849,37 @@ var catalog = []action{
 		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
 
 		warnKeepRunning: true,
+		effect:          leavesOutcomeOpen,
 	},
 	{
 		id: UndoDowngrade, phase: phaseRecoverPartitions,
 		do: "If the servers were downgraded, restart all nodes on the newer release.",
 
-		takesDown: restartsAnyNode,
+		takesDown: restartsNodes,
+		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
 		id: DiagnosePartitionStart, phase: phaseRecoverPartitions,
 		do:      "Search the server logs for the error that keeps {partition} from starting.",
 		warning: keepDataDirsWarning,
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: FixReplicaError, phase: phaseRecoverPartitions,
 		do:           "Fix the error that keeps a replica of {partition} from starting.",
 		warning:      keepDataDirsWarning,
 		verification: "`restatectl partitions list` shows all replicas as Active.",
+
+		effect: leavesOutcomeOpen,
+		vary:   quoteReplicaErrors,
 	},
 	{
 		id: AwaitNewLeaders, phase: phaseRecoverPartitions,
 		do:      "Check the partitions again in a minute: a new leader may have taken over by then.",
 		command: "restatectl partitions list",
+
+		effect: leavesOutcomeOpen,
 	},
 	{
 		id: RestartNodes, phase: phaseRecoverPartitions,
@@ -755,6 +888,7 @@ var catalog = []action{
 		verification: verifyAllHaveLeaders,
 
 		takesDown: restartsNodes,
+		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 
 	{
@@ -762,30 +896,76 @@ var catalog = []action{
 		do: "Reactivate {nodes} as {a worker|workers}: partitions still depend on {it|them}. " +
 			"If you need to remove the {node|nodes}, start another worker first, then capture again.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
+
+		requires: requires(metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
 	},
 	{
 		id: AddNode, phase: phasePrepareRemoval,
 		do: "Add a replacement node: {}.",
+
+		effect: effects(matchesLogServers, matchesWorkers), isSingular: true,
 	},
 	{
-		id: ConfigureSnapshotsBeforeDrain, phase: phasePrepareRemoval,
-		do: configureSnapshotsInstruction,
+		id: AddLogServer, phase: phasePrepareRemoval,
+		do: "Add log servers, until there are enough for the log replication. Give them other zones or regions if it constrains those.",
 
-		takesDown: restartsAnyNode,
+		effect: matchesLogServers, isDone: areLogServersMatched,
+	},
+	{
+		id: AddWorker, phase: phasePrepareRemoval,
+		do: "Add a worker, or as many as the partition replication needs. Give them other zones or regions if it constrains those.",
+
+		effect: matchesWorkers, isDone: areWorkersMatched,
+	},
+	{
+		id: ConfigureSnapshots, phase: phasePrepareRemoval,
+		do: "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
+			"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time.",
+
+		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
 	{
 		id: ReplicateLogs, phase: phasePrepareRemoval,
-		do:      "Switch to replicated logs. Use a replication above 1 if there are enough log servers.",
-		command: "restatectl config set --log-provider replicated --log-replication 1",
+		do:      "Switch to replicated logs.",
+		command: "restatectl config set --log-provider replicated --log-replication {replication}",
+
+		requires: requires(metadataIsWritable), effect: matchesLogServers, isSingular: true,
+	},
+	{
+		id: RaiseReplication, phase: phasePrepareRemoval,
+		do:           "Raise the replication of the logs and the partitions.",
+		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
+		verification: "After a while, `restatectl logs list` shows the new replication for each log.",
+
+		requires: requires(metadataIsWritable, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
+		effect:   effects(matchesLogServers, matchesWorkers), isSingular: true,
+	},
+	{
+		id: RaisePartitionReplication, phase: phasePrepareRemoval,
+		do:      "Raise the partition replication.",
+		command: "restatectl config set --partition-replication {replication}",
+
+		requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
+	},
+	{
+		id: ReconfigurePartitions, phase: phasePrepareRemoval,
+		do:      "On Restate 1.4 to 1.7.2, run this command for each of {partition}. Later releases do that automatically.",
+		command: "restatectl partitions reconfigure --id {}",
+
+		vary: varyFirstPartition, requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
 	},
 	{
 		id: AddMetadataMember, phase: phasePrepareRemoval,
-		do:      "Add {nodes} to the metadata store as a replacement member.",
+		do:      "Add {nodes} to the metadata store.",
 		command: "restatectl metadata-server add-node {ids}",
+
+		requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
 	{
 		id: AddMetadataServer, phase: phasePrepareRemoval,
 		do: "Start another node with the metadata-server role. The last metadata server cannot be removed.",
+
+		effect: confirms,
 	},
 
 	{
@@ -794,42 +974,50 @@ var catalog = []action{
 		command: "restatectl metadata-server remove-node {ids}",
 		warning: "First check that `restatectl status` lists the remaining metadata servers as Member and online. " +
 			"If they are not, the removal can break the metadata quorum.",
-	},
-	{
-		id: RemoveMetadataMemberLater, phase: phaseDrain,
-		do:      "When all nodes are back online, capture again to get the command that removes {nodes} from the metadata store.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
-		warning: "Removing {nodes} from the metadata store any earlier would break the metadata quorum.",
+
+		requires: requires(metadataIsWritable, quorumSurvivesRemoval), effect: leavesMetadataStore, isDone: haveLeftMetadataStore,
 	},
 	{
 		id: DrainLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+
+		requires: requires(metadataIsWritable, logServersSuffice), effect: drainsLogServers,
 	},
 	{
 		id: DrainFormerLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only. Without the log-server role, {it is|they are} still selected for new log segments.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+
+		requires: requires(metadataIsWritable, logServersSuffice), effect: drainsLogServers,
 	},
 	{
 		id: DrainWorker, phase: phaseDrain,
 		do:      "Drain {nodes}, so that {its|their} partitions move to other nodes.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
+
+		requires: requires(metadataIsWritable, partitionsCanBeRebuilt, workersSuffice), effect: drainsWorkers,
 	},
 	{
 		id: UnpinLeader, phase: phaseDrain,
 		do:      "Unpin the {leader|leaders} of {partition}.",
 		command: "restatectl partitions {} unpin{exact partition args}",
+
+		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
 	{
 		id: UnfreezePlacement, phase: phaseDrain,
 		do:      "Unfreeze the placement of {partition}, so that the replicas can move to other nodes.",
 		command: "restatectl partitions placement unfreeze{exact partition args}",
+
+		requires: requires(metadataIsWritable), effect: unfreezesPlacement,
 	},
 	{
 		id: AwaitPartitionsMoved, phase: phaseDrain,
 		do:      "Wait until no partition runs on {nodes}.",
 		command: "restatectl partitions list",
+
+		requires: requires(workersAreLeaving, workersSuffice, placementIsFree), effect: confirms,
 	},
 	{
 		id: AwaitActiveReplicas, phase: phaseDrain,
@@ -837,34 +1025,8 @@ var catalog = []action{
 		command:      "restatectl partitions list",
 		warning:      keepDataDirsWarning,
 		verification: "Every replica has the status Active.",
-	},
 
-	{
-		id: AllowEmptyDiskBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do:      emptyDiskInstruction,
-		command: allowEmptyDiskCommand,
-		warning: "Keep the other log servers and their disks until a later step has trimmed the logs: " +
-			"they may hold the only copy of some records.",
-	},
-	{
-		id: StartEmptyBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do: startEmptyInstruction,
-	},
-	{
-		id: AwaitWritableBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do:      awaitWritableInstruction,
-		command: awaitWritableCommand,
-	},
-	{
-		id: joinMetadataBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do:      joinMetadataInstruction,
-		command: joinMetadataCommand,
-	},
-	{
-		id: reconfigureLogsBeforeTrim, phase: phaseRejoinBeforeTrim,
-		do:           useAllNodesInstruction,
-		command:      useAllNodesCommand,
-		verification: verifyReconfigured,
+		requires: requires(partitionsCanBeRebuilt), effect: confirms,
 	},
 
 	{
@@ -872,14 +1034,11 @@ var catalog = []action{
 		do:           "Reconfigure the logs, so that new records go only to writable log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
+
+		vary:     instructionIf(hasLogs, "Reconfigure {log names}, so that new records go only to writable log servers."),
+		requires: requires(metadataIsWritable, logsAreComplete, logsCanBeSealed, segmentCanBePlaced), effect: movesLogs, isDone: areLogsMoved,
 	},
 
-	{
-		id: ConfigureSnapshots, phase: phaseTrim,
-		do: configureSnapshotsInstruction,
-
-		takesDown: restartsAnyNode,
-	},
 	{
 		id: locateRecords, phase: phaseTrim,
 		do: "Check which other nodes have the older log records that {nodes} lacks. " +
@@ -887,29 +1046,41 @@ var catalog = []action{
 		command: "restatectl replicated-loglet digest {}",
 	},
 	{
-		id: TrimUnderReplicatedLogs, phase: phaseTrim,
-		do:           trimInstruction,
-		command:      trimCommand,
-		warning:      keepLogServersWarning,
-		verification: verifySnapshotted,
+		id: StartStandIn, phase: phaseTrim,
+		do: "Without {nodes}, some segments have no write quorum, so they cannot be trimmed or replaced. " +
+			"Start a stand-in {for it|for each}: a new server with an empty data directory, a new node-name, " +
+			"roles = [\"log-server\"], and force-node-id set to the number in {its|the} id.",
+		command: awaitWritableCommand,
+		warning: "A stand-in has none of the old records, although Restate counts it as a member. " +
+			"Keep the other log servers and their disks until a later step has trimmed the logs.",
+		verification: "The command lists {nodes} as Alive and read-write.",
+		risk:         RiskRedundancy,
+
+		vary: varyStandIn, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: restoresNodes,
+		then: followedBy(RemoveStandIn),
+	},
+	{
+		id: CheckSnapshotRepository, phase: phaseTrim,
+		do: "Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. " +
+			"If they do not, set it on all of them, and restart them one at a time.",
+
+		vary: varyRepositoryCheck, requires: requires(restartIsAllowed), effect: sharesRepository, takesDown: restartsNodes,
 	},
 	{
 		id: TrimLogs, phase: phaseTrim,
-		do:           trimInstruction,
+		do:           "Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.",
 		command:      trimCommand,
 		verification: verifySnapshotted,
-	},
-	{
-		id: ConfigureSnapshotsIfMissing, phase: phaseTrim,
-		do: "If restatectl reports that no snapshot repository is configured, " +
-			"set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.",
 
-		takesDown: restartsAnyNode,
+		vary: varyTrim, requires: requires(metadataIsWritable, logsAreComplete, trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
+		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, then: followedBy(RepeatTrim, VerifyLogsTrimmed),
 	},
 	{
 		id: RepeatTrim, phase: phaseTrim,
 		do:      "Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.",
 		command: trimCommand,
+
+		requires: requires(trimHasWriteQuorums, repositoryIsShared), effect: trimsLogs,
 	},
 	{
 		id: VerifyLogsTrimmed, phase: phaseTrim,
@@ -917,68 +1088,112 @@ var catalog = []action{
 			"This can take several rounds if Restate retains more than one snapshot.",
 		command: "restatectl logs describe{log args}",
 	},
+	{
+		id: CompactStorage, phase: phaseTrim,
+		do:           "Free the disk space of the trimmed records. A node that gets few writes does not do that by itself.",
+		command:      "restatectl storage compact",
+		verification: "The command prints \"0 failed\".",
+
+		requires: requires(logsAreTrimmed), effect: confirms,
+	},
 
 	{
-		id: ReplaceRestoredNode, phase: phaseRejoinAfterTrim,
+		id: ReplaceRestoredNode, phase: phaseRejoin,
 		do: "If the disk of {any} was restored from an older backup, start a new node to replace it, " +
 			"then get the steps to remove the old node. A node that started with an empty disk can stay.",
 		command: "restate-lint capture | sh | restate-lint removable {} -",
 		warning: "Replace only one node at a time. After you stop a node, never start it again with the restored data directory.",
+
+		vary: varyFirstNode,
 	},
 	{
-		id: allowEmptyDiskAfterTrim, phase: phaseRejoinAfterTrim,
-		do:      emptyDiskInstruction,
+		id: AllowEmptyDisk, phase: phaseRejoin,
+		do:      "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only after the logs are trimmed. Running it earlier can lose records.",
 		risk:    RiskCommand,
+
+		vary: varyEmptyDisk, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: allowsEmptyDisks,
 	},
 	{
-		id: StartEmptyAfterTrim, phase: phaseRejoinAfterTrim,
-		do: startEmptyInstruction,
+		id: StartEmpty, phase: phaseRejoin,
+		do: "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
+
+		requires: requires(mayRejoinEmpty), effect: restoresNodes,
 	},
 	{
-		id: AwaitWritableAfterTrim, phase: phaseRejoinAfterTrim,
-		do:      awaitWritableInstruction,
+		id: AwaitWritable, phase: phaseRejoin,
+		do:      "Wait until {nodes} {is|are} listed as Alive and read-write.",
 		command: awaitWritableCommand,
 	},
 	{
-		id: JoinMetadataAfterTrim, phase: phaseRejoinAfterTrim,
-		do:      joinMetadataInstruction,
-		command: joinMetadataCommand,
+		id: JoinMetadataStore, phase: phaseRejoin,
+		do:      "Add {nodes} to the metadata store again.",
+		command: "restatectl metadata-server add-node {ids}",
+
+		vary: varyJoin, requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
 	{
-		id: reconfigureLogsAfterTrim, phase: phaseRejoinAfterTrim,
-		do:           useAllNodesInstruction,
-		command:      useAllNodesCommand,
+		id: UseAllLogServers, phase: phaseRejoin,
+		do:           "Reconfigure the logs so that they use all log servers again.",
+		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
+
+		requires: requires(metadataIsWritable, logsAreComplete, segmentCanBePlaced), effect: movesLogs,
 	},
 
 	{
 		id: ContinueRemoval, phase: phaseRemove,
 		do: "Finish removing {nodes} from the cluster: {it has|they have} already been drained. " +
 			"This command prints the remaining steps. Keep the {disk|disks} until those steps are done.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+		command: removableCommand,
+	},
+	{
+		id: RemoveStandIn, phase: phaseRemove,
+		do: "Keep {nodes} as {a log server|log servers}, or remove {it|them} again. " +
+			"{It holds|They hold} new records by now, so do not just stop {it|them}. This command prints the steps.",
+		command: removableCommand,
 	},
 	{
 		id: RecheckRemovable, phase: phaseRemove,
 		do: "Capture the cluster and check again. " +
 			"Once {nodes} can be removed safely, the report shows the command for the removal.",
-		command: "restate-lint capture | sh | restate-lint removable {ids} -",
+		command: removableCommand,
 	},
 	{
 		id: StopNodes, phase: phaseRemove,
 		do: "Stop {nodes}.",
 
 		takesDown: stopsNodes,
+		requires:  requires(livenessIsKnown, nodesAreUnused), effect: confirms,
 	},
 	{
 		id: RemoveNodes, phase: phaseRemove,
 		do:      "Remove {nodes} from the cluster.",
 		command: "restatectl nodes remove --nodes {ids}",
+
+		requires: requires(metadataIsWritable, nodesAreUnused), effect: confirms,
 	},
 	{
 		id: RepeatRequest, phase: phaseRecapture,
-		do:           "Repeat {}. Once it succeeds, take a new capture.",
+		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
 		verification: "The command prints neither an error nor \"WARNING (partial results)\".",
 	},
+	{id: CaptureAgain, phase: phaseRecapture, isGeneral: true},
+	{
+		id: NoKnownRepair, phase: phaseRemainder,
+		do: "No running replica has the missing records of {partition}.",
+
+		vary: varyNoKnownRepair, effect: leavesOutcomeOpen,
+	},
+}
+
+// followedBy returns the value of action.then for actions that take the same arguments.
+func followedBy(ids ...ActionID) func(message.Args) Needs {
+	return func(args message.Args) (needs Needs) {
+		for _, id := range ids {
+			needs = append(needs, id.For(args))
+		}
+		return needs
+	}
 }

@@ -20,13 +20,13 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 		if a.phase < previous {
 			t.Errorf("action %s has phase %d, but follows an action of phase %d", a.id, a.phase, previous)
 		}
-		if catalogIndex[a.id] != i {
+		if entries[a.id].index != i {
 			t.Errorf("action %s is listed twice", a.id)
 		}
 		previous = a.phase
 	}
 	for fault, id := range actionByFault {
-		if _, listed := catalogIndex[id]; !listed {
+		if entries[id] == nil {
 			t.Errorf("action %s for fault %s is not in the catalog", id, fault)
 		}
 	}
@@ -36,16 +36,20 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 func TestCatalog_RendersSentences(t *testing.T) {
 	sentences := regexp.MustCompile("^[A-Z`][^{}?]*\\.$")
 	label := regexp.MustCompile(`\b(Warning|Run|Verify):`)
+	m := Diagnose(new(snapshots.Snapshot)).capturedModel()
 	for _, a := range catalog {
+		if a.isGeneral {
+			continue
+		}
 		for _, nodes := range [][]cluster.NodeID{{1}, {1, 2}} {
 			args := message.Args{
 				Nodes: nodes, Groups: [][]cluster.NodeID{{3, 4}, nodes}, Logs: []cluster.LogID{0},
-				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text",
+				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text", Replication: cluster.Replication{Node: 2},
 			}
-			if a.id == RedirectRequests || a.id == AddMetadataAddresses {
+			if a.id == RedirectRequests || a.id == AddMetadataAddresses || a.id == RestoreNodeName {
 				args.OtherNodes = []cluster.NodeID{3, 4}
 			}
-			step := a.instantiate(new(snapshots.Snapshot), args, nodes).Text()
+			step := a.instantiate(&m, &Need{Action: a.id, Args: args}).Text()
 			for _, text := range []string{step.Do, step.Warning, step.Verification} {
 				if text != "" && (!sentences.MatchString(text) || label.MatchString(text)) {
 					t.Errorf("action %s: %q is not a plain sentence", a.id, text)
@@ -65,8 +69,24 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 		AddMetadataAddresses, StopForeignNodes}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
-		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.id); want != (a.takesDown != 0) {
+		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.id); !a.isGeneral && want != (a.takesDown != 0) {
 			t.Errorf("action %s has the downtime kind %d, but the instruction %q", a.id, a.takesDown, a.do)
+		}
+	}
+}
+
+// An action that takes nodes down, or whose command changes the cluster, declares its preconditions
+// and its effect.
+func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
+	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|nodes remove|reconfigure|unfreeze|unpin|compact)`)
+	for _, a := range catalog {
+		if (a.takesDown != 0 || changes.MatchString(string(a.command))) && (len(a.requires) == 0 || a.effect == nil) {
+			t.Errorf("action %s has %d preconditions, and an effect: %t", a.id, len(a.requires), a.effect != nil)
+		}
+		for _, p := range a.requires {
+			if p.obstacle == nil || p.check != "" && entries[p.check].effect == nil {
+				t.Errorf("a precondition of %s has no obstacle, or a check without an effect", a.id)
+			}
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -20,14 +21,16 @@ var (
 	// never start with that data again.
 	startActions  = []remediation.ActionID{remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited}
 	retireActions = []remediation.ActionID{remediation.RemoveDisabledNode, remediation.RemoveLeftoverNode,
-		remediation.ReplaceRestoredNode, remediation.StartEmptyAfterTrim, remediation.StartEmptyBeforeTrim}
+		remediation.ReplaceRestoredNode, remediation.StartEmpty}
 	// restartActions restart running nodes: all of them, if the step names none.
 	restartActions = []remediation.ActionID{
 		remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName,
 		remediation.FixAddressPlaceholder, remediation.RestartNodes, remediation.CheckSnapshotDestination,
 		remediation.ChangeSnapshotDestination,
-		remediation.ConfigureSnapshotsBeforeDrain, remediation.ConfigureSnapshots, remediation.StartNewerRelease, remediation.UndoDowngrade,
+		remediation.ConfigureSnapshots, remediation.StartNewerRelease, remediation.UndoDowngrade,
 	}
+	// standInActions name nodes that are not registered.
+	standInActions = []remediation.ActionID{remediation.StartStandIn, remediation.RemoveStandIn}
 	// connectivityActions must be complete before any node restarts.
 	connectivityActions = []remediation.ActionID{remediation.ProbeNodes, remediation.RestoreNetwork, remediation.RestoreMetadataStore}
 )
@@ -52,10 +55,11 @@ func TestPlan_StepsAreConsistent(t *testing.T) {
 	}
 }
 
-func TestActionSet_ConnectivityPrecedesRestarts(t *testing.T) {
+func TestPlan_ConnectivityPrecedesRestarts(t *testing.T) {
 	for _, restart := range restartActions {
 		for _, first := range connectivityActions {
-			if steps := (remediation.ActionSet{restart: message.Nodes(1), first: message.Nodes(1)}).Steps(new(snapshots.Snapshot)); steps[0].Action != first {
+			args := message.Args{Nodes: []cluster.NodeID{1}, OtherNodes: []cluster.NodeID{2}}
+			if steps := stepsFor(remediation.Diagnose(new(snapshots.Snapshot)), restart.For(args), first.For(args)); steps[0].Action != first {
 				t.Errorf("action %s restarts nodes, but precedes action %s", restart, first)
 			}
 		}
@@ -70,9 +74,13 @@ func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *remediat
 		t.Errorf("%s without %v: %s: %q\n%s", s.Name, diagnosis.Unresponsive, why, step.Do,
 			strings.Join(remediation.FormatSteps(diagnosis.Steps, "# "), "\n"))
 	}
+	for _, violation := range invariant.CheckSteps(&diagnosis.Status, diagnosis.Steps) {
+		t.Errorf("%s without %v: %s", s.Name, diagnosis.Unresponsive, violation)
+	}
 	for i := range diagnosis.Steps {
 		step := &diagnosis.Steps[i]
-		if missing := findUnknownReference(t, s, step); missing != "" && !strings.Contains(diagnosis.Headline.String(), missing) {
+		if missing := findUnknownReference(t, s, step); missing != "" && !slices.Contains(standInActions, step.Action) &&
+			!strings.Contains(diagnosis.Headline.String(), missing) {
 			fail(step, "there is no "+missing)
 		}
 		for k := range diagnosis.Steps {
@@ -122,8 +130,10 @@ func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *remediation.S
 }
 
 func TestStep_EqualComparesArguments(t *testing.T) {
+	healthy := new(snapshots.Snapshot)
 	step := func(action remediation.ActionID, args message.Args) remediation.Step {
-		return remediation.ActionSet{action: args}.Steps(new(snapshots.Snapshot))[0]
+		steps := stepsFor(remediation.Diagnose(healthy), action.For(args))
+		return steps[len(steps)-1]
 	}
 	reopen, wait := step(remediation.ReopenLogs, message.Logs(1, 2)), step(remediation.EndSequencerBackoff, message.Logs(1, 2))
 	if !reopen.Equal(step(remediation.ReopenLogs, message.Logs(1, 2))) ||
@@ -134,9 +144,14 @@ func TestStep_EqualComparesArguments(t *testing.T) {
 		t.Error("commands are the same if their templates and their arguments are")
 	}
 	// Rendered text lists at most eight nodes.
-	some, others := step(remediation.StopNodes, message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(remediation.StopNodes,
+	some, others := step(remediation.StartNodes, message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(remediation.StartNodes,
 		message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 10))
 	if some.Text() != others.Text() || some.Do.Equal(others.Do) {
 		t.Errorf("%q and %q read alike, and are about other nodes", some.Do, others.Do)
 	}
+}
+
+// stepsFor returns the plan for needs alone.
+func stepsFor(d *remediation.Diagnosis, needs ...remediation.Need) []remediation.Step {
+	return d.Plan(remediation.Request{Needs: needs}).Steps
 }

@@ -1,13 +1,13 @@
 // Package remediation plans the steps that an operator takes to repair a cluster.
 //
-// Plan is a function from a health.Status to a list of steps. Each step instantiates an action
-// from a catalog, and each action belongs to a phase that determines its position in the list:
-// connectivity is restored before any node restarts, and logs are trimmed before a node is removed.
-// Rules and commands that recommend their own steps select them from the same catalog, through an
-// ActionSet.
+// The conditions of a cluster, the findings of rules and the commands state Needs: actions of a
+// catalog, with the nodes, logs or partitions that they apply to. Diagnosis.Plan merges and orders
+// them into one Plan, of which each of them gets its part.
 //
-// A step that stops or restarts nodes declares them as its Downtime, and is simulated before it is
-// printed. It then warns of what becomes unavailable, and a plan postpones it if that helps.
+// Each action that can do harm declares its preconditions and its effect. The planner runs the plan
+// on a model of the cluster, and inserts the steps that establish or check a precondition. If there
+// are none, the plan says what remains unrepaired. A step that stops or restarts nodes warns of what
+// becomes unavailable meanwhile.
 package remediation
 
 import (
@@ -23,10 +23,12 @@ import (
 // embedded because reports encode both as one JSON object.
 type Diagnosis struct {
 	health.Status
-	// Steps is the result of Plan for the status.
-	Steps []Step `json:"steps"`
+	// Steps and LaterSteps are those of a Plan. Diagnose plans for the conditions of the status, and
+	// package analyze adds the findings.
+	Steps      []Step `json:"steps"`
+	LaterSteps []Step `json:"later_steps,omitempty"`
 
-	simulator *simulator // nil in a decoded diagnosis until Simulate is called
+	simulator *simulator // nil until the first plan
 }
 
 // Diagnose assesses a capture as health.Assess does, with the nodes assumedDown treated as failed,
@@ -39,8 +41,7 @@ func Diagnose(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Diagnosis {
 // capture.
 func DiagnoseEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Diagnosis {
 	d := &Diagnosis{Status: *health.AssessEvidence(e, assumedDown...)}
-	d.simulator = newSimulator(&d.Status)
-	d.Steps = planWith(d.simulator)
+	d.Steps = d.Plan(d.Requests()...).Steps
 	return d
 }
 
@@ -52,36 +53,20 @@ func (d *Diagnosis) With(reported ...health.Condition) *Diagnosis {
 	return &degraded
 }
 
-// StepsFor returns the steps that repair one impaired node of the diagnosed cluster.
-func (d *Diagnosis) StepsFor(impaired *health.Impairment) []Step {
-	tasks := []task{faultTask(&d.Status, impaired.Fault, impaired.Node)}
-	logged, _ := exitErrorTasks(d.Evidence().Snapshot, []cluster.NodeID{impaired.Node})
-	if impaired.Fault == health.FaultCrashLoop && len(logged) > 0 {
-		tasks = logged
-	}
-	return buildSteps(d.Evidence().Snapshot, tasks, d.Details().MustKeepRunning)
-}
-
-// ConnectivitySteps returns the steps of the plan that restore the network and the metadata store.
-// Few other changes can succeed before these are done.
-func (d *Diagnosis) ConnectivitySteps() []Step {
-	return filter(d.Steps, func(step Step) bool {
-		return slices.Contains([]ActionID{RestoreNetwork, ConnectLogServers, RestoreMetadataStore}, step.Action)
-	})
-}
-
-// StepsBeforeRemoval returns the steps of the plan that must be done before the leaving nodes are
+// RequestsBeforeRemoval returns the part of Requests that must be met before the leaving nodes are
 // removed, which may require restarts of other nodes: ruling out a network partition, and repairing
 // the nodes that stay.
 //
 // A metadata server on standby is repaired even if it is the one leaving. The others cannot restart
 // without its vote, and it would join again after being taken out of the store.
-func (d *Diagnosis) StepsBeforeRemoval(leaving ...cluster.NodeID) []Step {
-	return filter(d.Steps, func(step Step) bool {
-		always := slices.Contains([]ActionID{ProbeNodes, RestoreNetwork, RestoreMetadataStore, RejoinMetadataStore}, step.Action)
-		staying := filter(step.Args.Nodes, func(id cluster.NodeID) bool { return !slices.Contains(leaving, id) })
-		return always || (repairsFault(step.Action) || remediesExit(step.Action)) && len(staying) > 0
-	})
+func (d *Diagnosis) RequestsBeforeRemoval(leaving ...cluster.NodeID) (requests []Request) {
+	for _, request := range d.Requests() {
+		requests = append(requests, Request{Needs: filter(request.Needs, func(need Need) bool {
+			return need.Action.entry().forbidsRestart == ofAnyNode || need.Action == RejoinMetadataStore ||
+				(repairsFault(need.Action) || remediesExit(need.Action)) && !isSubset(need.Args.Nodes, leaving)
+		})})
+	}
+	return requests
 }
 
 // filter returns the items for which keep is true, in a new slice.

@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"log"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/load"
 )
 
-func ExamplePlan() {
+func ExampleDiagnose() {
 	captures, err := load.Find("../../snapshots/testdata/captures/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
@@ -19,8 +18,8 @@ func ExamplePlan() {
 		log.Fatal(err)
 	}
 
-	status := health.Assess(snapshot, 3) // assume that N3 has failed
-	for _, step := range remediation.Plan(status) {
+	diagnosis := remediation.Diagnose(snapshot, 3) // assume that N3 has failed
+	for _, step := range diagnosis.Steps {
 		fmt.Println(step.Action)
 	}
 	// Output:

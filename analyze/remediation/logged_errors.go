@@ -26,9 +26,9 @@ func remediesExit(id ActionID) bool {
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
-// exitErrorTasks returns the tasks for those of the nodes whose server logs end with a fatal error,
+// exitErrorNeeds returns the needs for those of the nodes whose server logs end with a fatal error,
 // and the other nodes. The nodes must be down or crash-looping.
-func exitErrorTasks(s *snapshots.Snapshot, ids []cluster.NodeID) (tasks []task, unexplained []cluster.NodeID) {
+func exitErrorNeeds(s *snapshots.Snapshot, ids []cluster.NodeID) (needs Needs, unexplained []cluster.NodeID) {
 	nodesByAction := make(map[ActionID][]cluster.NodeID)
 	for _, id := range ids {
 		// a preempted process has a twin, for which DiagnoseCrashLoop has the operator search
@@ -39,10 +39,10 @@ func exitErrorTasks(s *snapshots.Snapshot, ids []cluster.NodeID) (tasks []task, 
 			unexplained = append(unexplained, id)
 		}
 	}
-	for action, nodes := range nodesByAction { // buildSteps sorts the tasks
-		tasks = append(tasks, task{action, message.Nodes(nodes...)})
+	for action, nodes := range nodesByAction { // the planner orders the needs
+		needs = append(needs, action.For(message.Nodes(nodes...)))
 	}
-	return tasks, unexplained
+	return needs, unexplained
 }
 
 // isOtherRelease reports whether registered is known, and differs from the known release of the
@@ -52,27 +52,34 @@ func isOtherRelease(registered cluster.Release, exit *serverlog.Message) bool {
 }
 
 // hasProcessorError reports whether a server log shows why a replica of a partition does not start.
-func (p *planner) hasProcessorError(id cluster.PartitionID) bool {
+func (p *triage) hasProcessorError(id cluster.PartitionID) bool {
 	return p.snapshot.ProcessorError(id, 0) != nil
 }
 
 // maxQuotes limits the server log lines that one step quotes.
 const maxQuotes = 3
 
-// quoteServerLogs returns the logged errors that an action responds to, as sentences that follow
-// its instruction. It returns nil for an action that does not stem from a server log.
-func quoteServerLogs(s *snapshots.Snapshot, id ActionID, args message.Args) (quotes message.Message) {
+// quoteExitErrors is the variant that quotes the errors with which Args.Nodes exited.
+func quoteExitErrors(_ *action, m *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
-	switch {
-	case remediesExit(id):
-		for _, node := range args.Nodes {
-			errs = append(errs, s.ExitError(node))
-		}
-	case id == FixReplicaError:
-		for _, partition := range args.Partitions {
-			errs = append(errs, s.ProcessorError(partition, cmp.Or(args.Nodes...)))
-		}
+	for _, node := range args.Nodes {
+		errs = append(errs, m.snapshot().ExitError(node))
 	}
+	return quoteServerLogs(m.snapshot(), errs)
+}
+
+// quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start. It
+// prefers the errors on Args.Nodes.
+func quoteReplicaErrors(_ *action, m *model, args *message.Args) message.Message {
+	var errs []*serverlog.Message
+	for _, partition := range args.Partitions {
+		errs = append(errs, cmp.Or(m.snapshot().ProcessorError(partition, cmp.Or(args.Nodes...)), m.snapshot().ProcessorError(partition, 0)))
+	}
+	return quoteServerLogs(m.snapshot(), errs)
+}
+
+// quoteServerLogs returns sentences that quote the first distinct errors of errs, which may be nil.
+func quoteServerLogs(s *snapshots.Snapshot, errs []*serverlog.Message) (quotes message.Message) {
 	var quoted []string
 	for _, m := range errs {
 		if m != nil && m.Quote != "" && !slices.Contains(quoted, m.Quote) && len(quoted) < maxQuotes {

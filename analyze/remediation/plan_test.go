@@ -28,14 +28,14 @@ import (
 var repairActions = []remediation.ActionID{
 	remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.DiagnoseCrashLoop,
 	remediation.FixNodeReachability, remediation.FreeDiskSpace, remediation.AddLogServerRole,
-	remediation.DiagnoseUnreadyReplicas, remediation.RestartNodes,
+	remediation.DiagnoseUnreadyReplicas, remediation.RestartNodes, remediation.StartStandIn,
 }
 
 // openEndedActions have an outcome that cannot be simulated: the operator has to investigate and
-// capture again. The empty id stands for steps that are not in the catalog.
+// capture again.
 var openEndedActions = []remediation.ActionID{
-	"", remediation.ProbeNodes, remediation.RestoreNetwork, remediation.DiagnosePartitionStart,
-	remediation.RepairLogMetadata, remediation.CaptureSeparately, remediation.CollectDataDirs, remediation.FindOfflineNodes,
+	remediation.ProbeNodes, remediation.RestoreNetwork, remediation.DiagnosePartitionStart,
+	remediation.NoKnownRepair, remediation.AddLogServer, remediation.CaptureSeparately, remediation.CollectDataDirs, remediation.FindOfflineNodes,
 	remediation.UndoDowngrade, remediation.StartNewerRelease, remediation.RestoreNodeName,
 	remediation.RestoreMetadataStore, remediation.CreateMissingSnapshots, remediation.RestoreOldDisk, remediation.LowerLogReplication,
 	remediation.UnfreezeLeadership, remediation.EnableLogServerReads, remediation.KillInvocation,
@@ -275,7 +275,7 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	if step := findStep(diagnosis, remediation.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
 	}
-	alone := diagnosis.Simulate(remediation.ActionSet{remediation.ConfigureSnapshots: {}}.Steps(s))[0]
+	alone := findStep(&remediation.Diagnosis{Steps: stepsFor(diagnosis, remediation.Need{Action: remediation.ConfigureSnapshots})}, remediation.ConfigureSnapshots)
 	if !slices.Equal(alone.Interruption.Nodes, critical) {
 		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone.Warning)
 	}
@@ -286,8 +286,10 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
 	status := health.Assess(testcapture.ReadFile(t, "../health/testdata/network/log-store-emptied.txtar"))
 	for _, hasUnknownMembers := range []bool{false, true} {
-		status.Details().DataLoss.HasUnknownMembers = hasUnknownMembers
-		trim := findStep(&remediation.Diagnosis{Steps: remediation.Plan(status)}, remediation.TrimLogs)
+		if hasUnknownMembers {
+			status.Details().DataLoss.Logs = []cluster.LogID{0}
+		}
+		trim := findStep(planFor(status), remediation.TrimLogs)
 		if trim.Command == nil || (len(trim.Args.Partitions) == 0) != hasUnknownMembers {
 			t.Errorf("unknown members: %t, command: %q", hasUnknownMembers, trim.Command)
 		}
@@ -307,7 +309,7 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 		for _, id := range test.unexpanded {
 			s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
 		}
-		diagnosis := &remediation.Diagnosis{Steps: remediation.Plan(status)}
+		diagnosis := planFor(status)
 		fix, general := findStep(diagnosis, remediation.FixAddressPlaceholder), findStep(diagnosis, remediation.FixNodeReachability)
 		if !slices.Equal(fix.Args.Nodes, test.unexpanded) || strings.Count(fix.Do.String(), "$HOST_") != len(test.unexpanded) {
 			t.Errorf("with placeholders on %v, the step for them is %q", test.unexpanded, fix.Do)
@@ -316,6 +318,13 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 			t.Errorf("with placeholders on %v, the general step is for %v, want %v", test.unexpanded, general.Args.Nodes, test.others)
 		}
 	}
+}
+
+// planFor returns the diagnosis for a status that a test has changed.
+func planFor(status *health.Status) *remediation.Diagnosis {
+	d := &remediation.Diagnosis{Status: *status}
+	d.Steps = d.Plan(d.Requests()...).Steps
+	return d
 }
 
 // findStep returns the step of the plan with the given action, or the zero Step if there is none.
@@ -330,17 +339,16 @@ func findStep(diagnosis *remediation.Diagnosis, action remediation.ActionID) rem
 
 // Logs that survive any one failure are skipped when a restart is simulated, but not when several
 // nodes stop together.
-func TestSimulate_JointDowntimeCoversRedundantLogs(t *testing.T) {
+func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
 	s, err := load.Read("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	diagnosis, members := remediation.Diagnose(s), s.Logs.Get(0).Tail().Placement.Nodeset[:3]
-	steps := diagnosis.Simulate([]remediation.Step{
-		{Downtime: remediation.Restart(members...)}, {Downtime: remediation.Downtime{Nodes: members, Together: true}},
-	})
-	if steps[0].Warning != nil || !slices.Contains(steps[1].Interruption.Partitions, 0) {
-		t.Errorf("the warning is %q for one node at a time, and %q for three of five together", steps[0].Warning, steps[1].Warning)
+	steps := stepsFor(remediation.Diagnose(s), remediation.RestartWithChange.Described("Restart."), remediation.StopWorkers.Described("Stop."))
+	diagnosis := &remediation.Diagnosis{Steps: steps}
+	restart, stop := findStep(diagnosis, remediation.RestartWithChange), findStep(diagnosis, remediation.StopWorkers)
+	if restart.Do == nil || restart.Warning != nil || !slices.Contains(stop.Interruption.Partitions, 0) {
+		t.Errorf("the warning is %q for one node at a time, and %q for all workers together", restart.Warning, stop.Warning)
 	}
 }

@@ -1,9 +1,10 @@
 package remediation
 
 import (
-	"slices"
+	"cmp"
 
 	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -21,18 +22,53 @@ type Step struct {
 	Verification message.Message `json:"verification"`
 	// Risk classifies the warning. It is empty for most steps.
 	Risk Risk `json:"risk,omitempty"`
-	// Action identifies the catalog entry. It is empty for a step that a rule defines itself.
+	// Action identifies the catalog entry. It is empty only in a plan for disaster recovery.
 	Action ActionID `json:"action,omitempty"`
 	// Args are the nodes, logs and partitions that the action applies to.
-	Args message.Args `json:"-"`
-	// Downtime lists the nodes that the step stops or restarts, for Diagnosis.Simulate.
+	Args message.Args `json:"args,omitzero"`
+	// Number is the position of the step in its plan, from 1. It is 0 for a step that only its
+	// finding lists.
+	Number int `json:"number,omitempty"`
+	// Branch is empty unless the step belongs to one outcome of a choice, which When then states as
+	// a clause: "If the old disk of N3 still exists".
+	Branch Branch          `json:"branch,omitempty"`
+	When   message.Message `json:"when,omitempty"`
+	// Downtime lists the nodes that the step stops or restarts.
 	Downtime Downtime `json:"-"`
 	// Interruption is the simulated effect of Downtime, which Warning describes.
 	Interruption Interruption `json:"-"`
 	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
 	KeepRunning []cluster.NodeID `json:"-"`
+}
 
-	simulated bool // Warning already describes the effect of Downtime
+// A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps
+// of one branch, and skips those of the other.
+type Branch string
+
+// The branches. They differ in whether the old disk of a node still exists.
+const (
+	DiskKept Branch = "disk-kept"
+	DiskLost Branch = "disk-lost"
+)
+
+// condition returns the clause for Step.When. disks are the nodes that the choice is about.
+func (b Branch) condition(disks []cluster.NodeID, names *snapshots.NodesConfiguration) message.Message {
+	if b == DiskKept {
+		return message.Nodes(disks...).Format(names, "If the old {disk|disks} of {nodes} still {exists|exist}")
+	}
+	return message.Nodes(disks...).Format(names, "If the old {disk|disks} of {nodes} {is|are} gone")
+}
+
+// Heading returns the clause that introduces steps[i] if another branch begins with it, or if the
+// branches end before it. Otherwise it returns "".
+func Heading(steps []Step, i int) string {
+	switch {
+	case steps[i].Branch != "" && (i == 0 || steps[i-1].Branch != steps[i].Branch):
+		return steps[i].When.String() + ":"
+	case steps[i].Branch == "" && i > 0 && steps[i-1].Branch != "":
+		return "Then, in either case:"
+	}
+	return ""
 }
 
 // A Risk classifies a warning that readers must see before they read the rest of a report.
@@ -40,20 +76,25 @@ type Risk string
 
 // The kinds of risk.
 const (
-	RiskCommand Risk = "command" // running the command at the wrong time loses data
-	RiskRestart Risk = "restart" // restarting running nodes loses data or availability
+	RiskCommand    Risk = "command"    // running the command at the wrong time loses data
+	RiskRestart    Risk = "restart"    // restarting running nodes loses data or availability
+	RiskRedundancy Risk = "redundancy" // the step leaves data with fewer copies than before
 )
 
-// ForbidsRestartOf reports whether the step is a catalog action whose warning forbids restarting
-// the running node id until the step is done.
+// ForbidsRestartOf reports whether the warning of the step forbids restarting the running node id
+// until the step is done.
 func (s Step) ForbidsRestartOf(id cluster.NodeID) bool {
-	switch s.Action {
-	case RestoreMetadataStore, RestoreNetwork:
-		return true
-	case ConnectMetadataStore, AwaitStartup:
-		return slices.Contains(s.Args.Nodes, id)
+	return forbidsRestart(s.Action, s.Risk, s.Args.Nodes, []cluster.NodeID{id})
+}
+
+// forbidsRestart reports whether an action with the given risk, applied to the nodes own, forbids
+// the restart of one of the nodes restarted. An empty list means any node.
+func forbidsRestart(id ActionID, risk Risk, own, restarted []cluster.NodeID) bool {
+	a := id.entry()
+	if a.forbidsRestart == ofOwnNodes || risk == RiskRestart && len(own) > 0 {
+		return len(restarted) == 0 || intersect(own, restarted)
 	}
-	return s.Action != "" && s.Risk == RiskRestart
+	return a.forbidsRestart == ofAnyNode || cmp.Or(risk, a.risk) == RiskRestart
 }
 
 // Equal reports whether two steps have the same action, instruction, command and warning.
@@ -81,11 +122,14 @@ func (s Step) LabelledLines() []string {
 	return FormatSteps([]Step{s}, "")
 }
 
-// FormatSteps renders steps as lines of text: the instruction, the warning, the command and the
-// verification, in that order. Every line except a command begins with commentPrefix.
+// FormatSteps renders steps as lines of text: the heading of a branch, the instruction, the warning,
+// the command and the verification. Every line except a command begins with commentPrefix.
 func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
 	for i := range steps {
 		step := steps[i].Text()
+		if heading := Heading(steps, i); heading != "" {
+			lines = append(lines, commentPrefix+heading)
+		}
 		if step.Do != "" {
 			lines = append(lines, commentPrefix+step.Do)
 		}

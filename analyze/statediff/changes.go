@@ -203,7 +203,10 @@ func (d *Difference) HealthGotWorse() bool {
 // WithContents returns a state with the given facts and findings and the receiver's capture and
 // rule outcomes. The result has no Chains.
 func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
-	return &State{Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, recentRestart: state.recentRestart}
+	return &State{
+		Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, diagnosis: state.diagnosis,
+		recentRestart: state.recentRestart,
+	}
 }
 
 // isTransientFact reports whether fact is a replica set captured just after a node restarted.

@@ -102,16 +102,16 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 			open = append(open, r.Log)
 		}
 	}
-	actions := remediation.ActionSet{}
-	actions.Add(remediation.MoveLogWrites, message.Logs(open...))
-	actions.AddTrim(remediation.TrimUnderReplicatedLogs, state.snapshot, slices.Compact(logs)...)
+	trim := remediation.TrimNeed(state.snapshot, slices.Compact(logs)...)
+	trim.Warning = message.New("Do not remove any log server until the logs are trimmed: some records may have only one copy left.")
+	needs := append(remediation.MoveLogWrites.IfAny(message.Logs(open...)), trim)
 	f := &lint.Finding{
 		Rule: reusedIDRule, Subject: lint.Subject{Node: new(node.ID), NodeName: node.Name, Part: "segments"},
 		PluralPhrase: fmt.Sprintf("still reference %v, whose id was reused by another server", node.ID),
 		Observed:     fmt.Sprintf("%v is registered as %v", node.ID, node.Generation),
 		Expected:     "an id that no segment references for a new server",
 		Why:          "Unless the server runs on the disk of its predecessor, it counts as a member without having the older records.",
-		Pos:          node.Pos, Steps: actions.Steps(state.snapshot),
+		Pos:          node.Pos, Steps: state.diagnosis.Plan(remediation.Request{Needs: needs}).Steps,
 	}
 	f.SetAffected(segments)
 	f.Fingerprint = f.Rule + "@" + f.Subject.Key()

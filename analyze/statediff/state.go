@@ -37,6 +37,8 @@ type State struct {
 	outcomes map[string]analyze.Outcome
 	// snapshot is the capture, or nil for a State from a golden file or a saved report.
 	snapshot *snapshots.Snapshot
+	// diagnosis is that of the snapshot, and nil without one.
+	diagnosis *remediation.Diagnosis
 	// storedNodes is the nodes configuration from the metadata store, or nil if it was not captured
 	// completely.
 	storedNodes *snapshots.NodesConfiguration
@@ -104,6 +106,7 @@ const configuredServiceFact = "service by configuration"
 // addStatus records availability, data safety and redundancy. Observed availability and
 // availability inferred from the configuration are separate facts.
 func (state *State) addStatus(s *snapshots.Snapshot, c *remediation.Diagnosis) {
+	state.diagnosis = c
 	facts, service := state.factsFor(healthEntity), serviceFact
 	if c.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // that no server responds is an observation
 		service = configuredServiceFact

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -46,6 +47,8 @@ type evaluator struct {
 	// upgradeEndsOutage is set if the cluster is down because its releases cannot read the schema
 	// registry, and the target release can.
 	upgradeEndsOutage bool
+	// changes are the requests of the upgrade or rollback itself, as opposed to those of its reasons.
+	changes []remediation.Request
 }
 
 // Evaluate decides whether the cluster in s can be upgraded or rolled back as requested. checks are
@@ -163,7 +166,7 @@ func (e *evaluator) validateRequest() error {
 
 func (e *evaluator) evaluate() {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
-	e.report.To, e.report.RollbackTo = to, rollbackTo
+	e.report.To, e.report.RollbackTo, e.changes = to, rollbackTo, nil
 	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(e.oldest) && e.CanReadSchema(to) &&
 		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
 	e.checkClusterStatus()
@@ -176,6 +179,7 @@ func (e *evaluator) evaluate() {
 	} else {
 		e.evaluateUpgrade()
 	}
+	e.plan()
 	switch {
 	case len(e.report.Blockers) > 0:
 		e.report.Verdict = VerdictNoGo
@@ -214,7 +218,7 @@ func (e *evaluator) checkClusterStatus() {
 		Check:    upgradeBlockedID,
 		GateID:   "health",
 		Message:  now.Headline.String(),
-		Steps:    now.Steps,
+		remedy:   needing(nil, now.Requests()...),
 		Evidence: "Restate documentation, upgrading: a rolling upgrade needs the other nodes",
 	}
 	switch {
@@ -227,7 +231,7 @@ func (e *evaluator) checkClusterStatus() {
 	case now.LacksEvidence(health.ClaimRestartable):
 		appendReason(&e.report.Unknown, item) // its steps repeat the failed requests
 	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
-		item.Steps = slices.Concat(item.Steps, captureAgainSteps)
+		item.remedy = needing(captureAgain, now.Requests()...)
 		appendReason(&e.report.Unknown, item)
 	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
 		item.Missing = "sql/nodes, sql/partition_state"
@@ -254,20 +258,19 @@ func (e *evaluator) checkClusterStatus() {
 		e.reportGate(&gate{
 			id: "leadership-frozen", isBlocker: true,
 			message: "A partition's leadership is frozen. When its leader restarts, no other node takes over.",
-			steps: []remediation.Step{
-				remediation.ActionSet{remediation.UnfreezeLeadership: message.Partitions(partitions...)}.Steps(e.Snapshot)[0],
-				{Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list")},
-			},
+			needs: remediation.Needs{remediation.UnfreezeLeadership.For(message.Partitions(partitions...)), {
+				Action: remediation.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
+			}},
 			evidence: "Restate release notes 1.7.0; restatedev/restate #4576",
 		}, upgradeBlockedID, frozen)
 	}
 }
 
-// appendReason appends item to items. It drops locations without a file and makes the item's slices
-// non-nil, so that they encode as JSON arrays.
+// appendReason appends item to items. It drops locations without a file, and makes their list
+// non-nil, so that it encodes as a JSON array.
 func appendReason(items *[]Reason, item Reason) {
 	item.Locations = slices.DeleteFunc(append([]text.Position{}, item.Locations...), func(p text.Position) bool { return p.File == "" })
-	item.Steps = append([]remediation.Step{}, item.Steps...)
+	item.remedy = cmp.Or(item.remedy, needing(nil))
 	*items = append(*items, item)
 }
 
@@ -275,7 +278,7 @@ func appendReason(items *[]Reason, item Reason) {
 func newReason(g *gate, check string, a detection) Reason {
 	files := slices.CompactFunc(slices.Clone(a.positions), func(a, b text.Position) bool { return a.File == b.File })
 	return Reason{
-		Check: check, GateID: g.id, Message: g.message, Steps: g.steps, Evidence: g.evidence,
+		Check: check, GateID: g.id, Message: g.message, remedy: needing(g.needs), Evidence: g.evidence,
 		Observed: wording.JoinAnd(a.observed), Locations: files[:min(len(files), maxLocations)],
 		oldestAllowed: g.oldestAllowed, isFollowUp: g.isFollowUp,
 	}
@@ -291,7 +294,7 @@ func (e *evaluator) reportGate(g *gate, check string, a detection) {
 	case len(a.observed) > 0:
 		appendReason(&e.report.Warnings, item)
 	case a.missing != "" && (g.isBlocker || check == noRollbackID):
-		item.Missing, item.Steps = a.missing, nil
+		item.Missing, item.remedy = a.missing, nil
 		appendReason(&e.report.Undecided, item)
 	}
 }
@@ -329,11 +332,13 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 		before[p.Causes[0].Fingerprint] = p.Severity
 	}
-	for _, p := range atTarget.Problems() {
+	problems := atTarget.Problems()
+	requests := atTarget.Requests(problems)
+	for i, p := range problems {
 		f := p.Causes[0]
 		stopsReplica := slices.ContainsFunc(slices.Concat(p.Causes, p.Effects), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
-		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, Steps: f.Steps}
+		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, remedy: needing(nil, requests[i]...)}
 		item.isOptional = isWeakness(p)
 		if more := len(p.Causes) - 1; more > 0 {
 			item.Message += fmt.Sprintf(" (restate-lint check lists %d more)", more)
@@ -347,7 +352,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 			appendReason(&e.report.Warnings, item)
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
-			item.isOptional = false
+			item.isOptional, item.remedy = false, needing(nil, slices.Concat(e.status.Requests(), requests[i])...) // as in the plan of check
 			appendReason(&e.report.Blockers, item)
 		case p.Severity == lint.Warning && worse:
 			appendReason(&e.report.Warnings, item)
@@ -405,31 +410,32 @@ func (e *evaluator) evaluateUpgrade() {
 		e.checkRollback()
 	}
 	e.finishChecks()
-	e.addRemediationSteps(slices.Concat(e.report.Blockers, e.report.Unknown))
+	schedule(remediation.Repair, slices.Concat(e.report.Blockers, e.report.Unknown))
 	switch {
 	case e.isComplete(): // no node restarts, so the warnings do not apply
 		e.report.Warnings = slices.DeleteFunc(e.report.Warnings, func(r Reason) bool { return r.GateID != newerPatchID })
 		return
 	case e.upgradeEndsOutage:
-		e.report.Steps = append(e.report.Steps, e.status.Steps...)
+		e.changes = e.status.Requests()
 	// partitions might not start on that release
 	case !e.CanReadSchema(next), len(e.report.Unknown) > 0:
 		return
 	default:
 		if !compat.IsSameMinor(e.oldest, next) {
-			e.report.Steps = append(e.report.Steps, preparationSteps[next.Minor]...)
+			e.addChange(remediation.Prepare, preparations[next.Minor]...)
 		}
 		warnings := func(isFollowUp bool) []Reason {
 			return slices.DeleteFunc(slices.Clone(e.report.Warnings), func(r Reason) bool {
 				return r.Check == noRollbackID || r.isFollowUp != isFollowUp
 			})
 		}
-		e.addRemediationSteps(warnings(false))
+		schedule(remediation.Prepare, warnings(false))
 		e.addRestartStep(next)
-		e.addRemediationSteps(warnings(true))
+		schedule(remediation.FollowUp, warnings(true))
 	}
 	if next != to {
-		e.report.Steps = append(e.report.Steps, remediation.Step{
+		e.addChange(remediation.FollowUp, remediation.Need{
+			Action:  remediation.CaptureAgain,
 			Do:      message.New("Capture the cluster again, and check the next upgrade."),
 			Command: message.New("restate-lint upgrade --to {} CAPTURE", to),
 		})
@@ -469,15 +475,14 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 	e.reportGate(&gate{
 		id: "marker-refused", isBlocker: true, evidence: "cluster_marker.rs",
 		message: fmt.Sprintf("Restate %v refuses to start on a data directory, because of its cluster marker.", target),
-		steps: []remediation.Step{{Do: message.New("Find the node that uses this data directory. " +
+		needs: remediation.Needs{{Action: remediation.Inspect, Do: message.New("Find the node that uses this data directory. " +
 			"Run a release on it that accepts the marker, and upgrade one minor release at a time.")}},
 	}, upgradeBlockedID, refused)
 }
 
-// addRemediationSteps appends the required steps of items to the report, without duplicates. If any
-// rollback gate only restricts the target release, the strictest such gate replaces all rollback
-// gates.
-func (e *evaluator) addRemediationSteps(items []Reason) {
+// schedule makes what items require part of a stage of the plan. If any rollback gate only restricts
+// the target release, the strictest such gate replaces all rollback gates.
+func schedule(stage remediation.Stage, items []Reason) {
 	var strictest Reason
 	for _, b := range items {
 		if b.Check == noRollbackID && b.oldestAllowed.Compare(strictest.oldestAllowed) > 0 {
@@ -488,13 +493,37 @@ func (e *evaluator) addRemediationSteps(items []Reason) {
 		if b.Check == noRollbackID && !strictest.oldestAllowed.IsZero() {
 			b = strictest
 		}
-		for _, step := range b.Steps {
-			if !b.isOptional && !slices.ContainsFunc(e.report.Steps, func(s remediation.Step) bool {
-				return s.Do != nil && s.Do.Equal(step.Do) || s.Command != nil && s.Command.Equal(step.Command)
-			}) {
-				e.report.Steps = append(e.report.Steps, step)
+		if !b.isOptional {
+			b.remedy.stage = stage
+		}
+	}
+}
+
+// addChange adds needs of the upgrade or rollback itself to a stage of the plan.
+func (e *evaluator) addChange(stage remediation.Stage, needs ...remediation.Need) {
+	e.changes = append(e.changes, remediation.Request{Needs: needs, Stage: stage})
+}
+
+// plan fills in the steps of the report and of its reasons.
+func (e *evaluator) plan() {
+	requests, own := slices.Clone(e.changes), make(map[*Reason][]int)
+	for _, items := range [][]Reason{e.report.Blockers, e.report.Unknown, e.report.Warnings, e.report.Undecided} {
+		for i := range items {
+			own[&items[i]] = nil
+			for _, request := range items[i].remedy.requests {
+				request.Stage = items[i].remedy.stage
+				own[&items[i]], requests = append(own[&items[i]], len(requests)), append(requests, request)
 			}
 		}
+	}
+	plan := e.status.Plan(requests...)
+	e.report.Steps = plan.Steps
+	for item, indexes := range own {
+		item.Steps = plan.Part(indexes...)
+	}
+	// the loop does not pause for a check between the stop and the start of a node
+	if slices.ContainsFunc(plan.Steps, func(step remediation.Step) bool { return step.Action == remediation.CheckVqueues }) {
+		e.report.RestartLoop = nil
 	}
 }
 
@@ -506,18 +535,18 @@ func (e *evaluator) evaluateRollback() {
 	e.checkKnownFaults(target)
 	e.finishChecks()
 	obstacles := slices.Concat(e.report.Blockers, e.report.Unknown)
-	e.addRemediationSteps(obstacles)
+	schedule(remediation.Repair, obstacles)
 	if len(obstacles) == 0 && !e.isComplete() {
-		e.addRemediationSteps(e.report.Warnings)
-		e.report.Steps = append(e.report.Steps, e.vqueuesSteps(target)...)
+		schedule(remediation.Prepare, e.report.Warnings)
+		e.addChange(remediation.Change, e.vqueuesNeeds(target)...)
 		e.addRestartStep(target)
 	}
 }
 
-// vqueuesSteps returns the steps that let target, if it is a patch of Restate 1.7, run partitions
+// vqueuesNeeds returns the needs that let target, if it is a patch of Restate 1.7, run partitions
 // that have migrated to vqueues. The option for that also starts the migration of all other
 // partitions, which cannot be undone, so it is required only where the migration is certain.
-func (e *evaluator) vqueuesSteps(target cluster.Release) []remediation.Step {
+func (e *evaluator) vqueuesNeeds(target cluster.Release) remediation.Needs {
 	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 ||
 		e.newestEver.Has(cluster.VqueuesByDefault) && !e.IsFullyCaptured(documents.LiveConfig)
 	// without the features of the partitions, only a cluster whose leaders all run 1.8 is certain
@@ -527,9 +556,9 @@ func (e *evaluator) vqueuesSteps(target cluster.Release) []remediation.Step {
 	case !compat.IsSameMinor(target, compat.Release(7, 0)) || !mayLackOption:
 		return nil
 	case isMigrated:
-		return []remediation.Step{enableVqueuesStep}
+		return remediation.Needs{enableVqueues}
 	}
-	return []remediation.Step{checkVqueuesStep}
+	return remediation.Needs{checkVqueues}
 }
 
 // checkRollback checks whether the cluster can return to Request.RollbackTo after running its
@@ -543,8 +572,9 @@ func (e *evaluator) checkRollback() {
 			id: "too-far-back", isBlocker: true, oldestAllowed: oldest,
 			evidence: "cluster_marker.rs: min_forward_compatible_version, by the newest release that ever ran",
 			message:  fmt.Sprintf("Restate %v is too old for a rollback. It refuses to start on the data. Use %v or newer.", target, oldest),
-			steps: []remediation.Step{{
-				Do: message.New("Choose {} as the rollback target.", maxRelease(oldest, compat.Lookup(oldest).LatestPatch)),
+			needs: remediation.Needs{{
+				Action: remediation.ChooseRelease,
+				Do:     message.New("Choose {} as the rollback target.", maxRelease(oldest, compat.Lookup(oldest).LatestPatch)),
 			}},
 		}
 		if !isEnforced {
@@ -560,8 +590,8 @@ func (e *evaluator) checkRollback() {
 		if target.Compare(g.since) >= 0 || g.since.Compare(newest) > 0 {
 			continue
 		}
-		if g.steps == nil {
-			g.steps, g.oldestAllowed = stayOnSteps(g.since), g.since
+		if g.needs == nil {
+			g.needs, g.oldestAllowed = stayOn(g.since), g.since
 		}
 		e.reportGate(&g, noRollbackID, e.detectOrDeclared(&g))
 	}
@@ -579,7 +609,7 @@ func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 		e.reportUnknown(check, e.runningReleases(), &gate{
 			id:      "unknown-release",
 			message: fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.", release.Major, release.Minor),
-			steps:   []remediation.Step{{Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
+			needs:   remediation.Needs{{Action: remediation.ChooseRelease, Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
 		})
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -20,7 +19,7 @@ var requiredDocuments = []documents.Kind{
 	documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
 }
 
-var captureAgainSteps = []remediation.Step{{Do: message.New("Capture the cluster again, and rerun restate-lint upgrade.")}}
+var captureAgain = remediation.Needs{remediation.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade.")}
 
 // isFailedEvidence reports whether gap is a damaged file, or a required document whose request
 // failed or returned only a part.
@@ -56,7 +55,7 @@ func (e *evaluator) checkEvidence() {
 		}
 	}
 	e.reportUnknown(upgradeBlockedID, failed, &gate{
-		id: "failed-evidence", steps: captureAgainSteps,
+		id: "failed-evidence", needs: captureAgain,
 		message: "A part of the capture failed or is damaged, so it may hide a blocker.",
 	})
 }

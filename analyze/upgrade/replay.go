@@ -54,20 +54,18 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
 		message: fmt.Sprintf("Restate %v cannot replay a log that contains concurrency rules, even deleted ones. "+
 			"Existing replicas keep running, but a new or moved replica does not start.", target),
-		steps: []remediation.Step{{
-			Do: message.New("Stop changing concurrency rules. Then create snapshots and trim the logs. " +
-				"This needs a snapshot repository."),
-			Command: remediation.TrimLogs.Command(message.Args{}),
-			Verification: message.New("It prints \"Snapshot created\" for every partition. " +
-				"Run it twice, because a first trim may do nothing."),
+		needs: remediation.Needs{{
+			Action: remediation.TrimLogs,
+			Do:     message.New("Stop changing concurrency rules. Then create snapshots and trim the logs."),
 		}, {
+			Action:  remediation.CaptureAgain,
 			Do:      message.New("Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
 			Command: message.New("restate-lint upgrade --rollback-to {} --uses {} CAPTURE", target, RulesTrimmed),
 		}},
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.
 	if len(e.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })) == 1 {
-		g.isBlocker, g.steps = false, []remediation.Step{{Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
+		g.isBlocker, g.needs = false, remediation.Needs{{Action: remediation.EditConfiguration, Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
 			"Trim the logs past the last change of the rules before you add a worker.")}}
 		untrimmed.merge(undecided)
 		undecided = detection{}

@@ -159,9 +159,22 @@ type Reason struct {
 	Steps     []remediation.Step `json:"steps"`
 	Evidence  string             `json:"evidence,omitempty"`
 
+	// remedy is shared by the copies of the reason.
+	remedy        *remedy
 	isOptional    bool            // the steps are advice, and no part of the change
 	isFollowUp    bool            // the steps are taken after the restarts
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
+}
+
+// A remedy holds what a Reason needs, and the stage of the plan that meets it.
+type remedy struct {
+	requests []remediation.Request
+	stage    remediation.Stage
+}
+
+// needing returns a remedy for needs that is not yet part of the plan.
+func needing(needs remediation.Needs, requests ...remediation.Request) *remedy {
+	return &remedy{append(slices.Clip(requests), remediation.Request{Needs: needs}), remediation.Aside}
 }
 
 // Locate resolves the line and column of every location in the report and its Alternative. It
@@ -209,8 +222,11 @@ func LostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Find
 		Observed: wording.Count(len(after.Features), "feature"), Expected: "the features of the earlier capture",
 		Why: "A node with Restate 1.6 or older erases the features when it joins. Deduplication ends when the other nodes restart.",
 		Pos: after.FeaturesPos,
-		Steps: []lint.Step{{Do: message.New("Avoid restarting nodes, and stop clients from repeating earlier requests. " +
-			"Ask Restate's developers how to restore the features.")}},
+		Steps: []lint.Step{{
+			Action: remediation.NoKnownRepair,
+			Do: message.New("Avoid restarting nodes, and stop clients from repeating earlier requests. " +
+				"No tested repair is known. Ask Restate's developers how to restore the features."),
+		}},
 	}
 	f.Message, f.Fingerprint = f.FullMessage(), f.Rule+"@"+f.Subject.Key()
 	return f

@@ -113,18 +113,18 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		if !fault.Affects(target) {
 			continue
 		}
-		item := Reason{Observed: fault.Exposure(pass), Steps: fault.Workaround, isOptional: true}
+		needs := fault.Workaround
 		if compat.IsSameMinor(fault.Fixed, target) {
-			item.Steps = append([]remediation.Step{{Do: message.New("Choose {} or newer, which has a fix.", fault.Fixed)}}, item.Steps...)
+			needs = append(remediation.Needs{remediation.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, needs...)
 		}
-		if item.Observed != "" {
-			warn(fault, target, item)
+		if observed := fault.Exposure(pass); observed != "" {
+			warn(fault, target, Reason{Observed: observed, remedy: needing(needs), isOptional: true})
 		}
 	}
 	for _, fault := range knownfaults.OfMixedReleases() {
 		if workers := e.exposedWorkers(fault, target); len(workers) > 0 && (fault.Exposure == nil || fault.Exposure(pass) != "") {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
-			warn(fault, workers[0].Release, Reason{Observed: observed, Steps: fault.Workaround})
+			warn(fault, workers[0].Release, Reason{Observed: observed, remedy: needing(fault.Workaround)})
 		}
 	}
 }
@@ -154,11 +154,10 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 		ordering += fmt.Sprintf(" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	step := remediation.Step{Do: do, Command: message.New("restatectl status"), Downtime: remediation.Restart(ids...)}
-	e.report.Steps = e.status.Simulate(append(e.report.Steps, step))
-	// the loop does not pause for a check between the stop and the start of a node
-	needsManualCheck := slices.ContainsFunc(e.report.Steps, func(step remediation.Step) bool { return step.Do.Equal(checkVqueuesStep.Do) })
-	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 && !needsManualCheck {
+	e.addChange(remediation.Change, remediation.Need{
+		Action: remediation.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: message.New("restatectl status"),
+	})
+	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -93,7 +94,9 @@ func reasonIDs(items []Reason) (names []string) {
 func stepsText(r *Report) string {
 	var all []string
 	for _, step := range r.Steps {
-		all = append(all, step.Do.String(), step.Command.String())
+		if step.Action != remediation.CheckNodesOnline { // most of these captures have no liveness data
+			all = append(all, step.Do.String(), step.Command.String())
+		}
 	}
 	return strings.Join(all, "\n")
 }
@@ -161,7 +164,7 @@ func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, "sql-") })
 	report := mustEvaluate(t, files, "1.7", "")
 	if !slices.Equal(reasonIDs(report.Blockers), []string{"schema-unreadable"}) ||
-		stepsText(report) != "Restart all nodes with Restate 1.8.1 or newer.\n" {
+		!slices.ContainsFunc(report.Blockers[0].Steps, func(step remediation.Step) bool { return step.Action == remediation.StartNewerRelease }) {
 		t.Errorf("%s because of %q:\n%s", report.Verdict, reasonIDs(report.Blockers), stepsText(report))
 	}
 }
@@ -172,7 +175,7 @@ func TestRollback_RequiresVqueuesSetting(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"],"enabled_storage_features":[]}]`
 	for setting, want := range map[string]string{
-		"auto-provision":              enableVqueuesStep.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status",
+		"auto-provision":              enableVqueues.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status",
 		"experimental-enable-vqueues": "",
 	} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
@@ -535,12 +538,13 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		if got := reasonIDs(report.Blockers); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", capture, got, want)
 		}
-		commands := make(map[string]bool)
-		for _, step := range report.Steps {
-			if step.Do.String() == "" || strings.HasPrefix(step.Do.String(), "#") || commands[step.Command.String()] {
+		for _, violation := range invariant.CheckSteps(&report.checked.Health.Status, report.Steps) {
+			t.Errorf("%s: %s", capture, violation)
+		}
+		for i, step := range report.Steps {
+			if step.Do.String() == "" || slices.ContainsFunc(report.Steps[:i], step.Equal) {
 				t.Errorf("%s: no actionable step: %+v", capture, step)
 			}
-			commands[step.Command.String()] = step.Command.String() != ""
 		}
 		if len(report.Steps) == 0 {
 			t.Errorf("%s: no actionable step", capture)

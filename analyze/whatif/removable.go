@@ -64,7 +64,8 @@ type NodeRemoval struct {
 	// early, they are the remaining references to it.
 	Blockers   []Blocker            `json:"blockers"`
 	Restatectl RestatectlPrediction `json:"restatectl"`
-	// Steps, in order, make the removal safe or repair a premature one.
+	// Steps, in order, make the removal safe or repair a premature one. If the report has a
+	// JointRemoval, they are the node's part of its steps.
 	Steps []remediation.Step `json:"steps"`
 	// RemainingRisk lists the nodes that become single points of failure after the removal. It is
 	// nil in a report on all nodes, and if the node holds neither logs nor metadata.
@@ -78,8 +79,8 @@ const (
 	maxSimulatedRemovals = 1000
 )
 
-// NewRemovalReport evaluates the removal of the selected nodes, or of each node if selectors is
-// empty. The parameters and errors are those of NewWhatIf.
+// NewRemovalReport evaluates the removal of the selected nodes, or, if selectors is empty, of each
+// node that is configured or still needed. The parameters and errors are those of NewWhatIf.
 func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string) (*RemovalReport, error) {
 	ids, err := analyze.ResolveNodeSelectors(s, selectors)
 	if err != nil {
@@ -87,7 +88,11 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 	}
 	all := len(selectors) == 0
 	if all {
-		ids = analyze.ConfiguredNodes(s)
+		unknown := noderefs.Find(s, func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Unknown })
+		ids = slices.Concat(analyze.ConfiguredNodes(s), slices.DeleteFunc(unknown.ReferencedNodes(), func(id cluster.NodeID) bool {
+			return !unknown.Lookup(id).IsNeeded()
+		}))
+		slices.Sort(ids)
 	}
 	return evaluateRemovals(version, s, ids, all), nil
 }
@@ -124,11 +129,6 @@ func evaluateRemovals(version string, s *snapshots.Snapshot, ids []cluster.NodeI
 				removal.Blockers[i].Loglets = b.Loglets[:min(len(b.Loglets), maxListedLoglets)]
 			}
 		} else {
-			if slices.ContainsFunc(removal.Steps, func(step remediation.Step) bool {
-				return step.Action == remediation.RemoveMetadataMember
-			}) {
-				r.leavingMetadata = append(r.leavingMetadata, id)
-			}
 			removal.RemainingRisk = r.remainingRisk(analyze.NodeList{id})
 		}
 		answer.Nodes = append(answer.Nodes, removal)
@@ -194,7 +194,7 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	switch {
 	case node != nil && node.Unreadable:
 		removal.Verdict = RemovalUndecided // an unreadable entry may be a node or a tombstone
-	case node != nil && node.Removed && refs.IsNeeded():
+	case !registered && r.isStillNeeded(id):
 		removal.Verdict = RemovedTooEarly
 	case len(blockers) > 0:
 		removal.Verdict = RemovalBlocked
@@ -203,28 +203,22 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	default:
 		removal.Verdict = RemovalSafe
 	}
-	var steps []remediation.Step
-	switch {
-	case r.status.Service == health.Outage && removal.Verdict != RemovalSafe:
-		steps = slices.Clone(r.status.Steps)
-		if registered {
-			steps = append(steps, remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(node.ID)}.Steps(r.snapshot)...)
-		}
-	case registered:
-		first := r.status.StepsBeforeRemoval(id)
-		// the removal must wait until other nodes have recovered
-		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage {
-			first = r.status.Steps
-		}
-		steps = r.requiredActions(node, refs, blockers, first).StepsAfter(r.snapshot, first)
+	switch removal.Steps = []remediation.Step{}; {
 	case node != nil && node.Unreadable:
-		steps = []remediation.Step{{
-			Do:      message.New("Look up the node in the running cluster."),
-			Command: message.New("restatectl nodes list"),
-		}}
-	case refs.IsNeeded():
-		steps = remediation.RemovalActions(r.status, r.references, refs, true).Steps(r.snapshot)
+		lookUp := remediation.Need{
+			Action: remediation.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
+		}
+		removal.Steps = r.status.Plan(remediation.Request{Needs: remediation.Needs{lookUp}}).Steps
+	case registered || removal.Verdict == RemovedTooEarly:
+		removal.Steps = r.planRemoval([]*NodeRemoval{&removal}, nil)
 	}
-	removal.Steps = analyze.OrEmpty(r.status.Simulate(steps))
 	return removal
+}
+
+// isStillNeeded reports whether the cluster depends on a node that is not registered. That includes
+// a member of a segment that is below the trim point, and cannot be dropped without the node.
+func (r *removalChecker) isStillNeeded(id cluster.NodeID) bool {
+	return r.references.Lookup(id).IsNeeded() || slices.ContainsFunc(r.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
+		return slices.Contains(segment.Placement.Nodeset, id)
+	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
@@ -63,8 +62,6 @@ type removalChecker struct {
 	undecided  analyze.UndecidedParts
 	references *noderefs.Index
 	data       partitionData
-	// nodes that the steps planned so far remove from the metadata cluster
-	leavingMetadata analyze.NodeList
 	// the remaining nodes are known, and few enough, to simulate a removal
 	canSimulate bool
 }
@@ -228,93 +225,12 @@ func describeShortage(
 		wording.Plural(len(leaving), "this node", "these nodes"), candidates, wording.JoinAnd(answer.Shortfalls), property, replication)
 }
 
-// requiredActions returns the actions that clear the blockers of a registered node or, if there are
-// none, that stop and remove it. first are the steps that precede these actions in the plan.
-func (r *removalChecker) requiredActions(
-	node *snapshots.Node, refs *noderefs.NodeRefs, blockers []Blocker, first []remediation.Step,
-) remediation.ActionSet {
-	needs, thisNode := remediation.RemovalActions(r.status, r.references, refs, r.status.IsUnresponsive(node.ID)), message.Nodes(node.ID)
-	var shortages []string
-	for _, b := range blockers {
-		switch b.Kind {
-		case BlockedByLastOfRole, BlockedByLogCapacity, BlockedByPartitionCapacity:
-			shortages = append(shortages, b.Message)
-			needs[remediation.AddNode] = message.Args{Text: strings.Join(shortages, "; ")}
-		case BlockedByDefaultProvider:
-			needs[remediation.ReplicateLogs] = message.Args{}
-		case BlockedByStorageState:
-			if node.HasRole(cluster.RoleLogServer) {
-				needs[remediation.DrainLogServer] = thisNode
-			} else {
-				needs[remediation.DrainFormerLogServer] = thisNode
-			}
-		case BlockedByWorkerState:
-			needs[remediation.DrainWorker] = thisNode
-		case BlockedByMetadataMembership:
-			r.planMetadataExit(needs, node.ID, first)
-		}
-	}
-	if node.StorageState.AwaitsRepair() && r.status.DependsOnLostNodes() {
-		needs[remediation.AllowEmptyDiskBeforeTrim] = thisNode
-		needs[remediation.StartEmptyBeforeTrim] = thisNode
-		needs[remediation.AwaitWritableBeforeTrim] = thisNode
-	}
-	if _, missing := needs[remediation.ConfigureSnapshots]; missing {
-		r.scheduleRepositorySetup(needs, node.ID)
-	}
-	r.planDataProtection(needs, node)
-	if len(blockers)+len(r.undecided) > 0 {
-		needs[remediation.RecheckRemovable] = thisNode
-		return needs
-	}
-	if !r.status.IsUnresponsive(node.ID) {
-		needs[remediation.StopNodes] = thisNode
-	}
-	needs[remediation.RemoveNodes] = thisNode
-	return needs
-}
-
-// scheduleRepositorySetup decides when to configure the snapshot repository, which restarts all
-// nodes: before a running node is drained, but after a dead node is replaced, because the other
-// nodes are critical until then.
-func (r *removalChecker) scheduleRepositorySetup(needs remediation.ActionSet, leaving cluster.NodeID) {
-	action := remediation.ConfigureSnapshotsBeforeDrain
-	if r.status.IsUnresponsive(leaving) {
-		action = remediation.ConfigureSnapshots
-	}
-	delete(needs, remediation.ConfigureSnapshots)
-	needs[action] = message.Args{}
-}
-
 // keepsMetadataQuorum reports whether the metadata cluster has a quorum in every scenario after the
 // leaving nodes are removed. It is true if no member remains, because the last members hand over to
-// another node first. The nodes that the steps in first start count as running.
-func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList, first []remediation.Step) bool {
-	scenarios := r.scenarios
-	if i := slices.IndexFunc(first, func(step remediation.Step) bool { return step.Action == remediation.StartNodes }); i >= 0 {
-		scenarios = scenarios.AfterRepair(&sim.Repair{Nodes: first[i].Args.Nodes})
-	}
+// another node first.
+func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList) bool {
 	return len(r.remainingMetadataMembers(leaving)) == 0 ||
-		scenarios.AfterRemoval(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
-}
-
-// planMetadataExit adds the actions that remove a node from the metadata cluster. If fewer than
-// three members would remain, a standby node joins before it leaves. first are the steps that
-// precede these actions in the plan.
-func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluster.NodeID, first []remediation.Step) {
-	node := analyze.NodeList{id}
-	mayLeaveAfter := func(steps []remediation.Step) bool {
-		return r.keepsMetadataQuorum(node, steps) && r.keepsMetadataQuorum(slices.Concat(r.leavingMetadata, node), steps)
-	}
-	switch {
-	case mayLeaveAfter(nil):
-		r.planMetadataReplacements(needs, node)
-		needs[remediation.RemoveMetadataMember] = message.Nodes(id)
-	case mayLeaveAfter(first):
-		// Only the missing members could restore the quorum, so the command is not printed until a capture
-		// shows that they have really started.
-		needs[remediation.RemoveMetadataMemberLater] = message.Nodes(id)
-	}
+		r.scenarios.AfterRemoval(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
 }
 
 // RemainingRisk lists the single points of failure that remain after nodes are drained and removed.
@@ -381,13 +297,16 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 	return a
 }
 
-// evaluateJointRemoval evaluates removing the nodes of removals together. That includes nodes which
+// evaluateJointRemoval evaluates removing the selected nodes together. That includes nodes which
 // are no longer registered, if the metadata still references them. It returns nil if fewer than two
 // nodes are left to remove.
-func (r *removalChecker) evaluateJointRemoval(removals []NodeRemoval) *JointRemoval {
-	removals = slices.DeleteFunc(slices.Clone(removals), func(n NodeRemoval) bool {
-		return n.Class == cluster.Undetermined || n.Class != cluster.Registered && !r.references.Lookup(n.Node).IsNeeded()
-	})
+func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemoval {
+	var removals []*NodeRemoval
+	for i := range selected {
+		if n := &selected[i]; n.Class == cluster.Registered || n.Class != cluster.Undetermined && r.isStillNeeded(n.Node) {
+			removals = append(removals, n)
+		}
+	}
 	if len(removals) < 2 {
 		return nil
 	}
@@ -400,11 +319,11 @@ func (r *removalChecker) evaluateJointRemoval(removals []NodeRemoval) *JointRemo
 	var b blockerSummaries
 	if len(registered) > 1 { // otherwise the verdict on the one node has these blockers
 		b = r.capacityBlockers(registered)
-		b.addIf(r.canSimulate && !r.keepsMetadataQuorum(registered, nil), BlockedByOutage,
+		b.addIf(r.canSimulate && !r.keepsMetadataQuorum(registered), BlockedByOutage,
 			"without these nodes, the remaining metadata servers have no quorum")
 	}
 	return &JointRemoval{
 		Nodes: all, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(registered),
-		Steps: r.jointSteps(registered, removals, b),
+		Steps: r.planRemoval(removals, b),
 	}
 }

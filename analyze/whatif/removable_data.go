@@ -83,21 +83,11 @@ func (r *removalChecker) recordMissingDataEvidence(ids []cluster.NodeID) {
 	}
 }
 
-// planDataProtection adds the actions that must precede the departure of a worker. It withdraws the
-// drain while a partition cannot be rebuilt, so that the operator first has to check again.
-func (r *removalChecker) planDataProtection(needs remediation.ActionSet, node *snapshots.Node) {
+// dataNeeds returns what must be done before node leaves, if it is a worker.
+func (r *removalChecker) dataNeeds(node *snapshots.Node) remediation.Needs {
 	if !node.HasRole(cluster.RoleWorker) {
-		return
+		return nil
 	}
-	needs.AddProtectData(r.status.Evidence(), slices.Sorted(slices.Values(slices.Concat(r.data.unrebuildable, r.data.unproven)))...)
-	if _, configures := needs[remediation.ShareSnapshotRepository]; configures {
-		delete(needs, remediation.ConfigureSnapshots)
-		delete(needs, remediation.ConfigureSnapshotsBeforeDrain)
-	}
-	if len(r.data.unrebuildable) > 0 {
-		delete(needs, remediation.DrainWorker)
-		delete(needs, remediation.AwaitPartitionsMoved)
-	} else {
-		needs.Add(remediation.AwaitActiveReplicas, message.Partitions(r.awaitedPartitions(node.ID)...))
-	}
+	needs := remediation.ProtectDataNeeds(r.status.Evidence(), slices.Sorted(slices.Values(slices.Concat(r.data.unrebuildable, r.data.unproven)))...)
+	return append(needs, remediation.AwaitActiveReplicas.IfAny(message.Partitions(r.awaitedPartitions(node.ID)...))...)
 }

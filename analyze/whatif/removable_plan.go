@@ -12,97 +12,121 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// jointSteps returns one plan that removes the nodes of removals, of which leaving are still
-// registered. joint are the blockers that arise only because the nodes leave together.
+// planRemoval returns one plan that removes the nodes of removals, or that repairs their premature
+// removal, and gives each node its part. joint are the blockers that arise only because the nodes
+// leave together.
 //
-// The actions of all nodes are merged, so that every node is read-only before the logs are
+// The needs of all nodes are merged, so that every node is read-only before the logs are
 // reconfigured. Measured with Restate 1.8.1: when the steps for two nodes were done one node after
 // the other, the reconfiguration for the first placed a new segment on the second.
-func (r *removalChecker) jointSteps(leaving analyze.NodeList, removals []NodeRemoval, joint []Blocker) []remediation.Step {
-	isBlocked := len(joint) > 0 || slices.ContainsFunc(removals, func(n NodeRemoval) bool { return n.Verdict != RemovalSafe })
-	recheck := make(remediation.ActionSet)
-	for _, removal := range removals {
-		recheck.Merge(remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(removal.Node)})
-	}
-	if r.status.Service == health.Outage && isBlocked {
-		return slices.Concat(r.status.Steps, recheck.Steps(r.snapshot))
-	}
-	needs, blockers := make(remediation.ActionSet), slices.Clone(joint)
-	for _, removal := range removals {
-		if leaving.Has(removal.Node) {
-			blockers = append(blockers, removal.Blockers...)
+func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) []remediation.Step {
+	var all, leaving analyze.NodeList
+	var own []Blocker
+	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Request, len(removals))
+	for i, removal := range removals {
+		needs := remediation.RemovalNeeds(r.snapshot, r.references, r.references.Lookup(removal.Node))
+		if all = append(all, removal.Node); removal.Class == cluster.Registered {
+			leaving, own = append(leaving, removal.Node), append(own, removal.Blockers...)
+			needs = append(needs, r.drainNeeds(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)
 		}
+		perNode[i].Needs, trims, isBlocked = needs, trims || needs.Has(remediation.TrimLogs), isBlocked || removal.Verdict != RemovalSafe
 	}
-	first := r.status.StepsBeforeRemoval(leaving...)
-	if r.needsOtherNodesBack(leaving, blockers) {
-		first = r.status.Steps
+	shared := slices.Concat(capacityNeeds(joint), capacityNeeds(own), r.metadataReplacements(leaving))
+	// The restarts do the least harm before a drain. If the node is down, they wait for its replacement.
+	if trims && slices.ContainsFunc(leaving, r.status.IsUp) {
+		shared = append(shared, r.status.RepositoryNeeds()...)
 	}
-	r.leavingMetadata = nil
-	for _, removal := range removals {
-		if !leaving.Has(removal.Node) {
-			needs.Merge(remediation.RemovalActions(r.status, r.references, r.references.Lookup(removal.Node), true))
-			continue
-		}
-		own := r.requiredActions(r.snapshot.Nodes.Get(removal.Node), r.references.Lookup(removal.Node), removal.Blockers, first)
-		if _, leaves := own[remediation.RemoveMetadataMember]; leaves {
-			r.leavingMetadata = append(r.leavingMetadata, removal.Node)
-		}
-		needs.Merge(own)
+	if isBlocked && r.status.Service == health.Outage { // nothing is drained during an outage
+		shared, perNode = nil, make([]remediation.Request, len(removals))
 	}
-	r.planJointCapacity(needs, leaving, joint)
-	if _, early := needs[remediation.ConfigureSnapshotsBeforeDrain]; early {
-		delete(needs, remediation.ConfigureSnapshots)
+	if !isBlocked {
+		running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
+		shared = slices.Concat(shared, remediation.StopNodes.IfAny(message.Nodes(running...)), remediation.RemoveNodes.IfAny(message.Nodes(leaving...)))
+	} else if len(leaving) > 0 { // a node that is ready waits for the others
+		shared = append(shared, remediation.RecheckRemovable.For(message.Nodes(all...)))
 	}
-	if isBlocked { // a node that is ready waits for the others
-		delete(needs, remediation.StopNodes)
-		delete(needs, remediation.RemoveNodes)
-		needs.Merge(recheck)
+	first := r.status.RequestsBeforeRemoval(leaving...)
+	if isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
+		first = r.status.Requests()
 	}
-	return r.status.Simulate(needs.StepsAfter(r.snapshot, first))
+	common := append(first, remediation.Request{Needs: shared})
+	plan := r.status.Plan(slices.Concat(common, perNode)...)
+	indexes := make([]int, len(common)+1)
+	for i := range indexes {
+		indexes[i] = i
+	}
+	for i, removal := range removals {
+		indexes[len(common)] = len(common) + i
+		removal.Steps = plan.Part(indexes...)
+	}
+	return plan.Steps
 }
 
-// planJointCapacity adds the actions that replace the capacity and the metadata servers that the
-// leaving nodes provide together.
-func (r *removalChecker) planJointCapacity(needs remediation.ActionSet, leaving analyze.NodeList, joint []Blocker) {
+// drainNeeds returns the needs that take a registered node out of service. blockers are its own.
+func (r *removalChecker) drainNeeds(node *snapshots.Node, blockers []Blocker) remediation.Needs {
+	needs, thisNode := r.dataNeeds(node), message.Nodes(node.ID)
+	for _, b := range blockers {
+		switch b.Kind {
+		case BlockedByDefaultProvider:
+			others := r.snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && n.ID != node.ID })
+			needs = append(needs, remediation.ReplicateLogsNeed(len(others)))
+		case BlockedByStorageState:
+			if node.HasRole(cluster.RoleLogServer) {
+				needs = append(needs, remediation.DrainLogServer.For(thisNode))
+			} else {
+				needs = append(needs, remediation.DrainFormerLogServer.For(thisNode))
+			}
+		case BlockedByWorkerState:
+			needs = append(needs, remediation.DrainWorker.For(thisNode))
+		case BlockedByMetadataMembership:
+			needs = append(needs, remediation.RemoveMetadataMember.For(thisNode))
+		}
+	}
+	return needs
+}
+
+// capacityNeeds returns the need for a replacement node, if some of blockers are shortages.
+func capacityNeeds(blockers []Blocker) remediation.Needs {
 	var shortages []string
-	for _, b := range joint {
-		if b.Kind != BlockedByOutage {
+	for _, b := range blockers {
+		isShortage := b.Kind == BlockedByLastOfRole || b.Kind == BlockedByLogCapacity || b.Kind == BlockedByPartitionCapacity
+		if isShortage && !slices.Contains(shortages, b.Message) {
 			shortages = append(shortages, b.Message)
 		}
 	}
-	if len(shortages) > 0 {
-		needs[remediation.AddNode] = message.Args{Text: strings.Join(shortages, "; ")}
+	if len(shortages) == 0 {
+		return nil
 	}
-	if len(r.leavingMetadata) > 0 {
-		r.planMetadataReplacements(needs, leaving)
-	}
+	return remediation.Needs{remediation.AddNode.For(message.Args{Text: strings.Join(shortages, "; ")})}
+}
+
+func hasOutageBlocker(blockers []Blocker) bool {
+	return slices.ContainsFunc(blockers, func(b Blocker) bool { return b.Kind == BlockedByOutage })
 }
 
 // needsOtherNodesBack reports whether a node that stays is down, and the cluster would have an
 // outage without it and the leaving nodes. Restate places new segments on such a node.
-func (r *removalChecker) needsOtherNodesBack(leaving analyze.NodeList, blockers []Blocker) bool {
-	if !slices.ContainsFunc(r.status.Unresponsive, func(id cluster.NodeID) bool { return !leaving.Has(id) }) {
-		return false
-	}
-	return slices.ContainsFunc(blockers, func(b Blocker) bool { return b.Kind == BlockedByOutage }) ||
+func (r *removalChecker) needsOtherNodesBack(leaving analyze.NodeList) bool {
+	return slices.ContainsFunc(r.status.Unresponsive, func(id cluster.NodeID) bool { return !leaving.Has(id) }) &&
 		r.canSimulate && r.status.HasOutageIn(r.scenarios.AfterRemoval(leaving...))
 }
 
 // recommendedMetadataMembers is the smallest metadata cluster that tolerates a failure.
 const recommendedMetadataMembers = 3
 
-// planMetadataReplacements adds the actions that let standby nodes join the metadata cluster, if
-// fewer than recommendedMetadataMembers would remain without the leaving nodes.
-func (r *removalChecker) planMetadataReplacements(needs remediation.ActionSet, leaving analyze.NodeList) {
-	remaining := len(r.remainingMetadataMembers(leaving))
+// metadataReplacements returns the needs that let standby nodes join the metadata cluster, if fewer
+// than recommendedMetadataMembers would remain without the leaving nodes.
+func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) remediation.Needs {
+	if !r.anyNodeMatches(leaving, r.isVoter) {
+		return nil
+	}
+	members, remaining := len(r.remainingMetadataMembers(nil)), len(r.remainingMetadataMembers(leaving))
 	standby := analyze.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 		return node.CanJoinMetadataStore() && !leaving.Has(node.ID) && !r.status.IsUnresponsive(node.ID)
 	}))
-	members := len(r.remainingMetadataMembers(nil))
 	joining := standby[:max(0, min(len(standby), recommendedMetadataMembers-remaining, members-remaining))]
-	delete(needs, remediation.AddMetadataMember)
-	needs.Add(remediation.AddMetadataMember, message.Nodes(joining...))
 	if remaining+len(joining) == 0 {
-		needs[remediation.AddMetadataServer] = message.Args{}
+		return remediation.Needs{{Action: remediation.AddMetadataServer}}
 	}
+	return remediation.AddMetadataMember.IfAny(message.Nodes(joining...))
 }

@@ -146,10 +146,12 @@ func stepCommands(removal whatif.NodeRemoval) (commands []string) {
 func TestRemoval_OrdersCommands(t *testing.T) {
 	removal := removalOf(t, openCapture(t, "removed-node-1.7.12/0-before"), 4)
 	want := []string{
+		"restatectl status",
 		"restatectl nodes set-storage-state --nodes N4 --storage-state read-only",
 		"restatectl nodes set-worker-state --nodes N4 --worker-state draining",
 		"restatectl partitions list",
 		"restatectl logs reconfigure --log-id 0 --log-id 3",
+		`restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`,
 		"restatectl snapshots create 0-3 --trim-log",
 		"restatectl snapshots create 0-3 --trim-log",
 		"restatectl logs describe 0-3",
@@ -217,7 +219,7 @@ func TestRemoval_MergesLogIDsIntoRanges(t *testing.T) {
 			}
 			m.logs = append(m.logs, []syntheticSegment{segment})
 		}
-		if got := stepCommands(removalOf(t, m.snapshot(t), 4))[0]; got != example.want {
+		if got := stepCommands(removalOf(t, m.snapshot(t), 4)); !slices.Contains(got, example.want) {
 			t.Errorf("got %s\nwant %s", got, example.want)
 		}
 	}
@@ -244,7 +246,8 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 	if removal.Verdict != whatif.RemovalSafe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("got %+v", removal)
 	}
-	if want := []string{"# Stop N4.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}; !slices.Equal(stepLines(removal), want) {
+	want := []string{"restatectl status", "# Stop N4.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}
+	if !slices.Equal(stepLines(removal)[1:], want) {
 		t.Errorf("got %q", stepLines(removal))
 	}
 }
@@ -384,7 +387,7 @@ func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
 		t.Errorf("a stranger: %v", err)
 	}
 	m.logs[0][0].nodeset = []uint32{1, 9}
-	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != whatif.RemovalBlocked || removal.Class != cluster.Unknown {
+	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != whatif.RemovedTooEarly || removal.Class != cluster.Unknown {
 		t.Errorf("an unknown member: %+v", removal)
 	}
 }
@@ -557,8 +560,9 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 // Trimming requires snapshots, which require a repository. The setup step appears only if a node
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
-	const step = "# Configure a snapshot repository, so that the affected log segments can be trimmed. " +
-		"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time."
+	setsDestination := func(step remediation.Step) bool {
+		return step.Action == remediation.ConfigureSnapshots || step.Action == remediation.ShareSnapshotRepository
+	}
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)
 	}
@@ -583,8 +587,8 @@ func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if commands := stepLines(removalOf(t, s, 4)); slices.Contains(commands, step) != example.want {
-			t.Errorf("%v with %s: got\n%s", example.nodeset, example.config, strings.Join(commands, "\n"))
+		if removal := removalOf(t, s, 4); slices.ContainsFunc(removal.Steps, setsDestination) != example.want {
+			t.Errorf("%v with %s: got\n%s", example.nodeset, example.config, strings.Join(stepLines(removal), "\n"))
 		}
 	}
 }
@@ -848,7 +852,7 @@ func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
 	has := func(action remediation.ActionID) bool {
 		return slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == action })
 	}
-	if has(remediation.RemoveMetadataMember) || !has(remediation.RemoveMetadataMemberLater) {
+	if has(remediation.RemoveMetadataMember) || !has(remediation.CaptureAgain) {
 		t.Errorf("the steps are %+v", steps)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
@@ -77,7 +78,7 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 }
 
 // The warning of a restart names exactly the losses that whatif predicts for the node.
-func TestSimulate_AgreesWithWhatIf(t *testing.T) {
+func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 	for _, path := range realCapturePaths(t) {
 		s := testcapture.ReadFile(t, path)
 		now := remediation.Diagnose(s)
@@ -86,7 +87,11 @@ func TestSimulate_AgreesWithWhatIf(t *testing.T) {
 		}
 		for _, id := range analyze.ResponsiveNodes(s, now) {
 			after := remediation.DiagnoseEvidence(now.Evidence(), id)
-			warning := now.Simulate([]remediation.Step{{Downtime: remediation.Restart(id)}})[0].Warning.String()
+			steps := now.Plan(remediation.Request{Needs: remediation.CheckSnapshotRepository.IfAny(message.Nodes(id))}).Steps
+			if len(steps) > 1 {
+				continue // other steps change the cluster before the restart
+			}
+			warning := steps[0].Warning.String()
 			losesQuorum := after.Metadata.State == health.Unavailable && now.Metadata.State != health.Unavailable
 			losesPartitions := slices.ContainsFunc(after.Partitions.Unavailable, func(p cluster.PartitionID) bool {
 				return !slices.Contains(now.Partitions.Unavailable, p)

@@ -74,10 +74,16 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if known := len(now.Steps); !slices.EqualFunc(w.Before.Steps[:known], now.Steps, remediation.Step.Equal) {
-				t.Errorf("the steps without %v are %+v", loss.Nodes, w.Before.Steps)
+			has := func(action remediation.ActionID) bool {
+				return slices.ContainsFunc(w.Before.Steps, func(step remediation.Step) bool { return step.Action == action })
 			}
-			w.Before.Steps = now.Steps // ignore the additional steps that come from findings
+			for _, step := range now.Steps {
+				// a step that is merged with that of a finding may turn out to be impossible
+				if !has(step.Action) && !has(remediation.NoKnownRepair) {
+					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Before.Steps)
+				}
+			}
+			w.Before.Steps, w.Before.LaterSteps = now.Steps, nil // ignore the additional steps that come from findings
 			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After, loss.Status) {
 				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Status)
 			}

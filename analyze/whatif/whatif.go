@@ -11,7 +11,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -22,8 +21,8 @@ type WhatIf struct {
 	analyze.Header
 	// AssumedDown are the selected nodes, in ascending order.
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
-	// Before is the status as captured. Its steps also include the fixes that the selected nodes
-	// need before they can be restarted.
+	// Before is the status as captured. Its steps are the plan of check, which includes the
+	// repairs that must precede a restart.
 	Before *remediation.Diagnosis `json:"before"`
 	After  *remediation.Diagnosis `json:"after"`
 	// Current is the verdict of check on the capture, for human-readable output.
@@ -65,29 +64,8 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 		}
 	}
 	w.Current = result.Verdict
-	if len(down) > 0 {
-		w.Before.Steps = append(w.Before.Steps, restartPrerequisites(result.Findings, w)...)
-	}
 	w.Decision = Decide(&w.Before.Status, &w.After.Status, w.isRestartForbidden(result.Findings))
 	return w, nil
-}
-
-// restartPrerequisites returns the steps of the findings that forbid restarting the selected nodes,
-// except those already in w.Before.Steps.
-func restartPrerequisites(findings []lint.Finding, w *WhatIf) (steps []remediation.Step) {
-	var seenWarnings []message.Message
-	for _, f := range findings {
-		warning := f.RestartWarning()
-		if !forbidsRestart(&f, w.AssumedDown) || slices.ContainsFunc(seenWarnings, warning.Equal) ||
-			slices.ContainsFunc(w.Before.Steps, func(step remediation.Step) bool { return step.Command.Equal(f.Steps[0].Command) }) {
-			continue
-		}
-		seenWarnings = append(seenWarnings, warning)
-		first := f.Steps[0]
-		first.Do = slices.Concat(message.New("{}.", f.Title), first.Do)
-		steps = append(append(steps, first), f.Steps[1:]...)
-	}
-	return steps
 }
 
 // HasUndecidedParts reports whether the capture leaves the availability of the metadata store, or
@@ -197,7 +175,7 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 // FillSteps plans the remediation of each case in v.Failures. Only the JSON report has these steps.
 func (v *FailureSurvey) FillSteps() {
 	for _, failure := range v.Failures {
-		failure.Status.Steps = remediation.Plan(&failure.Status.Status)
+		failure.Status.Steps = failure.Status.Plan(failure.Status.Requests()...).Steps
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// A membersCheck is a command on the real captures in testdata/members, with facts that its JSON
+// A reportCheck is a command on real captures, with facts that its JSON
 // report must have. Each key of facts is a gjson path, and each value is JSON, or "" if the path must
 // select nothing.
-type membersCheck struct {
+type reportCheck struct {
 	command string
 	exit    int
 	facts   map[string]string
@@ -31,7 +31,7 @@ const (
 	healthPath = "captures.0.health."
 )
 
-var membersChecks = []membersCheck{
+var membersChecks = []reportCheck{
 	// Restate 1.7.12 grew from one node to three. Without N1, no new replica started.
 	{"check grown-from-one-node/documents.tar.gz", 0, map[string]string{onlyCopy + ".severity": `"warning"`, onlyCopy + ".affected.count": "4"}},
 	{"check grown-from-one-node/grown.tar.gz", 0, map[string]string{
@@ -104,12 +104,18 @@ func membersCapture(name string) string { return filepath.Join("testdata", "memb
 
 // A registered member need not hold copies, and a role need not match a state.
 func TestMembers_MatchRunningClusters(t *testing.T) {
-	for _, check := range membersChecks {
+	runReportChecks(t, membersChecks, membersCapture)
+}
+
+// runReportChecks runs each check as a subtest. locate returns the path of a capture that it names.
+func runReportChecks(t *testing.T, checks []reportCheck, locate func(name string) string) {
+	t.Helper()
+	for _, check := range checks {
 		t.Run(check.command, func(t *testing.T) {
 			args := slices.Insert(strings.Fields(check.command), 1, "--format", "json")
 			for i, arg := range args {
 				if strings.HasSuffix(arg, ".tar.gz") {
-					args[i] = membersCapture(arg)
+					args[i] = locate(arg)
 				}
 			}
 			code, stdout, stderr := runCLI(t, nil, args...)

@@ -185,7 +185,8 @@ func TestTerminal_ReportFitsWidth(t *testing.T) {
 			t.Errorf("%s: exit code %d", command, code)
 		}
 		for line := range strings.Lines(program.fullOutput()) {
-			if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 {
+			isCommand := strings.HasPrefix(strings.TrimSpace(line), "Run:") // it could not be pasted if it were wrapped
+			if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 && !isCommand {
 				t.Errorf("%s: %q", command, line)
 			}
 		}

@@ -199,3 +199,14 @@ func (location Location) Domain(scope Scope) (Location, bool) {
 func (location Location) Compare(other Location) int {
 	return cmp.Or(cmp.Compare(location.Region, other.Region), cmp.Compare(location.Zone, other.Zone))
 }
+
+// MarshalText implements encoding.TextMarshaler with the spelling of String.
+func (replication Replication) MarshalText() ([]byte, error) {
+	return []byte(replication.String()), nil
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler. It returns the errors of ParseReplication.
+func (replication *Replication) UnmarshalText(text []byte) (err error) {
+	*replication, err = ParseReplication(string(text))
+	return err
+}

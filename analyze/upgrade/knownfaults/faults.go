@@ -29,8 +29,8 @@ type Fault struct {
 	Severity lint.Severity
 	// Why explains the consequences, in whole sentences.
 	Why string
-	// Workaround lists the steps that help while an affected release runs.
-	Workaround []lint.Step
+	// Workaround lists the actions that help while an affected release runs.
+	Workaround lint.Needs
 	// Exposure describes the property of the cluster that makes the fault relevant, or returns "" if
 	// the cluster is not exposed. It may be nil if Beside is set.
 	Exposure func(*lint.Pass) string

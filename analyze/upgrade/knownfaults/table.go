@@ -12,7 +12,9 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-func step(sentence message.Template) []lint.Step { return []lint.Step{{Do: message.New(sentence)}} }
+func advice(sentence message.Template) lint.Needs {
+	return lint.Needs{remediation.ManageServices.Described(sentence)}
+}
 
 var table = []*Fault{
 	{
@@ -30,7 +32,7 @@ var table = []*Fault{
 		Issue: "4396", Fixed: compat.Release(6, 2), Severity: lint.Warning,
 		titleFormat: "Invocations that list their state keys can get stuck on %s",
 		Why:         "The invocations fail with error 570 on replay, and are retried repeatedly.",
-		Workaround:  step("Kill the invocations that are already stuck, and resend their requests. Upgrading does not repair them."),
+		Workaround:  advice("Kill the invocations that are already stuck, and resend their requests. Upgrading does not repair them."),
 		Exposure:    describeLazyStateServices,
 	},
 	{
@@ -46,9 +48,9 @@ var table = []*Fault{
 		Issue: "4790", Since: compat.Release(7, 0), Fixed: compat.Release(7, 5), Severity: lint.Warning,
 		titleFormat: "A partition can find its own database locked on %s",
 		Why:         "The replica does not start, because the previous partition processor has not released the database.",
-		Workaround: []lint.Step{{
-			Do:       message.New("If the replica does not become ready, restart its node."),
-			Downtime: remediation.Restart(),
+		Workaround: lint.Needs{{
+			Action: remediation.RestartWithChange,
+			Do:     message.New("If the replica does not become ready, restart its node."),
 		}},
 		Exposure: func(pass *lint.Pass) string {
 			return describeProcessors(pass, "starting replicas: ", func(p snapshots.ProcessorStatus) bool {
@@ -60,10 +62,7 @@ var table = []*Fault{
 		Issue: "5377", Since: compat.Release(7, 8), Severity: lint.Note,
 		titleFormat: "%s can report a log as trimmed without trimming it",
 		Why:         "The trimming node does not know the log's tail yet, so old segments remain.",
-		Workaround: []lint.Step{{
-			Do:      message.New("Trim the logs. Repeat every few minutes until the old segments are gone."),
-			Command: remediation.TrimLogs.Command(message.Args{}),
-		}},
+		Workaround:  lint.Needs{{Action: remediation.TrimLogs}},
 		Exposure: func(pass *lint.Pass) string {
 			const many = 10 // a log that is trimmed regularly has fewer segments
 			return describeLogs(pass, "many segments: ", func(log *snapshots.Log) bool { return len(log.Segments) > many })
@@ -73,7 +72,7 @@ var table = []*Fault{
 		Issue: "5416", Since: compat.Release(7, 0), Fixed: compat.Release(7, 13), Severity: lint.Note,
 		titleFormat: "On %s, replicas can miss manual changes to object state: do not edit state",
 		Why:         "A replica that missed the change applies it when it becomes the leader, over later acknowledged writes.",
-		Workaround:  step("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
+		Workaround:  advice("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
 		Exposure: func(pass *lint.Pass) string {
 			return describeProcessors(pass, "replicas with vqueues: ", func(p snapshots.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
@@ -101,7 +100,8 @@ var table = []*Fault{
 		Issue: "6065", Severity: lint.Warning,
 		titleFormat: "Nodes on %s can disagree on which deployment serves a service",
 		Why:         "Two deployments provide the same revision of the service, so some new invocations go to the wrong deployment.",
-		Workaround: []lint.Step{{
+		Workaround: lint.Needs{{
+			Action:  remediation.ManageServices,
 			Do:      message.New("Register the deployment that should serve the service again, which gives it a new revision."),
 			Command: message.New("restate deployments register --force URI"),
 		}},
@@ -111,7 +111,8 @@ var table = []*Fault{
 		Issue: "5587", Since: compat.Release(8, 1), Severity: lint.Note,
 		titleFormat: "%s loses signals to invocations that have not started",
 		Why:         "A signal is lost if its invocation is scheduled, or is waiting for another invocation.",
-		Workaround: []lint.Step{{
+		Workaround: lint.Needs{{
+			Action:  remediation.EditConfiguration,
 			Do:      message.New("Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes."),
 			Warning: message.New("This setting makes a rollback to an older release impossible."),
 		}},
@@ -138,7 +139,7 @@ var table = []*Fault{
 		Beside: cluster.ConcurrencyRules.Since(), BesideRole: cluster.RoleAdmin,
 		titleFormat: "Workers on %s cannot decode concurrency rules in the log",
 		Why:         "A replica that has to replay a rule does not start.",
-		Workaround:  step("Set no concurrency rule while a worker runs Restate 1.6."),
+		Workaround:  advice("Set no concurrency rule while a worker runs Restate 1.6."),
 		observation: "observed with 1.6.2 and 1.7.12",
 	},
 	{
@@ -146,7 +147,7 @@ var table = []*Fault{
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
 		titleFormat: "Acknowledged writes can be lost if object state is edited while %s follows a leader on 1.8",
 		Why:         "The follower applies the state change when it becomes the leader, over later writes. Restate 1.7.13 has a fix.",
-		Workaround:  step("Do not use restate state edit, patch or clear while a worker runs a release from 1.7.0 to 1.7.12."),
+		Workaround:  advice("Do not use restate state edit, patch or clear while a worker runs a release from 1.7.0 to 1.7.12."),
 		observation: "observed with 1.7.12 and 1.8.1",
 	},
 	{
@@ -161,7 +162,7 @@ var table = []*Fault{
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleHTTPIngress,
 		titleFormat: "An ingress on 1.8 accepts scoped calls for workers on %s",
 		Why:         "After the migration to vqueues, such a scope ignores its limit, and its objects have lost their lock.",
-		Workaround:  step("Start using scopes only when all workers run Restate 1.8."),
+		Workaround:  advice("Start using scopes only when all workers run Restate 1.8."),
 		Exposure:    describePendingMigration,
 		observation: "observed with 1.7.12 and 1.8.1",
 	},

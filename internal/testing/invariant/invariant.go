@@ -24,7 +24,7 @@ type T interface {
 func Check(t T, s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *analyze.Result {
 	t.Helper()
 	r := analyze.Check(s, selected, options)
-	for _, violation := range slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r), checkFaultsAreFindings(r, selected)) {
+	for _, violation := range slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r), checkFaultsAreFindings(r, selected), checkPlan(r)) {
 		t.Errorf("%s: %s\n%s", r.Name, violation, r.Verdict.Text)
 	}
 	return r

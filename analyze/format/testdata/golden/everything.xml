@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Create snapshots and trim the logs, so that the cluster no longer needs the old log segments. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl snapshots create --trim-log Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. If they do not, set it on all of them, and restart them one at a time. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -27,11 +27,18 @@ error: 4 segments of logs 0-2 still reference N4, which was removed
   also       metadata/bifrost_config.json:99:108: Log 0, segment 8 still references N4, which was removed; nodeset [N4 (removed), N3, N1]
   also       metadata/bifrost_config.json:124:121: Log 1, segment 0 still references N4, which was removed; nodeset [N1, N2, N4 (removed)]
   also       metadata/bifrost_config.json:22:119: Log 2, segment 0 still references N4, which was removed; nodeset [N3, N4 (removed), N2]
-  why        The copies of records on N4 are lost. Until the segments are trimmed, give no new server force-node-id = 4: it would count as a member without the records.
+  why        The copies of records on N4 are lost. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
   caused by  removed-too-early@node/N4
-  fix        Run: restatectl snapshots create 0-2 --trim-log
-  fix        Run: restatectl snapshots create 0-2 --trim-log
-  fix        Run: restatectl logs describe 0-2
+  fix        Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. If they do not, set it on all of them, and restart them one at a time.
+  fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
+  fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
+  fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
+  fix        Run: restatectl snapshots create --trim-log
+  fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
+  fix        Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.
+  fix        Run: restatectl snapshots create --trim-log
+  fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
+  fix        Run: restatectl logs describe
 ]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="removed-too-early">
@@ -41,16 +48,17 @@ error: N4 was removed too early: 6 log segments still need it
   observed   still referenced by 6 sealed segments (0_0, 0_8, 1_0, 2_0, 3_0 and 3_5)
   expected   no references to a node when it is removed
   related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
-  why        The node's copies are lost, so the affected records have fewer copies than configured. Until the segments are trimmed, give no new server force-node-id = 4: it would count as a member without the records.
+  why        The node's copies are lost, so the affected records have fewer copies than configured. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
+  fix        Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. If they do not, set it on all of them, and restart them one at a time.
+  fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
   fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
   fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
-  fix        Run: restatectl snapshots create 0-3 --trim-log
+  fix        Run: restatectl snapshots create --trim-log
   fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
-  fix        If restatectl reports that no snapshot repository is configured, set worker.snapshots.destination on all nodes. Restart the nodes one at a time, then trim again.
   fix        Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.
-  fix        Run: restatectl snapshots create 0-3 --trim-log
+  fix        Run: restatectl snapshots create --trim-log
   fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
-  fix        Run: restatectl logs describe 0-3
+  fix        Run: restatectl logs describe
 
 effect: nodeset-removed-node: 4 segments of logs 0-2 still reference N4, which was removed
 ]]></failure>
@@ -66,7 +74,7 @@ effect: nodeset-removed-node: 4 segments of logs 0-2 still reference N4, which w
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Reconfigure log 0, so that new records go only to writable log servers. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl logs reconfigure --log-id 0 Verify: The command prints "Log reconfiguration" for each log, and no ERROR.]]></system-out>
+      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Check that the nodes are online, because the next steps depend on them. If one is offline unexpectedly, capture the running cluster, and follow that report instead. Warning: While N1 or N3 restarts, part of the cluster may be unavailable. Run: restatectl status]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>

@@ -48,16 +48,6 @@ func (i *Interruption) add(lost loss, nodes ...cluster.NodeID) {
 	}
 }
 
-// Simulate returns a copy of steps in which each step that takes a running node down warns of what
-// becomes unavailable meanwhile. The steps before it are assumed to have succeeded. A step that was
-// already simulated is not changed.
-func (d *Diagnosis) Simulate(steps []Step) []Step {
-	if d.simulator == nil {
-		d.simulator = newSimulator(&d.Status)
-	}
-	return d.simulator.annotate(steps)
-}
-
 // maxSimulationWork limits the work of one simulator, measured as the simulated node failures times
 // the size of the cluster. Beyond it, the effect of a restart is reported as unknown.
 const maxSimulationWork = 1 << 22
@@ -68,9 +58,9 @@ type simulator struct {
 	work   int
 	// states caches the results of stateAfter, because many findings have the same steps.
 	states []*clusterState
+	// statusRequests caches the result of requests. It is nil before the first call.
+	statusRequests []Request
 }
-
-func newSimulator(status *health.Status) *simulator { return &simulator{status: status} }
 
 // A clusterState is the cluster at one point of a list of steps.
 type clusterState struct {
@@ -116,15 +106,21 @@ func (m *simulator) stateAfter(done progress) *clusterState {
 	}
 	state := &clusterState{progress: done, scenarios: m.status.Details().Scenarios, losses: make(map[cluster.NodeID]loss)}
 	if m.spendWork(m.status.Logs.Total) && len(done.repaired)+len(done.leftMetadata) > 0 {
-		state.scenarios = state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired})
-		if gone := filter(done.leftMetadata, func(id cluster.NodeID) bool { return !m.isRunning(state, id) }); len(gone) > 0 {
-			state.scenarios = state.scenarios.AfterRemoval(gone...)
-		}
+		state.scenarios = m.withoutFormerMembers(state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired}), done)
 	}
 	if m.work <= maxSimulationWork {
 		m.states = append(m.states, state)
 	}
 	return state
+}
+
+// withoutFormerMembers returns scenarios without the nodes that are down and have left the metadata
+// store.
+func (m *simulator) withoutFormerMembers(scenarios sim.Scenarios, done progress) sim.Scenarios {
+	if gone := filter(done.leftMetadata, func(id cluster.NodeID) bool { return !m.status.IsUp(id) && !has(done.repaired, id) }); len(gone) > 0 {
+		return scenarios.AfterRemoval(gone...)
+	}
+	return scenarios
 }
 
 // spendWork accounts for one simulation of all partitions and of the given number of logs, and
@@ -262,71 +258,14 @@ func (m *simulator) harm(state *clusterState, downtime Downtime) (sum int) {
 	return sum
 }
 
-// after returns the progress once step has succeeded too.
-func (p progress) after(step *Step, status *health.Status) progress {
-	registered := func(ids ...[]cluster.NodeID) []cluster.NodeID {
-		return filter(sortedUnique(slices.Concat(ids...)), func(id cluster.NodeID) bool { return status.Evidence().Node(id) != nil })
+// simulateDowntime adds to a step that takes running nodes down a warning of what becomes
+// unavailable meanwhile.
+func (m *model) simulateDowntime(step *Step) {
+	if !step.Downtime.IsZero() && m.isAssessed() {
+		state := m.stateAfter(m.progress)
+		step.Interruption = m.interruption(state, step.Downtime)
+		step.Warning = step.Warning.Append(m.warning(state, step))
 	}
-	switch action := step.Action; {
-	case action == RemoveMetadataMember:
-		p.leftMetadata = registered(p.leftMetadata, step.Args.Nodes)
-	case action == DrainLogServer, action == DrainFormerLogServer:
-		p.drained = registered(p.drained, step.Args.Nodes)
-	case action == MoveLogWrites:
-		p.movedLogs = sortedUnique(slices.Concat(p.movedLogs, step.Args.Logs))
-	case action == StartAnyNode: // which node starts is not known, and StartOtherNodes follows
-	case action == StartNodes:
-		p.repaired = registered(p.repaired, step.Args.Nodes, step.Args.OtherNodes)
-	case action == StartIfExited, action == StartOtherNodes, action == FixAddressPlaceholder, action == StartEmptyBeforeTrim,
-		repairsFault(action), remediesExit(action) && action != setAsideCorruptData:
-		p.repaired = registered(p.repaired, step.Args.Nodes)
-	}
-	return p
-}
-
-// postpone moves each step that restarts nodes to correct their configuration behind the steps that
-// start other nodes, if the restart then does less harm.
-func (m *simulator) postpone(steps []Step) []Step {
-	phaseOf := func(step Step) phase { return catalog[catalogIndex[step.Action]].phase }
-	end := slices.IndexFunc(steps, func(step Step) bool { return phaseOf(step) > phaseStartNodes })
-	if end < 0 {
-		end = len(steps)
-	}
-	var kept, postponed []Step
-	var now progress
-	for i, step := range steps[:end] {
-		if phaseOf(step) == phaseFixConfiguration && !step.Downtime.IsZero() {
-			later := now
-			for k := i + 1; k < end; k++ {
-				later = later.after(&steps[k], m.status)
-			}
-			if m.harm(m.stateAfter(later), step.Downtime) < m.harm(m.stateAfter(now), step.Downtime) {
-				postponed = append(postponed, step)
-				continue
-			}
-		}
-		kept, now = append(kept, step), now.after(&step, m.status)
-	}
-	return slices.Concat(kept, postponed, steps[end:])
-}
-
-// annotate implements Diagnosis.Simulate.
-func (m *simulator) annotate(steps []Step) []Step {
-	steps = slices.Clone(steps)
-	if !m.status.Details().Assessed {
-		return steps
-	}
-	var done progress
-	for i := range steps {
-		step := &steps[i]
-		if !step.Downtime.IsZero() && !step.simulated {
-			state := m.stateAfter(done)
-			step.Interruption = m.interruption(state, step.Downtime)
-			step.Warning, step.simulated = step.Warning.Append(m.warning(state, step)), true
-		}
-		done = done.after(step, m.status)
-	}
-	return steps
 }
 
 // interruption returns the effect of downtime in state.
@@ -360,9 +299,6 @@ func (m *simulator) warning(state *clusterState, step *Step) (warning message.Me
 	if len(nodes) == 0 {
 		return nil
 	}
-	if len(m.status.StoreDefects) > 0 && !downtime.Permanent {
-		return message.New("Postpone the restart until the metadata store is repaired.")
-	}
 	if len(e.NodeStates) == 1 {
 		if m.status.Service == health.Outage {
 			return nil // nothing is left to become unavailable
@@ -374,7 +310,7 @@ func (m *simulator) warning(state *clusterState, step *Step) (warning message.Me
 	}
 	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {
 		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
-	} else if others := m.repairableNodes(state, downtime); len(others) > 0 &&
+	} else if others := m.repairableNodes(state.progress, downtime); len(others) > 0 &&
 		m.harm(m.stateAfter(state.withRepaired(others)), downtime) < m.harm(state, downtime) {
 		warning = message.Nodes(others...).Expand("First get {nodes} healthy again.", e.EffectiveNodes)
 	}
@@ -391,7 +327,7 @@ func (i Interruption) describeJointly() message.Message {
 	} else if !lost.uncertain {
 		return nil
 	}
-	return message.Partitions(lost.partitions...).Expand("While they are stopped, "+effect+".", nil)
+	return message.Partitions(lost.partitions...).Expand("While the nodes are stopped, "+effect+".", nil)
 }
 
 // effect returns the clauses that apply to a certain loss, joined by "and".
@@ -407,7 +343,7 @@ func (l loss) effect(partitionsLost, quorumLost message.Template) message.Templa
 
 // withRepaired returns the progress once the given nodes are repaired too.
 func (p progress) withRepaired(ids []cluster.NodeID) progress {
-	p.repaired = sortedUnique(slices.Concat(p.repaired, ids))
+	p.repaired = union(p.repaired, ids)
 	return p
 }
 
@@ -418,7 +354,7 @@ func (m *simulator) lacksQuorum(state *clusterState) bool {
 // repairableNodes returns the nodes that are down or impaired in state, and can be repaired before
 // downtime: they have their data, no other server took their place, and downtime does not name
 // them.
-func (m *simulator) repairableNodes(state *clusterState, downtime Downtime) []cluster.NodeID {
+func (m *simulator) repairableNodes(state progress, downtime Downtime) []cluster.NodeID {
 	nodes := slices.Clone(m.status.Details().MissingNodes)
 	for _, impaired := range m.status.Impaired {
 		nodes = append(nodes, impaired.Node)

@@ -16,48 +16,28 @@ import (
 
 // awaitsEmptyStart reports whether a node that is down was allowed to start with an empty disk, and
 // nothing depends on its old data. The worker state distinguishes it from a node that never ran.
-func (p *planner) awaitsEmptyStart(node *snapshots.Node) bool {
+func (p *triage) awaitsEmptyStart(node *snapshots.Node) bool {
 	return node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning() && !node.IsMetadataMember() &&
 		(node.WorkerState.IsActive() || node.Generation.Generation > 1) &&
 		p.status.Service == health.Degraded && p.status.IsDataIntact() &&
 		len(noderefs.ForNodes(p.snapshot, node.ID).Lookup(node.ID).Nodesets.Filter(noderefs.Untrimmed)) == 0
 }
 
-// resumeProcedures returns the remaining tasks of removals and replacements that are under way.
-func (p *planner) resumeProcedures() []task {
-	tasks := taskIfAny(ContinueRemoval, message.Nodes(p.missing.beingRemoved...))
+// resumeProcedures returns the remaining needs of removals and replacements that are under way.
+func (p *triage) resumeProcedures() Needs {
+	needs := ContinueRemoval.IfAny(message.Nodes(p.missing.beingRemoved...))
 	if len(p.missing.dataLost) > 0 {
-		return tasks // restoreLostCopies covers all nodes that start with an empty disk
+		return needs // restoreLostCopies covers all nodes that start with an empty disk
 	}
 	if len(p.missing.awaitingEmptyStart) > 0 {
-		return slices.Concat(tasks, emptyDiskTasks(p.status, p.nodes(p.missing.awaitingEmptyStart)),
-			[]task{{reconfigureLogsAfterTrim, message.Logs(p.allLogs()...)}})
+		return append(needs, emptyDiskNeeds(p.status, p.missing.awaitingEmptyStart)...)
 	}
-	return slices.Concat(tasks, p.restoreThirdMetadataMember(), p.widenNodesets())
+	return slices.Concat(needs, p.restoreThirdMetadataMember(), p.widenNodesets())
 }
 
-// rewordResumedSteps adapts the steps that continue a procedure whose earlier steps are done, and
-// therefore not in the plan.
-func (p *planner) rewordResumedSteps(steps []Step) {
-	isPlanned := func(id ActionID) bool {
-		return slices.ContainsFunc(steps, func(step Step) bool { return step.Action == id })
-	}
-	oldDiskUnneeded := isPlanned(allowEmptyDiskAfterTrim) && !isPlanned(RepeatTrim) && p.status.IsDataIntact()
-	for i := range steps {
-		switch step := &steps[i]; {
-		case step.Action == allowEmptyDiskAfterTrim && oldDiskUnneeded:
-			step.Do, step.Warning, step.Risk = step.Args.Expand(emptyDiskUnneededInstruction, p.evidence.EffectiveNodes), nil, ""
-		case step.Action == StartEmptyAfterTrim && oldDiskUnneeded:
-			step.Do = step.Args.Expand(startEmptyUnneededInstruction, p.evidence.EffectiveNodes)
-		case step.Action == JoinMetadataAfterTrim && !isPlanned(StartEmptyAfterTrim):
-			step.Do = step.Args.Expand(thirdMemberInstruction, p.evidence.EffectiveNodes)
-		}
-	}
-}
-
-// widenNodesets returns the task for logs that have no redundancy only because their open segment
+// widenNodesets returns the need for logs that have no redundancy only because their open segment
 // was placed while a log server was away.
-func (p *planner) widenNodesets() []task {
+func (p *triage) widenNodesets() Needs {
 	provider := p.snapshot.Logs.ReplicatedProvider()
 	if p.status.Basis != health.Observed || p.status.Service != health.ServiceAvailable {
 		return nil
@@ -70,20 +50,20 @@ func (p *planner) widenNodesets() []task {
 			len(placement.Nodeset) == placement.Replication.Copies() &&
 			len(placement.Nodeset) < size
 	})
-	return taskIfAny(reconfigureLogsAfterTrim, message.Logs(narrow...))
+	return UseAllLogServers.IfAny(message.Logs(narrow...))
 }
 
-// restoreThirdMetadataMember returns the task that adds a healthy standby node to a metadata store
+// restoreThirdMetadataMember returns the need that adds a healthy standby node to a metadata store
 // of two members. Measured with Restate 1.8.1: a node that was removed from the store and then
 // started with an empty disk stayed on standby until it was added.
-func (p *planner) restoreThirdMetadataMember() []task {
+func (p *triage) restoreThirdMetadataMember() Needs {
 	if store := p.status.Metadata; p.status.Basis != health.Observed || store.Members != 2 || store.State != health.NoRedundancy {
 		return nil
 	}
 	standby := p.nodesWhere(func(n *sim.Node) bool {
 		return n.CanJoinMetadataStore() && p.status.IsUp(n.ID) && !p.status.IsImpaired(n.ID)
 	})
-	return taskIfAny(JoinMetadataAfterTrim, message.Nodes(standby[:min(1, len(standby))]...))
+	return JoinMetadataStore.IfAny(message.Nodes(standby[:min(1, len(standby))]...))
 }
 
 // ReadOnlyServersNeeded returns the running read-only log servers, if no new log segment can be
@@ -103,10 +83,10 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 	return ids
 }
 
-// undoDrain returns the tasks that make read-only log servers writable again if the logs need them,
+// undoDrain returns the needs that make read-only log servers writable again if the logs need them,
 // and that move the stopped logs to them. Without an outage, starting the nodes that are down is
 // the better remedy.
-func (p *planner) undoDrain() []task {
+func (p *triage) undoDrain() Needs {
 	if p.status.Metadata.State == health.Unavailable || len(p.status.Logs.Unavailable) == 0 && len(p.details.MissingNodes) > 0 {
 		return nil
 	}
@@ -118,21 +98,5 @@ func (p *planner) undoDrain() []task {
 		placement := p.evidence.TailSegment(id).Placement
 		return p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
 	})
-	return append([]task{{RestoreWritable, message.Nodes(servers...)}}, taskIfAny(moveToWritableServers, message.Logs(sealable...))...)
-}
-
-// nodes returns the entries of the effective nodes configuration.
-func (p *planner) nodes(ids []cluster.NodeID) (nodes []*snapshots.Node) {
-	for _, id := range ids {
-		nodes = append(nodes, p.node(id))
-	}
-	return nodes
-}
-
-// allLogs returns the logs of the effective metadata, in ascending order.
-func (p *planner) allLogs() (ids []cluster.LogID) {
-	for log := range p.snapshot.EffectiveMetadata().Logs.All() {
-		ids = append(ids, log.ID)
-	}
-	return ids
+	return append(Needs{RestoreWritable.For(message.Nodes(servers...))}, moveToWritableServers.IfAny(message.Logs(sealable...))...)
 }

@@ -39,9 +39,9 @@ func repairsFault(id ActionID) bool {
 
 var faultActions = slices.Collect(maps.Values(actionByFault))
 
-// faultTask returns the task that repairs a fault of the given nodes. A network partition is always
+// faultNeed returns the need that repairs a fault of the given nodes. A network partition is always
 // repaired as a whole.
-func faultTask(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) task {
+func faultNeed(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) Need {
 	args := message.Nodes(nodes...)
 	switch fault {
 	case health.FaultPartitioned:
@@ -49,42 +49,42 @@ func faultTask(status *health.Status, fault health.Fault, nodes ...cluster.NodeI
 	case health.FaultUnreachable:
 		args.OtherNodes = status.Details().BrokenLink
 	}
-	return task{actionByFault[fault], args}
+	return actionByFault[fault].For(args)
 }
 
-// repairImpairedNodes returns the tasks for all faults of impaired nodes.
-func (p *planner) repairImpairedNodes() (tasks []task) {
+// repairImpairedNodes returns the needs for all faults of impaired nodes.
+func (p *triage) repairImpairedNodes() (needs Needs) {
 	for _, fault := range slices.Sorted(maps.Keys(actionByFault)) {
 		switch nodes := p.status.NodesWithFault(fault); {
 		case len(nodes) == 0:
 		case fault == health.FaultCrashLoop:
 			// the others are left to remedyExitErrors
-			_, unexplained := exitErrorTasks(p.snapshot, nodes)
-			tasks = append(tasks, taskIfAny(DiagnoseCrashLoop, message.Nodes(unexplained...))...)
+			_, unexplained := exitErrorNeeds(p.snapshot, nodes)
+			needs = append(needs, DiagnoseCrashLoop.IfAny(message.Nodes(unexplained...))...)
 		case fault == health.FaultUnreachable:
-			tasks = append(tasks, p.repairUnreachableNodes(nodes)...)
+			needs = append(needs, p.repairUnreachableNodes(nodes)...)
 		case fault == health.FaultMetadataStandby:
 			// Members rejoin one at a time, and only while the others form a quorum.
 			if store := p.status.Metadata; store.State != health.Unavailable && len(nodes) <= store.Members-store.Quorum {
-				tasks = append(tasks, faultTask(p.status, fault, nodes[0]))
+				needs = append(needs, faultNeed(p.status, fault, nodes[0]))
 			}
 		default:
-			tasks = append(tasks, faultTask(p.status, fault, nodes...))
+			needs = append(needs, faultNeed(p.status, fault, nodes...))
 		}
 	}
-	return tasks
+	return needs
 }
 
-// remedyExitErrors returns the tasks for all nodes that are down or crash-looping and logged a
-// fatal error. They supersede those of startNodes, which cover only the nodes that are down.
-func (p *planner) remedyExitErrors() []task {
-	tasks, _ := exitErrorTasks(p.snapshot, sortedUnique(slices.Concat(p.missing.startable, p.status.NodesWithFault(health.FaultCrashLoop))))
-	return tasks
+// remedyExitErrors returns the needs for all nodes that are down or crash-looping and logged a
+// fatal error. Those of startNodes cover only the nodes that are down.
+func (p *triage) remedyExitErrors() Needs {
+	needs, _ := exitErrorNeeds(p.snapshot, sortedUnique(slices.Concat(p.missing.startable, p.status.NodesWithFault(health.FaultCrashLoop))))
+	return needs
 }
 
-// repairUnreachableNodes returns the tasks for nodes to which peers cannot connect: one for all
+// repairUnreachableNodes returns the needs for nodes to which peers cannot connect: one for all
 // nodes whose address contains an unexpanded placeholder, and the general advice for the others.
-func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) {
+func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (needs Needs) {
 	var unexpanded, unexplained []cluster.NodeID
 	var placeholders []string
 	for _, id := range nodes {
@@ -96,17 +96,17 @@ func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) 
 		unexpanded, placeholders = append(unexpanded, id), append(placeholders, serverconfig.FormatPlaceholder(placeholder))
 	}
 	slices.Sort(placeholders)
-	tasks = taskIfAny(FixAddressPlaceholder, message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
+	needs = FixAddressPlaceholder.IfAny(message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
 	if len(unexplained) > 0 {
-		tasks = append(tasks, faultTask(p.status, health.FaultUnreachable, unexplained...))
+		needs = append(needs, faultNeed(p.status, health.FaultUnreachable, unexplained...))
 	}
-	return tasks
+	return needs
 }
 
-// redirectRequests returns the tasks that keep client requests away from broken links. Restate
+// redirectRequests returns the needs that keep client requests away from broken links. Restate
 // sends a request directly to the leader of its partition, never through a third node.
 // The ingress reads of the capture decide as far as they go, and otherwise the broken links do.
-func (p *planner) redirectRequests() []task {
+func (p *triage) redirectRequests() Needs {
 	hanging := p.status.HangingIngresses()
 	var working []cluster.NodeID
 	for _, ingress := range p.status.Ingresses {
@@ -120,38 +120,38 @@ func (p *planner) redirectRequests() []task {
 	minority, majority := split(ingresses, p.evidence.IsInMinority)
 	switch {
 	case len(hanging) > 0 && len(working) > 0:
-		return []task{{UseWorkingIngresses, message.Args{Nodes: working, OtherNodes: hanging}}}
+		return Needs{UseWorkingIngresses.For(message.Args{Nodes: working, OtherNodes: hanging})}
 	case len(hanging) > 0:
 		if routes := p.describeRoutes(); routes != "" {
-			return []task{{expectTimeouts, message.Args{Text: routes}}}
+			return Needs{ExpectTimeouts.For(message.Args{Text: routes})}
 		}
 		return nil
 	case len(working) > 0 && len(working) == len(majority):
-		return taskIfAny(StopRequests, message.Nodes(minority...))
+		return StopRequests.IfAny(message.Nodes(minority...))
 	}
 	return p.redirectByLinks(filter(ingresses, func(id cluster.NodeID) bool { return !p.status.IsImpaired(id) }))
 }
 
-// redirectByLinks returns the tasks that follow from the broken links alone. ingresses are the
+// redirectByLinks returns the needs that follow from the broken links alone. ingresses are the
 // nodes with an ingress that are up and not impaired.
-func (p *planner) redirectByLinks(ingresses []cluster.NodeID) (tasks []task) {
+func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (needs Needs) {
 	if len(ingresses) == 0 {
 		return nil
 	}
 	partitioned := p.status.NodesWithFault(health.FaultPartitioned)
 	if len(partitioned) > 0 && !p.status.HasOutageIn(p.details.Scenarios.Without(partitioned...)) {
 		// the others lead all partitions
-		tasks = append(tasks, task{StopRequests, message.Nodes(partitioned...)})
+		needs = append(needs, StopRequests.For(message.Nodes(partitioned...)))
 	}
 	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool {
 		return !p.evidence.Node(id).Flaky
 	})
 	if len(unreachable) == 0 {
-		return tasks
+		return needs
 	}
 	peers := p.status.UnreachablePeers(unreachable[0])
 	if len(peers) == 0 {
-		return append(tasks, task{StopRequests, message.Nodes(unreachable[0])})
+		return append(needs, StopRequests.For(message.Nodes(unreachable[0])))
 	}
 	unaffected := filter(ingresses, func(id cluster.NodeID) bool {
 		return !slices.ContainsFunc(unreachable, func(end cluster.NodeID) bool {
@@ -159,7 +159,7 @@ func (p *planner) redirectByLinks(ingresses []cluster.NodeID) (tasks []task) {
 		})
 	})
 	args := message.Args{Nodes: unaffected, OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
-	return append(tasks, task{RedirectRequests, args})
+	return append(needs, RedirectRequests.For(args))
 }
 
 // maxRoutes is the number of groups of partitions that describeRoutes names.
@@ -168,7 +168,7 @@ const maxRoutes = 5
 // describeRoutes returns which partitions responded through which ingresses, such as "partitions 0,
 // 3 through N1 and N4; partition 1 through N2", or "" if none did. It omits unavailable partitions,
 // and the ingresses of a minority if others got a response too.
-func (p *planner) describeRoutes() string {
+func (p *triage) describeRoutes() string {
 	var routes []string
 	partitions := make(map[string][]cluster.PartitionID)
 	for _, partition := range p.evidence.EffectivePartitions {
@@ -199,68 +199,68 @@ func (p *planner) describeRoutes() string {
 	return strings.Join(routes, "; ")
 }
 
-// checkIngressLinks returns the task for ingresses whose reads timed out although no node has a
+// checkIngressLinks returns the need for ingresses whose reads timed out although no node has a
 // known fault. Only admin nodes report broken links, so the reads are the only sign of the others.
-func (p *planner) checkIngressLinks() []task {
+func (p *triage) checkIngressLinks() Needs {
 	if len(p.status.Impaired)+len(p.status.Unresponsive) > 0 {
 		return nil
 	}
-	return taskIfAny(ConnectIngresses, message.Nodes(p.status.HangingIngresses()...))
+	return ConnectIngresses.IfAny(message.Nodes(p.status.HangingIngresses()...))
 }
 
-// handleUnstartableNodes returns the tasks for missing nodes that cannot simply be started: those
+// handleUnstartableNodes returns the needs for missing nodes that cannot simply be started: those
 // with a disabled log server, and those whose server runs under another name.
-func (p *planner) handleUnstartableNodes() (tasks []task) {
+func (p *triage) handleUnstartableNodes() (needs Needs) {
 	switch disabled := p.missing.disabled; {
 	case len(disabled) == 0:
 	case p.status.Service == health.Outage:
-		tasks = []task{{EnableLogServerReads, message.Nodes(disabled...)}, {RecreateLostNode, recreateArgs(disabled)}}
+		needs = append(EnableLogServerReads.IfAny(message.Nodes(disabled...)).In(DiskKept), Needs{recreateNeed(disabled)}.In(DiskLost)...)
 	default:
-		tasks = []task{{RemoveDisabledNode, message.Nodes(disabled...)}}
+		needs = RemoveDisabledNode.IfAny(message.Nodes(disabled...)).In(DiskLost)
 	}
 	if len(p.missing.renamed) > 0 {
 		original := p.node(p.missing.renamed[0])
-		tasks = append(tasks, renameTasks(original, p.status.RenamedNode(original))...)
+		needs = append(needs, RenameNeeds(original, p.status.RenamedNode(original))...)
 	}
-	return append(tasks, taskIfAny(RemoveLeftoverNode, message.Nodes(p.missing.leftover...))...)
+	return append(needs, RemoveLeftoverNode.IfAny(message.Nodes(p.missing.leftover...))...)
 }
 
-// startNodes returns the tasks that start the missing nodes that still have their data, and the
+// startNodes returns the needs that start the missing nodes that still have their data, and the
 // fallbacks in case they do not start.
-func (p *planner) startNodes() []task {
+func (p *triage) startNodes() Needs {
 	startable := p.missing.startable
 	if len(startable) == 0 {
 		return nil
 	}
-	exited, tasks := prepareStart(p.evidence, startable)
+	exited, needs := prepareStart(p.evidence, startable)
 	startOrder := p.startOrder(exited)
 	if len(startOrder.OtherNodes) > 0 {
-		tasks = append(tasks, task{AddMetadataAddresses, startOrder})
+		needs = append(needs, AddMetadataAddresses.For(startOrder))
 	}
 	if p.status.Service != health.Outage {
-		tasks = append(tasks, taskIfAny(StartNodes, startOrder)...)
-		return append(tasks, task{VerifyNodesOnline, message.Nodes(p.nodesToKeepRunning()...)},
-			task{ReplaceLostNode, message.Nodes(startable...)})
+		needs = append(needs, StartNodes.IfAny(startOrder)...)
+		return append(needs, VerifyNodesOnline.For(message.Nodes(p.nodesToKeepRunning()...)),
+			ReplaceLostNode.For(message.Nodes(startable...)))
 	}
-	tasks = append(tasks, task{id: VerifyNodesOnline})
+	needs = append(needs, Need{Action: VerifyNodesOnline})
 	if store := p.status.Metadata.State; store == health.Unavailable || store == health.Unknown || len(p.status.Logs.Unavailable) > 0 {
-		tasks = append(tasks, task{id: CopyDataDirs})
+		needs = append(needs, Need{Action: CopyDataDirs})
 	}
 	// startOrder.OtherNodes may be unable to join alone.
 	if sufficient := filter(startOrder.Nodes, p.endsOutageAlone); len(sufficient) > 0 {
-		tasks = append(tasks, task{StartAnyNode, message.Nodes(sufficient...)})
+		needs = append(needs, StartAnyNode.For(message.Nodes(sufficient...)))
 		// of the nodes that share an address, only one can run
 		if slices.ContainsFunc(startable, func(id cluster.NodeID) bool { return !p.evidence.Node(id).AddressHeldByUnjoinedServer }) {
-			tasks = append(tasks, task{StartOtherNodes, message.Nodes(exited...)})
+			needs = append(needs, StartOtherNodes.For(message.Nodes(exited...)))
 		}
-		return append(tasks, p.handlePermanentLoss(sufficient)...)
+		return append(needs, p.handlePermanentLoss(sufficient)...)
 	}
-	return slices.Concat(tasks, taskIfAny(StartNodes, startOrder), p.handlePermanentLoss(startable))
+	return slices.Concat(needs, StartNodes.IfAny(startOrder), p.handlePermanentLoss(startable))
 }
 
 // startOrder returns the arguments of StartNodes. If some node is configured with only one metadata
 // address, the metadata servers start first (Nodes) and the rest afterwards (OtherNodes).
-func (p *planner) startOrder(nodes []cluster.NodeID) message.Args {
+func (p *triage) startOrder(nodes []cluster.NodeID) message.Args {
 	hasSingleAddress := func(s *snapshots.Setting) bool { return len(s.StringList()) == 1 }
 	if slices.ContainsFunc(p.snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses), hasSingleAddress) {
 		members, others := split(nodes, func(id cluster.NodeID) bool { return p.node(id).IsMetadataMember() })
@@ -278,7 +278,7 @@ const maxStartCandidates = 6
 // endsOutageAlone reports whether starting only this one of several missing nodes ends the outage.
 // It is always false during a network partition, and if the outcome is unknown or rests on lost
 // evidence.
-func (p *planner) endsOutageAlone(id cluster.NodeID) bool {
+func (p *triage) endsOutageAlone(id cluster.NodeID) bool {
 	candidates, scenarios := len(p.missing.startable), p.details.Scenarios
 	lacksEvidence := slices.ContainsFunc(p.status.LostEvidenceFor(health.ClaimFaultTolerant), func(lost health.LostEvidence) bool {
 		return !lost.IsExplainedByFault()
@@ -296,7 +296,7 @@ func (p *planner) endsOutageAlone(id cluster.NodeID) bool {
 
 // isOutageOverIn reports whether the metadata store and all logs and partitions are available in
 // every one of the scenarios.
-func (p *planner) isOutageOverIn(scenarios sim.Scenarios) bool {
+func (p *triage) isOutageOverIn(scenarios sim.Scenarios) bool {
 	return sim.Yes == scenarios.Worst(func(s *sim.Scenario) sim.Tristate {
 		available := s.HasMetadataQuorum()
 		for log := range p.snapshot.EffectiveMetadata().Logs.All() {
@@ -309,10 +309,10 @@ func (p *planner) isOutageOverIn(scenarios sim.Scenarios) bool {
 	})
 }
 
-// handlePermanentLoss returns the tasks that make stopped logs writable if the missing nodes are
+// handlePermanentLoss returns the needs that make stopped logs writable if the missing nodes are
 // permanently lost. If a log cannot be sealed, one of candidates has to return with an empty disk.
 // It returns none without a metadata quorum, because nothing can be reconfigured then.
-func (p *planner) handlePermanentLoss(candidates []cluster.NodeID) (tasks []task) {
+func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) (needs Needs) {
 	if p.status.Metadata.State == health.Unavailable {
 		return nil
 	}
@@ -323,20 +323,14 @@ func (p *planner) handlePermanentLoss(candidates []cluster.NodeID) (tasks []task
 		}
 		if p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No {
 			// a new segment can use a new node
-			tasks = []task{{ReplaceLostNode, message.Nodes(p.missing.startable...)}}
+			needs = Needs{ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
 			continue
 		}
 		if members := filter(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); len(members) > 0 {
-			return append(tasks, task{RecreateLostNode, recreateArgs(members)})
+			return append(needs, recreateNeed(members))
 		}
 	}
-	return tasks
-}
-
-// recreateArgs returns the arguments of RecreateLostNode for equally suitable nodes, of which there
-// must be at least one. The command names a single node, because each recreation loses copies.
-func recreateArgs(candidates []cluster.NodeID) message.Args {
-	return message.Args{Nodes: candidates[:1], OtherNodes: candidates[1:]}
+	return needs
 }
 
 // nodesToKeepRunning returns the nodes whose failure would or might cause an outage. The critical
@@ -344,7 +338,7 @@ func recreateArgs(candidates []cluster.NodeID) message.Args {
 // next segment needs, and the nodes of a log or partition whose state is unknown.
 //
 // If the cluster is too large to simulate every failure, the result is all nodes that are up.
-func (p *planner) nodesToKeepRunning() []cluster.NodeID {
+func (p *triage) nodesToKeepRunning() []cluster.NodeID {
 	nodes, up := p.status.CriticalNodes(), p.nodesWhere(func(n *sim.Node) bool { return p.status.IsUp(n.ID) })
 	failure := p.evidence.Sweep().Without(p.details.AssumedDown...)
 	others := failure.GroupNodes(filter(up, func(id cluster.NodeID) bool { return !p.status.IsCritical(id) }))

@@ -44,7 +44,7 @@ func TestPlan_ForbidsRestartsFirstIfTheStoreLacksADocument(t *testing.T) {
 
 func TestPlan_EndsMetadataMigration(t *testing.T) {
 	d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/role-missing/metadata-migration.txtar"))
-	if d.Service != health.Outage || len(d.Steps) == 0 || d.Steps[0].Action != remediation.EndMetadataMigration {
+	if d.Service != health.Outage || findStep(d, remediation.EndMetadataMigration).Do == nil {
 		t.Errorf("the service is %s, and the steps are %v", d.Service, d.Steps)
 	}
 }

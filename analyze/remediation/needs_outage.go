@@ -2,7 +2,6 @@ package remediation
 
 import (
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
@@ -13,10 +12,10 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// repairRemainingOutage returns the tasks for the logs and partitions that stay unavailable even
+// repairRemainingOutage returns the needs for the logs and partitions that stay unavailable even
 // after all missing and impaired nodes are repaired. It assumes that those repairs succeed. If they
 // do not, the next capture results in a different plan.
-func (p *planner) repairRemainingOutage() []task {
+func (p *triage) repairRemainingOutage() Needs {
 	status := p.status
 	if len(status.Logs.Unavailable)+len(status.Partitions.Unavailable) == 0 &&
 		p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
@@ -30,23 +29,23 @@ func (p *planner) repairRemainingOutage() []task {
 	stoppedLogs, stoppedPartitions := status.StoppedIn(repaired)
 	stoppedDespiteLog := filter(status.Partitions.Unavailable, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
-		// StoreRepairSteps has the steps for a rejected write
+		// StoreRepairNeeds has the needs for a rejected write
 		return !slices.Contains(stoppedLogs, log) && p.snapshot.RejectedWrite(log) == nil &&
 			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
 	})
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
 	return slices.Concat(
 		p.repairUnwritableLogs(repaired, stoppedLogs),
-		taskIfAny(UnfreezePlacement, message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
+		UnfreezePlacement.IfAny(message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
 		kill,
 		p.diagnoseFailedStarts(unexplained),
 		p.restoreLeaders(unexplained),
 	)
 }
 
-// repairUnwritableLogs returns the task for an unsatisfiable log replication, or for logs that can
-// never be sealed. stopped are the logs that are unwritable in the repaired scenarios.
-func (p *planner) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) []task {
+// repairUnwritableLogs returns the need for an unsatisfiable log replication, or for logs that need
+// a new segment although Restate cannot open one. stopped are the logs that are unwritable in the repaired scenarios.
+func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) Needs {
 	if len(p.details.UnreadableDocuments)+len(p.missing.dataLost) > 0 {
 		return nil // the steps for these problems come first
 	}
@@ -64,29 +63,29 @@ func (p *planner) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster
 		})
 		located := filter(logServers, func(m cluster.Member) bool { return m.Location.Zone != "" })
 		if !mayBeRejected && selectFrom(located).Possible() {
-			return taskIfAny(DrainUnlocatedServers, message.Nodes(selectFrom(logServers).Unlocated...))
+			return DrainUnlocatedServers.IfAny(message.Nodes(selectFrom(logServers).Unlocated...))
 		}
 		if lower, ok := cluster.LowerForLogs(provider.Replication, logServers); ok {
-			return []task{{LowerLogReplication, message.Args{Text: lower.String()}}}
+			return Needs{LowerLogReplication.For(message.Args{Replication: lower})}
 		}
-		return nil
+		return needsFor(AddLogServer)
 	}
 	if repaired.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
 		return nil
 	}
 	unsealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool { return slices.Contains(stopped, id) })
-	return taskIfAny(RepairLogMetadata, message.Logs(unsealable...))
+	return MoveLogWrites.IfAny(message.Logs(unsealable...))
 }
 
 // isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
-func (p *planner) isFrozenOnDownNodes(id cluster.PartitionID) bool {
+func (p *triage) isFrozenOnDownNodes(id cluster.PartitionID) bool {
 	state := p.evidence.PartitionState(id)
 	return state.PlacementFrozen && !slices.ContainsFunc(state.Replicas, p.status.IsUp)
 }
 
-// killCrashingInvocations returns the task for those of the stopped partitions whose processors an
+// killCrashingInvocations returns the need for those of the stopped partitions whose processors an
 // invocation crashes repeatedly, according to a server log. It also returns the other partitions.
-func (p *planner) killCrashingInvocations(stopped []cluster.PartitionID) (tasks []task, others []cluster.PartitionID) {
+func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (needs Needs, others []cluster.PartitionID) {
 	var crashing []cluster.PartitionID
 	var invocations []string
 	for _, id := range stopped {
@@ -99,19 +98,16 @@ func (p *planner) killCrashingInvocations(stopped []cluster.PartitionID) (tasks 
 		}
 		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].Subject)
 	}
-	return taskIfAny(KillInvocation, message.Args{
-		Partitions: crashing,
-		Text:       strings.Join(invocations, " && "+killInvocationCommand),
-	}), others
+	return KillInvocation.IfAny(message.Args{Partitions: crashing, Invocations: invocations}), others
 }
 
-// diagnoseFailedStarts returns the tasks for those of the stopped partitions that no node can
+// diagnoseFailedStarts returns the needs for those of the stopped partitions that no node can
 // start.
-func (p *planner) diagnoseFailedStarts(stopped []cluster.PartitionID) []task {
+func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) Needs {
 	s := p.snapshot
 	failing := filter(stopped, func(id cluster.PartitionID) bool {
 		gap := p.evidence.Durability.Partition(id).LastGap()
-		// see protectDataTasks
+		// see ProtectDataNeeds
 		isExplained := gap != nil && gap.Covered == durability.No && !p.details.ForeignSnapshots
 		return p.evidence.PartitionState(id).CannotStart && !isExplained
 	})
@@ -119,31 +115,31 @@ func (p *planner) diagnoseFailedStarts(stopped []cluster.PartitionID) []task {
 	case len(failing) == 0:
 		return nil
 	case !s.CanReadSchema(p.evidence.Release()):
-		return []task{{id: StartNewerRelease}, {id: VerifyPartitionsActive}}
+		return Needs{{Action: StartNewerRelease}, {Action: VerifyPartitionsActive}}
 	case p.details.ForeignSnapshots:
-		return []task{{id: ChangeSnapshotDestination}}
+		return Needs{{Action: ChangeSnapshotDestination}}
 	}
 	explained, failing := split(failing, p.hasProcessorError)
-	tasks := taskIfAny(FixReplicaError, message.Partitions(explained...))
+	needs := FixReplicaError.IfAny(message.Partitions(explained...))
 	if len(failing) == 0 {
-		return tasks
+		return needs
 	}
-	first, tasks := failing[0], append(tasks, task{DiagnosePartitionStart, message.Partitions(failing...)})
+	first, needs := failing[0], append(needs, DiagnosePartitionStart.For(message.Partitions(failing...)))
 	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.IsFullyCaptured(documents.BifrostConfig)
 	if neverStarted || s.Repository.HasPartition(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
 		// the partition needs no snapshot, but one may block it
-		tasks = append(tasks, task{id: CheckSnapshotDestination})
+		needs = append(needs, Need{Action: CheckSnapshotDestination})
 	}
 	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
 	if !neverStarted && !reportsCause {
-		tasks = append(tasks, task{id: UndoDowngrade})
+		needs = append(needs, Need{Action: UndoDowngrade})
 	}
-	return tasks
+	return needs
 }
 
-// restoreLeaders returns the tasks for those of the stopped partitions that are stalled or whose
+// restoreLeaders returns the needs for those of the stopped partitions that are stalled or whose
 // leader election is frozen.
-func (p *planner) restoreLeaders(stopped []cluster.PartitionID) []task {
+func (p *triage) restoreLeaders(stopped []cluster.PartitionID) Needs {
 	var stalledNodes []cluster.NodeID
 	var frozen []cluster.PartitionID
 	for _, id := range stopped {
@@ -157,9 +153,9 @@ func (p *planner) restoreLeaders(stopped []cluster.PartitionID) []task {
 			stalledNodes = append(stalledNodes, state.Replicas...)
 		}
 	}
-	tasks := taskIfAny(UnfreezeLeadership, message.Partitions(frozen...))
+	needs := UnfreezeLeadership.IfAny(message.Partitions(frozen...))
 	if len(stalledNodes) > 0 {
-		tasks = append(tasks, task{id: AwaitNewLeaders}, task{RestartNodes, message.Nodes(sortedUnique(stalledNodes)...)})
+		needs = append(needs, Need{Action: AwaitNewLeaders}, RestartNodes.For(message.Nodes(sortedUnique(stalledNodes)...)))
 	}
-	return tasks
+	return needs
 }

@@ -10,18 +10,6 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// AddProtectData selects the actions that make the given partitions rebuildable, or that preserve
-// what is left of their data. ids must be in ascending order.
-func (set ActionSet) AddProtectData(e *sim.Evidence, ids ...cluster.PartitionID) {
-	set.addTasks(protectDataTasks(e, ids))
-}
-
-// ProtectsData reports whether the action is one of those that AddProtectData selects.
-func (id ActionID) ProtectsData() bool {
-	i, known := catalogIndex[id]
-	return known && catalog[i].phase == phaseSnapshotBeforeRestart
-}
-
 // atRiskPartitions returns the partitions in status.DataRisks, in ascending order.
 func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
 	for _, risk := range status.DataRisks {
@@ -30,11 +18,13 @@ func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
 	return ids
 }
 
-// protectDataTasks returns the tasks of AddProtectData. A running replica that has the records can
-// create a snapshot, once all workers share a repository. So can a drained worker after it has been
-// recalled. Records that are only in a parked or another former replica can merely be preserved.
-func protectDataTasks(e *sim.Evidence, ids []cluster.PartitionID) []task {
-	var needSnapshot, abandoned []cluster.PartitionID
+// ProtectDataNeeds returns the needs that make the given partitions rebuildable, or that preserve
+// what is left of their data. ids must be in ascending order.
+//
+// A running replica that has the records can create a snapshot. So can a drained worker after it has
+// been recalled. Records that are only in a parked or another former replica can merely be preserved.
+func ProtectDataNeeds(e *sim.Evidence, ids ...cluster.PartitionID) Needs {
+	var needSnapshot, abandoned, stranded []cluster.PartitionID
 	var preserve message.Args
 	var drained []cluster.NodeID
 	for _, id := range ids {
@@ -54,20 +44,22 @@ func protectDataTasks(e *sim.Evidence, ids []cluster.PartitionID) []task {
 		}
 		if isUncovered && (!isStranded || len(recalled) > 0) {
 			needSnapshot = append(needSnapshot, id)
+		} else if isStranded && (p.Verdict() == durability.Lost || len(p.AheadOfLog) > 0) {
+			stranded = append(stranded, id)
 		}
 		if keep := p.DisksToKeep(); len(keep) > 0 && (isStranded || len(p.AheadOfLog) > 0) {
 			preserve.Nodes, preserve.Partitions = append(preserve.Nodes, keep...), append(preserve.Partitions, id)
 		}
 	}
 	preserve.Nodes = sortedUnique(preserve.Nodes)
-	tasks := slices.Concat(
-		taskIfAny(PreservePartitionStores, preserve),
-		taskIfAny(RecallDrainedWorker, message.Nodes(sortedUnique(drained)...)),
-		taskIfAny(AbandonSnapshots, message.Partitions(abandoned...)),
-		taskIfAny(CreateMissingSnapshots, message.Partitions(needSnapshot...)),
+	needs := slices.Concat(
+		PreservePartitionStores.IfAny(preserve),
+		RecallDrainedWorker.IfAny(message.Nodes(sortedUnique(drained)...)),
+		AbandonSnapshots.IfAny(message.Partitions(abandoned...)),
+		CreateMissingSnapshots.IfAny(message.Partitions(needSnapshot...)),
 	)
-	if len(needSnapshot) > 0 && !e.Durability.Destinations.AreShared() {
-		tasks = append(tasks, task{id: ShareSnapshotRepository})
+	if len(stranded) > 0 {
+		needs = append(needs, Need{Action: NoKnownRepair, Args: message.Partitions(stranded...)})
 	}
-	return tasks
+	return needs
 }

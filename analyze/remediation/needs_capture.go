@@ -13,7 +13,7 @@ import (
 )
 
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
-// are alternatives, and are presented in the order given here: the most likely remedy first.
+// are alternatives, each of which states when it applies.
 var actionsByCaptureFailure = map[snapshots.FailureReason][]ActionID{
 	snapshots.ConnectionRefused: {startAllServers, captureAtOtherAddress, CopyDataDirs},
 	snapshots.TimedOut:          {killHungServer, captureAtOtherAddress},
@@ -24,75 +24,65 @@ var actionsByCaptureFailure = map[snapshots.FailureReason][]ActionID{
 	snapshots.WrongPort:         {captureAtOtherAddress},
 	snapshots.UnknownHost:       {captureAtOtherAddress},
 	snapshots.ConnectionClosed:  {captureAtOtherAddress},
-	snapshots.UnknownReason:     {captureAtOtherAddress, startAllServers},
+	snapshots.UnknownReason:     {startAllServers, captureAtOtherAddress},
 }
 
-// planWithoutCluster returns the steps for a capture from which no cluster could be assessed.
-func planWithoutCluster(s *snapshots.Snapshot, details *health.Details) []Step {
+// needsWithoutCluster returns the needs for a capture from which no cluster could be assessed.
+func needsWithoutCluster(s *snapshots.Snapshot, details *health.Details) Needs {
 	switch offline := message.Nodes(details.OfflineNodes...); {
 	case details.MixedClusters:
-		return ActionSet{CaptureSeparately: {}}.Steps(s)
+		return needsFor(CaptureSeparately)
 	case details.OnlyRepository:
-		return ActionSet{recoverFromSnapshots: {}}.Steps(s)
+		return needsFor(recoverFromSnapshots)
 	case len(details.MembersWithoutQuorum) > 0:
-		return planQuorum(s, details.MembersWithoutQuorum)
+		return quorumNeeds(details.MembersWithoutQuorum)
 	case len(details.UnjoinedServers) > 0:
-		return ActionSet{joinCluster: {Text: wording.JoinAnd(details.UnjoinedServers)}}.Steps(s)
+		return Needs{joinCluster.For(message.Args{Text: wording.JoinAnd(details.UnjoinedServers)})}
 	case len(offline.Nodes) > 0:
-		return ActionSet{ProbeNodes: offline, StartIfExited: offline, PreserveRemainingData: {}}.Steps(s)
+		return Needs{ProbeNodes.For(offline), StartIfExited.For(offline), {Action: PreserveRemainingData}}
 	case details.CaptureFailure == snapshots.NoControlPlane:
-		return ActionSet{startAllServers: {}, captureAtOtherAddress: {}}.Steps(s)
+		return needsFor(startAllServers, captureAtOtherAddress)
 	case details.CaptureFailure != "":
-		return planFailedCapture(s, details.CaptureFailure)
+		return failedCaptureNeeds(s, details.CaptureFailure)
 	}
 	return nil
 }
 
-// planQuorum returns the steps for members of the metadata store that wait for a quorum.
-func planQuorum(s *snapshots.Snapshot, members []serverlog.Member) (steps []Step) {
+// quorumNeeds returns the needs of members of the metadata store that wait for a quorum.
+func quorumNeeds(members []serverlog.Member) Needs {
 	var absent message.Args
 	for _, member := range members {
 		if !member.IsWaiting {
 			absent.Nodes = append(absent.Nodes, member.ID)
 		}
 	}
-	if len(absent.Nodes) > 0 {
-		steps = ActionSet{startOtherMembers: absent}.Steps(s)
-	}
-	return append(steps, ActionSet{restoreMemberAddresses: {}}.Steps(s)...)
+	return append(startOtherMembers.IfAny(absent), Need{Action: restoreMemberAddresses})
 }
 
-// planFailedCapture returns the steps for a capture that got no metadata for the given reason. An
+// failedCaptureNeeds returns the needs for a capture that got no metadata for the given reason. An
 // unlisted reason is treated like a refused connection.
-func planFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) (steps []Step) {
+func failedCaptureNeeds(s *snapshots.Snapshot, reason snapshots.FailureReason) Needs {
 	actions, known := actionsByCaptureFailure[reason]
 	if !known {
 		actions = actionsByCaptureFailure[snapshots.ConnectionRefused]
-	}
-	var args message.Args
-	if m := s.Manifest; m != nil && len(m.Addresses) > 0 && message.IsShellSafeAddress(string(m.Addresses[0])) {
-		args.Text = " --address " + string(m.Addresses[0])
 	}
 	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is
 	// damaged.
 	if slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
 		actions = filter(actions, func(id ActionID) bool { return id != provisionCluster })
 	}
-	for _, id := range actions {
-		steps = append(steps, ActionSet{id: args}.Steps(s)...)
-	}
-	return steps
+	return needsFor(actions...)
 }
 
-// maxRepeatSteps limits the steps of RepeatSteps. If more requests failed, they have a common
+// maxRepeatSteps limits the steps for RepeatNeeds. If more requests failed, they have a common
 // cause.
 const maxRepeatSteps = 3
 
-// RepeatSteps returns the steps that repeat failed requests. Requests that failed in the same way,
+// RepeatNeeds returns the needs that repeat failed requests. Requests that failed in the same way,
 // or because of a known fault of the cluster, get one step, because they share their cause.
-func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Step) {
+func RepeatNeeds(lost []health.LostEvidence) (needs Needs) {
 	for i, request := range lost {
-		if len(steps) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
+		if len(needs) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
 			return earlier.IsExplainedByFault() && request.IsExplainedByFault() ||
 				slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
 					(request.MissingNodes != nil || earlier.Error == request.Error)
@@ -105,15 +95,15 @@ func RepeatSteps(s *snapshots.Snapshot, lost []health.LostEvidence) (steps []Ste
 		} else if request.OutputLost {
 			description = request.Request + ", whose output is missing or damaged"
 		}
-		step := ActionSet{RepeatRequest: {Text: description}}.Steps(s)[0]
+		need := RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
 		if request.IsExplainedByFault() {
-			step.Do = message.New(repeatAfterRepairInstruction, request.Request)
+			need.Do = message.New("After the repair, run {}. When it returns full results, take a new capture.", request.Request)
 		} else if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
 			// A truncated error lacks its cause, which restatectl prints last.
-			step.Do = step.Do.Append(message.New(`The error was: "{}"`, request.Error))
+			need.Do = need.Do.Append(message.New(`The error was: "{}"`, request.Error))
 		}
-		step.Command = message.Verbatim(request.Command)
-		steps = append(steps, step)
+		need.Command = message.Verbatim(request.Command)
+		needs = append(needs, need)
 	}
-	return steps
+	return needs
 }

@@ -1,0 +1,278 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// A model is the cluster at one point of a plan: the capture, and the effects of the steps so far.
+// It is a value. Effects replace its lists, which are in ascending order, and never modify them.
+type model struct {
+	*simulator
+	progress
+	// actions are those of the steps so far.
+	actions []ActionID
+	// isOpenEnded is true after a step whose outcome the model cannot predict.
+	isOpenEnded bool
+	// hasRestarted is true after a step that restarts running nodes.
+	hasRestarted bool
+
+	destinations durability.Destinations
+	// snapshotted and trimmed are the partitions with a new snapshot, and the trimmed logs.
+	snapshotted selection[cluster.PartitionID]
+	trimmed     selection[cluster.LogID]
+	// freeLeaders and freePlacements are the partitions whose leader election, or placement, is no
+	// longer frozen.
+	freeLeaders, freePlacements []cluster.PartitionID
+	// mayStartEmpty are the nodes that were allowed to start with an empty disk.
+	mayStartEmpty []cluster.NodeID
+	// joinedMetadata are the nodes that were added to the metadata store.
+	joinedMetadata []cluster.NodeID
+	// drainedWorkers are the workers that were told to give up their partitions.
+	drainedWorkers []cluster.NodeID
+	// hasLogServers and hasWorkers are true once a step has matched the number of nodes and the
+	// replication of the logs, or of the partitions.
+	hasLogServers, hasWorkers bool
+	// disks are the nodes whose old disks decide between the branches of the plan.
+	disks []cluster.NodeID
+
+	// starts are the needs of the current stage that start nodes.
+	starts Needs
+	// rejoins are those that put a node back into use once it runs with an empty disk.
+	rejoins Needs
+	// deadEnds are the needs so far that forbid restarts, and for which no repair is known.
+	deadEnds Needs
+}
+
+// A selection is a set of ids, or all ids. The zero value is empty.
+type selection[ID ~uint32] struct {
+	isAll bool
+	ids   []ID
+}
+
+// with returns the selection with ids added. An empty list means all ids.
+func (s selection[ID]) with(ids []ID) selection[ID] {
+	return selection[ID]{s.isAll || len(ids) == 0, union(s.ids, ids)}
+}
+
+// includes reports whether the selection has all of ids. An empty list means all ids.
+func (s selection[ID]) includes(ids ...ID) bool {
+	return s.isAll || len(s.ids) > 0 && includes(s.ids, ids)
+}
+
+// capturedModel returns the model before the first step.
+func (d *Diagnosis) capturedModel() model {
+	if d.simulator == nil {
+		d.simulator = &simulator{status: &d.Status}
+	}
+	return model{simulator: d.simulator, destinations: d.Evidence().Durability.Destinations}
+}
+
+// expect records those needs of a stage that the preconditions of its other needs depend on. It
+// returns the queue without the starts of nodes that one of the needs forbids to start.
+func (m *model) expect(queue []queuedNeed) (allowed []queuedNeed) {
+	var mustStayDown []cluster.NodeID
+	for i := range queue {
+		if need := &queue[i].Need; need.Action == NoKnownRepair && need.Risk == RiskRestart {
+			m.deadEnds, mustStayDown = append(slices.Clip(m.deadEnds), *need), append(mustStayDown, need.Args.Nodes...)
+		}
+	}
+	m.starts, m.rejoins = nil, nil
+	for _, need := range queue {
+		switch nodes := need.Args.Nodes; {
+		case need.Action == JoinMetadataStore, need.Action == UseAllLogServers:
+			m.rejoins = append(m.rejoins, need.Need)
+		case need.Action.entry().phase == phaseStartNodes:
+			need.Args.Nodes = excluding(nodes, mustStayDown)
+			if len(need.Args.Nodes) == 0 && len(nodes) > 0 {
+				continue
+			}
+			m.starts = append(m.starts, need.Need)
+		}
+		allowed = append(allowed, need)
+	}
+	return allowed
+}
+
+// after returns the model once a step for the need has succeeded.
+func (m model) after(need *Need) model {
+	a := need.Action.entry()
+	m.actions, m.hasRestarted = append(slices.Clip(m.actions), a.id), m.hasRestarted || a.takesDown != 0
+	if a.effect != nil {
+		a.effect(&m, need.Args)
+	}
+	return m
+}
+
+func (m *model) snapshot() *snapshots.Snapshot { return m.status.Evidence().Snapshot }
+
+func (m *model) nodes() *snapshots.NodesConfiguration { return m.snapshot().EffectiveMetadata().Nodes }
+
+func (m *model) isAssessed() bool { return m.status.Details().Assessed }
+
+// hasDone reports whether a step so far has one of the actions.
+func (m *model) hasDone(ids ...ActionID) bool {
+	return slices.ContainsFunc(ids, func(id ActionID) bool { return slices.Contains(m.actions, id) })
+}
+
+// scenarios returns the present scenarios, in which the nodes restored work too. The cluster must
+// have been assessed.
+func (m *model) scenarios(restored ...cluster.NodeID) sim.Scenarios {
+	return m.stateAfter(m.withRepaired(restored)).scenarios
+}
+
+// remainingOutage returns a sentence about what is certain to be unavailable in the model, or nil.
+// It also returns nil if the steps so far leave the outcome open.
+func (m *model) remainingOutage() message.Message {
+	if !m.isAssessed() || m.isOpenEnded {
+		return nil
+	}
+	scenarios := m.status.Details().Scenarios.AfterRepair(&sim.Repair{
+		Nodes: m.repaired, Logs: m.status.Logs.Unavailable, Unfrozen: union(m.freeLeaders, m.freePlacements),
+		LogReplication: m.hasLogServers, PartitionReplication: m.hasWorkers,
+	})
+	scenarios = m.withoutFormerMembers(scenarios, m.progress)
+	logs, partitions := m.status.StoppedIn(scenarios)
+	switch {
+	case scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No:
+		return message.New(noQuorumObstacle)
+	case len(logs) > 0:
+		return message.Args{Logs: logs, Count: len(logs)}.Format(nil, "No step makes {log names} writable.")
+	case len(partitions) > 0:
+		return message.Partitions(partitions...).Format(nil, "No step makes {partition} available.")
+	}
+	return nil
+}
+
+// An effect changes the model as a successful step with the given arguments changes the cluster.
+type effect func(m *model, args message.Args)
+
+// effects returns an effect that has all the given ones.
+func effects(all ...effect) effect {
+	return func(m *model, args message.Args) {
+		for _, apply := range all {
+			apply(m, args)
+		}
+	}
+}
+
+// leavesOutcomeOpen is the effect of a step that has the operator investigate, or that repairs
+// something outside the model. The next capture shows its outcome.
+func leavesOutcomeOpen(m *model, _ message.Args) { m.isOpenEnded = true }
+
+// confirms is the effect of a step of which the model records only that it is done, such as a check.
+func confirms(*model, message.Args) {}
+
+// restoresNodes makes Args.Nodes working members of the cluster, even if they are not registered.
+func restoresNodes(m *model, args message.Args) { m.progress = m.withRepaired(args.Nodes) }
+
+func restoresOtherNodes(m *model, args message.Args) { m.progress = m.withRepaired(args.OtherNodes) }
+
+// usesOldDisks records the nodes whose old disks a step of the branch DiskKept needs.
+func usesOldDisks(m *model, args message.Args) {
+	if len(args.OtherNodes) > 0 {
+		args.Nodes = args.OtherNodes
+	}
+	m.disks, m.progress = union(m.disks, args.Nodes), m.withRepaired(args.Nodes)
+}
+
+func allowsEmptyDisks(m *model, args message.Args) {
+	m.mayStartEmpty = union(m.mayStartEmpty, args.Nodes)
+}
+
+func leavesMetadataStore(m *model, args message.Args) {
+	m.leftMetadata, m.joinedMetadata = union(m.leftMetadata, args.Nodes), excluding(m.joinedMetadata, args.Nodes)
+}
+
+func joinsMetadataStore(m *model, args message.Args) {
+	m.leftMetadata, m.joinedMetadata = excluding(m.leftMetadata, args.Nodes), union(m.joinedMetadata, args.Nodes)
+}
+
+// drainsLogServers keeps later segments off Args.Nodes. Segments that are already open may be on them.
+func drainsLogServers(m *model, args message.Args) {
+	m.drained, m.movedLogs = union(m.drained, args.Nodes), nil
+}
+
+func drainsWorkers(m *model, args message.Args) {
+	m.drainedWorkers = union(m.drainedWorkers, args.Nodes)
+}
+
+// movesLogs gives Args.Logs a new segment, which leaves a sealed one to trim.
+func movesLogs(m *model, args message.Args) {
+	m.movedLogs, m.trimmed = union(m.movedLogs, args.Logs), selection[cluster.LogID]{}
+}
+
+func matchesLogServers(m *model, _ message.Args) { m.hasLogServers, m.movedLogs = true, nil }
+
+func matchesWorkers(m *model, _ message.Args) { m.hasWorkers = true }
+
+func unfreezesLeaders(m *model, args message.Args) {
+	m.freeLeaders = union(m.freeLeaders, args.Partitions)
+}
+
+func unfreezesPlacement(m *model, args message.Args) {
+	m.freePlacements = union(m.freePlacements, args.Partitions)
+}
+
+func sharesRepository(m *model, _ message.Args) { m.destinations = durability.SharedDestination }
+
+func createsSnapshots(m *model, args message.Args) {
+	m.snapshotted = m.snapshotted.with(args.Partitions)
+}
+
+func snapshotsAllPartitions(m *model, _ message.Args) { m.snapshotted = m.snapshotted.with(nil) }
+
+func trimsLogs(m *model, args message.Args) { m.trimmed = m.trimmed.with(args.Logs) }
+
+// The next functions report whether the effect of an action already holds.
+
+// areNodesCurrent reports whether the capture shows that no node has a newer nodes configuration
+// than the exported one.
+func areNodesCurrent(m *model, _ message.Args) bool {
+	exported, newest := m.snapshot().Document(documents.NodesConfig), m.snapshot().Live.ReportedVersion(documents.NodesConfig)
+	return exported != nil && newest != nil && newest.Version <= exported.Version
+}
+
+func areNodesRestored(m *model, args message.Args) bool {
+	return len(args.Nodes) > 0 && isSubset(slices.Concat(args.Nodes, args.OtherNodes), m.repaired)
+}
+
+func haveLeftMetadataStore(m *model, args message.Args) bool {
+	return isSubset(args.Nodes, m.leftMetadata)
+}
+
+func haveJoinedMetadataStore(m *model, args message.Args) bool {
+	return isSubset(args.Nodes, m.joinedMetadata)
+}
+
+func areLogsMoved(m *model, args message.Args) bool {
+	return len(m.movedLogs) > 0 && includes(m.movedLogs, args.Logs)
+}
+
+func areLogsTrimmed(m *model, args message.Args) bool { return m.trimmed.includes(args.Logs...) }
+
+func areSnapshotsCreated(m *model, args message.Args) bool {
+	return m.snapshotted.includes(args.Partitions...)
+}
+
+func isRepositoryShared(m *model, _ message.Args) bool {
+	return m.destinations == durability.SharedDestination
+}
+
+func areLogServersMatched(m *model, _ message.Args) bool { return m.hasLogServers }
+
+func areWorkersMatched(m *model, _ message.Args) bool { return m.hasWorkers }
+
+// union returns the ids of both lists in ascending order, in a new slice.
+func union[ID ~uint32](a, b []ID) []ID { return sortedUnique(slices.Concat(a, b)) }
+
+// excluding returns the ids that are not in excluded, in a new slice.
+func excluding(ids, excluded []cluster.NodeID) []cluster.NodeID {
+	return filter(ids, func(id cluster.NodeID) bool { return !slices.Contains(excluded, id) })
+}

@@ -1,0 +1,154 @@
+package remediation_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+func actionsOf(steps []remediation.Step) (ids []remediation.ActionID) {
+	for _, step := range steps {
+		ids = append(ids, step.Action)
+	}
+	return ids
+}
+
+// diagnoseMetadata returns the diagnosis for the metadata of a healthy cluster.
+func diagnoseMetadata(t *testing.T) *remediation.Diagnosis {
+	t.Helper()
+	c := testcluster.Cluster{Nodes: 4, Logs: 4, Segments: 2, NodesetSize: 3}
+	s, err := load.Read("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return remediation.Diagnose(s)
+}
+
+// diagnoseCapture returns the diagnosis for a full capture of a healthy cluster.
+func diagnoseCapture(t *testing.T) *remediation.Diagnosis {
+	t.Helper()
+	return remediation.Diagnose(testcapture.ReadFile(t, "../health/testdata/captures/faults-1.8.1-0-healthy.txtar"))
+}
+
+// A custom rule can state any need, and the planner runs outside the guard that isolates rules.
+func TestPlan_AcceptsAnyArguments(t *testing.T) {
+	absent := message.Args{
+		Nodes: []cluster.NodeID{77}, OtherNodes: []cluster.NodeID{78}, Logs: []cluster.LogID{79}, Partitions: []cluster.PartitionID{80},
+	}
+	for _, d := range []*remediation.Diagnosis{remediation.Diagnose(new(snapshots.Snapshot)), diagnoseMetadata(t), diagnoseCapture(t)} {
+		for _, id := range append(remediation.ActionIDs(), "made-up") {
+			for _, args := range []message.Args{{}, absent} {
+				for _, step := range stepsFor(d, id.For(args)) {
+					step.Text()
+				}
+			}
+		}
+	}
+}
+
+// Metadata does not show which nodes run, nor where the workers store their snapshots.
+func TestPlan_ChecksUnknownPreconditionsFirst(t *testing.T) {
+	d := diagnoseMetadata(t)
+	want := []remediation.ActionID{
+		remediation.CheckNodesOnline, remediation.CheckSnapshotRepository, remediation.TrimLogs, remediation.RepeatTrim,
+		remediation.VerifyLogsTrimmed, remediation.CompactStorage,
+	}
+	if got := actionsOf(stepsFor(d, remediation.CompactStorage.For(message.Logs(1)))); !slices.Equal(got, want) {
+		t.Errorf("the plan is %v, want %v", got, want)
+	}
+}
+
+func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
+	d := diagnoseMetadata(t)
+	s := d.Evidence().Snapshot
+	plan := d.Plan(
+		remediation.Request{Needs: remediation.Needs{remediation.TrimNeed(s, 2)}},
+		remediation.Request{Needs: remediation.Needs{remediation.TrimNeed(s, 0), remediation.MoveLogWrites.For(message.Logs(0))}},
+		remediation.Request{Needs: remediation.Needs{remediation.TrimNeed(s, 2)}, Stage: remediation.Later},
+	)
+	actions := actionsOf(plan.Steps)
+	move, trim := slices.Index(actions, remediation.MoveLogWrites), slices.Index(actions, remediation.TrimLogs)
+	if move < 0 || trim < move || !slices.Equal(plan.Steps[trim].Args.Logs, []cluster.LogID{0, 2}) {
+		t.Fatalf("the plan must move log 0, and then trim logs 0 and 2 at once: %+v", plan.Steps)
+	}
+	for i, step := range plan.Steps {
+		if step.Number != i+1 {
+			t.Errorf("step %d has the number %d", i+1, step.Number)
+		}
+	}
+	if len(plan.LaterSteps) > 0 {
+		t.Errorf("a need that is already met has the steps %v", actionsOf(plan.LaterSteps))
+	}
+	withoutMove := slices.Delete(slices.Clone(actions), move, move+1)
+	for request, want := range [][]remediation.ActionID{withoutMove, actions, withoutMove} {
+		if got := actionsOf(plan.Part(request)); !slices.Equal(got, want) {
+			t.Errorf("request %d has the part %v, want %v", request, got, want)
+		}
+	}
+}
+
+// Steps that only prepare an impossible one are left out with it.
+func TestPlan_StatesWhatRemains(t *testing.T) {
+	steps := stepsFor(diagnoseMetadata(t), remediation.RemoveNodes.For(message.Nodes(1)))
+	if len(steps) != 1 || steps[0].Action != remediation.NoKnownRepair || !strings.Contains(steps[0].Do.String(), "N1") {
+		t.Errorf("the removal of a node that segments need has the steps %+v", steps)
+	}
+}
+
+func TestPlan_KeepsDownANodeThatMustNotStart(t *testing.T) {
+	ban := remediation.NoKnownRepair.Described("The metadata is damaged.")
+	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), remediation.RiskRestart, message.New("Do not start N2.")
+	steps := stepsFor(diagnoseMetadata(t), remediation.StartNodes.For(message.Nodes(1, 2)), ban)
+	i := slices.Index(actionsOf(steps), remediation.StartNodes)
+	if i < 0 || !slices.Equal(steps[i].Args.Nodes, []cluster.NodeID{1}) {
+		t.Errorf("the plan must start N1 alone: %+v", steps)
+	}
+}
+
+// Adding a worker establishes a precondition of the higher replication, and does not replace it.
+func TestPlan_KeepsAStepAfterItsPrerequisite(t *testing.T) {
+	live := diagnoseCapture(t)
+	actions := actionsOf(stepsFor(live, remediation.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 9}})))
+	if add := slices.Index(actions, remediation.AddWorker); add < 0 || slices.Index(actions, remediation.RaisePartitionReplication) < add {
+		t.Errorf("the plan is %v", actions)
+	}
+}
+
+func TestPlan_LimitsItsLength(t *testing.T) {
+	var needs remediation.Needs
+	for i := range 500 {
+		needs = append(needs, remediation.Inspect.Described("Inspect part {}.", i))
+	}
+	steps := stepsFor(diagnoseMetadata(t), needs...)
+	if len(steps) > 60 || steps[len(steps)-1].Action != remediation.CaptureAgain {
+		t.Errorf("the plan has %d steps, and ends with %s", len(steps), steps[len(steps)-1].Action)
+	}
+}
+
+func TestPlan_SaysWhichStepsAreUntested(t *testing.T) {
+	d, untested := diagnoseCapture(t), 0
+	for _, id := range remediation.ActionIDs() {
+		for _, step := range stepsFor(d, id.For(message.Nodes(1))) {
+			if step.Action != id || id == remediation.StartStandIn { // that depends on the node
+				continue
+			}
+			if strings.Contains(step.Do.String(), "untested") != id.IsUntested() {
+				t.Errorf("%s is untested: %t. Its step says: %s", id, id.IsUntested(), step.Do)
+			}
+			if id.IsUntested() {
+				untested++
+			}
+		}
+	}
+	if untested == 0 {
+		t.Error("no untested action got a step")
+	}
+}

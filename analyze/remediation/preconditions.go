@@ -1,0 +1,604 @@
+package remediation
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// A precondition is something that must be true of the cluster for a step to succeed, and to do no
+// harm. Its functions get the model before the step, and the arguments of the step.
+type precondition struct {
+	holds func(m *model, args message.Args) sim.Tristate
+	// establish returns the needs that make a failed precondition hold, or none if no repair is known.
+	// It may be nil.
+	establish func(m *model, args message.Args) Needs
+	// check is the action that has the operator confirm a precondition that is unknown. It is empty
+	// if holds never returns Unknown.
+	check ActionID
+	// obstacle returns a sentence that states what cannot be done, and why.
+	obstacle func(m *model, args message.Args) message.Message
+	// mayPass is true if other steps can remove the obstacle, although the model does not show that.
+	mayPass bool
+}
+
+// An unmetPrecondition is a precondition with a value other than Yes, which a run tries to change.
+type unmetPrecondition struct {
+	*precondition
+	value sim.Tristate
+}
+
+// firstUnmet returns the first precondition of the action that does not hold, or the zero value.
+func (a *action) firstUnmet(m *model, args message.Args) unmetPrecondition {
+	for _, p := range a.requires {
+		if value := p.holds(m, args); value != sim.Yes {
+			return unmetPrecondition{p, value}
+		}
+	}
+	return unmetPrecondition{}
+}
+
+// remedy returns the needs that establish or check the precondition.
+func (u unmetPrecondition) remedy(m *model, args message.Args) Needs {
+	switch {
+	case u.value == sim.Unknown:
+		return Needs{{Action: u.check}}
+	case u.establish != nil:
+		return u.establish(m, args)
+	}
+	return nil
+}
+
+// remainder returns the need that takes the place of a step whose precondition cannot be established.
+func (u unmetPrecondition) remainder(m *model, args message.Args) *Need {
+	if u.mayPass {
+		return &Need{Action: CaptureAgain, Do: u.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
+	}
+	return &Need{Action: NoKnownRepair, Do: u.obstacle(m, args)}
+}
+
+func requires(all ...*precondition) []*precondition { return all }
+
+// restartPreconditions are those of every step that restarts running nodes one at a time.
+var restartPreconditions = requires(livenessIsKnown, restartIsAllowed, snapshotsMatchLogs, peersAreStarted)
+
+// says returns an obstacle that is a constant sentence about the arguments of the step.
+func says(sentence message.Template) func(*model, message.Args) message.Message {
+	return func(m *model, args message.Args) message.Message { return args.Expand(sentence, m.nodes()) }
+}
+
+// needing returns a function that establishes a precondition by one action without arguments.
+func needing(id ActionID) func(*model, message.Args) Needs {
+	return func(*model, message.Args) Needs { return Needs{{Action: id}} }
+}
+
+func yesIf(condition bool) sim.Tristate {
+	if condition {
+		return sim.Yes
+	}
+	return sim.No
+}
+
+// unlessChecked returns Yes if a step has had the operator check the nodes, and otherwise Unknown.
+func (m *model) unlessChecked() sim.Tristate {
+	if m.hasDone(CheckNodesOnline, VerifyNodesOnline) {
+		return sim.Yes
+	}
+	return sim.Unknown
+}
+
+// livenessIsKnown requires that the simulation of a restart rests on nodes that were seen running.
+var livenessIsKnown = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		if m.isAssessed() && m.status.Basis == health.MetadataOnly {
+			return m.unlessChecked()
+		}
+		return sim.Yes
+	},
+	check:    CheckNodesOnline,
+	obstacle: says("The capture does not show which nodes are running."),
+}
+
+const noQuorumObstacle = "No step gives the metadata store a quorum, so no metadata can be changed. " +
+	"If the disks of most members are lost, see `restate-lint recover --help`."
+
+// metadataIsWritable requires a metadata quorum, without which restatectl changes nothing.
+var metadataIsWritable = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		if !m.isAssessed() {
+			return m.unlessChecked()
+		}
+		quorum := m.scenarios().Unanimous((*sim.Scenario).HasMetadataQuorum)
+		switch {
+		case quorum == sim.No && !m.isOpenEnded:
+			return sim.No
+		case quorum != sim.Yes || m.status.Basis == health.MetadataOnly:
+			return m.unlessChecked()
+		}
+		return sim.Yes
+	},
+	establish: func(m *model, _ message.Args) Needs {
+		return m.restoreEnough(m.repairableNodes(m.progress, Downtime{}), func(restored []cluster.NodeID) bool {
+			return m.scenarios(restored...).Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
+		})
+	},
+	check:    CheckNodesOnline,
+	obstacle: says(noQuorumObstacle),
+}
+
+// restartIsAllowed requires that every step is done whose warning forbids the restart.
+var restartIsAllowed = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		return yesIf(len(m.restartHazards(args.Nodes)) == 0 && !slices.ContainsFunc(m.deadEnds, forbidding(args.Nodes)))
+	},
+	establish: func(m *model, args message.Args) Needs { return m.restartHazards(args.Nodes) },
+	obstacle:  says("The steps that restart nodes are left out, because a restart is not safe until the metadata is repaired."),
+}
+
+// restartHazards returns the needs of the cluster's conditions that have no step yet, and that must
+// be met before nodes restart. An empty list of nodes means any node.
+func (m *model) restartHazards(nodes []cluster.NodeID) (hazards Needs) {
+	for _, request := range m.requests() {
+		for _, need := range request.Needs {
+			// snapshotsMatchLogs is the precondition for abandoning snapshots, which restarts nodes too
+			if need.Action != AbandonSnapshots && !m.hasDone(need.Action) && forbidding(nodes)(need) {
+				hazards = append(hazards, need)
+			}
+		}
+	}
+	return hazards
+}
+
+// forbidding returns a function that reports whether a need forbids the restart of one of nodes.
+// An empty list means any node.
+func forbidding(nodes []cluster.NodeID) func(Need) bool {
+	return func(need Need) bool { return forbidsRestart(need.Action, need.Risk, need.Args.Nodes, nodes) }
+}
+
+// peersAreStarted requires that the plan has started the nodes that are down, if that makes the
+// restart less harmful.
+var peersAreStarted = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		if !m.isAssessed() || len(m.starts) == 0 {
+			return sim.Yes
+		}
+		started, restart := *m, Restart(args.Nodes...)
+		for i := range m.starts {
+			started = started.after(&m.starts[i])
+		}
+		return yesIf(m.harm(m.stateAfter(started.progress), restart) >= m.harm(m.stateAfter(m.progress), restart))
+	},
+	establish: func(m *model, _ message.Args) Needs { return m.starts },
+	obstacle:  says("The steps that restart nodes are left out, because other nodes are down."),
+	mayPass:   true,
+}
+
+// snapshotsMatchLogs requires that no snapshot is newer than its log. A replica that moves while a
+// node restarts would import that snapshot, and Restate discards new snapshots meanwhile.
+var snapshotsMatchLogs = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		return yesIf(len(m.snapshotsAhead()) == 0 || m.hasDone(AbandonSnapshots))
+	},
+	establish: func(m *model, _ message.Args) Needs {
+		return AbandonSnapshots.IfAny(message.Partitions(m.snapshotsAhead()...))
+	},
+	obstacle: says("Some snapshots are newer than their logs."),
+}
+
+func (m *model) snapshotsAhead() []cluster.PartitionID {
+	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.SnapshotAheadOfLog })
+}
+
+// repositoryIsShared requires that every worker can read every snapshot. After a trim, a worker that
+// cannot is unable to start a replica.
+var repositoryIsShared = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		if m.destinations == durability.UnknownDestinations || m.destinations == durability.DifferentEndpoints {
+			return sim.Unknown
+		}
+		return yesIf(m.destinations == durability.SharedDestination)
+	},
+	establish: func(m *model, _ message.Args) Needs {
+		if m.destinations != durability.DifferentDestinations && len(m.status.DataRisks) == 0 {
+			return Needs{{Action: ConfigureSnapshots}}
+		}
+		return Needs{{Action: ShareSnapshotRepository}}
+	},
+	check:    CheckSnapshotRepository,
+	obstacle: says("The workers do not share a snapshot repository."),
+}
+
+// repositoryMayBeShared is repositoryIsShared for a step that does no harm if it is not.
+var repositoryMayBeShared = &precondition{
+	holds:     func(m *model, _ message.Args) sim.Tristate { return yesIf(m.destinations.AreShared()) },
+	establish: needing(ShareSnapshotRepository),
+	obstacle:  repositoryIsShared.obstacle,
+}
+
+// trimHasWriteQuorums requires a write quorum in each segment of Args.Logs. Measured with Restate
+// 1.7.12 and 1.8.1: otherwise the segment stays in the chain, and so do all later ones.
+var trimHasWriteQuorums = segmentPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
+	func(_ *model, s *sim.Scenario, segment health.LogPlacement) sim.Tristate {
+		return s.HasWriteQuorum(segment.Placement)
+	})
+
+// logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed. If its
+// sequencer is gone, Restate also needs a write quorum to complete the last records. Measured with
+// Restate 1.8.1: without one, `logs reconfigure` fails with "cannot find the tail of the loglet".
+var logsCanBeSealed = segmentPrecondition("{Log names} cannot get a new segment, because too few members of the present one are left.",
+	func(m *model, s *sim.Scenario, segment health.LogPlacement) sim.Tristate {
+		switch {
+		case !segment.IsOpen || has(m.movedLogs, segment.Log):
+			return sim.Yes
+		case !m.hasSequencer(segment.Log):
+			return min(s.CanSeal(segment.Placement), s.HasWriteQuorum(segment.Placement))
+		}
+		return s.CanSeal(segment.Placement)
+	})
+
+// hasSequencer reports whether the node runs that sequences the open segment of a log.
+func (m *model) hasSequencer(id cluster.LogID) bool {
+	sequencer := m.status.Evidence().TailSegment(id).Sequencer
+	return m.status.Evidence().Node(sequencer.ID) != nil && m.status.IsUp(sequencer.ID)
+}
+
+// segmentPrecondition returns the precondition that hasQuorum is not No for any segment of
+// Args.Logs. It asks only about the segments that have no write quorum in the capture.
+func segmentPrecondition(obstacle message.Template, hasQuorum func(*model, *sim.Scenario, health.LogPlacement) sim.Tristate) *precondition {
+	blocked := func(m *model, args message.Args, restored ...cluster.NodeID) []health.LogPlacement {
+		segments := m.status.SegmentsWithoutWriteQuorum()
+		if len(segments) == 0 {
+			return nil
+		}
+		scenarios := m.scenarios(restored...)
+		return filter(segments, func(segment health.LogPlacement) bool {
+			return (len(args.Logs) == 0 || has(args.Logs, segment.Log)) &&
+				scenarios.Worst(func(s *sim.Scenario) sim.Tristate { return hasQuorum(m, s, segment) }) == sim.No
+		})
+	}
+	return &precondition{
+		holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(blocked(m, args)) == 0) },
+		establish: func(m *model, args message.Args) Needs {
+			var members []cluster.NodeID
+			for _, segment := range blocked(m, args) {
+				members = append(members, segment.Placement.Nodeset...)
+			}
+			members = filter(sortedUnique(members), func(id cluster.NodeID) bool { return m.remedyFor(id) != standIn || m.isStandInSafe(id) })
+			return m.restoreEnough(members, func(restored []cluster.NodeID) bool { return len(blocked(m, args, restored...)) == 0 })
+		},
+		obstacle: func(m *model, args message.Args) message.Message {
+			var logs []cluster.LogID
+			for _, segment := range blocked(m, args) {
+				logs = append(logs, segment.Log)
+			}
+			return message.Logs(slices.Compact(logs)...).Format(nil, obstacle)
+		},
+	}
+}
+
+// isStandInSafe reports whether the node id is in no open segment, of any log, that may have lost all
+// copies of a record. Measured with Restate 1.8.1: with an empty stand-in, such a segment was sealed
+// before its end, and 21 of 31 acknowledged writes were lost without any error.
+func (m *model) isStandInSafe(id cluster.NodeID) bool {
+	return !slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
+		p := segment.Placement
+		return segment.IsOpen && !has(m.movedLogs, segment.Log) && p.MemberCounts.Lost >= p.Replication.Copies() && slices.Contains(p.Nodeset, id)
+	})
+}
+
+// logsAreComplete requires that no replica has applied records that one of Args.Logs lacks. New
+// records would take their places, and a snapshot would hide the loss.
+var logsAreComplete = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		return yesIf(len(m.logsBehindReplicas(args.Logs)) == 0)
+	},
+	obstacle: func(m *model, args message.Args) message.Message {
+		return message.Logs(m.logsBehindReplicas(args.Logs)...).Format(nil,
+			"{Log names} must not be trimmed or get a new segment, because replicas have applied records that are missing there.")
+	},
+}
+
+func (m *model) logsBehindReplicas(logs []cluster.LogID) []cluster.LogID {
+	e := m.status.Evidence()
+	if len(logs) == 0 {
+		logs = allLogs(e.Snapshot)
+	}
+	return filter(logs, func(id cluster.LogID) bool { return len(e.Durability.Partition(e.PartitionOfLog(id)).AheadOfLog) > 0 })
+}
+
+// segmentCanBePlaced requires enough working log servers for a new segment.
+var segmentCanBePlaced = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		return yesIf(!m.isAssessed() || m.hasLogServers || m.canPlaceSegment(nil))
+	},
+	establish: func(m *model, _ message.Args) Needs {
+		servers := m.nodes().Registered(func(n *snapshots.Node) bool {
+			return n.HasRole(cluster.RoleLogServer) && !has(m.drained, n.ID) && !n.StorageState.IsRetired() && !n.StorageState.IsDraining()
+		})
+		if needs := m.restoreEnough(nodeIDs(servers), m.canPlaceSegment); needs != nil {
+			return needs
+		}
+		return Needs{{Action: AddLogServer}}
+	},
+	obstacle: says("No log can get a new segment, because there are too few log servers."),
+}
+
+func (m *model) canPlaceSegment(restored []cluster.NodeID) bool {
+	return m.scenarios(restored...).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No
+}
+
+// logServersSuffice requires that the read-write log servers other than Args.Nodes can satisfy
+// Args.Replication, or else the configured replication.
+var logServersSuffice = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		provider := m.snapshot().Logs.ReplicatedProvider()
+		replication := cmp.Or(args.Replication, provider.Replication)
+		servers := m.nodes().Candidates(func(n *snapshots.Node) bool {
+			return (n.IsNodesetCandidate() || has(m.repaired, n.ID) && n.HasRole(cluster.RoleLogServer)) &&
+				!has(m.drained, n.ID) && !slices.Contains(args.Nodes, n.ID)
+		})
+		return yesIf(!m.isAssessed() || m.hasLogServers || replication.Copies() == 0 ||
+			cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)).Possible())
+	},
+	establish: needing(AddLogServer),
+	obstacle:  says("Too few log servers would remain."),
+}
+
+// workersSuffice requires that the active workers other than Args.Nodes can satisfy
+// Args.Replication, or else the partition replication. Restate moves no replica until they can.
+var workersSuffice = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		table := m.snapshot().EffectiveMetadata().Partitions
+		if !m.isAssessed() || m.hasWorkers || table == nil {
+			return sim.Yes
+		}
+		// the default is one replica, and "everywhere" needs no more than one worker
+		replication, isCandidate := cmp.Or(args.Replication, table.Replication, cluster.Replication{Node: 1}), m.nodes().ReplicaCandidateFilter()
+		workers := m.nodes().Candidates(func(n *snapshots.Node) bool {
+			return isCandidate(n) && !has(m.drainedWorkers, n.ID) && !slices.Contains(args.Nodes, n.ID)
+		})
+		return yesIf(cluster.SelectReplicas(workers, replication).Possible())
+	},
+	establish: needing(AddWorker),
+	obstacle:  says("Too few workers would remain."),
+}
+
+// workersAreLeaving requires that Restate moves the partitions off Args.Nodes, because they are
+// drained, down or removed.
+var workersAreLeaving = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.activeWorkers(args.Nodes)) == 0) },
+	establish: func(m *model, args message.Args) Needs {
+		return DrainWorker.IfAny(message.Nodes(m.activeWorkers(args.Nodes)...))
+	},
+	obstacle: says("The partitions cannot be moved off {nodes}."),
+}
+
+// activeWorkers returns those of ids that run as workers, and have not been drained.
+func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
+	return filter(ids, func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		return node != nil && node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !has(m.drainedWorkers, id) &&
+			!m.isDown(id) && !m.status.IsImpaired(id)
+	})
+}
+
+// placementIsFree requires that no partition with a replica on Args.Nodes has a frozen placement.
+var placementIsFree = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.frozenOn(args.Nodes)) == 0) },
+	establish: func(m *model, args message.Args) Needs {
+		return UnfreezePlacement.IfAny(message.Partitions(m.frozenOn(args.Nodes)...))
+	},
+	obstacle: says("The placement of some partitions is frozen on {nodes}."),
+}
+
+// frozenOn returns the partitions whose placement is frozen with a replica on one of nodes.
+func (m *model) frozenOn(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
+	isOnNodes := func(c *snapshots.PartitionConfiguration) bool { return c != nil && intersect(c.ReplicaSet, nodes) }
+	for _, epoch := range m.snapshot().Epochs {
+		if epoch.PlacementFreeze != nil && !has(m.freePlacements, epoch.Partition) && (isOnNodes(epoch.Current) || isOnNodes(epoch.Next)) {
+			ids = append(ids, epoch.Partition)
+		}
+	}
+	return sortedUnique(ids)
+}
+
+// partitionsCanBeRebuilt requires that a new replica of every partition can start. A draining worker
+// gives up its replica before the new one has started, and its store may be the last usable copy.
+var partitionsCanBeRebuilt = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate { return yesIf(len(m.unprotectedPartitions()) == 0) },
+	establish: func(m *model, _ message.Args) Needs {
+		return ProtectDataNeeds(m.status.Evidence(), m.unprotectedPartitions()...)
+	},
+	obstacle: func(m *model, _ message.Args) message.Message {
+		return message.Partitions(m.unprotectedPartitions()...).Format(nil,
+			"No replica may be moved yet, because {partition} cannot be rebuilt on another node.")
+	},
+	mayPass: true,
+}
+
+// unprotectedPartitions returns the partitions of which a new replica cannot, or may not, be built.
+func (m *model) unprotectedPartitions() []cluster.PartitionID {
+	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
+		return p.CanRebuild() != durability.Yes && !m.snapshotted.includes(p.ID)
+	})
+}
+
+// quorumSurvivesRemoval requires that the metadata store has a quorum without Args.Nodes, unless
+// another member takes over. A lost quorum cannot be restored by a command, so the nodes that earlier
+// steps start or repair do not count: the next capture has to show them working.
+var quorumSurvivesRemoval = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		return yesIf(!m.isAssessed() || m.takesOverMetadata(args.Nodes) ||
+			m.status.Details().Scenarios.AfterRemoval(union(m.leftMetadata, args.Nodes)...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes)
+	},
+	obstacle: says("{nodes} cannot leave the metadata store yet, because the remaining members may have no quorum."),
+	mayPass:  true,
+}
+
+// takesOverMetadata reports whether leaving are the last members of the metadata store, and a step
+// has added another one.
+func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
+	return m.hasDone(AddMetadataServer, AddMetadataMember) && isSubset(nodeIDs(m.nodes().Registered((*snapshots.Node).IsMetadataMember)), leaving)
+}
+
+// otherCopiesAreReadable requires that the other log servers run, if they still have their data.
+// Once Args.Nodes count as empty, a record that no running node has is permanently lost.
+var otherCopiesAreReadable = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.downLogServers(args.Nodes)) == 0) },
+	establish: func(m *model, args message.Args) Needs {
+		return append(StartNeeds(m.status.Evidence(), m.downLogServers(args.Nodes)...), Need{Action: VerifyNodesOnline})
+	},
+	obstacle: says("{nodes} must not start with an empty disk while other log servers are down."),
+}
+
+// downLogServers returns the log servers other than those in except that only need to be started.
+func (m *model) downLogServers(except []cluster.NodeID) []cluster.NodeID {
+	if !m.isAssessed() {
+		return nil
+	}
+	return filter(m.repairableNodes(m.progress, Downtime{Nodes: except}), func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		return node.HasRole(cluster.RoleLogServer) && m.remedyFor(id) == startNode
+	})
+}
+
+// mayRejoinEmpty requires that Args.Nodes are no longer expected to have log data or a vote.
+// Otherwise a log server exits, and a metadata server stays on standby while it counts as a member.
+var mayRejoinEmpty = &precondition{
+	holds:     func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.beforeEmptyStart(args.Nodes)) == 0) },
+	establish: func(m *model, args message.Args) Needs { return m.beforeEmptyStart(args.Nodes) },
+	obstacle:  says("{nodes} cannot start with an empty disk."),
+}
+
+// beforeEmptyStart returns the needs that are left until the nodes ids may rejoin with empty disks.
+func (m *model) beforeEmptyStart(ids []cluster.NodeID) Needs {
+	ids = filter(ids, func(id cluster.NodeID) bool { return m.nodes().Get(id) != nil })
+	return slices.Concat(
+		RemoveMetadataMember.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+			return m.nodes().Get(id).IsMetadataMember() && !has(m.leftMetadata, id)
+		})...)),
+		AllowEmptyDisk.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+			return !m.nodes().Get(id).StorageState.IsProvisioning() && !has(m.mayStartEmpty, id)
+		})...)),
+	)
+}
+
+// nodesAreRunning requires that Args.Nodes are not down.
+var nodesAreRunning = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		return yesIf(!slices.ContainsFunc(args.Nodes, m.isDown))
+	},
+	establish: func(m *model, args message.Args) Needs { return m.restoreNeeds(filter(args.Nodes, m.isDown)) },
+	obstacle:  says("No step starts {any}."),
+}
+
+func (m *model) isDown(id cluster.NodeID) bool {
+	return m.status.IsUnresponsive(id) && !has(m.repaired, id)
+}
+
+// nodesAreUnused requires that no segment and no partition needs Args.Nodes.
+var nodesAreUnused = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		index := noderefs.ForNodes(m.snapshot(), args.Nodes...)
+		return yesIf(m.snapshot().IsFullyCaptured(documents.BifrostConfig) &&
+			!slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return index.Lookup(id).IsNeeded() }))
+	},
+	obstacle: says("{nodes} cannot be removed, because the capture does not show that no log or partition needs {it|them}."),
+}
+
+// logsAreTrimmed requires that a step has trimmed Args.Logs.
+var logsAreTrimmed = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
+	establish: func(m *model, args message.Args) Needs {
+		return followedBy(TrimLogs, RepeatTrim, VerifyLogsTrimmed)(TrimNeed(m.snapshot(), args.Logs...).Args)
+	},
+	obstacle: says("The logs cannot be trimmed."),
+}
+
+// A nodeRemedy is the way in which a missing member of a quorum can be brought back. The values are
+// in order of preference.
+type nodeRemedy int
+
+const (
+	repairNode   nodeRemedy = iota + 1 // it runs, and has a fault
+	startNode                          // it has its data
+	emptyNode                          // it has lost its data
+	recreateNode                       // it was taken out of service, and is still registered
+	standIn                            // it is not in the nodes configuration
+	noRemedy
+)
+
+func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
+	node, class := m.nodes().Get(id), m.nodes().Class(id)
+	switch {
+	case has(m.repaired, id) || class == cluster.Undetermined:
+		return noRemedy
+	case class != cluster.Registered:
+		return standIn
+	case node.StorageState.AwaitsRepair() || node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
+		return emptyNode
+	case node.StorageState.HoldsNoData() || node.StorageState.HasLostData():
+		return recreateNode
+	case m.status.IsImpaired(id):
+		return repairNode
+	case m.status.IsUnresponsive(id) && m.status.RenamedNode(node) == nil:
+		return startNode
+	case m.status.IsUnresponsive(id):
+		return recreateNode
+	}
+	return noRemedy
+}
+
+// maxRestored limits the missing nodes that restoreEnough considers.
+const maxRestored = 16
+
+// restoreEnough returns the needs that bring back as few of candidates as make suffices true, by
+// the least drastic remedies. It returns nil if not even all of them suffice.
+func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) Needs {
+	chosen := filter(candidates, func(id cluster.NodeID) bool { return m.remedyFor(id) != noRemedy })
+	slices.SortStableFunc(chosen, func(a, b cluster.NodeID) int { return cmp.Compare(m.remedyFor(a), m.remedyFor(b)) })
+	if chosen = chosen[:min(len(chosen), maxRestored)]; len(chosen) == 0 || !suffices(chosen) {
+		return nil
+	}
+	for i := len(chosen) - 1; i >= 0; i-- {
+		// starting a node does no harm, so that is never spared
+		if fewer := slices.Delete(slices.Clone(chosen), i, i+1); m.remedyFor(chosen[i]) > startNode && suffices(fewer) {
+			chosen = fewer
+		}
+	}
+	return m.restoreNeeds(sortedUnique(chosen))
+}
+
+// restoreNeeds returns the needs that bring back the nodes ids, which must be in ascending order.
+func (m *model) restoreNeeds(ids []cluster.NodeID) (needs Needs) {
+	with := func(remedy nodeRemedy) []cluster.NodeID {
+		return filter(ids, func(id cluster.NodeID) bool { return m.remedyFor(id) == remedy })
+	}
+	for _, impaired := range m.status.Impaired {
+		if slices.Contains(with(repairNode), impaired.Node) {
+			needs = append(needs, faultNeed(m.status, impaired.Fault, impaired.Node))
+		}
+	}
+	if down := with(startNode); len(down) > 0 {
+		needs = append(append(needs, StartNeeds(m.status.Evidence(), down...)...), recreateNeed(down))
+	}
+	if lost := with(emptyNode); len(lost) > 0 {
+		needs = slices.Concat(needs, followedBy(StartEmpty, AwaitWritable)(message.Nodes(lost...)), m.rejoins)
+	}
+	if retired := with(recreateNode); len(retired) > 0 {
+		needs = append(needs, recreateNeed(retired))
+	}
+	return append(needs, StartStandIn.IfAny(message.Nodes(with(standIn)...))...)
+}
+
+func intersect[T comparable](a, b []T) bool {
+	return slices.ContainsFunc(a, func(item T) bool { return slices.Contains(b, item) })
+}

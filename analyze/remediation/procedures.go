@@ -1,0 +1,187 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// This file has the needs that conditions, rules and preconditions share.
+
+// StartNeeds returns the needs that start unresponsive nodes. A node that may be running behind a
+// network partition is probed first, and a hung process is killed. ids must be in ascending order.
+func StartNeeds(e *sim.Evidence, ids ...cluster.NodeID) Needs {
+	exited, needs := prepareStart(e, ids)
+	return append(needs, StartNodes.IfAny(message.Nodes(exited...))...)
+}
+
+// prepareStart returns those of the unresponsive nodes that can simply be started, and the needs
+// of nodes that logged a fatal error, or whose processes may be hung or running behind a network
+// partition.
+func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, needs Needs) {
+	needs, ids = exitErrorNeeds(e.Snapshot, ids)
+	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
+		node := e.Node(id)
+		return node != nil && node.Running == sim.Unknown
+	})
+	timeouts := []snapshots.FailureReason{snapshots.TimedOut, snapshots.CaptureTimedOut, snapshots.Throttled}
+	possiblyHung := filter(exited, func(id cluster.NodeID) bool {
+		node := e.Node(id)
+		return node != nil && node.Running == sim.No && slices.Contains(timeouts, node.FailureReason)
+	})
+	displaced := filter(exited, func(id cluster.NodeID) bool { return e.Node(id) != nil && e.Node(id).AddressHeldByUnjoinedServer })
+	return exited, slices.Concat(
+		needs,
+		stopUnjoinedServer.IfAny(message.Nodes(displaced...)),
+		KillHungProcess.IfAny(message.Nodes(possiblyHung...)),
+		ProbeNodes.IfAny(message.Nodes(possiblyRunning...)),
+		StartIfExited.IfAny(message.Nodes(possiblyRunning...)),
+	)
+}
+
+// TrimNeed returns the need to trim logs, which must be in ascending order. All logs are trimmed if
+// logs is empty or the captured log metadata is incomplete.
+func TrimNeed(s *snapshots.Snapshot, logs ...cluster.LogID) Need {
+	if !s.IsFullyCaptured(documents.BifrostConfig) {
+		logs = nil
+	}
+	var partitions []cluster.PartitionID
+	for _, log := range logs {
+		partitions = append(partitions, s.Partitions.IDOfLog(log))
+	}
+	return TrimLogs.For(message.Args{Logs: logs, Partitions: sortedUnique(partitions)})
+}
+
+// CompactNeeds returns the need to free the disk space after a trim, unless the release of the
+// cluster cannot.
+func CompactNeeds(s *snapshots.Snapshot, trim Need) Needs {
+	if !s.Release().MayHave(cluster.NodeTables) {
+		return nil
+	}
+	return Needs{CompactStorage.For(message.Logs(trim.Args.Logs...))}
+}
+
+// RetireNeeds returns the needs that take segments out of their chains: the logs whose open
+// segment is among them get a new one, and all their logs are trimmed.
+func RetireNeeds(s *snapshots.Snapshot, segments noderefs.Segments) Needs {
+	if len(segments) == 0 {
+		return nil
+	}
+	return append(MoveLogWrites.IfAny(message.Logs(segments.Filter(noderefs.Open).Logs()...)), TrimNeed(s, segments.Logs()...))
+}
+
+// LostDataNeeds returns the needs of the log servers ids, which lost their data. Either their old
+// disks are restored, if those have records that are still needed, or the needs retire are met and
+// the nodes rejoin with empty disks.
+func LostDataNeeds(status *health.Status, retire Needs, ids ...cluster.NodeID) Needs {
+	marked := filter(ids, func(id cluster.NodeID) bool {
+		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
+	})
+	needs := slices.Concat(retire, emptyDiskNeeds(status, ids)).In(DiskLost)
+	if intersect(marked, status.Details().DataLoss.Nodes) {
+		needs = append(needs, Need{Action: RestoreOldDisk, Args: message.Nodes(marked...), Branch: DiskKept})
+	}
+	return needs
+}
+
+// emptyDiskNeeds returns the needs that let nodes that lost their data rejoin with an empty disk.
+func emptyDiskNeeds(status *health.Status, ids []cluster.NodeID) Needs {
+	e := status.Evidence()
+	where := func(match func(*snapshots.Node) bool) message.Args {
+		return message.Nodes(filter(ids, func(id cluster.NodeID) bool { return match(e.EffectiveNodes.Get(id)) })...)
+	}
+	return slices.Concat(
+		RemoveMetadataMember.IfAny(where((*snapshots.Node).IsMetadataMember)),
+		AllowEmptyDisk.IfAny(where(func(n *snapshots.Node) bool { return !n.StorageState.IsProvisioning() })),
+		Needs{StartEmpty.For(message.Nodes(ids...)), AwaitWritable.For(message.Nodes(ids...))},
+		// a node that has already been removed from the store has to rejoin too
+		JoinMetadataStore.IfAny(where(func(n *snapshots.Node) bool {
+			return n.IsMetadataMember() || n.HasRole(cluster.RoleMetadataServer) && status.Metadata.Members > 0
+		})),
+		UseAllLogServers.IfAny(message.Logs(allLogs(e.Snapshot)...)),
+	)
+}
+
+// RepairDocumentNeeds returns the needs for a corrupt document in the metadata store, whose only
+// valid version may be the copy cached by the running nodes.
+func RepairDocumentNeeds(kind documents.Kind) Needs {
+	return Needs{SaveCachedMetadata.For(message.Args{Document: kind}), RepairStoredDocument.For(message.Args{Document: kind})}
+}
+
+// RenameNeeds returns the needs for a server that runs as renamed at the address of original, which
+// is down. A capture does not show whether the data of original still exists, so there are two
+// branches, unless the operator has already drained original.
+func RenameNeeds(original, renamed *snapshots.Node) Needs {
+	if original.Lifecycle() == snapshots.Drained {
+		return Needs{ContinueRemoval.For(message.Nodes(original.ID))}
+	}
+	args := message.Args{Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID}}
+	return Needs{
+		{Action: RestoreNodeName, Args: args, Branch: DiskKept},
+		{Action: RemoveReplacedNode, Args: message.Nodes(original.ID), Branch: DiskLost},
+	}
+}
+
+// RemovalNeeds returns the needs that remove all references to a node, so that other nodes lead and
+// run its partitions and no log segment depends on it. refs is the node's entry in index.
+func RemovalNeeds(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) Needs {
+	replicas := sortedUnique(slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf))
+	needs := slices.Concat(
+		UnpinLeader.IfAny(message.Partitions(refs.PinnedLeaderOf...)),
+		UnfreezeLeadership.IfAny(message.Partitions(refs.FrozenLeaderOf...)),
+		MoveLogWrites.IfAny(message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...)),
+	)
+	if len(replicas) > 0 {
+		needs = append(needs, AwaitPartitionsMoved.For(message.Nodes(refs.ID)))
+	}
+	if logs := slices.Concat(refs.Nodesets, index.LocalSegments).Logs(); len(logs) > 0 {
+		needs = append(needs, TrimNeed(s, logs...))
+	}
+	return needs
+}
+
+// RepositoryNeeds returns the need to give all workers one snapshot repository, or no need unless
+// the capture shows that they lack one. A trim gets that step anyway. A caller asks for it only to
+// have the restarts done earlier.
+func (d *Diagnosis) RepositoryNeeds() Needs {
+	if m := d.capturedModel(); repositoryIsShared.holds(&m, message.Args{}) == sim.No {
+		return repositoryIsShared.establish(&m, message.Args{})
+	}
+	return nil
+}
+
+// ReplicateLogsNeed returns the need to switch to replicated logs, with two copies if there are that
+// many logServers.
+func ReplicateLogsNeed(logServers int) Need {
+	if logServers < 2 {
+		return ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 1}})
+	}
+	return ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 2}})
+}
+
+// recreateNeed returns the need to recreate one of equally suitable nodes, of which there must be
+// at least one. The command names a single node, because each recreation loses copies.
+func recreateNeed(candidates []cluster.NodeID) Need {
+	return RecreateLostNode.For(message.Args{Nodes: candidates[:1], OtherNodes: candidates[1:]})
+}
+
+func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {
+	for _, node := range nodes {
+		ids = append(ids, node.ID)
+	}
+	return ids
+}
+
+// allLogs returns the logs of the effective metadata, in ascending order.
+func allLogs(s *snapshots.Snapshot) (ids []cluster.LogID) {
+	for log := range s.EffectiveMetadata().Logs.All() {
+		ids = append(ids, log.ID)
+	}
+	return ids
+}

@@ -1,0 +1,276 @@
+package remediation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
+)
+
+// A variant adapts an action to the cluster m and to the arguments of one step. a and args are
+// copies, so it may replace their templates, and set the Text that fills {}. It returns sentences
+// that follow the instruction, or nil.
+type variant func(a *action, m *model, args *message.Args) message.Message
+
+// instructionIf returns the variant that replaces the instruction for some arguments.
+func instructionIf(applies func(*message.Args) bool, instruction message.Template) variant {
+	return func(a *action, _ *model, args *message.Args) message.Message {
+		if applies(args) {
+			a.do = instruction
+		}
+		return nil
+	}
+}
+
+// appendIf returns the variant that extends the instruction for some arguments.
+func appendIf(applies func(*message.Args) bool, sentences message.Template) variant {
+	return func(_ *action, m *model, args *message.Args) message.Message {
+		if applies(args) {
+			return args.Expand(sentences, m.nodes())
+		}
+		return nil
+	}
+}
+
+func hasNoNodes(args *message.Args) bool      { return len(args.Nodes) == 0 }
+func hasSeveralNodes(args *message.Args) bool { return len(args.Nodes) > 1 }
+func hasOtherNodes(args *message.Args) bool   { return len(args.OtherNodes) > 0 }
+func hasLogs(args *message.Args) bool         { return len(args.Logs) > 0 }
+
+// varyStart orders two groups of nodes, and does not forbid the empty disk that an earlier plan may
+// have allowed.
+func varyStart(a *action, m *model, args *message.Args) message.Message {
+	if hasOtherNodes(args) {
+		a.do = "Start {nodes} first, then {other nodes}, with their existing data directories."
+	}
+	all := union(args.Nodes, args.OtherNodes)
+	mayBeEmpty := filter(all, func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		return node != nil && node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning() && !node.IsMetadataMember()
+	})
+	if len(mayBeEmpty) == 0 {
+		return nil
+	}
+	if a.warning = "Never start any other node with an empty data directory: its records would be lost."; len(mayBeEmpty) == len(all) {
+		a.warning = ""
+	}
+	return message.Nodes(mayBeEmpty...).Expand("If the old {disk|disks} of {nodes} {is|are} gone, use {an empty directory|empty directories}: "+
+		"Restate does not expect {it|them} to have log data.", m.nodes())
+}
+
+// varyVerifyOnline drops the warning if no node has to keep running.
+func varyVerifyOnline(a *action, _ *model, args *message.Args) message.Message {
+	if len(args.Nodes) == 0 {
+		a.warning = ""
+	}
+	return nil
+}
+
+// varyReachability names the broken link, or else the address of the node.
+func varyReachability(a *action, m *model, args *message.Args) message.Message {
+	if len(args.OtherNodes) > 0 {
+		a.do = "Find out why the connection between {other nodes} fails. Check the network link and the advertised-address of both nodes."
+	} else if len(args.Nodes) == 1 && safeAddress(m.nodes(), args.Nodes[0]) != "" {
+		args.Text = " (currently " + safeAddress(m.nodes(), args.Nodes[0]) + ")"
+	}
+	return nil
+}
+
+// varyPreviousRelease names the release of a node that exited before it registered its new one.
+func varyPreviousRelease(a *action, m *model, args *message.Args) message.Message {
+	if node := m.nodes().Get(first(args.Nodes)); len(args.Nodes) == 1 && node != nil && isOtherRelease(node.Release, m.snapshot().ExitError(node.ID)) {
+		a.do, args.Text = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time.", node.Release.String()
+	}
+	return quoteExitErrors(a, m, args)
+}
+
+// varyClusterName names the cluster.
+func varyClusterName(a *action, m *model, args *message.Args) message.Message {
+	if nodes := m.nodes(); nodes != nil && nodes.ClusterName != "" {
+		args.Text = ", " + nodes.ClusterName.Quoted()
+	}
+	return quoteExitErrors(a, m, args)
+}
+
+// varyUnjoinedServer lists the names of the nodes.
+func varyUnjoinedServer(_ *action, m *model, args *message.Args) message.Message {
+	var names []string
+	for _, id := range args.Nodes {
+		if node := m.nodes().Get(id); node != nil && node.Name != "" {
+			names = append(names, node.Name.Quoted())
+		}
+	}
+	if args.Text = wording.JoinOr(names); len(names) < len(args.Nodes) {
+		args.Text = "the name of one of these nodes"
+	}
+	return nil
+}
+
+// varyNodeName fills in the name of the original node.
+func varyNodeName(_ *action, m *model, args *message.Args) message.Message {
+	if original := m.nodes().Get(first(args.OtherNodes)); original != nil {
+		args.Text = original.Name.TOMLString()
+	}
+	return nil
+}
+
+// varyProbe repeats the command for each node, or drops it if none has a usable address.
+func varyProbe(a *action, m *model, args *message.Args) message.Message {
+	if args.Text = probeAddresses(m.nodes(), args.Nodes); args.Text == "" {
+		a.command = ""
+	}
+	return nil
+}
+
+// varyHungProcess is varyProbe, and does not ask for another machine if all nodes are on one.
+func varyHungProcess(a *action, m *model, args *message.Args) message.Message {
+	if varyProbe(a, m, args); a.command != "" && m.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
+		a.do = "Check whether {any} is hung: the other nodes get no response from {it|them}. " + killHungInstruction
+	}
+	return nil
+}
+
+// varyLeadershipCommand selects the name of the subcommand for the release of the cluster.
+func varyLeadershipCommand(_ *action, m *model, args *message.Args) message.Message {
+	if args.Text = "leadership"; !m.snapshot().Release().MayHave(cluster.LeadershipCommand) {
+		args.Text = "leader"
+	}
+	return nil
+}
+
+// varyKillInvocations repeats the command for each invocation.
+func varyKillInvocations(_ *action, _ *model, args *message.Args) message.Message {
+	args.Text = strings.Join(args.Invocations, " && "+killInvocationCommand)
+	return nil
+}
+
+// varyProvision adds the address that the capture used.
+func varyProvision(_ *action, m *model, args *message.Args) message.Message {
+	if manifest := m.snapshot().Manifest; manifest != nil && len(manifest.Addresses) > 0 && message.IsShellSafeAddress(string(manifest.Addresses[0])) {
+		args.Text = " --address " + string(manifest.Addresses[0])
+	}
+	return nil
+}
+
+// varyFirstNode puts only the first of the nodes into the command.
+func varyFirstNode(_ *action, _ *model, args *message.Args) message.Message {
+	args.Text = first(args.Nodes).String()
+	return nil
+}
+
+// varyFirstPartition puts only the first of the partitions into the command.
+func varyFirstPartition(_ *action, _ *model, args *message.Args) message.Message {
+	args.Text = fmt.Sprint(first(args.Partitions))
+	return nil
+}
+
+// varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps.
+func varySnapshotWarning(a *action, m *model, args *message.Args) message.Message {
+	switch {
+	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return slices.Contains(m.unprotectedPartitions(), id) }):
+		a.warning = ""
+	case m.hasRestarted:
+		a.warning = "After the restarts, keep the nodes that host {partition} running until this command succeeds: " +
+			"they hold the only copies of the data."
+	}
+	return nil
+}
+
+// varyStandIn marks the step as untested for an id that has no tombstone.
+func varyStandIn(a *action, m *model, args *message.Args) message.Message {
+	a.isUntested = slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return m.nodes().Class(id) != cluster.Removed })
+	return nil
+}
+
+// varyRepositoryCheck adds the query for the setting, unless the release lacks its table.
+func varyRepositoryCheck(a *action, m *model, _ *message.Args) message.Message {
+	if m.snapshot().Release().MayHave(cluster.NodeTables) {
+		a.command = `restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`
+	}
+	return nil
+}
+
+// varyTrim adds a warning if some records have lost a copy, or may have.
+func varyTrim(a *action, m *model, _ *message.Args) message.Message {
+	if loss := &m.status.Details().DataLoss; len(loss.Logs)+len(loss.PossiblyWiped) > 0 || slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
+		a.warning = keepLogServersWarning
+	}
+	return nil
+}
+
+// varyEmptyDisk states what the old records of the nodes are still needed for.
+func varyEmptyDisk(a *action, m *model, args *message.Args) message.Message {
+	switch loss := &m.status.Details().DataLoss; {
+	case !intersect(loss.Nodes, args.Nodes) && m.status.IsDataIntact():
+		a.do, a.warning, a.risk = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records.", "", ""
+	case !m.trimmed.includes(loss.Logs...):
+		a.warning = "After this command, a record is permanently lost unless a running node has a copy. " +
+			"Keep the other log servers and their disks until the logs are trimmed."
+	}
+	return nil
+}
+
+// varyJoin explains the step where it does not conclude the start of an empty node.
+func varyJoin(a *action, m *model, _ *message.Args) message.Message {
+	if !m.hasDone(StartEmpty) {
+		a.do = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
+	}
+	return nil
+}
+
+// varyLowerReplication warns if the copies are no longer spread over zones.
+func varyLowerReplication(a *action, m *model, args *message.Args) message.Message {
+	before := m.snapshot().Logs.ReplicatedProvider().Replication
+	if table := m.snapshot().Partitions; a.id == LowerPartitionReplication && table != nil {
+		before = table.Replication
+	}
+	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
+		a.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
+	}
+	return nil
+}
+
+// varyNoKnownRepair completes the statement of what remains.
+func varyNoKnownRepair(_ *action, m *model, _ *message.Args) message.Message {
+	if m.hasDone(NoKnownRepair) {
+		return message.New("No tested repair is known for that either.")
+	}
+	return message.New("No tested repair is known. Send this capture to Restate's developers, and ask for their help.")
+}
+
+// maxProbes is the largest number of nodes that one step has a command to query.
+const maxProbes = 8
+
+// probeAddresses returns the value for probeCommand that repeats the command for each of the nodes
+// ids. It skips nodes without a safe address, and returns "" if none has one.
+func probeAddresses(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) string {
+	var addresses []string
+	for _, id := range ids {
+		if address := safeAddress(nodes, id); address != "" && len(addresses) < maxProbes && !slices.Contains(addresses, address) {
+			addresses = append(addresses, address)
+		}
+	}
+	before, after, _ := strings.Cut(probeCommand, "{}")
+	return strings.Join(addresses, after+"; "+before)
+}
+
+// safeAddress returns the advertised address of a node, or "" if the node is not in nodes or its
+// address would need quoting in a shell.
+func safeAddress(nodes *snapshots.NodesConfiguration, id cluster.NodeID) string {
+	if node := nodes.Get(id); node != nil && message.IsShellSafeAddress(string(node.Address)) {
+		return string(node.Address)
+	}
+	return ""
+}
+
+// first returns the first of ids, or 0 if a custom rule has left the list empty.
+func first[ID ~uint32](ids []ID) ID {
+	if len(ids) == 0 {
+		return 0
+	}
+	return ids[0]
+}

@@ -1,0 +1,173 @@
+package invariant
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// checkPlan requires that a result has one plan, of which each finding shows a part, and that every
+// error has steps.
+func checkPlan(r *analyze.Result) (violations []string) {
+	plan := slices.Concat(r.Health.Steps, r.Health.LaterSteps)
+	violations = CheckSteps(&r.Health.Status, plan)
+	for i := range r.Findings {
+		f, previous := &r.Findings[i], 0
+		for _, step := range f.Steps {
+			if step.Number > len(plan) || step.Number > 0 && (step.Number <= previous || !step.Equal(plan[step.Number-1])) {
+				violations = append(violations, fmt.Sprintf("the steps of %s are no part of the plan", f.Fingerprint))
+			}
+			previous = max(previous, step.Number)
+		}
+		violations = append(violations, checkActions(f.Steps)...)
+		if f.Severity == lint.Error && len(f.Steps) == 0 {
+			violations = append(violations, "the error "+f.Fingerprint+" has no step, and the plan does not say that it remains")
+		}
+	}
+	return violations
+}
+
+// changingCommand matches the restatectl commands that change a running cluster.
+var changingCommand = regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|nodes remove|reconfigure|unfreeze|unpin)`)
+
+// checkActions requires a known action for each step, and one with preconditions for a command that
+// changes the cluster.
+func checkActions(steps []remediation.Step) (violations []string) {
+	for _, step := range steps {
+		if !slices.Contains(actionIDs, step.Action) || changingCommand.MatchString(step.Command.String()) && !step.Action.Changes() {
+			violations = append(violations, fmt.Sprintf("the step %q has the action %q", step.LabelledLines(), step.Action))
+		}
+	}
+	return violations
+}
+
+var actionIDs = remediation.ActionIDs()
+
+// CheckSteps returns what is wrong with a whole plan for the cluster st. It follows each branch with
+// a model of its own, which knows only conditions that are necessary for a step to succeed, and
+// shares no code with the planner.
+func CheckSteps(st *health.Status, steps []remediation.Step) (violations []string) {
+	violations = checkActions(steps)
+	for i, step := range steps {
+		if step.Number != i+1 {
+			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
+		}
+	}
+	for _, skipped := range []remediation.Branch{remediation.DiskKept, remediation.DiskLost} {
+		branch := slices.DeleteFunc(slices.Clone(steps), func(step remediation.Step) bool { return step.Branch == skipped })
+		for i := range branch {
+			for _, why := range (&replay{st, branch[:i], branch[i+1:]}).objections(&branch[i]) {
+				violations = append(violations, fmt.Sprintf("step %d (%s) %s", branch[i].Number, branch[i].Action, why))
+			}
+		}
+	}
+	return violations
+}
+
+// A replay is one point of a plan without branches.
+type replay struct {
+	*health.Status
+	before, after []remediation.Step
+}
+
+// did reports whether an earlier step has one of the actions.
+func (r *replay) did(actions ...remediation.ActionID) bool {
+	return slices.ContainsFunc(r.before, func(step remediation.Step) bool { return slices.Contains(actions, step.Action) })
+}
+
+// didFor is like did, for a step that names the node id.
+func (r *replay) didFor(id cluster.NodeID, actions ...remediation.ActionID) bool {
+	return slices.ContainsFunc(r.before, func(step remediation.Step) bool {
+		return slices.Contains(actions, step.Action) && slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id)
+	})
+}
+
+// objections returns the reasons why step cannot succeed, or does harm of which it does not warn.
+func (r *replay) objections(step *remediation.Step) (reasons []string) {
+	objectIf := func(condition bool, reason string) {
+		if condition {
+			reasons = append(reasons, reason)
+		}
+	}
+	e := r.Evidence()
+	nodes := e.Snapshot.EffectiveMetadata().Nodes
+	for _, other := range slices.Concat(r.before, r.after) {
+		// a warning applies until its step is done, and nothing ends that of a step without a repair
+		if other.Number > step.Number || other.Action == remediation.NoKnownRepair {
+			restarts := !step.Downtime.Permanent && (slices.ContainsFunc(step.Downtime.Nodes, other.ForbidsRestartOf) ||
+				step.Downtime.AnyNode && other.ForbidsRestartOf(0))
+			starts := other.Action == remediation.NoKnownRepair && len(other.Args.Nodes) > 0 && slices.ContainsFunc(step.Args.Nodes, other.ForbidsRestartOf) &&
+				(step.Action == remediation.StartNodes || step.Action == remediation.StartIfExited)
+			objectIf(restarts || starts, fmt.Sprintf("is forbidden by step %d", other.Number))
+		}
+	}
+	snapshotsAhead := len(e.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.SnapshotAheadOfLog })) > 0
+	warns := step.Risk != "" && step.Warning != nil
+	switch step.Action {
+	case remediation.TrimLogs, remediation.RepeatTrim:
+		shared := e.Durability.Destinations == durability.SharedDestination || r.did(remediation.ConfigureSnapshots,
+			remediation.ShareSnapshotRepository, remediation.ChangeSnapshotDestination, remediation.AbandonSnapshots)
+		mayBeShared := e.Durability.Destinations == durability.UnknownDestinations || e.Durability.Destinations == durability.DifferentEndpoints
+		objectIf(!shared && (!mayBeShared || !r.did(remediation.CheckSnapshotRepository)), "trims without a shared snapshot repository")
+		objectIf(snapshotsAhead && !r.did(remediation.AbandonSnapshots), "trims although a snapshot is newer than its log")
+		objectIf(r.lacksWriteQuorum(step.Args.Logs), "trims a segment without a write quorum")
+	case remediation.ConfigureSnapshots, remediation.ShareSnapshotRepository:
+		objectIf(snapshotsAhead && !r.did(remediation.AbandonSnapshots), "lets replicas import snapshots that are newer than their logs")
+	case remediation.AwaitPartitionsMoved:
+		table := e.Snapshot.EffectiveMetadata().Partitions
+		staying := nodes.Registered(func(n *snapshots.Node) bool {
+			return n.HasRole(cluster.RoleWorker) && !slices.Contains(step.Args.Nodes, n.ID)
+		})
+		objectIf(table != nil && len(staying) < table.Replication.Copies() && !r.did(remediation.AddNode, remediation.AddWorker,
+			remediation.LowerPartitionReplication, remediation.RaisePartitionReplication), "waits although too few workers remain")
+	case remediation.DrainWorker:
+		objectIf(len(r.SnapshotCoverage.Missing) > 0 && !r.did(remediation.CreateMissingSnapshots, remediation.AbandonSnapshots),
+			"drains a worker although a partition cannot be rebuilt")
+	case remediation.StartEmpty:
+		objectIf(slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool {
+			return !nodes.Get(id).StorageState.IsProvisioning() && !r.didFor(id, remediation.AllowEmptyDisk)
+		}), "starts a node that Restate expects to have data")
+	case remediation.AllowEmptyDisk:
+		objectIf(!warns && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(r.Details().DataLoss.Nodes, id) }),
+			"gives up copies without a warning")
+	case remediation.LowerLogReplication, remediation.LowerPartitionReplication, remediation.RecreateLostNode, remediation.StartStandIn,
+		remediation.RestoreOldDisk, remediation.EnableLogServerReads:
+		objectIf(!warns, "makes data less safe without a warning")
+	}
+	return reasons
+}
+
+// lacksWriteQuorum reports whether a segment of logs, or of any log if that is empty, has lost so many
+// members that it has fewer than it needs copies, and no earlier step has brought them back.
+func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
+	s := r.Evidence().Snapshot
+	if !r.Details().Assessed {
+		return false
+	}
+	isLost := func(m cluster.Member) bool {
+		return (m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State.HasLostData() || m.State.HoldsNoData()) &&
+			!r.didFor(m.Node, remediation.StartStandIn, remediation.StartEmpty, remediation.RecreateLostNode,
+				remediation.RestoreOldDisk, remediation.EnableLogServerReads)
+	}
+	for log := range s.Logs.All() {
+		for i := range log.Segments {
+			placement := log.Segments[i].Placement
+			if placement == nil || placement.MemberCounts.Lost == 0 || placement.MemberCounts.Undetermined > 0 ||
+				len(logs) > 0 && !slices.Contains(logs, log.ID) {
+				continue
+			}
+			if len(slices.DeleteFunc(cluster.Distinct(s.EffectiveMetadata().Nodes.Members(placement.Nodeset)), isLost)) < placement.Replication.Copies() {
+				return true
+			}
+		}
+	}
+	return false
+}
