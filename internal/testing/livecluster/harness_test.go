@@ -51,15 +51,19 @@ type Cluster struct {
 	padding         int      // extra bytes in each request
 	// node on whose host captures are made; 0 is the test's host, which reaches every node
 	captureNode int
+	timeout     time.Duration // of Eventually; 0 means four minutes
 }
 
 type node struct {
 	host                 string // IP address to listen on
 	port, admin, ingress int
-	settings             string // additional TOML
-	advertised           string // advertised address; empty means the bind address
-	renamed              string // node-name that replaces the original one, if any
+	settings             string   // additional TOML
+	advertised           string   // advertised address; empty means the bind address
+	renamed              string   // node-name that replaces the original one, if any
+	isStandIn            bool     // the server has a new name, and the id of a removed node
+	roles                []string // nil means all roles
 	frozen               bool
+	diskLost             bool          // the data that the cluster expects on this node no longer exists
 	clockSkew            time.Duration // offset of the node's wall clock
 	server               *exec.Cmd
 	exited               chan struct{} // closed when the server process has exited
@@ -103,9 +107,12 @@ func launchOn(network *network, t testing.TB, version string, metadata int, sett
 // provision runs restatectl provision with extra arguments until the cluster exists.
 func (c *Cluster) provision(more ...string) {
 	c.t.Helper()
+	if !slices.Contains(more, "--log-provider") {
+		more = append([]string{"--log-provider", "replicated"}, more...)
+	}
 	c.Eventually("provision the cluster", func() error {
 		// The command exits with 0 even if no node was ready, and is idempotent.
-		if _, err := c.try(append([]string{"provision", "--log-provider", "replicated"}, more...)...); err != nil {
+		if _, err := c.try(append([]string{"provision"}, more...)...); err != nil {
 			return err
 		}
 		_, err := c.try("metadata", "get", "--key", "nodes_config")
@@ -176,6 +183,12 @@ func (c *Cluster) configure(id int) {
 	identity := fmt.Sprintf("node-name = \"n%d\"\nforce-node-id = %[1]d", id)
 	if n.renamed != "" {
 		identity = fmt.Sprintf("node-name = %q", n.renamed)
+	}
+	if n.isStandIn {
+		identity = fmt.Sprintf("node-name = \"stand-in-%d\"\nforce-node-id = %[1]d", id)
+	}
+	if n.roles != nil {
+		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(n.roles, `", "`))
 	}
 	settings := fmt.Sprintf(`cluster-name = "live"
 %[1]s
@@ -306,6 +319,7 @@ func (c *Cluster) Wipe(id int) {
 	if err := os.RemoveAll(c.Dir(id)); err != nil {
 		c.t.Fatal(err)
 	}
+	c.node(id).diskLost = true
 }
 
 // WipePartitionStores removes the partition stores of a node that is down. Its log store and its
@@ -467,17 +481,20 @@ func failOnPanic(t *testing.T) {
 	}
 }
 
-// Eventually retries try until it succeeds. It fails the test after four minutes, which is enough
-// on a busy machine.
+// Eventually retries try until it succeeds. It fails the test after the cluster's timeout, by
+// default four minutes, which is enough on a busy machine.
 func (c *Cluster) Eventually(what string, try func() error) {
 	c.t.Helper()
-	for end := time.Now().Add(4 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		err := try()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			c.t.Fatalf("cannot %s: %v", what, err)
+	if err := retry(cmp.Or(c.timeout, 4*time.Minute), try); err != nil {
+		c.t.Fatalf("cannot %s: %v", what, err)
+	}
+}
+
+// retry calls try until it succeeds or timeout has passed, and returns its last error.
+func retry(timeout time.Duration, try func() error) error {
+	for end := time.Now().Add(timeout); ; time.Sleep(200 * time.Millisecond) {
+		if err := try(); err == nil || time.Now().After(end) {
+			return err
 		}
 	}
 }

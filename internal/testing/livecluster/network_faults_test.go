@@ -195,13 +195,7 @@ func (b *networkTrial) run() {
 		b.killOne(capture)
 		return
 	}
-	steps := now.Steps
-	for _, problem := range report.Captures[0].Problems() {
-		if len(now.Steps) == 0 && len(problem.Causes[0].Steps) > 0 {
-			steps = append(steps, problem.Causes[0].Steps[0])
-		}
-	}
-	b.follow(steps)
+	b.follow(planOf(report.Captures[0]))
 }
 
 func (b *networkTrial) recordFault(what string) {
@@ -335,8 +329,8 @@ func (b *networkTrial) follow(steps []remediation.Step) {
 // mutatingCommandPattern matches the commands that change a cluster.
 var mutatingCommandPattern = regexp.MustCompile(`^restatectl (logs|partitions|nodes|config|snapshots) (reconfigure|set|create)`)
 
-// equivalentActions map words in the instruction of a step without an action, which a rule defined
-// itself, to an action that has the same effect.
+// equivalentActions map words in the instruction of a step with a general action, which a rule
+// words itself, to an action that has the same effect.
 var equivalentActions = []struct {
 	words  *regexp.Regexp
 	action remediation.ActionID
@@ -346,10 +340,16 @@ var equivalentActions = []struct {
 	{regexp.MustCompile(`(?i)\b(re)?start (N\d|it\b|them\b|the nodes?\b)`), remediation.RestartNodes},
 }
 
+// generalActions are the actions to which equivalentActions apply.
+var generalActions = actions{remediation.Inspect, remediation.EditConfiguration, remediation.RestartWithChange}
+
 // execute carries out a step, and reports whether it changed the cluster.
 func (b *networkTrial) execute(step remediation.Step) bool {
+	if step.Branch == remediation.DiskLost {
+		return false // no disk is lost in these trials
+	}
 	for _, equivalent := range equivalentActions {
-		if step.Action == "" && equivalent.words.MatchString(step.Do.String()) {
+		if slices.Contains(generalActions, step.Action) && equivalent.words.MatchString(step.Do.String()) {
 			step.Action = equivalent.action
 		}
 	}
@@ -375,7 +375,7 @@ func (b *networkTrial) execute(step remediation.Step) bool {
 		}
 	case remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.RestartNodes,
 		remediation.AddLogServerRole, remediation.AddMetadataAddresses:
-		for _, id := range stepNodes(step) {
+		for _, id := range nodesIn(step.Do.String()) {
 			if step.Action == remediation.StartIfExited && b.isRunning(id) {
 				continue
 			}

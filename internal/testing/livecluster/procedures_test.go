@@ -30,14 +30,14 @@ var procedures = []struct {
 		op.loseNode(3)
 		op.Restart(3) // its log server detects the data loss and exits
 		op.WaitExited(3)
-		op.follow(op.settledCheck().Health.Steps)
+		op.follow(planOf(op.settledCheck()))
 	}},
 	{"replace under a new name", 3, []string{"duplicate-address"}, func(op *operator) {
 		op.loseNode(3)
 		op.node(3).renamed = "n3-new"
 		op.reconfigure(3)
 		op.Eventually("see the new node", func() error { return op.checkAlive(4) })
-		op.follow(op.settledCheck().Health.Steps)
+		op.follow(planOf(op.settledCheck()))
 	}},
 }
 
@@ -105,8 +105,8 @@ type auditor struct {
 // stateChanges are the actions that the cluster never does by itself, and whose effect a capture
 // shows. A fresh plan has such an action exactly if the operator has not done it yet.
 var stateChanges = []remediation.ActionID{
-	remediation.DrainLogServer, remediation.DrainWorker, remediation.RemoveMetadataMember, remediation.StartEmptyAfterTrim,
-	remediation.ConfigureSnapshots, remediation.ConfigureSnapshotsBeforeDrain, remediation.RemoveNodes,
+	remediation.DrainLogServer, remediation.DrainWorker, remediation.RemoveMetadataMember, remediation.StartEmpty,
+	remediation.ConfigureSnapshots, remediation.RemoveNodes,
 }
 
 // auditStep checks the cluster after the first done steps of plan.
@@ -119,7 +119,7 @@ func (a *auditor) auditStep(plan []remediation.Step, done int) {
 			a.t.Errorf("after step %d, %s reports an error: %s", done, problem.Rule(), result.Health.Headline)
 		}
 	}
-	fresh := result.Health.Steps
+	fresh := planOf(result)
 	if a.question != "" {
 		fresh = a.removalSteps(a.question)
 	}
@@ -130,7 +130,7 @@ func (a *auditor) auditStep(plan []remediation.Step, done int) {
 			a.t.Errorf("after step %d, the plan is %v, but the remaining steps are %v", done, got, remaining)
 		}
 	}
-	join := remediation.JoinMetadataAfterTrim // some nodes join by themselves
+	join := remediation.JoinMetadataStore // some nodes join by themselves
 	if slices.Contains(remaining, join) && !slices.Contains(got, join) && result.Health.Metadata.Members < len(a.nodes) {
 		a.t.Errorf("after step %d, the plan %v no longer restores the metadata store", done, got)
 	}

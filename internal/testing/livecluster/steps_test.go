@@ -4,6 +4,7 @@ package livecluster
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
 )
 
@@ -19,15 +21,27 @@ var (
 	nodeIDPattern         = regexp.MustCompile(`\bN(\d+)\b`)
 	snapshotFailedPattern = regexp.MustCompile(`Failed to create snapshot for partition \d+`)
 	// printsPattern matches the output that a verification expects from the step's own command.
-	printsPattern = regexp.MustCompile(`prints "(.*?)" for each`)
+	printsPattern = regexp.MustCompile(`^The command prints "(.*?)"`)
 	// showsPattern matches the command of a verification, and what the command must show.
 	showsPattern = regexp.MustCompile("^`?(restatectl .+?)`? shows (.*)\\.$")
 )
 
-// stepNodes returns the ids of the nodes that the instruction of a step names. A step that was
-// decoded from a report has no Args.
+// planOf returns the numbered steps of a report: those for errors, then those for warnings.
+func planOf(result *analyze.Result) []remediation.Step {
+	return slices.Concat(result.Health.Steps, result.Health.LaterSteps)
+}
+
+// stepNodes returns the ids of the nodes that a step applies to.
 func stepNodes(step remediation.Step) (ids []int) {
-	for _, match := range nodeIDPattern.FindAllStringSubmatch(step.Do.String(), -1) {
+	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes) {
+		ids = append(ids, int(id))
+	}
+	return ids
+}
+
+// nodesIn returns the ids of the nodes that a text names.
+func nodesIn(text string) (ids []int) {
+	for _, match := range nodeIDPattern.FindAllStringSubmatch(text, -1) {
 		id, _ := strconv.Atoi(match[1])
 		ids = append(ids, id)
 	}
@@ -38,27 +52,38 @@ func stepNodes(step remediation.Step) (ids []int) {
 // because the steps of the new report replace the rest.
 func (op *operator) follow(steps []remediation.Step) {
 	op.t.Helper()
+	op.branch = ""
 	for i, step := range steps {
-		op.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
-		nodes, command := stepNodes(step), step.Command.String()
-		if !op.applies(step.Action, nodes) {
+		if !op.applies(step) {
 			continue
 		}
-		if step.Action == remediation.ReplaceLostNode {
-			op.Add(op.nodes[0].settings)
-			op.Eventually("see the new node", func() error { return op.checkAlive(len(op.nodes)) })
-		}
-		if strings.HasPrefix(command, "restate-lint ") {
-			op.removeNode(command)
+		op.execute(step)
+		if asksRemovable(step) {
+			op.removeNode(step.Command.String())
 			return
 		}
-		if strings.Contains(command, "--trim-log") {
-			op.trim = command
+		if op.afterStep != nil {
+			op.afterStep(steps, i+1)
 		}
-		if step.Action == remediation.AbandonSnapshots { // its command needs the new destination
-			op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
-			op.restartAllGracefully(op.repository)
-		}
+	}
+}
+
+// asksRemovable reports whether the command of step prints the steps to remove nodes.
+func asksRemovable(step remediation.Step) bool {
+	return strings.Contains(step.Command.String(), "restate-lint removable ")
+}
+
+// execute carries out a step and waits until its verification holds. The caller runs a command
+// that asks for further steps.
+func (op *operator) execute(step remediation.Step) {
+	op.t.Helper()
+	op.t.Logf("%s %s: %s  %s", time.Now().Format(time.TimeOnly), step.Action, step.Do, step.Command)
+	nodes, command := stepNodes(step), step.Command.String()
+	if strings.Contains(command, "--trim-log") {
+		op.trim = command
+	}
+	op.prepareCommand(step, nodes)
+	if !asksRemovable(step) {
 		began := time.Now()
 		op.Eventually("do this: "+step.Do.String(), func() error {
 			output, err := op.runCommand(step)
@@ -71,24 +96,64 @@ func (op *operator) follow(steps []remediation.Step) {
 			return err
 		})
 		op.Eventually("see this: "+step.Verification.String(), func() error { return op.verifyStep(step, nodes) })
-		if op.afterStep != nil {
-			op.afterStep(steps, i+1)
+	}
+	op.reached = append(op.reached, step.Action)
+}
+
+// prepareCommand carries out the part of a step that precedes its command.
+func (op *operator) prepareCommand(step remediation.Step, nodes []int) {
+	switch step.Action {
+	case remediation.ReplaceLostNode:
+		op.addNode()
+	case remediation.AbandonSnapshots:
+		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
+		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
+	case remediation.StartStandIn:
+		for _, id := range nodes {
+			op.startStandIn(id)
 		}
 	}
 }
 
+// startStandIn starts an empty log server with a new name and a new address, under the id of a node
+// that is permanently lost.
+func (op *operator) startStandIn(id int) {
+	if !op.lost[id] {
+		op.t.Fatalf("N%d needs no stand-in: it is not lost", id)
+	}
+	delete(op.lost, id)
+	op.Wipe(id)
+	n := op.node(id)
+	n.isStandIn, n.diskLost, n.roles, n.port = true, false, []string{"log-server"}, freePort(op.t)
+	op.reconfigure(id)
+}
+
+// addNode starts a node with all roles, and waits until it has joined the cluster.
+func (op *operator) addNode() {
+	op.Add(op.nodes[0].settings)
+	op.Eventually("see the new node", func() error { return op.checkAlive(len(op.nodes)) })
+}
+
 // applies reports whether the condition of a conditional step holds in this story.
-func (op *operator) applies(action remediation.ActionID, nodes []int) bool {
-	switch action {
-	case remediation.RestoreOldDisk, remediation.DiagnosePartitionStart, remediation.ProbeNodes, remediation.PreserveRemainingData,
-		remediation.CopyDataDirs, remediation.ConfigureSnapshotsIfMissing, remediation.StopRequests, remediation.UseWorkingIngresses, remediation.RedirectRequests:
+func (op *operator) applies(step remediation.Step) bool {
+	isGone := func(id int) bool { return op.lost[id] || id <= len(op.nodes) && op.node(id).diskLost }
+	if step.Branch != "" && op.branch == "" {
+		if op.branch = remediation.DiskKept; slices.ContainsFunc(nodesIn(step.When.String()), isGone) {
+			op.branch = remediation.DiskLost
+		}
+	}
+	if step.Branch != "" && step.Branch != op.branch {
+		return false
+	}
+	switch nodes := stepNodes(step); step.Action {
+	case remediation.DiagnosePartitionStart, remediation.ProbeNodes, remediation.PreserveRemainingData,
+		remediation.CopyDataDirs, remediation.StopRequests, remediation.UseWorkingIngresses, remediation.RedirectRequests,
+		remediation.ExpectTimeouts:
 		return false // no story needs these
-	case remediation.ReplaceLostNode, remediation.RemoveReplacedNode:
-		return len(op.lost) > 0
+	case remediation.ReplaceLostNode:
+		return slices.ContainsFunc(nodes, func(id int) bool { return op.lost[id] })
 	case remediation.RecreateLostNode:
 		return op.lost[nodes[0]]
-	case remediation.RestoreNodeName:
-		return len(op.lost) == 0
 	case remediation.EnableLogServerReads:
 		return !op.lost[nodes[0]]
 	}
@@ -102,7 +167,7 @@ func (op *operator) runCommand(step remediation.Step) (string, error) {
 	if step.Command == nil || step.Action == remediation.KillHungProcess {
 		return "", nil
 	}
-	output, err := op.runChecked(step.Command.String())
+	output, err := op.runChecked(strings.Replace(step.Command.String(), "COUNT", fmt.Sprint(partitions), 1))
 	if want := printsPattern.FindStringSubmatch(step.Verification.String()); err == nil && want != nil &&
 		!strings.Contains(output, want[1]) {
 		err = fmt.Errorf("the command does not print %q:\n%s", want[1], output)
@@ -114,16 +179,17 @@ func (op *operator) runCommand(step remediation.Step) (string, error) {
 // interpreting the command's output. It reports whether the step is complete.
 func (op *operator) doManualPart(step remediation.Step, nodes []int, output string) (done bool) {
 	switch step.Action {
-	case remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited:
+	case remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.EnableLogServerReads:
 		op.startIfDown(nodes...)
 	case remediation.StartOtherNodes:
 		for i := range op.nodes {
 			op.startIfDown(i + 1)
 		}
-	case remediation.StartEmptyBeforeTrim, remediation.StartEmptyAfterTrim, remediation.RecreateLostNode:
-		for _, id := range nodes {
+	case remediation.StartEmpty, remediation.RecreateLostNode:
+		for _, id := range nodes[:len(step.Args.Nodes)] { // the other nodes follow after the next capture
 			delete(op.lost, id)
 			op.Wipe(id)
+			op.node(id).diskLost = false
 			op.Restart(id)
 		}
 	case remediation.StopNodes, remediation.KillHungProcess:
@@ -132,10 +198,31 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 				op.Kill(id)
 			}
 		}
-	case remediation.ConfigureSnapshots, remediation.ConfigureSnapshotsBeforeDrain:
-		op.restartAll(op.repository)
-	case remediation.ShareSnapshotRepository:
+	case remediation.RestoreOldDisk:
+		for _, id := range nodes {
+			if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(op.detachedDir(id), op.Dir(id))); err != nil {
+				op.t.Fatal(err)
+			}
+			op.Restart(id)
+		}
+	case remediation.ConfigureSnapshots, remediation.ShareSnapshotRepository:
 		op.restartAllGracefully(op.repository)
+	case remediation.CheckSnapshotRepository:
+		if slices.ContainsFunc(op.running(), func(n *node) bool { return !n.isStandIn && n.settings != op.repository }) {
+			op.restartAllGracefully(op.repository)
+		}
+	case remediation.CaptureAgain, remediation.Recapture: // the caller captures after the last step
+	case remediation.FixNodeReachability: // an earlier step has corrected the address, or else the verification fails
+	case remediation.NoKnownRepair: // the caller stops
+	case remediation.UndoDowngrade:
+		if op.previousServer != "" {
+			op.server, op.previousServer = op.previousServer, ""
+			op.restartAllGracefully(op.repository)
+		}
+	case remediation.ReconfigurePartitions: // the command names only the first partition
+		for _, id := range step.Args.Partitions[1:] {
+			op.mustRun(fmt.Sprint("partitions reconfigure --id ", id))
+		}
 	case remediation.PreservePartitionStores: // no test deletes a partition store afterwards
 	case remediation.DiagnoseUnreadyReplicas: // on a busy machine they are only late, or else the verification fails
 	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination:
@@ -153,13 +240,18 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 		op.reconfigure(nodes[0])
 	case remediation.RestoreNodeName:
 		op.restoreNodeNames()
+	case remediation.EnableScheduler, remediation.AddLogServerRole, remediation.FixAddressPlaceholder, remediation.EndMetadataMigration,
+		remediation.RenewGeneration, remediation.RestartWithChange:
+		op.restartWithDefaults(nodes)
+	case remediation.AddNode, remediation.AddLogServer, remediation.AddWorker, remediation.AddMetadataServer:
+		op.addNode()
 	case remediation.AwaitStartup:
 		time.Sleep(20 * time.Second) // a node counts as starting for 15 s
 	case remediation.VerifyNodesOnline:
 		op.diagnoseExits()
 		return op.showsNoneOffline(output)
-	case remediation.AwaitWritableBeforeTrim, remediation.AwaitWritableAfterTrim:
-		return showsNode(nodes[0], ` .* read-write .* Alive `)(output)
+	case remediation.AwaitWritable, remediation.StartStandIn:
+		return !slices.ContainsFunc(nodes, func(id int) bool { return !showsNode(id, ` .* read-write .* Alive `)(output) })
 	case remediation.AwaitPartitionsMoved:
 		return !slices.ContainsFunc(nodes, func(id int) bool { return showsNode(id, `:`)(output) })
 	case remediation.VerifyLogsTrimmed:
@@ -196,6 +288,20 @@ func (op *operator) restartAllGracefully(settings string) {
 			op.Stop(i + 1)
 			op.Restart(i + 1)
 			op.Eventually("see it back", func() error { return op.expect("restatectl status", op.showsNoneOffline) })
+		}
+	}
+}
+
+// restartWithDefaults restarts nodes one at a time, with the configuration and the flags that they
+// had before the story. No nodes means all.
+func (op *operator) restartWithDefaults(nodes []int) {
+	for i, n := range op.nodes {
+		if id := i + 1; len(nodes) == 0 || slices.Contains(nodes, id) {
+			n.settings, n.roles, n.advertised = op.repository, nil, ""
+			op.Stop(id)
+			op.configure(id)
+			op.Restart(id)
+			op.Eventually("see the node back", func() error { return op.checkAlive(id) })
 		}
 	}
 }
@@ -251,19 +357,28 @@ func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
 	}
 	var holds func(output string) bool
 	switch step.Action {
-	case "":
-		return op.verify(verification)
+	case remediation.StartStandIn:
+		return nil // doManualPart has checked the output
+	case remediation.RaiseReplication: // one line for each log, and the default
+		holds = showsCount(regexp.QuoteMeta(step.Args.Replication.String()), partitions+1)
 	case remediation.AwaitActiveReplicas:
 		return op.expect(step.Command.String(), showsAllActive)
 	case remediation.RepeatRequest:
 		return op.expect(step.Command.String(), func(output string) bool { return !strings.Contains(output, "WARNING (partial results)") })
 	case remediation.DiagnoseUnreadyReplicas:
 		holds = showsAllActive
-	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder:
+	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder, remediation.RenewGeneration:
 		holds = op.showsNoneOffline
 	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination, remediation.RestartNodes,
-		remediation.KillInvocation, remediation.ConnectLogServers, remediation.RecallDrainedWorker:
+		remediation.KillInvocation, remediation.ConnectLogServers, remediation.RecallDrainedWorker, remediation.SetPartitionCount:
 		holds = showsAllLeaders
+	case remediation.EnableScheduler:
+		if failed := op.Load(2 * partitions); len(failed) > 0 {
+			return fmt.Errorf("no response for %v", failed)
+		}
+		return nil
+	case remediation.AddLogServerRole:
+		holds = showsNode(nodes[0], `:.*log-server`)
 	case remediation.RejoinMetadataStore:
 		holds = showsNode(nodes[0], `:.* Member `)
 	case remediation.RecreateLostNode:

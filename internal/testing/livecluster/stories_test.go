@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -26,41 +27,26 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// Each story injects a fault that one rule must report as the only problem. The test then follows
-// the printed steps, and nothing else, until the cluster is reported healthy.
-var stories = []struct {
-	name  string
+// A story injects a fault into a healthy cluster, which the printed steps must then repair.
+type story struct {
+	name string
+	// rule must report the fault as the only problem. If it is empty, any problems are accepted.
 	rule  string
 	nodes int
-	cause func(*operator)
-}{
-	{"a node is permanently lost and replaced", "node-dead", 3, func(op *operator) { op.loseNode(3) }},
-	{"two of three nodes are killed", "node-dead", 3, func(op *operator) {
+	// reaches are the actions that the operator must have carried out at the end.
+	reaches actions
+	cause   func(*operator)
+}
+
+type actions = []remediation.ActionID
+
+// stories are the stories of TestStories. More are in brokenStates.
+var stories = []story{
+	{"two of three nodes are killed", "node-dead", 3, nil, func(op *operator) {
 		op.Kill(2)
 		op.Kill(3)
 	}},
-	{"a whole data directory is lost", "log-server-data-loss", 3, func(op *operator) {
-		op.Kill(3)
-		op.Wipe(3)
-		op.Restart(3) // its log server detects the data loss and exits
-		op.WaitExited(3)
-	}},
-	{"a disk is lost, and each log needs all nodes", "log-server-data-loss", 3, func(op *operator) {
-		op.must("config", "set", "--log-replication", "3")
-		op.Eventually("see three copies of everything", func() error {
-			op.must("logs", "reconfigure", "--log-id", "0-3")
-			if found := openProblems(op.check()); len(found) > 0 {
-				return fmt.Errorf("%v", found)
-			}
-			return nil
-		})
-		op.Load(100)
-		op.Kill(3)
-		op.Wipe(3)
-		op.Restart(3)
-		op.WaitExited(3)
-	}},
-	{"a log store is emptied", "", 3, func(op *operator) {
+	{"a log store is emptied", "", 3, nil, func(op *operator) {
 		for range 2 {
 			op.must("logs", "reconfigure", "--log-id", "0-3")
 			op.Load(100)
@@ -81,7 +67,7 @@ var stories = []struct {
 			return nil
 		})
 	}},
-	{"a replication that the cluster cannot meet", "replication-unsatisfiable", 3, func(op *operator) {
+	{"a replication that the cluster cannot meet", "replication-unsatisfiable", 3, actions{"lower-log-replication"}, func(op *operator) {
 		op.must("config", "set", "--log-replication", "5")
 		op.Eventually("see the logs stop", func() error {
 			if c := op.check().Health; c.Service != health.Outage {
@@ -90,7 +76,7 @@ var stories = []struct {
 			return nil
 		})
 	}},
-	{"nodes restart while leader election is frozen", "policy-frozen", 3, func(op *operator) {
+	{"nodes restart while leader election is frozen", "policy-frozen", 3, actions{"unfreeze-leadership"}, func(op *operator) {
 		for partition := range partitions {
 			op.must("partitions", "leadership", "freeze", fmt.Sprint(partition), "--reason", "maintenance")
 		}
@@ -100,26 +86,14 @@ var stories = []struct {
 			op.Eventually("see it again", func() error { return op.checkAlive(id + 1) })
 		}
 	}},
-	{"a node is taken out of an idle cluster", "", 4, func(op *operator) {
+	{"a node is taken out of an idle cluster", "", 4, nil, func(op *operator) {
 		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
 	}},
-	{"a node that lost its vote is taken out", "", 4, func(op *operator) {
-		op.Kill(3)
-		folders, _ := filepath.Glob(filepath.Join(op.Dir(3), "*", "replicated-metadata-server"))
-		if len(folders) != 1 || os.RemoveAll(folders[0]) != nil {
-			op.t.Fatalf("cannot remove the metadata of N3: %v", folders)
-		}
-		op.Restart(3)
-		op.Eventually("see that N3 does not vote", func() error {
-			if c := op.check().Health; !slices.Equal(c.Impaired,
-				[]health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || len(c.Partitions.Unavailable) > 0 {
-				return errors.New(c.Headline.String())
-			}
-			return nil
-		})
+	{"a node that lost its vote is taken out", "", 4, nil, func(op *operator) {
+		op.loseVote()
 		op.removeNode("restate-lint capture | sh | restate-lint removable N3 -")
 	}},
-	{"a node is taken out under load", "", 4, func(op *operator) {
+	{"a node is taken out under load", "", 4, nil, func(op *operator) {
 		end, ended := make(chan bool), make(chan bool)
 		defer func() { // also if a step fails
 			close(end)
@@ -145,20 +119,15 @@ var stories = []struct {
 		}()
 		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
 	}},
-	{"two of three log servers are made read-only", "", 3, func(op *operator) {
+	{"two of three log servers are made read-only", "", 3, actions{"restore-writable"}, func(op *operator) {
 		op.must("nodes", "set-storage-state", "--nodes", "N2,N3", "--storage-state", "read-only", "--force")
 	}},
-	{"a leader dies while a log server is read-only", "", 3, func(op *operator) {
+	{"a leader dies while a log server is read-only", "", 3, actions{"move-to-writable-servers"}, func(op *operator) {
 		op.must("nodes", "set-storage-state", "--nodes", "N3", "--storage-state", "read-only")
 		op.must("logs", "reconfigure", "--log-id", "0-3")
 		op.Kill(2)
 	}},
-	{"a node is removed too early", "removed-too-early", 4, (*operator).removeTooEarly},
-	{"a node is removed too early, and there is no snapshot repository", "removed-too-early", 4, func(op *operator) {
-		op.restartAll("")
-		op.removeTooEarly()
-	}},
-	{"a log is trimmed beyond its snapshot", "trim-gap", 3, func(op *operator) {
+	{"a log is trimmed beyond its snapshot", "trim-gap", 3, nil, func(op *operator) {
 		var state []struct{ LSN, Archived uint64 }
 		look := func(done func() bool) error {
 			rows := op.must("sql", "--json",
@@ -177,7 +146,7 @@ var stories = []struct {
 		op.Eventually("apply more than the snapshot has", func() error { return look(func() bool { return state[0].LSN > snapshot }) })
 		op.must("logs", "trim", "1", "--trim-point", strconv.FormatUint(state[0].LSN, 10))
 	}},
-	{"an unknown node is patched into a nodeset", "unknown-node", 3, func(op *operator) {
+	{"an unknown node is patched into a nodeset", "unknown-node", 3, nil, func(op *operator) {
 		var config struct {
 			Logs [][2]json.RawMessage
 		}
@@ -197,7 +166,7 @@ var stories = []struct {
 		}})
 		op.must("metadata", "patch", "--key", "bifrost_config", "--patch", string(patch))
 	}},
-	{"two nodes are lost one after the other", "node-dead", 5, func(op *operator) {
+	{"two nodes are lost one after the other", "node-dead", 5, nil, func(op *operator) {
 		op.loseNode(3)
 		op.Add(op.repository)
 		op.Eventually("see the new node", func() error { return op.checkAlive(6) })
@@ -205,17 +174,12 @@ var stories = []struct {
 		op.Load(100)
 		op.loseNode(4)
 	}},
-	{"lost nodes are disabled, and no trim can be confirmed", "removed-too-early", 5, func(op *operator) {
+	{"lost nodes are disabled, and no trim can be confirmed", "removed-too-early", 5, nil, func(op *operator) {
 		op.loseNode(3)
 		op.loseNode(4)
 		op.must("nodes", "set-storage-state", "--nodes", "N3,N4", "--storage-state", "disabled", "--force")
 	}},
-	{"a server gets another name", "duplicate-address", 3, func(op *operator) {
-		op.node(3).renamed = "n3-new"
-		op.reconfigure(3)
-		op.Eventually("see the new node", func() error { return op.checkAlive(4) })
-	}},
-	{"a disk is full", "", 3, func(op *operator) {
+	{"a disk is full", "", 3, actions{"free-disk-space"}, func(op *operator) {
 		if !op.MoveToSmallDisk(3) {
 			skipMissing(op.t, "only root can make a small disk, on Linux")
 		}
@@ -231,11 +195,11 @@ var stories = []struct {
 		})
 		op.padding = 0
 	}},
-	{"two processes hang", "node-dead", 3, func(op *operator) {
+	{"two processes hang", "node-dead", 3, nil, func(op *operator) {
 		op.Freeze(2)
 		op.Freeze(3)
 	}},
-	{"a log store is damaged, and the server crash-loops", "node-dead", 3, func(op *operator) {
+	{"a log store is damaged, and the server crash-loops", "node-dead", 3, nil, func(op *operator) {
 		op.Kill(3)
 		manifests, _ := filepath.Glob(filepath.Join(op.Dir(3), "*", "log-store", "MANIFEST-*"))
 		if len(manifests) == 0 {
@@ -249,7 +213,7 @@ var stories = []struct {
 		op.Restart(3)
 		op.WaitExited(3)
 	}},
-	{"a node is taken out, and three snapshots are kept", "", 4, func(op *operator) {
+	{"a node is taken out, and three snapshots are kept", "", 4, nil, func(op *operator) {
 		op.repository += "worker.snapshots.num-retained = 3\n"
 		op.restartAll(op.repository)
 		op.Eventually("see that all nodes reach each other again", func() error {
@@ -260,18 +224,10 @@ var stories = []struct {
 		})
 		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
 	}},
-	{"a new cluster uses the snapshots of an old one", "partition-not-working", 3, func(op *operator) {
+	{"a new cluster uses the snapshots of an old one", "partition-not-working", 3, actions{"check-snapshot-destination", "restart-nodes"}, func(op *operator) {
 		op.Load(100)
 		op.must("snapshots", "create")
-		for id := range op.nodes {
-			op.Kill(id + 1)
-			op.Wipe(id + 1)
-		}
-		for id := range op.nodes {
-			op.Restart(id + 1)
-		}
-		op.provision("--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
-		op.replaced = true
+		op.replaceCluster("--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
 		// At first, the replicas look as if they were merely slow to start.
 		op.Eventually("see the snapshot repository suspected", func() error {
 			status := op.check().Health
@@ -283,13 +239,217 @@ var stories = []struct {
 			return nil
 		})
 	}},
-	{"a cluster of one node grows to three", "", 1, func(op *operator) {
+	{"a cluster of one node grows to three", "", 1, actions{"raise-replication"}, func(op *operator) {
 		op.Add(op.repository, op.repository)
 		for id := range op.nodes {
 			op.Eventually("see the new nodes", func() error { return op.checkAlive(id + 1) })
 		}
 	}},
+	{"a node loses its vote", "", 3, actions{"rejoin-metadata-store"}, (*operator).loseVote},
+	{"the metadata store has two members", "", 3, actions{"add-metadata-member"}, func(op *operator) {
+		op.mustRun("metadata-server remove-node N3")
+		op.resolveNote(remediation.AddMetadataMember)
+	}},
+	{"the scheduler is disabled", "", 3, actions{"enable-scheduler"}, func(op *operator) {
+		op.restartTogether(func(id int) { op.node(id).settings += "worker.disable-scheduler = true\n" })
+	}},
+	{"a cluster has no partitions", "", 1, actions{"set-partition-count"}, func(op *operator) { op.replaceCluster("--num-partitions", "0") }},
+	{"a metadata migration is not ended", "", 1, actions{"end-metadata-migration"}, func(op *operator) {
+		op.Stop(1)
+		op.Restart(1, "--metadata-migration-mode")
+	}},
+	{"a log server loses its role", "", 3, actions{"add-log-server-role"}, func(op *operator) { op.dropRole(3, "log-server") }},
+	{"a log server without its role is taken out", "", 4, actions{"drain-former-log-server", "await-active-replicas", "repeat-trim"}, func(op *operator) {
+		op.dropRole(4, "log-server")
+		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
+	}},
+	{"a node with pinned and frozen partitions is taken out", "", 4, actions{"unpin-leader", "unfreeze-placement", "await-partitions-moved"}, func(op *operator) {
+		op.mustRun("partitions placement set 0 --replicas N4,N1 --freeze maintenance")
+		op.mustRun("partitions leadership pin 0 --node 4")
+		op.WaitHealthy()
+		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
+	}},
+	{"two of three workers are drained", "", 3, actions{"reactivate-worker"}, func(op *operator) {
+		op.mustRun("nodes set-worker-state --nodes N2,N3 --worker-state draining --force")
+	}},
+	{"a log server has no zone", "", 4, actions{"drain-unlocated-servers", "reopen-logs"}, func(op *operator) {
+		op.restartTogether(func(id int) {
+			if id < 4 {
+				op.node(id).settings += fmt.Sprintf("location = \"region.zone%d\"\n", id)
+			}
+		})
+		op.WaitHealthy()
+		op.must("config", "set", "--log-replication", "{zone: 2}")
+		_, _ = op.try("logs", "reconfigure", "--log-id", "0-3") // seals the logs, and then fails
+	}},
+	{"a node starts without its disk, which still exists", "log-server-data-loss", 3, actions{"restore-old-disk"}, func(op *operator) {
+		op.Kill(3)
+		if err := os.Rename(op.Dir(3), op.detachedDir(3)); err != nil {
+			op.t.Fatal(err)
+		}
+		op.Restart(3)
+		op.WaitExited(3)
+	}},
+	{"an address has a placeholder", "", 3, actions{"fix-address-placeholder"}, func(op *operator) {
+		op.node(3).advertised = fmt.Sprintf("http://$(POD_IP):%d/", op.node(3).port)
+		op.reconfigure(3)
+	}},
+	{"the only node is replaced", "", 1, nil, func(op *operator) {
+		op.removeNode("restate-lint capture | sh | restate-lint removable N1 -")
+	}},
+	{"a disk is wiped", "log-server-data-loss", 3, actions{"start-empty", "join-metadata-store", "use-all-log-servers"}, func(op *operator) {
+		op.restartWiped(3)
+	}},
+	{"logs have long chains", "log-not-trimmed", 3, actions{"compact-storage"}, (*operator).growChains},
+	{"a member of a write quorum is removed", "", 3, actions{"start-stand-in", "remove-stand-in"}, (*operator).removeFromWriteQuorum},
+	{"a removed node returns with its data", "", 4, actions{"renew-generation"}, func(op *operator) {
+		op.forceOut(4)
+		delete(op.lost, 4)
+		op.Restart(4)
+		op.awaitAction(remediation.RenewGeneration)
+	}},
+	{"only one node has an ingress", "", 3, actions{"restart-with-change"}, func(op *operator) {
+		op.dropRole(2, "http-ingress")
+		op.dropRole(3, "http-ingress")
+		op.resolveNote(remediation.RestartWithChange)
+	}},
+	{"partitions need more workers than exist", "replication-unsatisfiable", 3, actions{"lower-partition-replication"}, func(op *operator) {
+		op.mustRun("config set --partition-replication 5")
+	}},
+	{"partitions have one replica", "", 3, actions{"raise-partition-replication"}, func(op *operator) {
+		op.mustRun("config set --partition-replication 1")
+		op.resolveNote(remediation.RaisePartitionReplication)
+	}},
+	{"a partition of an old release has too few replicas", "", 3, actions{"reconfigure-partitions"}, func(op *operator) {
+		op.replaceRelease("1.6.2")
+		op.mustRun("partitions reconfigure --id 0 --replicas N1")
+		op.awaitAction(remediation.ReconfigurePartitions)
+	}},
+	{"a node is taken out of an old release", "", 4, actions{"check-snapshot-repository"}, func(op *operator) {
+		op.replaceRelease("1.6.2")
+		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
+	}},
+	{"a cluster with local logs grows to three", "", 1, actions{"replicate-logs"}, func(op *operator) {
+		op.replaceCluster("--num-partitions", fmt.Sprint(partitions), "--log-provider", "local")
+		op.addNode()
+		op.addNode()
+		op.awaitAction(remediation.ReplicateLogs)
+	}},
+	{"a server log names the snapshots of another cluster", "", 1, actions{"change-snapshot-destination"}, func(op *operator) {
+		op.mustRun("snapshots create")
+		op.replaceCluster("--num-partitions", fmt.Sprint(partitions))
+		op.captureFlags = "--server-log " + op.Log(1)
+		op.awaitAction(remediation.ChangeSnapshotDestination)
+	}},
+	{"a server is downgraded too far", "", 1, actions{"undo-downgrade"}, func(op *operator) {
+		op.replaceRelease("1.7.12")
+		op.SetRule()
+		op.Kill(1)
+		op.previousServer, op.server = op.server, installBinary(op.t, "restate-server", "1.6.2")
+		op.Restart(1)
+		op.captureFlags = "--server-log " + op.Log(1)
+		op.awaitAction(remediation.UndoDowngrade)
+	}},
+	{"a log server returns while sequencers back off", "", 3, actions{"end-sequencer-backoff"}, func(op *operator) {
+		op.setLogReplication(3)
+		op.Kill(3)
+		_ = retry(40*time.Second, op.ledger.offer) // fails, and lets the backoff grow
+		op.Restart(3)
+		op.awaitAction(remediation.EndSequencerBackoff)
+	}},
 }
+
+// awaitAction captures the cluster until the plan has action.
+func (op *operator) awaitAction(action remediation.ActionID) {
+	op.t.Helper()
+	if err := retry(time.Minute, func() error {
+		if result := op.check(); !slices.Contains(actionsOf(planOf(result)), action) {
+			return fmt.Errorf("%s The plan is %v", result.Health.Headline, actionsOf(planOf(result)))
+		}
+		return nil
+	}); err != nil {
+		op.t.Fatalf("no plan has %s: %v", action, err)
+	}
+}
+
+// resolveNote follows the steps of the finding that needs action, and waits until no finding does.
+// The steps of a note are not in the numbered plan.
+func (op *operator) resolveNote(action remediation.ActionID) {
+	op.t.Helper()
+	var steps []remediation.Step
+	find := func(isWanted bool) error {
+		result := op.check()
+		i := slices.IndexFunc(result.Findings, func(f lint.Finding) bool { return slices.Contains(actionsOf(f.Steps), action) })
+		if i >= 0 {
+			steps = result.Findings[i].Steps
+		}
+		if i >= 0 != isWanted {
+			return errors.New(result.Health.Headline.String())
+		}
+		return nil
+	}
+	op.Eventually("see a finding that needs "+string(action), func() error { return find(true) })
+	op.follow(steps)
+	op.Eventually("see no finding that needs "+string(action), func() error { return find(false) })
+}
+
+// replaceRelease discards all data, and starts a healthy cluster of another release.
+func (op *operator) replaceRelease(release string) {
+	op.server = installBinary(op.t, "restate-server", release)
+	copies := fmt.Sprint(op.replication())
+	op.replaceCluster("--num-partitions", fmt.Sprint(partitions), "--log-replication", copies, "--partition-replication", copies)
+	op.WaitHealthy()
+	op.serveAgain()
+}
+
+// serveAgain registers the service with a cluster that was replaced, and starts a new ledger.
+func (op *operator) serveAgain() {
+	op.Serve()
+	op.replaced, op.ledger.acknowledged = false, [partitions][]int{}
+	op.Eventually("write to all partitions", op.ledger.offer)
+}
+
+// loseVote restarts N3 without its copy of the metadata store.
+func (op *operator) loseVote() {
+	op.Kill(3)
+	folders, _ := filepath.Glob(filepath.Join(op.Dir(3), "*", "replicated-metadata-server"))
+	if len(folders) != 1 || os.RemoveAll(folders[0]) != nil {
+		op.t.Fatalf("cannot remove the metadata of N3: %v", folders)
+	}
+	op.Restart(3)
+	op.Eventually("see that N3 does not vote", func() error {
+		if c := op.check().Health; !slices.Equal(c.Impaired,
+			[]health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || len(c.Partitions.Unavailable) > 0 {
+			return errors.New(c.Headline.String())
+		}
+		return nil
+	})
+}
+
+// dropRole restarts a node with all roles but one.
+func (op *operator) dropRole(id int, role string) {
+	roles := []string{"admin", "http-ingress", "log-server", "metadata-server", "worker"}
+	op.node(id).roles = slices.DeleteFunc(roles, func(other string) bool { return other == role })
+	op.reconfigure(id)
+	op.Eventually("see the node back", func() error { return op.checkAlive(id) })
+}
+
+// replaceCluster discards all data, and provisions a new cluster with the given arguments.
+func (op *operator) replaceCluster(provision ...string) {
+	for id := 1; id <= len(op.nodes); id++ {
+		op.Kill(id)
+		op.Wipe(id)
+	}
+	for id := 1; id <= len(op.nodes); id++ {
+		op.node(id).diskLost = false
+		op.Restart(id)
+	}
+	op.provision(provision...)
+	op.replaced = true
+}
+
+// detachedDir returns the path of a node's data while its disk is not attached.
+func (op *operator) detachedDir(id int) string { return op.Dir(id) + ".detached" }
 
 // loseNode kills a node and loses its disk permanently.
 func (op *operator) loseNode(id int) {
@@ -299,12 +459,15 @@ func (op *operator) loseNode(id int) {
 	op.wiped++
 }
 
-func (op *operator) removeTooEarly() {
-	op.Kill(4)
-	op.must("metadata-server", "remove-node", "N4")
-	op.must("nodes", "set-storage-state", "--nodes", "N4", "--storage-state", "disabled", "--force")
-	op.must("nodes", "set-worker-state", "--nodes", "N4", "--worker-state", "disabled", "--force")
-	op.must("nodes", "remove", "--nodes", "N4")
+// forceOut kills a node and removes it from the cluster, although logs and partitions still need it.
+func (op *operator) forceOut(id int) {
+	name := fmt.Sprint("N", id)
+	op.mustRun("metadata-server remove-node " + name)
+	op.Kill(id)
+	op.lost[id] = true
+	op.mustRun("nodes set-storage-state --storage-state disabled --force --nodes " + name)
+	op.mustRun("nodes set-worker-state --worker-state disabled --force --nodes " + name)
+	op.mustRun("nodes remove --nodes " + name)
 }
 
 // restartAll restarts the running nodes one by one with other settings.
@@ -321,6 +484,26 @@ func (op *operator) restartAll(settings string) {
 	}
 }
 
+// restartTogether stops all running nodes gracefully, calls change for each of them, and starts
+// them again.
+func (op *operator) restartTogether(change func(id int)) {
+	var stopped []int
+	for id := 1; id <= len(op.nodes); id++ {
+		if op.hasProcess(id) {
+			stopped = append(stopped, id)
+			_ = op.node(id).server.Process.Signal(syscall.SIGTERM)
+		}
+	}
+	for _, id := range stopped {
+		op.WaitExited(id)
+	}
+	for _, id := range stopped {
+		change(id)
+		op.configure(id)
+		op.Restart(id)
+	}
+}
+
 // TestMain lets the test binary act as restate-lint when a printed command invokes it by that name.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "restate-lint" {
@@ -333,32 +516,66 @@ func TestMain(m *testing.M) {
 // healthy cluster gets a warning.
 const rareSnapshots = "worker.snapshots.snapshot-interval-num-records = 1000000\n"
 
+// The operator follows each plan to its end before capturing again, until the cluster is reported
+// healthy. It must then have all acknowledged writes.
 func TestStories(t *testing.T) {
 	for _, story := range stories {
 		t.Run(story.name, func(t *testing.T) {
 			t.Parallel()
 			defer failOnPanic(t)
-			op := &operator{repository: newBucket(t, "127.0.0.1").settings() + rareSnapshots, lost: make(map[int]bool)}
-			op.Cluster = Start(t, "1.8.1", story.nodes, op.repository)
-			op.installRestateLint()
-			op.Serve()
+			op := newOperator(t, story.nodes)
 			assertAvailable(t, op.Cluster, "before")
-			story.cause(op)
-			result := op.check()
-			if story.rule != "" {
-				op.Eventually("see the fault as one problem", func() error {
-					if result = op.check(); len(openProblems(result)) != 1 || openProblems(result)[0] != story.rule {
-						return fmt.Errorf("%s, with the problems %v", result.Health.Headline, openProblems(result))
-					}
-					return nil
-				})
-			}
-			op.repair(result)
+			op.repair(op.inject(story))
 			if op.replaced {
-				op.Serve()
+				op.serveAgain()
 			}
+			op.Eventually("find all acknowledged writes", op.ledger.verify)
 			assertAvailable(t, op.Cluster, "after the last step")
+			op.assertReached(story.reaches)
 		})
+	}
+}
+
+// newOperator starts a cluster that has a snapshot repository, a service, and an acknowledged write
+// in each partition.
+func newOperator(t *testing.T, nodes int) *operator {
+	t.Helper()
+	op := &operator{repository: newBucket(t, "127.0.0.1").settings() + rareSnapshots, lost: make(map[int]bool)}
+	op.Cluster = Start(t, "1.8.1", nodes, op.repository)
+	op.installRestateLint()
+	op.Serve()
+	op.ledger = newLedger(t, op.Cluster)
+	op.ledger.patience = 3 * time.Second
+	op.Eventually("write to all partitions", op.ledger.offer)
+	return op
+}
+
+// inject causes the fault of a story, and returns the first report that shows it.
+func (op *operator) inject(s story) *analyze.Result {
+	op.t.Helper()
+	s.cause(op)
+	result := op.check()
+	if s.rule != "" {
+		op.Eventually("see the fault as one problem", func() error {
+			if found := openProblems(result); !slices.Equal(found, []string{s.rule}) {
+				err := fmt.Errorf("%s, with the problems %v", result.Health.Headline, found)
+				result = op.check()
+				return err
+			}
+			return nil
+		})
+	}
+	return result
+}
+
+// assertReached fails the test unless the operator has carried out all of want.
+func (op *operator) assertReached(want actions) {
+	op.t.Helper()
+	op.t.Logf("reached: %v", op.reached)
+	for _, action := range want {
+		if !slices.Contains(op.reached, action) {
+			op.t.Errorf("the action %s was not reached", action)
+		}
 	}
 }
 
@@ -385,6 +602,20 @@ type operator struct {
 	trim       string       // the last command that trimmed logs
 	replaced   bool         // the cluster was replaced, and lacks the service
 	question   string       // the last removable command, if any
+	reached    actions      // the actions that were carried out, in order
+	captures   int          // number of captures so far
+	hasTrimmed bool         // the story has trimmed logs beyond their snapshots
+	ledger     *ledger
+	// captureFlags are passed to restate-lint capture.
+	captureFlags string
+	// previousServer is the server binary from before a downgrade.
+	previousServer string
+	// branch is the branch of the current plan that the operator follows. It is empty until the
+	// operator has reached the choice.
+	branch remediation.Branch
+	// killEach makes TestPlans verify the writes without each node in turn, instead of only one,
+	// because a follower may have a state that differs from its leader's.
+	killEach bool
 	// afterStep, if not nil, is called after each step, with the number of steps of plan done.
 	afterStep func(plan []remediation.Step, done int)
 }
@@ -400,23 +631,20 @@ func (op *operator) installRestateLint() {
 	}
 }
 
-// repair follows the steps of successive reports until no problem is left.
+// repair follows the steps of successive reports until no problem is left, or no repair is known.
 func (op *operator) repair(result *analyze.Result) {
 	op.t.Helper()
 	for rounds := 0; len(openProblems(result)) > 0; rounds++ {
 		c := result.Health
-		steps := c.Steps
-		for _, problem := range result.Problems() { // the report prints the first step of each
-			if len(c.Steps) == 0 && problem.Severity > lint.Note && len(problem.Causes[0].Steps) > 0 {
-				steps = append(steps, problem.Causes[0].Steps[0])
-			}
-		}
+		steps := planOf(result)
 		if rounds == 12 || len(steps) == 0 {
 			op.t.Fatalf("after %d rounds the cluster is %s, its data %s: %s\n%v %+v", rounds, c.Service, c.Data,
 				c.Headline, openProblems(result), steps)
 		}
-		op.t.Logf("%s, data %s: %s", c.Service, c.Data, c.Headline)
-		op.follow(steps)
+		op.t.Logf("   capture %d: %s %v Plan: %v", op.captures, c.Headline, openProblems(result), actionsOf(steps))
+		if op.follow(steps); slices.Contains(op.reached, remediation.NoKnownRepair) {
+			return
+		}
 		result = op.check()
 	}
 }
@@ -448,12 +676,20 @@ func (op *operator) adminURL() string {
 	return ""
 }
 
-// lintJSON runs a pipeline that ends in restate-lint, and decodes its JSON output into answer.
-// LAST_CAPTURE names a file in which to keep the capture.
+// lintJSON runs a pipeline that ends in restate-lint, and decodes its JSON output into answer. If
+// KEEP names a directory, the capture is saved there, in a directory for the test.
 func (op *operator) lintJSON(command string, answer any) {
 	op.t.Helper()
+	op.captures++
+	file := os.DevNull
+	if keep := os.Getenv("KEEP"); keep != "" {
+		file = filepath.Join(keep, op.t.Name(), fmt.Sprintf("%02d.tar", op.captures))
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			op.t.Fatal(err)
+		}
+	}
 	printed, stderr, _ := op.run(regexp.MustCompile(`restate-lint (check|removable) `).ReplaceAllString(command,
-		"tee $${LAST_CAPTURE:-/dev/null} | $0--format json "))
+		"tee "+strconv.Quote(file)+" | $0--format json "))
 	if err := json.Unmarshal(printed, answer); err != nil {
 		op.t.Fatalf("%s: %v: %s", command, err, stderr)
 	}
@@ -479,7 +715,7 @@ func (op *operator) check() *analyze.Result {
 	op.t.Helper()
 	op.waitForFailureDetector()
 	var report analyze.Report
-	op.lintJSON("restate-lint capture | sh | restate-lint check -", &report)
+	op.lintJSON("restate-lint capture "+op.captureFlags+" | sh | restate-lint check -", &report)
 	return report.Captures[0]
 }
 
@@ -506,7 +742,7 @@ func (op *operator) removalSteps(question string) []remediation.Step {
 	op.t.Helper()
 	var answer whatif.RemovalReport
 	op.lintJSON(question, &answer)
-	op.t.Logf("%s: %s", answer.Nodes[0].Node, answer.Nodes[0].Verdict)
+	op.t.Logf("   capture %d: %s is %s. Plan: %v", op.captures, answer.Nodes[0].Node, answer.Nodes[0].Verdict, actionsOf(answer.Nodes[0].Steps))
 	if answer.JointRemoval != nil {
 		return answer.JointRemoval.Steps
 	}
