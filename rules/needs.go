@@ -36,8 +36,8 @@ var recaptureNodes = lint.Need{Action: remediation.RecaptureNodes}
 
 // unrepairable returns the need for a defect that no tested step repairs. The sentence states what
 // remains.
-func unrepairable(sentence message.Template, values ...any) lint.Need {
-	return remediation.NoKnownRepair.Described(sentence, values...)
+func unrepairable(sentence message.Template) lint.Need {
+	return remediation.NoKnownRepair.Described(sentence)
 }
 
 // forbidRestarts returns need with a warning against restarting node, or any node if it is nil.

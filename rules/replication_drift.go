@@ -126,6 +126,9 @@ func checkPartitionDrift(pass *lint.Pass) {
 			Related:  lint.RelatedAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
 			Needs:    lint.Needs{remediation.ReconfigurePartitions.For(message.Partitions(ids...))},
 		}
+		if pass.Snapshot.Release().Has(cluster.PlacementCommand) {
+			f.Needs = advise(remediation.CaptureAgain, "Capture again in a minute: Restate adds the missing replicas automatically.")
+		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
 			f.Why = "The replication does not change until the placement is unfrozen."

@@ -157,7 +157,6 @@ func checkPartitionReplication(pass *lint.Pass) {
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return takes(node) || isWorker(node) && node.WorkerState.IsProvisioning()
 	})
-	left := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsWorkerLeaving)
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	shortage := formatShortage(selection.Shortfalls, "has an active worker", "have an active worker")
 	f := lint.Finding{
@@ -167,17 +166,12 @@ func checkPartitionReplication(pass *lint.Pass) {
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",
 		Pos:      table.ReplicationPos,
+		Needs:    remediation.WorkerShortageNeeds(pass.Snapshot.Nodes, table.Replication),
 	}
 	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
 		f.Title = "Independently of the logs, " + wording.Uncapitalize(f.Title)
 	}
 	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
-	f.Needs = lint.Needs{{Action: remediation.AddWorker}}
-	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(nodeIDs(slices.Concat(candidates, left))), table.Replication).Possible() {
-		f.Needs = remediation.ReactivateWorker.IfAny(message.Nodes(nodeIDs(left)...))
-	} else if lower, ok := cluster.LowerForPartitions(table.Replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
-		f.Needs = lint.Needs{remediation.LowerPartitionReplication.For(message.Args{Replication: lower})}
-	}
 	if cluster.SelectReplicas(withProvisioning, table.Replication).Possible() {
 		f.Severity = lint.Warning
 		f.Observed += "; enough once the provisioning nodes are ready"

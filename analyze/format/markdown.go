@@ -49,7 +49,10 @@ func markdownBlock(b *block) (lines []string) {
 	case stepsBlock:
 		for i, step := range b.Steps {
 			parts := step.Text()
-			parts.Do = joinNonEmpty(" ", b.LabelOf(i), remediation.Heading(b.Steps, i), wording.Capitalize(parts.Do))
+			if heading := remediation.Heading(b.Steps, i); heading != "" {
+				lines = append(lines, "", markdownInline(joinSpans(boldStyle.span(heading)), "**"), "")
+			}
+			parts.Do = joinNonEmpty(" ", b.LabelOf(i), wording.Capitalize(parts.Do))
 			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), parts)...)
 		}
 		return lines

@@ -68,7 +68,7 @@ type action struct {
 	// Otherwise that is the case after a step of the same action that covers the arguments.
 	isDone func(*model, message.Args) bool
 	// then, if not nil, returns the needs that complete the action.
-	then           func(message.Args) Needs
+	then           func(*model, message.Args) Needs
 	takesDown      downtimeKind
 	forbidsRestart restartScope
 

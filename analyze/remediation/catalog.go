@@ -646,7 +646,7 @@ var catalog = []action{
 		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
 		do: "Stop using the existing snapshots of {partition}: the logs seem to have been restored from an older backup. " +
 			"Stop all workers gracefully, at the same time. On each, set worker.snapshots.destination to the same new, empty location. " +
-			"Then start them all, and create snapshots. The first attempt may fail while the partitions start.",
+			"Then start them all, and only then create snapshots with this command. The first attempt may fail while the partitions start.",
 		command: "restatectl snapshots create",
 		warning: "Do not restart single workers, add a worker or delete a partition store before this step is done: " +
 			"a new replica would start from the wrong snapshot, and lose acknowledged writes.",
@@ -669,7 +669,7 @@ var catalog = []action{
 		warning:      "Keep the nodes that host {partition} running until this command succeeds: they hold the only copies of the data.",
 		verification: verifySnapshotted,
 
-		vary: varySnapshotWarning, requires: requires(snapshotsMatchLogs, repositoryMayBeShared),
+		vary: varySnapshotWarning, requires: requires(snapshotsMatchLogs, repositoryIsShared),
 		effect: createsSnapshots, isDone: areSnapshotsCreated,
 	},
 
@@ -790,7 +790,7 @@ var catalog = []action{
 		risk:         RiskCommand,
 
 		vary:     appendIf(hasOtherNodes, "The same applies to {other nodes}. Recreate one node at a time, and capture again after each."),
-		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: effects(restoresNodes, restoresOtherNodes), isSingular: true,
+		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: recreatesNodes, isSingular: true,
 	},
 
 	{
@@ -835,7 +835,7 @@ var catalog = []action{
 		do: "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data directories.",
 
 		takesDown: restartsNodes,
-		requires: restartPreconditions, effect: leavesOutcomeOpen,
+		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
 		id: VerifyPartitionsActive, phase: phaseRecoverPartitions,
@@ -903,7 +903,7 @@ var catalog = []action{
 		id: AddNode, phase: phasePrepareRemoval,
 		do: "Add a replacement node: {}.",
 
-		effect: effects(matchesLogServers, matchesWorkers), isSingular: true,
+		requires: requires(localSegmentsAreTrimmed), effect: effects(matchesLogServers, matchesWorkers), isSingular: true,
 	},
 	{
 		id: AddLogServer, phase: phasePrepareRemoval,
@@ -915,7 +915,7 @@ var catalog = []action{
 		id: AddWorker, phase: phasePrepareRemoval,
 		do: "Add a worker, or as many as the partition replication needs. Give them other zones or regions if it constrains those.",
 
-		effect: matchesWorkers, isDone: areWorkersMatched,
+		requires: requires(localSegmentsAreTrimmed), effect: matchesWorkers, isDone: areWorkersMatched,
 	},
 	{
 		id: ConfigureSnapshots, phase: phasePrepareRemoval,
@@ -948,8 +948,9 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
 	},
 	{
-		id: ReconfigurePartitions, phase: phasePrepareRemoval,
-		do:      "On Restate 1.4 to 1.7.2, run this command for each of {partition}. Later releases do that automatically.",
+		id: ReconfigurePartitions, phase: phasePrepareRemoval, isUntested: true,
+		do: "On Restate 1.4 to 1.7.2, run this command for each of {partition}, with the restatectl of that release. " +
+			"Later releases do that automatically.",
 		command: "restatectl partitions reconfigure --id {}",
 
 		vary: varyFirstPartition, requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
@@ -996,7 +997,7 @@ var catalog = []action{
 		do:      "Drain {nodes}, so that {its|their} partitions move to other nodes.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
-		requires: requires(metadataIsWritable, partitionsCanBeRebuilt, workersSuffice), effect: drainsWorkers,
+		requires: requires(metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, workersSuffice), effect: drainsWorkers,
 	},
 	{
 		id: UnpinLeader, phase: phaseDrain,
@@ -1018,15 +1019,6 @@ var catalog = []action{
 		command: "restatectl partitions list",
 
 		requires: requires(workersAreLeaving, workersSuffice, placementIsFree), effect: confirms,
-	},
-	{
-		id: AwaitActiveReplicas, phase: phaseDrain,
-		do:           "Wait until all replicas of {partition} are active. A draining worker gives up its replica before the new one has started.",
-		command:      "restatectl partitions list",
-		warning:      keepDataDirsWarning,
-		verification: "Every replica has the status Active.",
-
-		requires: requires(partitionsCanBeRebuilt), effect: confirms,
 	},
 
 	{
@@ -1061,7 +1053,7 @@ var catalog = []action{
 	},
 	{
 		id: CheckSnapshotRepository, phase: phaseTrim,
-		do: "Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. " +
+		do: "Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. " +
 			"If they do not, set it on all of them, and restart them one at a time.",
 
 		vary: varyRepositoryCheck, requires: requires(restartIsAllowed), effect: sharesRepository, takesDown: restartsNodes,
@@ -1119,7 +1111,7 @@ var catalog = []action{
 		id: StartEmpty, phase: phaseRejoin,
 		do: "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
 
-		requires: requires(mayRejoinEmpty), effect: restoresNodes,
+		vary: varyStartEmpty, requires: requires(mayRejoinEmpty), effect: recreatesNodes, then: rejoinNeeds,
 	},
 	{
 		id: AwaitWritable, phase: phaseRejoin,
@@ -1142,6 +1134,17 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, logsAreComplete, segmentCanBePlaced), effect: movesLogs,
 	},
 
+	{
+		// Measured with Restate 1.8.1: a new replica waited forever for a record that only lost log
+		// servers had. It needs the snapshot of the trim, so this step comes after that.
+		id: AwaitActiveReplicas, phase: phaseRemove,
+		do:           "Wait until all replicas of {partition} are active. A draining worker gives up its replica before the new one has started.",
+		command:      "restatectl partitions list",
+		warning:      keepDataDirsWarning,
+		verification: "Every replica has the status Active.",
+
+		requires: requires(partitionsCanBeRebuilt), effect: confirms,
+	},
 	{
 		id: ContinueRemoval, phase: phaseRemove,
 		do: "Finish removing {nodes} from the cluster: {it has|they have} already been drained. " +
@@ -1189,8 +1192,8 @@ var catalog = []action{
 }
 
 // followedBy returns the value of action.then for actions that take the same arguments.
-func followedBy(ids ...ActionID) func(message.Args) Needs {
-	return func(args message.Args) (needs Needs) {
+func followedBy(ids ...ActionID) func(*model, message.Args) Needs {
+	return func(_ *model, args message.Args) (needs Needs) {
 		for _, id := range ids {
 			needs = append(needs, id.For(args))
 		}

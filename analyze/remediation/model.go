@@ -44,8 +44,6 @@ type model struct {
 
 	// starts are the needs of the current stage that start nodes.
 	starts Needs
-	// rejoins are those that put a node back into use once it runs with an empty disk.
-	rejoins Needs
 	// deadEnds are the needs so far that forbid restarts, and for which no repair is known.
 	deadEnds Needs
 }
@@ -83,12 +81,9 @@ func (m *model) expect(queue []queuedNeed) (allowed []queuedNeed) {
 			m.deadEnds, mustStayDown = append(slices.Clip(m.deadEnds), *need), append(mustStayDown, need.Args.Nodes...)
 		}
 	}
-	m.starts, m.rejoins = nil, nil
+	m.starts = nil
 	for _, need := range queue {
-		switch nodes := need.Args.Nodes; {
-		case need.Action == JoinMetadataStore, need.Action == UseAllLogServers:
-			m.rejoins = append(m.rejoins, need.Need)
-		case need.Action.entry().phase == phaseStartNodes:
+		if nodes := need.Args.Nodes; need.Action.entry().phase == phaseStartNodes {
 			need.Args.Nodes = excluding(nodes, mustStayDown)
 			if len(need.Args.Nodes) == 0 && len(nodes) > 0 {
 				continue
@@ -125,6 +120,20 @@ func (m *model) hasDone(ids ...ActionID) bool {
 // have been assessed.
 func (m *model) scenarios(restored ...cluster.NodeID) sim.Scenarios {
 	return m.stateAfter(m.withRepaired(restored)).scenarios
+}
+
+// logScenarios is scenarios for questions about log servers.
+func (m *model) logScenarios(restored ...cluster.NodeID) sim.Scenarios {
+	done := m.progress
+	done.repaired = union(filter(m.repaired, m.isRestoredLogServer), restored)
+	return m.stateAfter(done).scenarios
+}
+
+// isRestoredLogServer reports whether a step has brought the node id back so that it takes records.
+// Starting a node that was declared gone does not change its storage state.
+func (m *model) isRestoredLogServer(id cluster.NodeID) bool {
+	node := m.nodes().Get(id)
+	return has(m.repaired, id) && (node == nil || !node.StorageState.IsRetired() || has(m.mayStartEmpty, id) || has(m.disks, id))
 }
 
 // remainingOutage returns a sentence about what is certain to be unavailable in the model, or nil.
@@ -184,6 +193,11 @@ func usesOldDisks(m *model, args message.Args) {
 
 func allowsEmptyDisks(m *model, args message.Args) {
 	m.mayStartEmpty = union(m.mayStartEmpty, args.Nodes)
+}
+
+func recreatesNodes(m *model, args message.Args) {
+	all := message.Nodes(slices.Concat(args.Nodes, args.OtherNodes)...)
+	effects(allowsEmptyDisks, restoresNodes)(m, all)
 }
 
 func leavesMetadataStore(m *model, args message.Args) {

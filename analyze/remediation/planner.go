@@ -332,7 +332,7 @@ func (r *run) withdraw(need Need, requests []int) queuedNeed {
 // claimEarlierStep reports whether the need is already met, and gives its requests the step that
 // met it, if there is one.
 func (r *run) claimEarlierStep(need queuedNeed) bool {
-	step := -1
+	var step int
 	if isDone := need.Action.entry().isDone; isDone == nil {
 		if step = slices.IndexFunc(r.done, func(s doneStep) bool { return s.need.covers(&need.Need) }); step < 0 {
 			return false
@@ -408,7 +408,7 @@ func (r *run) apply(need queuedNeed, prerequisites []int) {
 	r.claims = append(r.claims, claim{len(r.done), need.requests})
 	r.done = append(r.done, doneStep{&placedStep{Step: step}, need.Need, before, prerequisites, need.follows})
 	if a.then != nil {
-		for _, next := range a.then(need.Args) {
+		for _, next := range a.then(&before, need.Args) {
 			r.enqueue(next, need.requests, len(r.done)-1)
 		}
 	}

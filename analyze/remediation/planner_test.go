@@ -1,9 +1,12 @@
 package remediation_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -150,5 +153,90 @@ func TestPlan_SaysWhichStepsAreUntested(t *testing.T) {
 	}
 	if untested == 0 {
 		t.Error("no untested action got a step")
+	}
+}
+
+// diagnoseSegment returns the diagnosis for one log, whose open segment has the given number of
+// copies on N1 to N3, and N3 as its sequencer. N4 and N5 are healthy. states are the storage states
+// of N1 to N3, or "removed".
+func diagnoseSegment(t *testing.T, copies int, states [3]string, assumedDown ...cluster.NodeID) *remediation.Diagnosis {
+	t.Helper()
+	var nodes []string
+	for i, state := range append(states[:], "read-write", "read-write") {
+		entry := fmt.Sprintf(`{"Node":{"name":"n%[1]d","current_generation":[%[1]d,2],"address":"http://n%[1]d:5122/",`+
+			`"roles":["admin","worker","log-server","metadata-server"],"log_server_config":{"storage_state":%[2]q},`+
+			`"metadata_server_config":{"metadata_server_state":"member"},"worker_config":{"worker_state":"active"}}}`, i+1, state)
+		if state == "removed" {
+			entry = `"Tombstone"`
+		}
+		nodes = append(nodes, fmt.Sprintf("[%d,%s]", i+1, entry))
+	}
+	params := fmt.Sprintf(`{"loglet_id":0,"sequencer":"N3:2","replication":{"node":%d},"nodeset":[1,2,3]}`, copies)
+	return remediation.Diagnose(testcapture.ReadArchive(t, "segment", &txtar.Archive{Files: []txtar.File{
+		{Name: "nodes_config.json", Data: fmt.Appendf(nil, `{"version":9,"cluster_name":"test","name_lookup":{},"nodes":[%s]}`, strings.Join(nodes, ","))},
+		{Name: "bifrost_config.json", Data: fmt.Appendf(nil, `{"version":9,"config":{"default_provider":{"replicated":`+
+			`{"replication_property":"{node: 2}","target_nodeset_size":0}}},"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":%q}]]}]]}`, params)},
+	}}), assumedDown...)
+}
+
+// A stand-in would let Restate seal a segment before records that only the missing members had.
+func TestPlan_StartsStandInOnlyIfEveryRecordHasACopy(t *testing.T) {
+	for _, c := range []struct {
+		copies int
+		second string
+		want   bool
+	}{{3, "read-write", true}, {2, "removed", false}, {2, "provisioning", false}} {
+		d := diagnoseSegment(t, c.copies, [3]string{"read-write", c.second, "removed"})
+		actions := actionsOf(stepsFor(d, remediation.TrimLogs.For(message.Logs(0))))
+		if slices.Contains(actions, remediation.StartStandIn) != c.want || slices.Contains(actions, remediation.NoKnownRepair) == c.want {
+			t.Errorf("with %d copies and N2 %s, the plan is %v", c.copies, c.second, actions)
+		}
+	}
+}
+
+// A node that was declared gone takes no writes after a start. It has to rejoin with an empty disk,
+// and get its vote back.
+func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
+	d := diagnoseSegment(t, 3, [3]string{"read-write", "gone", "read-write"}, 2)
+	actions := actionsOf(stepsFor(d, remediation.StartNodes.For(message.Nodes(2)), remediation.TrimLogs.For(message.Logs(0))))
+	want := []remediation.ActionID{remediation.StartNodes, remediation.RemoveMetadataMember, remediation.AllowEmptyDisk,
+		remediation.StartEmpty, remediation.AwaitWritable, remediation.JoinMetadataStore, remediation.TrimLogs}
+	if got := slices.DeleteFunc(slices.Clone(actions), func(id remediation.ActionID) bool { return !slices.Contains(want, id) }); !slices.Equal(got, want) {
+		t.Errorf("the plan is %v", actions)
+	}
+}
+
+// N2 cannot leave the metadata store while two other members are down, so it cannot start empty.
+func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
+	d := diagnoseSegment(t, 2, [3]string{"read-write", "data-loss", "read-write"}, 4, 5)
+	actions := actionsOf(stepsFor(d, remediation.LostDataNeeds(&d.Status, nil, 2)...))
+	for _, id := range []remediation.ActionID{remediation.AllowEmptyDisk, remediation.StartEmpty, remediation.AwaitWritable, remediation.JoinMetadataStore} {
+		if slices.Contains(actions, id) {
+			t.Errorf("the plan has %s: %v", id, actions)
+		}
+	}
+}
+
+// A new replica may be unable to start without the snapshot of the trim.
+func TestPlan_AwaitsReplicasAfterTheTrim(t *testing.T) {
+	actions := actionsOf(stepsFor(diagnoseCapture(t),
+		remediation.AwaitActiveReplicas.For(message.Partitions(0)), remediation.TrimLogs.For(message.Logs(0))))
+	if trim := slices.Index(actions, remediation.TrimLogs); trim < 0 || slices.Index(actions, remediation.AwaitActiveReplicas) < trim {
+		t.Errorf("the plan is %v", actions)
+	}
+}
+
+func TestHeading_NamesTheStepsOfABranch(t *testing.T) {
+	step := func(number int, branch remediation.Branch) remediation.Step {
+		return remediation.Step{Number: number, Branch: branch, When: message.New("If so")}
+	}
+	steps := []remediation.Step{step(1, ""), step(2, remediation.DiskKept), step(3, remediation.DiskLost), step(4, remediation.DiskLost), step(5, "")}
+	for i, want := range []string{"", "If so (step 2):", "If so (steps 3-4):", "", "Then, in either case:"} {
+		if got := remediation.Heading(steps, i); got != want {
+			t.Errorf("step %d has the heading %q, want %q", i+1, got, want)
+		}
+	}
+	if got := remediation.Heading([]remediation.Step{step(0, remediation.DiskKept)}, 0); got != "If so:" {
+		t.Errorf("a step without a number has the heading %q", got)
 	}
 }

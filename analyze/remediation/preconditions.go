@@ -59,7 +59,7 @@ func (u unmetPrecondition) remedy(m *model, args message.Args) Needs {
 
 // remainder returns the need that takes the place of a step whose precondition cannot be established.
 func (u unmetPrecondition) remainder(m *model, args message.Args) *Need {
-	if u.mayPass {
+	if u.mayPass || m.hasDone(AwaitStartup) { // a node that is still starting may remove any obstacle
 		return &Need{Action: CaptureAgain, Do: u.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
 	}
 	return &Need{Action: NoKnownRepair, Do: u.obstacle(m, args)}
@@ -216,13 +216,6 @@ var repositoryIsShared = &precondition{
 	obstacle: says("The workers do not share a snapshot repository."),
 }
 
-// repositoryMayBeShared is repositoryIsShared for a step that does no harm if it is not.
-var repositoryMayBeShared = &precondition{
-	holds:     func(m *model, _ message.Args) sim.Tristate { return yesIf(m.destinations.AreShared()) },
-	establish: needing(ShareSnapshotRepository),
-	obstacle:  repositoryIsShared.obstacle,
-}
-
 // trimHasWriteQuorums requires a write quorum in each segment of Args.Logs. Measured with Restate
 // 1.7.12 and 1.8.1: otherwise the segment stays in the chain, and so do all later ones.
 var trimHasWriteQuorums = segmentPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
@@ -258,7 +251,7 @@ func segmentPrecondition(obstacle message.Template, hasQuorum func(*model, *sim.
 		if len(segments) == 0 {
 			return nil
 		}
-		scenarios := m.scenarios(restored...)
+		scenarios := m.logScenarios(restored...)
 		return filter(segments, func(segment health.LogPlacement) bool {
 			return (len(args.Logs) == 0 || has(args.Logs, segment.Log)) &&
 				scenarios.Worst(func(s *sim.Scenario) sim.Tristate { return hasQuorum(m, s, segment) }) == sim.No
@@ -288,9 +281,14 @@ func segmentPrecondition(obstacle message.Template, hasQuorum func(*model, *sim.
 // copies of a record. Measured with Restate 1.8.1: with an empty stand-in, such a segment was sealed
 // before its end, and 21 of 31 acknowledged writes were lost without any error.
 func (m *model) isStandInSafe(id cluster.NodeID) bool {
+	loss := &m.status.Details().DataLoss
+	mayBeEmpty := func(member cluster.Member) bool {
+		return member.IsLost() || member.State.IsProvisioning() || slices.Contains(loss.Nodes, member.Node) || len(loss.PossiblyWiped[member.Node]) > 0
+	}
 	return !slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
 		p := segment.Placement
-		return segment.IsOpen && !has(m.movedLogs, segment.Log) && p.MemberCounts.Lost >= p.Replication.Copies() && slices.Contains(p.Nodeset, id)
+		return segment.IsOpen && !has(m.movedLogs, segment.Log) && slices.Contains(p.Nodeset, id) &&
+			len(filter(cluster.Distinct(m.nodes().Members(p.Nodeset)), mayBeEmpty)) >= p.Replication.Copies()
 	})
 }
 
@@ -332,7 +330,7 @@ var segmentCanBePlaced = &precondition{
 }
 
 func (m *model) canPlaceSegment(restored []cluster.NodeID) bool {
-	return m.scenarios(restored...).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No
+	return m.logScenarios(restored...).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No
 }
 
 // logServersSuffice requires that the read-write log servers other than Args.Nodes can satisfy
@@ -342,7 +340,7 @@ var logServersSuffice = &precondition{
 		provider := m.snapshot().Logs.ReplicatedProvider()
 		replication := cmp.Or(args.Replication, provider.Replication)
 		servers := m.nodes().Candidates(func(n *snapshots.Node) bool {
-			return (n.IsNodesetCandidate() || has(m.repaired, n.ID) && n.HasRole(cluster.RoleLogServer)) &&
+			return (n.IsNodesetCandidate() || m.isRestoredLogServer(n.ID) && n.HasRole(cluster.RoleLogServer)) &&
 				!has(m.drained, n.ID) && !slices.Contains(args.Nodes, n.ID)
 		})
 		return yesIf(!m.isAssessed() || m.hasLogServers || replication.Copies() == 0 ||
@@ -367,8 +365,13 @@ var workersSuffice = &precondition{
 		})
 		return yesIf(cluster.SelectReplicas(workers, replication).Possible())
 	},
-	establish: needing(AddWorker),
-	obstacle:  says("Too few workers would remain."),
+	establish: func(m *model, args message.Args) Needs {
+		if args.Replication.Copies() > 0 || len(m.drainedWorkers) > 0 {
+			return Needs{{Action: AddWorker}}
+		}
+		return WorkerShortageNeeds(m.nodes(), m.snapshot().EffectiveMetadata().Partitions.Replication, args.Nodes...)
+	},
+	obstacle: says("Too few workers would remain."),
 }
 
 // workersAreLeaving requires that Restate moves the partitions off Args.Nodes, because they are
@@ -429,6 +432,28 @@ func (m *model) unprotectedPartitions() []cluster.PartitionID {
 	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
 		return p.CanRebuild() != durability.Yes && !m.snapshotted.includes(p.ID)
 	})
+}
+
+// localSegmentsAreTrimmed requires that no log has a segment that only one node can read. Measured
+// with Restate 1.6.2: partitions moved to a new worker as soon as it joined, and never caught up.
+var localSegmentsAreTrimmed = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		logs := m.localSegments().Logs()
+		return yesIf(len(logs) == 0 || m.trimmed.includes(logs...))
+	},
+	establish: func(m *model, _ message.Args) (needs Needs) {
+		local := m.localSegments()
+		if m.snapshot().Logs.ReplicatedProvider().Replication.Copies() == 0 {
+			needs = Needs{ReplicateLogsNeed(len(m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)))}
+		}
+		return slices.Concat(needs, MoveLogWrites.IfAny(message.Logs(local.Filter(noderefs.Open).Logs()...)),
+			logsAreTrimmed.establish(m, message.Logs(local.Logs()...)))
+	},
+	obstacle: says("No worker may be added or drained, because other nodes cannot read the local log segments."),
+}
+
+func (m *model) localSegments() noderefs.Segments {
+	return noderefs.ForNodes(m.snapshot()).LocalSegments
 }
 
 // quorumSurvivesRemoval requires that the metadata store has a quorum without Args.Nodes, unless
@@ -518,7 +543,7 @@ var nodesAreUnused = &precondition{
 var logsAreTrimmed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
 	establish: func(m *model, args message.Args) Needs {
-		return followedBy(TrimLogs, RepeatTrim, VerifyLogsTrimmed)(TrimNeed(m.snapshot(), args.Logs...).Args)
+		return followedBy(TrimLogs, RepeatTrim, VerifyLogsTrimmed)(m, TrimNeed(m.snapshot(), args.Logs...).Args)
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }
@@ -530,8 +555,8 @@ type nodeRemedy int
 const (
 	repairNode   nodeRemedy = iota + 1 // it runs, and has a fault
 	startNode                          // it has its data
-	emptyNode                          // it has lost its data
-	recreateNode                       // it was taken out of service, and is still registered
+	emptyNode                          // it has lost its data, or was taken out of service
+	recreateNode                       // its server runs under another name
 	standIn                            // it is not in the nodes configuration
 	noRemedy
 )
@@ -539,14 +564,13 @@ const (
 func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 	node, class := m.nodes().Get(id), m.nodes().Class(id)
 	switch {
-	case has(m.repaired, id) || class == cluster.Undetermined:
+	case m.isRestoredLogServer(id) || class == cluster.Undetermined:
 		return noRemedy
 	case class != cluster.Registered:
 		return standIn
-	case node.StorageState.AwaitsRepair() || node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
+	case node.StorageState.AwaitsRepair() || node.StorageState.IsRetired(),
+		node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
 		return emptyNode
-	case node.StorageState.HoldsNoData() || node.StorageState.HasLostData():
-		return recreateNode
 	case m.status.IsImpaired(id):
 		return repairNode
 	case m.status.IsUnresponsive(id) && m.status.RenamedNode(node) == nil:
@@ -591,10 +615,10 @@ func (m *model) restoreNeeds(ids []cluster.NodeID) (needs Needs) {
 		needs = append(append(needs, StartNeeds(m.status.Evidence(), down...)...), recreateNeed(down))
 	}
 	if lost := with(emptyNode); len(lost) > 0 {
-		needs = slices.Concat(needs, followedBy(StartEmpty, AwaitWritable)(message.Nodes(lost...)), m.rejoins)
+		needs = slices.Concat(needs, Needs{StartEmpty.For(message.Nodes(lost...))}, rejoinNeeds(m, message.Nodes(lost...)))
 	}
-	if retired := with(recreateNode); len(retired) > 0 {
-		needs = append(needs, recreateNeed(retired))
+	if renamed := with(recreateNode); len(renamed) > 0 {
+		needs = append(needs, recreateNeed(renamed))
 	}
 	return append(needs, StartStandIn.IfAny(message.Nodes(with(standIn)...))...)
 }

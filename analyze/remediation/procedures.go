@@ -92,20 +92,19 @@ func LostDataNeeds(status *health.Status, retire Needs, ids ...cluster.NodeID) N
 
 // emptyDiskNeeds returns the needs that let nodes that lost their data rejoin with an empty disk.
 func emptyDiskNeeds(status *health.Status, ids []cluster.NodeID) Needs {
-	e := status.Evidence()
-	where := func(match func(*snapshots.Node) bool) message.Args {
-		return message.Nodes(filter(ids, func(id cluster.NodeID) bool { return match(e.EffectiveNodes.Get(id)) })...)
-	}
-	return slices.Concat(
-		RemoveMetadataMember.IfAny(where((*snapshots.Node).IsMetadataMember)),
-		AllowEmptyDisk.IfAny(where(func(n *snapshots.Node) bool { return !n.StorageState.IsProvisioning() })),
-		Needs{StartEmpty.For(message.Nodes(ids...)), AwaitWritable.For(message.Nodes(ids...))},
+	members := filter(ids, func(id cluster.NodeID) bool { return status.Evidence().EffectiveNodes.Get(id).IsMetadataMember() })
+	return append(RemoveMetadataMember.IfAny(message.Nodes(members...)), StartEmpty.For(message.Nodes(ids...)))
+}
+
+// rejoinNeeds returns the needs that put Args.Nodes back into use once they run with an empty disk.
+func rejoinNeeds(m *model, args message.Args) Needs {
+	voters := filter(args.Nodes, func(id cluster.NodeID) bool {
 		// a node that has already been removed from the store has to rejoin too
-		JoinMetadataStore.IfAny(where(func(n *snapshots.Node) bool {
-			return n.IsMetadataMember() || n.HasRole(cluster.RoleMetadataServer) && status.Metadata.Members > 0
-		})),
-		UseAllLogServers.IfAny(message.Logs(allLogs(e.Snapshot)...)),
-	)
+		node := m.nodes().Get(id)
+		return node != nil && (node.IsMetadataMember() || node.HasRole(cluster.RoleMetadataServer) && m.status.Metadata.Members > 0)
+	})
+	return slices.Concat(Needs{AwaitWritable.For(args)}, JoinMetadataStore.IfAny(message.Nodes(voters...)),
+		UseAllLogServers.IfAny(message.Logs(allLogs(m.snapshot())...)))
 }
 
 // RepairDocumentNeeds returns the needs for a corrupt document in the metadata store, whose only
@@ -154,6 +153,23 @@ func (d *Diagnosis) RepositoryNeeds() Needs {
 		return repositoryIsShared.establish(&m, message.Args{})
 	}
 	return nil
+}
+
+// WorkerShortageNeeds returns the need of a cluster whose active workers, apart from the leaving
+// ones, cannot satisfy the partition replication. The replication is lowered only if it was too high
+// in any case, and never to a single replica in a cluster of several nodes.
+func WorkerShortageNeeds(nodes *snapshots.NodesConfiguration, replication cluster.Replication, leaving ...cluster.NodeID) Needs {
+	active := nodeIDs(nodes.Registered(nodes.ReplicaCandidateFilter()))
+	drained := excluding(nodeIDs(nodes.Registered((*snapshots.Node).IsWorkerLeaving)), leaving)
+	lower, canLower := cluster.LowerForPartitions(replication, nodes.Members(active))
+	switch {
+	case intersect(active, leaving):
+	case len(drained) > 0 && cluster.SelectReplicas(nodes.Members(slices.Concat(active, drained)), replication).Possible():
+		return Needs{ReactivateWorker.For(message.Nodes(drained...))}
+	case canLower && (lower.Copies() > 1 || len(nodes.Registered(func(*snapshots.Node) bool { return true })) == 1):
+		return Needs{LowerPartitionReplication.For(message.Args{Replication: lower})}
+	}
+	return Needs{{Action: AddWorker}}
 }
 
 // ReplicateLogsNeed returns the need to switch to replicated logs, with two copies if there are that

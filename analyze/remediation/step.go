@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"cmp"
+	"fmt"
 
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
@@ -64,11 +65,30 @@ func (b Branch) condition(disks []cluster.NodeID, names *snapshots.NodesConfigur
 func Heading(steps []Step, i int) string {
 	switch {
 	case steps[i].Branch != "" && (i == 0 || steps[i-1].Branch != steps[i].Branch):
-		return steps[i].When.String() + ":"
+		return steps[i].When.String() + branchRange(steps[i:]) + ":"
 	case steps[i].Branch == "" && i > 0 && steps[i-1].Branch != "":
 		return "Then, in either case:"
 	}
 	return ""
+}
+
+// branchRange names the numbers of the branch that begins with the first of steps, such as
+// " (steps 3-13)". It returns "" if the steps have no numbers.
+func branchRange(steps []Step) string {
+	first, last := steps[0], steps[0]
+	for _, step := range steps {
+		if step.Branch != first.Branch {
+			break
+		}
+		last = step
+	}
+	switch {
+	case first.Number == 0 || last.Number == 0:
+		return ""
+	case first.Number == last.Number:
+		return fmt.Sprintf(" (step %d)", first.Number)
+	}
+	return fmt.Sprintf(" (steps %d-%d)", first.Number, last.Number)
 }
 
 // A Risk classifies a warning that readers must see before they read the rest of a report.

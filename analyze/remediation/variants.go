@@ -214,6 +214,14 @@ func varyEmptyDisk(a *action, m *model, args *message.Args) message.Message {
 	return nil
 }
 
+// varyStartEmpty has the operator stop the nodes that still run.
+func varyStartEmpty(a *action, m *model, args *message.Args) message.Message {
+	if slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return !m.status.IsUnresponsive(id) || has(m.repaired, id) }) {
+		a.do = "Stop {nodes}, move {its|their} data {directory|directories} aside, and start the {node|nodes} with {an empty one|empty ones}."
+	}
+	return nil
+}
+
 // varyJoin explains the step where it does not conclude the start of an empty node.
 func varyJoin(a *action, m *model, _ *message.Args) message.Message {
 	if !m.hasDone(StartEmpty) {

@@ -352,7 +352,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 			appendReason(&e.report.Warnings, item)
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
-			item.isOptional, item.remedy = false, needing(nil, slices.Concat(e.status.Requests(), requests[i])...) // as in the plan of check
+			item.isOptional, item.remedy = false, needing(captureAgain, slices.Concat(e.status.Requests(), requests[i])...) // as in the plan of check
 			appendReason(&e.report.Blockers, item)
 		case p.Severity == lint.Warning && worse:
 			appendReason(&e.report.Warnings, item)

@@ -49,7 +49,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	if isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
 		first = r.status.Requests()
 	}
-	common := append(first, remediation.Request{Needs: shared})
+	common := slices.Concat(first, []remediation.Request{{Needs: shared}})
 	plan := r.status.Plan(slices.Concat(common, perNode)...)
 	indexes := make([]int, len(common)+1)
 	for i := range indexes {

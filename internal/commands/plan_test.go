@@ -59,10 +59,18 @@ var planChecks = []reportCheck{
 	}},
 	// One worker is left for the partition replication {zone: 2}, so waiting alone never ended.
 	{"check removed-worker-never-leaves.tar.gz", 1, map[string]string{
-		planActions: `["lower-partition-replication","await-partitions-moved",` + theTrim + `]`,
+		planActions: `["add-worker","await-partitions-moved",` + theTrim + `]`,
 		finding("removed-too-early", "steps.#.number"): `[1,2,3,4,5]`,
 	}},
 	{"removable N2 removed-worker-never-leaves.tar.gz", 1, map[string]string{"nodes.0.steps.#.action": `["add-worker","await-partitions-moved",` + theTrim + `]`}},
+	// The only node has local logs. When a node was added before the trim, its replicas never caught up.
+	{"removable N1 local-logs.tar.gz", 1, map[string]string{
+		"nodes.0.steps.0.action": `"replicate-logs"`, `nodes.0.steps.#(action%"*trim*")#.number`: `[4,5,6]`, "nodes.0.steps.6.action": `"add-node"`,
+	}},
+	// The new node N4 is still starting. The next capture had a plan that ended well.
+	{"removable N3 gone-member-and-starting-node.tar.gz", 1, map[string]string{`nodes.0.steps.#(action=="no-known-repair")`: ""}},
+	// The upgrade follows only if a new capture shows that the repair has worked.
+	{"upgrade --to 1.8 upgrade-step-order.tar.gz", 1, map[string]string{`steps.#(do%"*rerun restate-lint upgrade*").action`: `"capture-again"`}},
 	// N4 was erased from the nodes configuration. The capture shows that this document is current.
 	{"removable unknown-node-in-full-capture.tar.gz", 1, map[string]string{`nodes.#(node=="N4").verdict`: `"already removed too early"`}},
 	{"check unknown-node-in-full-capture.tar.gz", 1, map[string]string{planActions: `[` + theTrim + `,"no-known-repair"]`}},

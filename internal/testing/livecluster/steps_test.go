@@ -188,6 +188,7 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 	case remediation.StartEmpty, remediation.RecreateLostNode:
 		for _, id := range nodes[:len(step.Args.Nodes)] { // the other nodes follow after the next capture
 			delete(op.lost, id)
+			op.Kill(id)
 			op.Wipe(id)
 			op.node(id).diskLost = false
 			op.Restart(id)
@@ -218,10 +219,6 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 		if op.previousServer != "" {
 			op.server, op.previousServer = op.previousServer, ""
 			op.restartAllGracefully(op.repository)
-		}
-	case remediation.ReconfigurePartitions: // the command names only the first partition
-		for _, id := range step.Args.Partitions[1:] {
-			op.mustRun(fmt.Sprint("partitions reconfigure --id ", id))
 		}
 	case remediation.PreservePartitionStores: // no test deletes a partition store afterwards
 	case remediation.DiagnoseUnreadyReplicas: // on a busy machine they are only late, or else the verification fails

@@ -246,9 +246,19 @@ var stories = []story{
 		}
 	}},
 	{"a node loses its vote", "", 3, actions{"rejoin-metadata-store"}, (*operator).loseVote},
-	{"the metadata store has two members", "", 3, actions{"add-metadata-member"}, func(op *operator) {
+	{"the metadata store has two members", "", 3, actions{"join-metadata-store"}, func(op *operator) {
 		op.mustRun("metadata-server remove-node N3")
-		op.resolveNote(remediation.AddMetadataMember)
+		op.resolveNote(remediation.JoinMetadataStore)
+	}},
+	{"a standby node takes the place of a metadata member", "", 4, actions{"add-metadata-member"}, func(op *operator) {
+		op.mustRun("metadata-server remove-node N4")
+		op.removeNode("restate-lint capture | sh | restate-lint removable N3 -")
+	}},
+	{"a member of a write quorum is lost and declared gone", "", 3, actions{"allow-empty-disk", "start-empty", "trim-logs"}, func(op *operator) {
+		op.setLogReplication(3)
+		op.loseNode(3)
+		op.mustRun("nodes set-storage-state --nodes N3 --storage-state gone --force")
+		op.removeNode("restate-lint capture | sh | restate-lint removable N3 -")
 	}},
 	{"the scheduler is disabled", "", 3, actions{"enable-scheduler"}, func(op *operator) {
 		op.restartTogether(func(id int) { op.node(id).settings += "worker.disable-scheduler = true\n" })
@@ -303,6 +313,7 @@ var stories = []story{
 	{"logs have long chains", "log-not-trimmed", 3, actions{"compact-storage"}, (*operator).growChains},
 	{"a member of a write quorum is removed", "", 3, actions{"start-stand-in", "remove-stand-in"}, (*operator).removeFromWriteQuorum},
 	{"a removed node returns with its data", "", 4, actions{"renew-generation"}, func(op *operator) {
+		op.Stop(4) // its peers record the shutdown
 		op.forceOut(4)
 		delete(op.lost, 4)
 		op.Restart(4)
@@ -320,20 +331,18 @@ var stories = []story{
 		op.mustRun("config set --partition-replication 1")
 		op.resolveNote(remediation.RaisePartitionReplication)
 	}},
-	{"a partition of an old release has too few replicas", "", 3, actions{"reconfigure-partitions"}, func(op *operator) {
-		op.replaceRelease("1.6.2")
-		op.mustRun("partitions reconfigure --id 0 --replicas N1")
-		op.awaitAction(remediation.ReconfigurePartitions)
-	}},
 	{"a node is taken out of an old release", "", 4, actions{"check-snapshot-repository"}, func(op *operator) {
 		op.replaceRelease("1.6.2")
 		op.removeNode("restate-lint capture | sh | restate-lint removable N4 -")
 	}},
-	{"a cluster with local logs grows to three", "", 1, actions{"replicate-logs"}, func(op *operator) {
+	{"the only node has local logs, and is replaced", "", 1, actions{"replicate-logs", "add-node"}, func(op *operator) {
+		op.server = installBinary(op.t, "restate-server", "1.6.2")
+		op.node(1).settings += "bifrost.default-provider = \"local\"\n"
+		op.configure(1)
 		op.replaceCluster("--num-partitions", fmt.Sprint(partitions), "--log-provider", "local")
-		op.addNode()
-		op.addNode()
-		op.awaitAction(remediation.ReplicateLogs)
+		op.WaitHealthy()
+		op.serveAgain()
+		op.removeNode("restate-lint capture | sh | restate-lint removable N1 -")
 	}},
 	{"a server log names the snapshots of another cluster", "", 1, actions{"change-snapshot-destination"}, func(op *operator) {
 		op.mustRun("snapshots create")

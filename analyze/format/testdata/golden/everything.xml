@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. If they do not, set it on all of them, and restart them one at a time. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -29,7 +29,7 @@ error: 4 segments of logs 0-2 still reference N4, which was removed
   also       metadata/bifrost_config.json:22:119: Log 2, segment 0 still references N4, which was removed; nodeset [N3, N4 (removed), N2]
   why        The copies of records on N4 are lost. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
   caused by  removed-too-early@node/N4
-  fix        Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. If they do not, set it on all of them, and restart them one at a time.
+  fix        Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time.
   fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
   fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
   fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
@@ -49,7 +49,7 @@ error: N4 was removed too early: 6 log segments still need it
   expected   no references to a node when it is removed
   related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
   why        The node's copies are lost, so the affected records have fewer copies than configured. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
-  fix        Check that all workers have the same worker.snapshots.destination, because a trim needs a shared snapshot repository. If they do not, set it on all of them, and restart them one at a time.
+  fix        Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time.
   fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
   fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
   fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
