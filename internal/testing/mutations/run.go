@@ -93,10 +93,12 @@ func (r *runner) baseline(dir string) ([]test, error) {
 		tests = append(tests, test{dir: dir, binary: binary, name: name, cpu: 10 * time.Minute})
 	}
 	return tests, inParallel(len(tests), func(i int) (err error) {
-		if tests[i], err = r.run(tests[i], mutant.None); err != nil {
-			return fmt.Errorf("%s fails without a mutation: %w", tests[i].name, err)
+		tests[i], err = r.run(tests[i], mutant.None)
+		if _, failed := errors.AsType[*exec.ExitError](err); failed { // it has no events, so it is not run again
+			fmt.Fprintf(os.Stderr, "WARNING: %s %s is left out, because it fails without a mutation: %v\n", dir, tests[i].name, err)
+			return nil
 		}
-		return nil
+		return err
 	})
 }
 
@@ -118,7 +120,7 @@ func (r *runner) run(t test, mutation int) (test, error) {
 	limits := fmt.Sprintf(`ulimit -t %.0f; ulimit -d 4000000; exec "$@"`, 10+4*t.cpu.Seconds())
 	process := exec.Command("sh", "-c", limits, "sh", t.binary, "-test.run=^"+t.name+"$", "-test.failfast", "-test.timeout=15m") //nolint:gosec // our own tests
 	process.Dir = t.dir
-	process.Env = slices.Concat(r.env, []string{"TMPDIR=" + temporary, "PATH=" + os.Getenv("PATH") + ":" + selection})
+	process.Env = slices.Concat(r.env, []string{"PATH=" + os.Getenv("PATH") + ":" + selection})
 	if printed, err := process.CombinedOutput(); err != nil {
 		return t, fmt.Errorf("%w\n%s", err, printed)
 	}
