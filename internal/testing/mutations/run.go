@@ -118,7 +118,8 @@ func (r *runner) run(t test, mutation int) (test, error) {
 		return t, err
 	}
 	limits := fmt.Sprintf(`ulimit -t %.0f; ulimit -d 4000000; exec "$@"`, 10+4*t.cpu.Seconds())
-	process := exec.Command("sh", "-c", limits, "sh", t.binary, "-test.run=^"+t.name+"$", "-test.failfast", "-test.timeout=15m") //nolint:gosec // our own tests
+	process := exec.Command("sh", "-c", limits, "sh", t.binary, //nolint:gosec // our own tests
+		"-test.run=^"+t.name+"$", "-test.failfast", "-test.timeout=15m")
 	process.Dir = t.dir
 	process.Env = slices.Concat(r.env, []string{"PATH=" + os.Getenv("PATH") + ":" + selection})
 	if printed, err := process.CombinedOutput(); err != nil {
