@@ -1,0 +1,115 @@
+package format
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverlog"
+)
+
+// seconds returns an interval of a timeline that lasts from second 100 to 200, so that offsets in
+// the chart equal the arguments. A to of 0 means that the interval is ongoing.
+func seconds(from, to int) timeline.Interval {
+	i := timeline.Interval{From: timeline.Time(100+from) * serverlog.Second}
+	if to != 0 {
+		i.To = timeline.Time(100+to) * serverlog.Second
+	}
+	return i
+}
+
+// lanesOf returns each lane of the chart of t as its label and its marks other than "available".
+func lanesOf(t timeline.Timeline) (lanes []string) {
+	t.From, t.To = seconds(0, 100).From, seconds(0, 100).To
+	for _, l := range newTimelineChart(&t, nil).Lanes {
+		for _, m := range l.Marks {
+			if m.Class != "available" {
+				l.Label += fmt.Sprintf(" %s:%.0f-%.0f", m.Class, m.From, m.End())
+			}
+		}
+		if l.Kind == "" {
+			lanes = append(lanes, l.Label)
+		}
+	}
+	return lanes
+}
+
+func TestTimelineChart_ManyPartitionsShareLanesWorstFirst(t *testing.T) {
+	partitions := make([]timeline.Partition, maxPartitionLanes+2)
+	for i := range partitions {
+		partitions[i].ID = cluster.PartitionID(i)
+	}
+	partitions[0].Unknown = []timeline.Interval{seconds(5, 15)}
+	partitions[1].Outages = []timeline.Interval{seconds(10, 20)}
+	partitions[2].Outages = partitions[1].Outages
+	partitions[3].Outages = []timeline.Interval{seconds(70, 0)}
+	want := []string{"3 unavailable:70-100", "1-2 unavailable:10-20", "4-9", "0 unknown:5-15"}
+	if got := lanesOf(timeline.Timeline{Partitions: partitions}); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := lanesOf(timeline.Timeline{Partitions: partitions[:maxPartitionLanes]}); len(got) != maxPartitionLanes {
+		t.Errorf("partitions that fit share lanes: %q", got)
+	}
+	for i := range partitions {
+		partitions[i].Outages = []timeline.Interval{seconds(1, 90-i)}
+	}
+	got := lanesOf(timeline.Timeline{Partitions: partitions})
+	if len(got) != maxPartitionLanes || !strings.HasPrefix(got[len(got)-1], "7-9 ") {
+		t.Errorf("the last lane does not take the remaining partitions: %q", got)
+	}
+}
+
+func TestTimelineChart_NodeWithoutLogIsNotShownAsUp(t *testing.T) {
+	var nodes []timeline.Node
+	for id := range cluster.NodeID(maxNodeLanes + 1) {
+		nodes = append(nodes, timeline.Node{ID: id + 1, HasLog: id > 0})
+	}
+	nodes[1].Downtimes = []timeline.Downtime{{Interval: seconds(10, 20), Cause: timeline.Paused}}
+	nodes[2].Downtimes = []timeline.Downtime{{Interval: seconds(50, 0), Cause: timeline.Crashed}}
+	want := []string{"N2 unresponsive:10-20", "N3 down:50-100", "N4, N5, N6", "N1 unknown:0-100"}
+	if got := lanesOf(timeline.Timeline{Nodes: nodes}); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTimelineChart_PinsOutagesFirstWithoutOverlap(t *testing.T) {
+	events := make([]timeline.Event, maxEventPins+3)
+	for i := range events {
+		events[i].Time = seconds(50, 0).From
+	}
+	events[len(events)-1].CausedOutage = true
+	chart := newTimelineChart(&timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To}, events)
+	if len(chart.Pins) != maxEventPins || len(chart.OtherEvents) != 3 || !chart.NumberedEvents[maxEventPins-1].CausedOutage {
+		t.Fatalf("numbered %+v, others %+v", chart.NumberedEvents, chart.OtherEvents)
+	}
+	for i, pin := range chart.Pins[1:] {
+		if distance := pin.LabelOffset - chart.Pins[i].LabelOffset; distance < 2+2*float64(len(fmt.Sprint(pin.Number))) {
+			t.Errorf("pin %d is only %.1f from the previous one", pin.Number, distance)
+		}
+	}
+}
+
+func TestTimelineChart_TicksHaveDistinctLabels(t *testing.T) {
+	for _, length := range []timeline.Time{40 * serverlog.Second, serverlog.Hour, 100 * serverlog.Hour} {
+		ticks := newTimelineChart(&timeline.Timeline{From: 1, To: length}, nil).Ticks
+		if len(ticks) < 2 || ticks[0].Text == ticks[1].Text {
+			t.Errorf("length %d: %v", length, ticks)
+		}
+	}
+	if newTimelineChart(&timeline.Timeline{From: 1, To: 1}, nil) != nil {
+		t.Error("an instant has a chart")
+	}
+}
+
+func TestTimelineChart_UnknownStateIsNoOutage(t *testing.T) {
+	interval := []timeline.Interval{seconds(10, 20)}
+	for want, p := range map[bool]timeline.Partition{true: {Outages: interval}, false: {Unknown: interval}} {
+		chart := newTimelineChart(&timeline.Timeline{From: 1, To: seconds(0, 100).To, Partitions: []timeline.Partition{{ID: 1}, p}}, nil)
+		if chart.HasUnavailablePartition() != want {
+			t.Errorf("%+v: got %t", p, !want)
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package format_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/rules"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
+)
+
+func renderAs(t *testing.T, name string, report *analyze.Report) string {
+	t.Helper()
+	i := slices.IndexFunc(format.Formats(), func(f format.Format) bool { return f.Name == name })
+	return string(renderReport(t, format.Formats()[i], report))
+}
+
+// In SARIF, an unsuccessful execution means that the tool failed, not that the cluster did.
+func TestSARIF_OnlyUnreadableInputFailsExecution(t *testing.T) {
+	for _, damaged := range []bool{false, true} {
+		r := invariant.Check(t, must(load.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
+		r.Gaps = []analyze.Gap{{Kind: "nodes", Source: "a.json", Reason: "truncated", Damaged: damaged}}
+		got := gjson.Get(renderAs(t, "sarif", &analyze.Report{Captures: []*analyze.Result{r}}), "runs.0.invocations.0.executionSuccessful")
+		if !got.Exists() || got.Bool() == damaged {
+			t.Errorf("an outage, damaged input %t: executionSuccessful is %s", damaged, got)
+		}
+	}
+}
+
+func TestText_NamesOnlyFirstErrorOfEachDamagedFile(t *testing.T) {
+	r := smallResult(t)
+	r.Gaps = []analyze.Gap{
+		{Kind: "nodes_config", Source: "a.json", Reason: "error A1", Damaged: true},
+		{Kind: "nodes_config", Source: "a.json", Reason: "error A2", Damaged: true},
+		{Kind: "nodes_config", Source: "b.json", Reason: "error B1", Damaged: true},
+	}
+	got := string(renderTextReport(t, format.TextOptions{}, r))
+	if !strings.Contains(got, "error A1") || strings.Contains(got, "rror A2") || !strings.Contains(got, "error B1") {
+		t.Error(got)
+	}
+}
+
+func TestText_PartialExportListsUncheckedRulesOnlyOnRequest(t *testing.T) {
+	s := smallResult(t).Snapshot
+	s.Logs, s.Documents = nil, slices.DeleteFunc(s.Documents, func(d *documents.Document) bool { return d.Kind == documents.BifrostConfig })
+	for _, all := range []bool{false, true} {
+		r := invariant.Check(t, s, rules.All(), analyze.Options{})
+		got := string(renderTextReport(t, format.TextOptions{ShowAllMissingDocuments: all}, r))
+		if strings.Contains(got, "rules that need") != all {
+			t.Errorf("all missing documents %t:\n%s", all, got)
+		}
+	}
+}
+
+// A configuration file that came with a capture can hide findings, so the report itself says so.
+func TestText_ShowsOnlyNoticeOfBundledConfiguration(t *testing.T) {
+	for _, kind := range []analyze.ConfigNoticeKind{analyze.BundledWithCapture, analyze.UnusedEntry} {
+		got := renderAs(t, "text", &analyze.Report{
+			Captures: []*analyze.Result{smallResult(t)}, ConfigNotices: []analyze.ConfigNotice{{Kind: kind, Message: "the notice"}},
+		})
+		if strings.Contains(got, "the notice") != (kind == analyze.BundledWithCapture) {
+			t.Errorf("%s:\n%s", kind, got)
+		}
+	}
+}
+
+// The step for a warning must not compete with the first step of a remediation plan.
+func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
+	for _, severity := range []lint.Severity{lint.Warning, lint.Error} {
+		for _, plan := range [][]remediation.Step{nil, {{Do: message.New("Start N2.")}}} {
+			r := smallResult(t)
+			f := smallFinding(r, 0, 0)
+			f.Severity, f.Steps = severity, []remediation.Step{{Do: message.New("Trim the log.")}}
+			addFindings(r, f)
+			r.Health.Steps = plan
+			got, later := string(renderTextReport(t, format.TextOptions{}, r)), severity == lint.Warning && plan != nil
+			if strings.Contains(got, "Later:") != later || strings.Contains(got, "Fix:") == later {
+				t.Errorf("%v, plan %v:\n%s", severity, plan, got)
+			}
+		}
+	}
+}
+
+func TestText_DataRowDistinguishesLossFromRisk(t *testing.T) {
+	for data, want := range map[health.Data]string{health.AtRisk: "at risk", health.Lost: "records lost"} {
+		r := invariant.Check(t, must(load.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
+		r.Health.Data = data
+		if got := renderTextReport(t, format.TextOptions{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
+			t.Errorf("%s:\n%s", data, got)
+		}
+	}
+}

@@ -1,0 +1,105 @@
+package format_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/whatif"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+const healthyCapture = capturesDir + "healthy-3node-1.7.12"
+
+// The cluster has three nodes, and a replication of {node: 2} for both logs and partitions.
+func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
+	const logs, partitions = "--log-replication '{node: 3}'", "--partition-replication '{node: 3}'"
+	command := regexp.MustCompile(`restatectl config set (.*)`)
+	for name, test := range map[string]struct {
+		copies uint8
+		change func(*whatif.ReplicationReport)
+		want   []string
+	}{
+		"possible":         {3, nil, []string{logs, partitions}},
+		"already in force": {2, nil, nil},
+		"too few nodes":    {4, nil, nil},
+		"default unknown":  {3, func(r *whatif.ReplicationReport) { r.Logs.CurrentReplication = "" }, []string{partitions}},
+		"no worker":        {3, func(r *whatif.ReplicationReport) { r.Partitions = nil }, []string{logs}},
+		"unreliable": {3, func(r *whatif.ReplicationReport) {
+			r.Logs.Possible, r.Logs.MayBeRejected = false, true
+		}, []string{partitions}},
+	} {
+		r := must(whatif.NewReplicationReport("1", must(load.Open(healthyCapture)), cluster.Replication{Node: test.copies}, nil))
+		if test.change != nil {
+			test.change(r)
+		}
+		var got []string
+		for _, match := range command.FindAllStringSubmatch(format.TextOptions{}.Render(format.Replication(r)), -1) {
+			got = append(got, match[1])
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: got the commands %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestReplication_HeadlineNamesEffectOfOneFailure(t *testing.T) {
+	for _, nodes := range []whatif.FaultTolerance{{}, {Writes: 1}, {Sealing: 1}, {Writes: 1, Sealing: 1}} {
+		answer := format.Replication(&whatif.ReplicationReport{
+			Logs: whatif.NodeSelection{Possible: true, Size: 3, TargetSize: 17, Tolerance: &whatif.ToleranceByScope{Nodes: nodes}},
+		})
+		got := answer.Summary()
+		if strings.Contains(got, "writes") != (nodes.Writes == 0) || strings.Contains(got, "sealing") != (nodes.Sealing == 0) {
+			t.Errorf("%+v: %s", nodes, got)
+		}
+		if text := (format.TextOptions{}).Render(answer); !strings.Contains(text, "17") {
+			t.Errorf("the target size is missing:\n%s", text)
+		}
+	}
+}
+
+func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
+	for _, test := range []struct {
+		decision           whatif.Decision
+		paused             []cluster.PartitionID
+		permits, prohibits bool
+	}{
+		{whatif.Decision{Answer: whatif.Yes}, nil, true, false},
+		{whatif.Decision{Answer: whatif.Yes}, []cluster.PartitionID{77}, false, false},
+		{whatif.Decision{Answer: whatif.No, Obstacle: whatif.DataAtRisk}, nil, false, true},
+		{whatif.Decision{Answer: whatif.No, Obstacle: whatif.RestartForbidden}, nil, false, true},
+		{whatif.Decision{Answer: whatif.No, Obstacle: whatif.StoreDefect}, nil, false, true},
+		{whatif.Decision{Answer: whatif.Unknown, Obstacle: whatif.LostEvidence}, nil, false, false},
+	} {
+		r := must(whatif.NewWhatIf("1", must(load.Open("../health/testdata/network/cut-one-node-1-whole.txtar")), nil, []string{"N1"}))
+		r.Decision, r.PausedPartitions = test.decision, test.paused
+		got := format.TextOptions{}.Render(format.WhatIf(r))
+		if strings.Contains(got, "\nN1 can be restarted") != test.permits || strings.Contains(got, "Do not restart N1") != test.prohibits ||
+			strings.Contains(got, "partition 77") != (test.paused != nil) {
+			t.Errorf("%+v:\n%s", test, got)
+		}
+	}
+}
+
+func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
+	for _, test := range []struct {
+		tried      int
+		service    health.Service
+		incomplete bool
+	}{
+		{2, health.ServiceAvailable, false}, {2, health.ServiceAvailable, true},
+		{0, health.ServiceAvailable, true}, {2, health.ServiceUnknown, false},
+	} {
+		v := must(whatif.NewFailureSurvey("1", must(load.Open(healthyCapture)), nil, nil))
+		v.Failures, v.MaxSetSizeTried, v.Before.Service, v.Incomplete = nil, test.tried, test.service, test.incomplete
+		got := format.TextOptions{}.Render(format.Survey(v))
+		if strings.Contains(got, "causes no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
+			strings.Contains(got, "--without") != test.incomplete {
+			t.Errorf("%+v:\n%s", test, got)
+		}
+	}
+}
