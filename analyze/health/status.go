@@ -154,12 +154,8 @@ type Impact struct {
 	// those of their logs.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 
-	certain bool // see IsCertain
+	certain bool // something becomes unavailable in every scenario, rather than in only some
 }
-
-// IsCertain reports whether something becomes unavailable in every scenario, rather than in only
-// some of them.
-func (i Impact) IsCertain() bool { return i.certain }
 
 // ImpactOfLosing returns what becomes unavailable if the given node also fails. The result is zero
 // for a node that is not critical.

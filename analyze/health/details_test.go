@@ -1,0 +1,61 @@
+package health_test
+
+import (
+	"fmt"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+)
+
+// N1 is dead, and has the name n1.
+func TestRenamedNode_NeedsRunningNodeAtSameKnownAddress(t *testing.T) {
+	for _, test := range []struct {
+		oldAddress, address, name, state string
+		want                             bool
+	}{
+		{"http://a/", "http://a/", "n2", "alive", true},
+		{"http://a/", "http://b/", "n2", "alive", false},
+		{"http://a/", "http://a/", "n1", "alive", false},
+		{"http://a/", "http://a/", "n2", "dead", false},
+		{"", "", "n2", "alive", false},
+	} {
+		s := testcapture.ReadArchive(t, "renamed", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":1,"cluster_name":"c","nodes":[
+ [1,{"Node":{"name":"n1","address":%q,"current_generation":[1,1],"roles":["worker"]}}],
+ [2,{"Node":{"name":%q,"address":%q,"current_generation":[2,1],"roles":["worker"]}}],
+ [3,{"Node":{"name":"n3","address":"http://c/","current_generation":[3,1],"roles":["admin"]}}]]}
+-- sql-nodes.json --
+[{"plain_node_id":"N1","gen_node_id":"N1:1","state":"dead"},{"plain_node_id":"N2","gen_node_id":"N2:1","state":%q},
+ {"plain_node_id":"N3","gen_node_id":"N3:1","state":"alive"}]
+`, test.oldAddress, test.name, test.address, test.state)))
+		if got := remediation.Diagnose(s).RenamedNode(s.Nodes.Get(1)); (got != nil) != test.want {
+			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}
+
+// The only node of a cluster is configured with other metadata servers, which never joined it.
+func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
+	for _, test := range []struct {
+		autoProvision, address string
+		want                   bool
+	}{
+		{"true", "http://n2:5122/", true}, {"false", "http://n2:5122/", false},
+		{"true", "http://n1:5122/", false}, {"true", "http://n1:5122", false}, {"true", "http://n2;reboot", false},
+	} {
+		s := testcapture.ReadArchive(t, "alone", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":1,"cluster_name":"c","nodes":[
+ [1,{"Node":{"name":"n1","address":"http://n1:5122/","current_generation":[1,1],"roles":["worker"]}}]]}
+-- sql-config.json --
+[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
+ {"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"%s\"]"}]
+`, test.autoProvision, snapshots.SettingMetadataAddresses, test.address)))
+		if got := remediation.Diagnose(s).SelfProvisioned(); got != test.want {
+			t.Errorf("%+v: got %t", test, got)
+		}
+	}
+}
