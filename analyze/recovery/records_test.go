@@ -71,3 +71,19 @@ func TestPlanCatchUp_TrimsForEmptyStore(t *testing.T) {
 		t.Errorf("the trims are %v", r.trims)
 	}
 }
+
+// A node that has lost the worker role keeps its old partition store, but cannot start from it.
+func TestPlanCatchUp_IgnoresStoreOfFormerWorker(t *testing.T) {
+	r := &Plan{trims: make(map[ActionKind][]logTrim)}
+	for i, role := range []cluster.Role{cluster.RoleWorker, cluster.RoleLogServer, cluster.RoleLogServer} {
+		r.usedDirs = append(r.usedDirs, &DataDir{
+			node:       &snapshots.Node{ID: cluster.NodeID(i + 1), Roles: []cluster.Role{role}},
+			partitions: map[cluster.PartitionID]datadir.PartitionState{0: {AppliedLSN: []cluster.LSN{200, 200, 150}[i]}},
+		})
+	}
+	p := &seed.Partition{State: datadir.PartitionState{AppliedLSN: 200}, ReplaySegments: []snapshots.Segment{{BaseLSN: 1}}}
+	r.planCatchUp(p, nil, new(durability.LogCopies))
+	if got := fmt.Sprint(p.Workers, r.trims); got != "[N1] map[]" {
+		t.Errorf("got the workers and trims %s", got)
+	}
+}

@@ -2,12 +2,14 @@ package recovery
 
 import (
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -100,5 +102,38 @@ func TestOwner_JSONRoundTrip(t *testing.T) {
 	var read []Owner
 	if err := json.Unmarshal(saved, &read); err != nil || !slices.Equal(read, owners) {
 		t.Errorf("read %v, %v", read, err)
+	}
+}
+
+func TestVerify_RejectsPlanThatDoesNotFitCluster(t *testing.T) {
+	s := testcapture.ReadFile(t, "../health/testdata/trials/A-1.txtar")
+	verify := func(s *snapshots.Snapshot, change func(*Plan)) error {
+		plan := Plan{Header: analyze.NewHeader("", s), Fingerprint: s.Fingerprint().String()}
+		for p := range s.Partitions.All() {
+			plan.Partitions = append(plan.Partitions, RecoverablePartition{Partition: p.ID})
+		}
+		change(&plan)
+		text, _ := json.Marshal(plan)
+		_, err := Verify("", s, text)
+		return err
+	}
+	if err := verify(s, func(*Plan) {}); err != nil {
+		t.Fatal(err)
+	}
+	for name, change := range map[string]func(*Plan){
+		"no schema version":     func(p *Plan) { p.SchemaVersion = 0 },
+		"no partitions":         func(p *Plan) { p.Partitions = nil },
+		"a partition is absent": func(p *Plan) { p.Partitions = p.Partitions[1:] },
+		"a partition twice":     func(p *Plan) { p.Partitions = append(p.Partitions, p.Partitions[0]) },
+		"an action has no step": func(p *Plan) { p.Actions = []Action{{Kind: RegisterServices}} },
+		"another cluster":       func(p *Plan) { p.Fingerprint = "1" },
+	} {
+		if err := verify(s, change); !errors.Is(err, ErrPlanMismatch) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	s.Nodes = nil
+	if err := verify(s, func(*Plan) {}); !errors.Is(err, analyze.ErrNoNodes) {
+		t.Errorf("no nodes configuration: %v", err)
 	}
 }
