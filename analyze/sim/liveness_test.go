@@ -1,0 +1,70 @@
+package sim
+
+import (
+	"testing"
+
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/serverlog"
+)
+
+// A log server that has sealed the open segment, or a sequencer in backoff, can stop a log that has
+// spare log servers.
+func TestLogSurvivesAnyFailure_CountsOnlyForUndisturbedSegment(t *testing.T) {
+	c := testcluster.Cluster{Nodes: 5, Logs: 1, Segments: 1}
+	for name, disturb := range map[string]func(*Evidence){
+		"":        func(*Evidence) {},
+		"sealed":  func(e *Evidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
+		"backoff": func(e *Evidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
+	} {
+		s, err := load.Read("generated", c.FS(), c.MetadataFiles()...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e := NewEvidence(s)
+		disturb(e)
+		if got := e.Scenarios().LogSurvivesAnyFailure(0); got != (name == "") {
+			t.Errorf("%q: got %t", name, got)
+		}
+	}
+}
+
+// N1 considers both its peers dead, although they served reads. That is a pause of N1 only with
+// respect to the nodes that the last view has as alive.
+func TestDropTransientVerdicts_NeedsBothNodesAliveAtEnd(t *testing.T) {
+	for dead, want := range map[cluster.NodeID][2]Tristate{0: {Yes, Yes}, 1: {No, No}, 3: {Yes, No}} {
+		s := readCapture(t, "progress/reads-time-out")
+		e := NewEvidence(s)
+		clear(e.observed.seenAlive)
+		for i := range e.NodeStates {
+			node := &e.NodeStates[i]
+			node.FailureReason, e.links[0][i] = "", link{canConnect: Yes, considersAlive: No}
+			if s.Live.Node(node.ID).State = snapshots.Alive; node.ID == dead {
+				s.Live.Node(node.ID).State = snapshots.Dead
+			}
+		}
+		e.dropTransientVerdicts()
+		if got := [2]Tristate{e.links[0][1].considersAlive, e.links[0][2].considersAlive}; got != want {
+			t.Errorf("%v is dead at the end: N1 considers its peers alive: %v, want %v", dead, got, want)
+		}
+	}
+}
+
+func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
+	logged := func(kind serverlog.Kind, writer, peer cluster.NodeID) serverlog.Message {
+		m := serverlog.Message{Kind: kind, Process: new(serverlog.Process)}
+		m.Process.Node.ID, m.Peer.ID = writer, peer
+		return m
+	}
+	e := &Evidence{Snapshot: new(snapshots.Snapshot)}
+	e.Snapshot.ServerLogs = []*serverlog.Log{{Messages: []serverlog.Message{
+		logged(serverlog.PeerClockAhead, 1, 2), logged(serverlog.PeerDead, 1, 3),
+	}}}
+	for id, want := range map[cluster.NodeID]bool{1: true, 2: true, 3: false} {
+		if e.hasLoggedClockOffset(id) != want {
+			t.Errorf("%v: got %t", id, !want)
+		}
+	}
+}
