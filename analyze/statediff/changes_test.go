@@ -400,3 +400,40 @@ func TestCompare_ReportsReplacedServer(t *testing.T) {
 		}
 	}
 }
+
+func TestDifference_IsOutageOnlyWhenOutageBegins(t *testing.T) {
+	stateOf := func(capture string) *statediff.State {
+		s := testcapture.FindAll(t, "../../snapshots/testdata/captures/"+capture)[0]
+		return statediff.StateOf(invariant.Check(t, s, nil, analyze.Options{}))
+	}
+	healthy, outage := stateOf("healthy-3node-1.7.12"), stateOf("faults-1.8.1/9-n3-n5-dead")
+	begins, ends, lasts := statediff.Compare(healthy, outage), statediff.Compare(outage, healthy), statediff.Compare(outage, outage)
+	if !begins.IsOutage() || ends.IsOutage() || lasts.IsOutage() {
+		t.Errorf("IsOutage is %t when an outage begins, %t when it ends, and %t while it lasts",
+			begins.IsOutage(), ends.IsOutage(), lasts.IsOutage())
+	}
+}
+
+// The only copy of the first segment was on N3, which is gone. A new server that takes the id does
+// not bring the records back.
+func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
+	stateWith := func(version int, name, storage string) *statediff.State {
+		const node = `[%d,{"Node":{"name":%q,"address":"http://%[2]s/","current_generation":[%[1]d,1],"roles":["log-server"],` +
+			`"log_server_config":{"storage_state":%[3]q}}}]`
+		const segment = `[%d,{"index":%d,"kind":"replicated",` +
+			`"params":"{\"loglet_id\":%[2]d,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[%[3]d]}"}]`
+		s := testcapture.ReadArchive(t, "generated", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":%d,"cluster_name":"c","nodes":[%s,%s]}
+-- bifrost_config.json --
+{"version":7,"logs":[[0,{"chain":[%s,%s]}]]}
+`, version, fmt.Sprintf(node, 1, "n1", "read-write"), fmt.Sprintf(node, 3, name, storage),
+			fmt.Sprintf(segment, 1, 0, 3), fmt.Sprintf(segment, 11, 1, 1))))
+		return statediff.StateOf(invariant.Check(t, s, rules.All(), analyze.Options{}))
+	}
+	for name, want := range map[string]bool{"n3": true, "other": false} {
+		d := statediff.Compare(stateWith(5, "n3", "data-loss"), stateWith(9, name, "read-write"))
+		if got := slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Fact == "data" }); got != want {
+			t.Errorf("N3 returns as %s: the safety of the data changes: %t", name, got)
+		}
+	}
+}
