@@ -1,0 +1,71 @@
+package timeline_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/serverlog"
+)
+
+const (
+	startingLine = " INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n1"
+	rejoinedLine = " INFO restate_node: My Node ID is N1:2 node_name=n1 cluster_name=c"
+	lastLine     = "90 INFO restate_worker: Rebalancing the memory budget"
+)
+
+func TestNew_OnlyRestartEndsLongDowntimeWithStart(t *testing.T) {
+	const stop = "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM"
+	for name, lines := range map[string][]string{"restart": {stop, "40" + startingLine, "41" + rejoinedLine}, "pause": {pauseLine}} {
+		events := timeline.New(readLog(t, append(lines, lastLine)...)).Events
+		got := slices.ContainsFunc(events, func(e timeline.Event) bool { return e.Kind == "started" && e.Time.UTC().Second() == 40 })
+		if got != (name == "restart") {
+			t.Errorf("%s: %+v", name, events)
+		}
+	}
+}
+
+// A preempted process logs its reason twice. The replacing process is already running, so the
+// downtime ends shortly after the first message.
+func TestNew_RepeatedPreemptionDoesNotProlongDowntime(t *testing.T) {
+	downtimes := func(reason serverlog.Reason, seconds ...timeline.Time) []timeline.Downtime {
+		logs := readLog(t, lastLine)
+		process := logs[0].Processes[0]
+		for _, second := range seconds {
+			at := process.FirstTime + second*serverlog.Second
+			logs[0].Messages = append(logs[0].Messages,
+				serverlog.Message{Kind: serverlog.FatalError, Reason: reason, Process: process, Time: at, LastTime: at})
+		}
+		return timeline.New(logs).Nodes[0].Downtimes
+	}
+	once, twice := downtimes(serverlog.ReasonPreempted, 20), downtimes(serverlog.ReasonPreempted, 20, 21)
+	if len(once) != 1 || once[0].To == 0 || !slices.Equal(once, twice) {
+		t.Errorf("after one message: %+v, after two: %+v", once, twice)
+	}
+	if got := downtimes(serverlog.ReasonDiskFull, 20); len(got) != 1 || got[0].To != 0 {
+		t.Errorf("a process that no other replaces: %+v", got)
+	}
+}
+
+// A failed election consumes one epoch. If the logs of all nodes leave more epochs unexplained, an
+// unlogged leader may have served the partition while N1 retried its append. If a log begins late,
+// skipped epochs are expected, and the failed append stands.
+func TestNew_FailedAppendIsOutageUnlessCompleteLogsSkipEpochs(t *testing.T) {
+	const fails = "50 WARN restate_bifrost: Append wave failed, retrying with a new wave after 1s. " +
+		"Status is [N2(ERROR(attempts=5))] log_id=0"
+	for _, test := range []struct {
+		nextEpoch           string
+		coversStart, outage bool
+	}{{"e4", true, true}, {"e5", true, false}, {"e4", false, true}, {"e5", false, true}} {
+		reelected := strings.NewReplacer("10 ", "80 ", "e2", test.nextEpoch).Replace(becameLeaderLine)
+		logs := readLog(t, becameLeaderLine, fails, reelected, lastLine)
+		if logs = append(logs, readLogOf(t, 2, lastLine)...); !test.coversStart {
+			logs[1].Processes[0].FirstTime += 30 * serverlog.Second
+		}
+		p := timeline.New(logs).Partitions[0]
+		if slices.ContainsFunc(p.Outages, func(i timeline.Interval) bool { return i.To.UTC().Second() == 51 }) != test.outage {
+			t.Errorf("%+v: %+v", test, p)
+		}
+	}
+}
