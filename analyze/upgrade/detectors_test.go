@@ -1,0 +1,54 @@
+package upgrade
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+func TestSettingEnabled_DetectsSettingOfRunningNode(t *testing.T) {
+	for value, want := range map[string]int{"true": 1, "false": 0} {
+		files := singleNodeFiles("1.8.1")
+		files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1",` +
+			`"key":"experimental-enable-vqueues","value":"` + value + `"}]`
+		if got := settingEnabled("experimental-enable-vqueues")(snapshotOf(t, files)); len(got.observed) != want {
+			t.Errorf("%s: %+v", value, got)
+		}
+	}
+}
+
+func TestAllPartitionsHave_NeedsEveryPartitionAndReplica(t *testing.T) {
+	for name, change := range map[string]func(*snapshots.LiveState){
+		"":                   func(*snapshots.LiveState) {},
+		"a replica lacks it": func(l *snapshots.LiveState) { l.Processors[0].Features = nil },
+		"a partition is silent": func(l *snapshots.LiveState) {
+			l.Processors = slices.DeleteFunc(l.Processors, func(p snapshots.ProcessorStatus) bool { return p.Partition == 0 })
+		},
+	} {
+		s := testcapture.ReadFile(t, "../health/testdata/trials/A-1.txtar")
+		for i := range s.Live.Processors {
+			s.Live.Processors[i].Features = []string{"f"}
+		}
+		s.Live.Processors[1].Features, s.Live.Processors[1].StorageFeatures = nil, []string{"f"}
+		change(s.Live)
+		if got := (&evaluator{Snapshot: s}).allPartitionsHave([]string{"f"}); got != (name == "") {
+			t.Errorf("%q: got %t", name, got)
+		}
+	}
+}
+
+func TestNewestRuleBook_ComparesStoreWithReplicas(t *testing.T) {
+	s := testcapture.ReadFile(t, "../health/testdata/trials/A-1.txtar")
+	s.Documents = append([]*documents.Document{{Kind: documents.RuleBook, Version: 5, Source: s.Nodes.Document.Source}},
+		slices.DeleteFunc(s.Documents, func(d *documents.Document) bool { return d.Kind == documents.RuleBook })...)
+	for applied, want := range map[cluster.Version]cluster.Version{4: 5, 6: 6} {
+		s.Live.Processors[0].RuleBookVersion = applied
+		if got, _ := newestRuleBook(s); got != want {
+			t.Errorf("a replica has version %d: got %d", applied, got)
+		}
+	}
+}
