@@ -1,0 +1,72 @@
+package whatif_test
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// NoRedundancy tells the operator that waiting cannot help, which only a cluster without a fault
+// proves.
+func TestDecide_NoRedundancyOnlyWithoutFault(t *testing.T) {
+	s := testcapture.ReadFile(t, "../health/testdata/network/cut-one-node-1-whole.txtar")
+	both, err := whatif.NewWhatIf("", s, nil, []string{"N1", "N2"})
+	if err != nil || both.Decision != (whatif.Decision{Answer: whatif.No, Obstacle: whatif.NoRedundancy}) {
+		t.Fatalf("a healthy cluster: %+v, %v", both.Decision, err)
+	}
+	one, err := whatif.NewWhatIf("", s, nil, []string{"N1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := whatif.Decide(&one.After.Status, &both.After.Status, false); got.Obstacle != whatif.PredictedOutage {
+		t.Errorf("with a node down: %+v", got)
+	}
+}
+
+func TestNewReplicationReport_RejectsUnknownNode(t *testing.T) {
+	if _, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), cluster.Replication{Node: 2}, []string{"N99"}); err == nil {
+		t.Error("N99 is accepted")
+	}
+}
+
+func TestNewScaleDownReport_NeedsCompleteNodesConfiguration(t *testing.T) {
+	m := smallCluster()
+	m.nodes[0].unreadable = true
+	withoutNodes, _ := load.Read("logs", m.files(), "bifrost_config.json")
+	for _, s := range []*snapshots.Snapshot{withoutNodes, m.snapshot(t)} {
+		if _, err := whatif.NewScaleDownReport("", s, s); !errors.Is(err, analyze.ErrNoNodes) {
+			t.Errorf("%s: %v", s.Name, err)
+		}
+	}
+}
+
+// N4 is drained, and its removal is safe unless the change casts doubt on the evidence.
+func TestRemoval_IsNotSafeWithDoubtfulEvidence(t *testing.T) {
+	s := drainedCluster().snapshot(t)
+	s.Epochs[0].Current = nil
+	if got := removalOf(t, s, 4); got.Verdict == whatif.RemovalSafe {
+		t.Errorf("epoch metadata without replica sets: %+v", got)
+	}
+	files := drainedCluster().files()
+	const settings = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"cluster-name","value":"another"}]`
+	files["sql-config.json"] = &fstest.MapFile{Data: []byte(settings)}
+	s, err := load.Read("mixed", files, slices.Sorted(maps.Keys(files))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := whatif.NewRemovalReport("", s, []string{"N4"})
+	if err != nil || got.Nodes[0].Verdict == whatif.RemovalSafe || !strings.Contains(fmt.Sprint(got.Undecided), "two clusters") {
+		t.Errorf("documents of two clusters: %+v, %v", got, err)
+	}
+}
