@@ -1,0 +1,86 @@
+package analyze_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+)
+
+// A rule that requires no document has still seen nothing of a cluster that did not respond.
+func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
+	rule := &lint.Rule{ID: "needs-nothing", Severity: lint.Note, Run: func(*lint.Pass) {}}
+	for _, observations := range []snapshots.Observations{nil, {{Reason: snapshots.ConnectionRefused}}} {
+		s := &snapshots.Snapshot{Observations: observations}
+		if got := invariant.Check(t, s, []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; got.Incomplete != (observations != nil) {
+			t.Errorf("with %v: %+v", observations, got)
+		}
+	}
+}
+
+func TestUpdateVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
+	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	for name, change := range map[string]func(*analyze.Result){
+		"":      func(*analyze.Result) {},
+		"crash": func(r *analyze.Result) { r.Outcomes = []analyze.Outcome{{Rule: "r", State: analyze.Crashed}} },
+		"unreadable": func(r *analyze.Result) {
+			r.Gaps = []analyze.Gap{{Source: "a.json", Reason: "truncated", Damaged: true}}
+		},
+	} {
+		r := analyze.Check(s, nil, analyze.Options{})
+		change(r)
+		if r.UpdateVerdict(); (r.Verdict.Label == "CHECK INCOMPLETE") != (name != "") || (r.Verdict.Severity > 0) != (name != "") {
+			t.Errorf("%q: %+v", name, r.Verdict)
+		}
+	}
+}
+
+func TestDecodeReport_RejectsMalformedFinding(t *testing.T) {
+	for finding, isValid := range map[string]bool{
+		`"fingerprint":"a-b@cluster","severity":"note"`:            true,
+		`"fingerprint":"a-b@cluster","severity":"error"`:           true,
+		`"fingerprint":"a-b@cluster"`:                              false,
+		`"fingerprint":"a-b","severity":"note"`:                    false,
+		`"fingerprint":"A B@cluster","severity":"note"`:            false,
+		`"fingerprint":"a-b@cluster","severity":"note","rule":"c"`: false,
+	} {
+		saved := fmt.Appendf(nil, `{"schema_version":%d,"captures":[{"findings":[{%s}]}]}`, analyze.SchemaVersion, finding)
+		_, err := analyze.DecodeReport(saved, nil)
+		if (err == nil) != isValid || err != nil && !errors.Is(err, analyze.ErrNotReport) {
+			t.Errorf("%s: %v", finding, err)
+		}
+	}
+}
+
+func TestReadReport_RejectsMalformedNoticeAndPassesOnReadError(t *testing.T) {
+	for notice, isValid := range map[analyze.ConfigNotice]bool{
+		{Kind: analyze.UnusedEntry, Message: "m"}: true, {Kind: analyze.UnusedEntry}: false, {Kind: "other", Message: "m"}: false,
+	} {
+		report := analyze.NewReport("1")
+		report.ConfigNotices = []analyze.ConfigNotice{notice}
+		saved, _ := json.Marshal(report)
+		if _, err := analyze.ReadReport(bytes.NewReader(saved), nil); (err == nil) != isValid {
+			t.Errorf("%+v: %v", notice, err)
+		}
+	}
+	if _, err := analyze.ReadReport(iotest.ErrReader(iotest.ErrTimeout), nil); !errors.Is(err, iotest.ErrTimeout) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestResolveNodeSelectors_RejectsZoneIfNoNodeHasOne(t *testing.T) {
+	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	ids, err := analyze.ResolveNodeSelectors(s, []string{"zone:eu.a"})
+	if err == nil || !strings.Contains(err.Error(), "no node has a zone") {
+		t.Errorf("got %v, %v", ids, err)
+	}
+}
