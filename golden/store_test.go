@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"restate-lint/analyze"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/property"
 )
@@ -219,5 +220,51 @@ func TestCompareWithBaseline_WritesNothing(t *testing.T) {
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("comparing created the store directory")
+	}
+}
+
+func TestStore_RemoveDeletesOnlyEmptyDirectories(t *testing.T) {
+	store := golden.Store{Dir: t.TempDir()}
+	for _, name := range []string{"a/b/c/removed", "a/kept"} {
+		if err := store.Write(goldenNamed(name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := store.Remove("a/b/c/removed"); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := os.ReadDir(filepath.Join(store.Dir, "a")); err != nil || len(left) != 1 || left[0].IsDir() {
+		t.Errorf("left %v, %v", left, err)
+	}
+}
+
+func TestStore_ListSkipsForeignNamesButReportsUnreadableDirectory(t *testing.T) {
+	store := golden.Store{Dir: t.TempDir()}
+	file := filepath.Join(store.Dir, "100%"+filepath.Base(store.Path("z")))
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if names, err := store.List(); err != nil || len(names) > 0 {
+		t.Errorf("got %q, %v", names, err)
+	}
+	if _, err := (golden.Store{Dir: file}).List(); err == nil {
+		t.Error("a file counts as an empty store")
+	}
+}
+
+// Which golden is the baseline of an unreadable capture is unknown, so the newest one stays.
+func TestStore_OrphansSparesBaselineIfCaptureIsUnreadable(t *testing.T) {
+	store := golden.Store{Dir: t.TempDir()}
+	for _, name := range []string{"2026-01-01", "2026-01-02"} {
+		g := goldenNamed(name)
+		g.Facts[analyze.WholeCluster] = analyze.Facts{"name": {Text: "c"}}
+		if err := store.Write(g); err != nil {
+			t.Fatal(err)
+		}
+	}
+	unreadable := []*golden.Verdict{golden.UnreadableVerdict("2026-01-03", "truncated")}
+	with, without := store.Orphans([]string{"captures/..."}, nil, unreadable), store.Orphans([]string{"captures/..."}, nil, nil)
+	if !slices.Equal(with, []string{"2026-01-01"}) || len(without) != 2 {
+		t.Errorf("orphans with an unreadable capture: %q, without: %q", with, without)
 	}
 }
