@@ -1,6 +1,7 @@
 package remediation_test
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"regexp"
@@ -21,6 +22,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -350,5 +352,138 @@ func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	restart, stop := findStep(diagnosis, remediation.RestartWithChange), findStep(diagnosis, remediation.StopWorkers)
 	if restart.Do == nil || restart.Warning != nil || !slices.Contains(stop.Interruption.Partitions, 0) {
 		t.Errorf("the warning is %q for one node at a time, and %q for all workers together", restart.Warning, stop.Warning)
+	}
+}
+
+func TestQuoteServerLog_NamesTheWriterIfKnown(t *testing.T) {
+	for writer, want := range map[cluster.NodeID]string{0: `A server log reports "full".`, 2: `The server log of N2 reports "full".`} {
+		m := &serverlog.Message{Process: new(serverlog.Process), Quote: "full"}
+		m.Process.Node.ID = writer
+		if got := remediation.QuoteServerLog(new(snapshots.Snapshot), m).String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// The server log of N1 explains why its replica of partition 3 does not become ready.
+func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
+	type nodes = []cluster.NodeID
+	for name, test := range map[string]struct {
+		kind                 serverlog.Kind
+		quote                string
+		unready, unexplained nodes
+		explained            []cluster.PartitionID
+	}{
+		"explained":           {serverlog.ProcessorFailed, "failed", nodes{1, 2}, nodes{2}, []cluster.PartitionID{3}},
+		"no quote":            {serverlog.ProcessorFailed, "", nodes{1, 2}, nodes{1, 2}, nil},
+		"other error":         {serverlog.PeerDead, "failed", nodes{1, 2}, nodes{1, 2}, nil},
+		"the writer is ready": {serverlog.ProcessorFailed, "failed", nodes{2}, nodes{2}, nil},
+	} {
+		s := testcapture.ReadFile(t, "../health/testdata/progress/healthy.txtar")
+		status := health.Assess(s)
+		m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
+		m.Process.Node.ID = 1
+		s.UnresolvedErrors, status.Details().UnreadyNodes = []serverlog.Message{m}, test.unready
+		d := planFor(status)
+		if !slices.Equal(findStep(d, remediation.FixReplicaError).Args.Partitions, test.explained) ||
+			!slices.Equal(findStep(d, remediation.DiagnoseUnreadyReplicas).Args.Nodes, test.unexplained) {
+			t.Errorf("%s: the steps are %+v", name, d.Steps)
+		}
+	}
+}
+
+// Some nodes respond, but no metadata server and no admin node does.
+func TestPlan_StartsServersIfNoControlPlaneResponds(t *testing.T) {
+	status := health.Assess(new(snapshots.Snapshot))
+	status.Details().CaptureFailure = snapshots.NoControlPlane
+	if got := actionsOf(planFor(status).Steps); !slices.Equal(got, []remediation.ActionID{"start-all-servers", "capture-at-other-address"}) {
+		t.Errorf("the plan is %v", got)
+	}
+}
+
+// N5 is down, and its storage state lets it start with an empty disk. A node that never ran has the
+// same storage state.
+func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*snapshots.Node, *health.Status)
+		want   bool
+	}{
+		"active worker": {func(n *snapshots.Node, _ *health.Status) { n.Generation.Generation = 1 }, true},
+		"restarted": {func(n *snapshots.Node, _ *health.Status) {
+			n.WorkerState, n.Generation.Generation = cluster.WorkerProvisioning, 2
+		}, true},
+		"never ran": {func(n *snapshots.Node, _ *health.Status) {
+			n.WorkerState, n.Generation.Generation = cluster.WorkerProvisioning, 1
+		}, false},
+		"data at risk": {func(_ *snapshots.Node, st *health.Status) { st.Data = health.AtRisk }, false},
+		"outage":       {func(_ *snapshots.Node, st *health.Status) { st.Service = health.Outage }, false},
+		"in a nodeset": {func(_ *snapshots.Node, st *health.Status) { st.Evidence().TailSegment(0).Placement.Nodeset[0] = 5 }, false},
+	} {
+		s := testcapture.ReadFile(t, "../health/testdata/network/five-whole.txtar")
+		for log := range s.EffectiveMetadata().Logs.All() {
+			for _, segment := range log.Segments {
+				if segment.Placement != nil {
+					segment.Placement.Nodeset = []cluster.NodeID{1, 2, 3, 4}
+				}
+			}
+		}
+		status := health.Assess(s, 5)
+		node := status.Evidence().EffectiveNodes.Get(5)
+		node.StorageState, node.MetadataServerState = cluster.StorageProvisioning, "standby"
+		test.change(node, status)
+		d := planFor(status)
+		if got := slices.ContainsFunc(d.Requests(), func(r remediation.Request) bool { return r.Needs.Has(remediation.StartEmpty) }); got != test.want {
+			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d.Headline, d.Service, d.Data, actionsOf(d.Steps))
+		}
+	}
+}
+
+// If not every failure was simulated, any node may be critical.
+func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
+	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
+	for _, isIncomplete := range []bool{false, true} {
+		s, err := load.Read("generated", c.FS(), c.MetadataFiles()...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		status := health.Assess(s, 9)
+		status.RedundancyIncomplete = isIncomplete
+		got := findStep(planFor(status), remediation.VerifyNodesOnline).Args.Nodes
+		if slices.Equal(got, []cluster.NodeID{1, 2, 3, 4, 5, 6, 7, 8}) != isIncomplete {
+			t.Errorf("incomplete: %t. The nodes to keep running are %v", isIncomplete, got)
+		}
+	}
+}
+
+// Each string has the results of the reads through one ingress, with a letter for each partition.
+// No ingress reaches all leaders.
+func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
+	results := map[rune]string{'r': "responded", 't': "timed-out", 'f': "failed"}
+	for want, reads := range map[string][3]string{
+		"; partition 4 through N2; others through other nodes": {"trrffr", "rtrfrf", "rrtrff"},
+		"; partitions 4-5 through N2":                          {"trrfff", "rtrfrr", "rrtrff"},
+		"":                                                     {"tfffff", "rfffff", "ffffff"},
+	} {
+		archive, err := txtar.ParseFile("../health/testdata/progress/healthy.txtar")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var rows []string
+		for i, letters := range reads {
+			for partition, letter := range letters {
+				rows = append(rows, fmt.Sprintf(`{"plain_node_id":"N%d","partition_id":%d,"ingress_read":%q}`, i+1, partition, results[letter]))
+			}
+		}
+		i := slices.IndexFunc(archive.Files, func(f txtar.File) bool { return f.Name == "restatectl/ingress-reads.json" })
+		archive.Files[i].Data = []byte("[" + strings.Join(rows, ",") + "]")
+		status := health.Assess(testcapture.ReadArchive(t, "reads", archive))
+		if want == "" { // the only partition that responded has no route if it is unavailable
+			status.Partitions.Unavailable = []cluster.PartitionID{0}
+		}
+		d := planFor(status)
+		step := findStep(d, remediation.ExpectTimeouts)
+		if len(d.HangingIngresses()) == 0 || (step.Do == nil) != (want == "") || !strings.HasSuffix(step.Args.Text, want) {
+			t.Errorf("%v: requests hang at %v, and the step is %q", reads, d.HangingIngresses(), step.Do)
+		}
 	}
 }

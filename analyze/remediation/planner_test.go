@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -238,5 +239,92 @@ func TestHeading_NamesTheStepsOfABranch(t *testing.T) {
 	}
 	if got := remediation.Heading([]remediation.Step{step(0, remediation.DiskKept)}, 0); got != "If so:" {
 		t.Errorf("a step without a number has the heading %q", got)
+	}
+}
+
+func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
+	ban := remediation.NoKnownRepair.Described("The metadata is damaged.")
+	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), remediation.RiskRestart, message.New("Do not start N2.")
+	actions := actionsOf(stepsFor(diagnoseMetadata(t), remediation.StartNodes.For(message.Nodes(2)), ban))
+	if !slices.Equal(actions, []remediation.ActionID{remediation.NoKnownRepair}) {
+		t.Errorf("the plan is %v", actions)
+	}
+}
+
+// Restate discards a new snapshot while the repository has one with a higher LSN.
+func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
+	for name, want := range map[string]bool{"restored": true, "at-the-tail": false} {
+		d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/snapshot-ahead-of-log/"+name+".txtar"))
+		actions := actionsOf(stepsFor(d, remediation.TrimLogs.For(message.Logs(0))))
+		abandon, trim := slices.Index(actions, remediation.AbandonSnapshots), slices.Index(actions, remediation.TrimLogs)
+		if (abandon >= 0) != want || trim <= abandon {
+			t.Errorf("%s: the plan is %v", name, actions)
+		}
+	}
+}
+
+// Restate 1.7.3 renamed the subcommand.
+func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
+	for release, want := range map[string]string{"1.6.2": "partitions leader unfreeze", "1.7.12": "partitions leadership unfreeze"} {
+		d := remediation.Diagnose(testcapture.ReadFile(t, "../health/testdata/captures/healthy-3node-"+release+".txtar"))
+		d.Steps = stepsFor(d, remediation.UnfreezeLeadership.For(message.Partitions(0)))
+		if got := findStep(d, remediation.UnfreezeLeadership).Command.String(); !strings.Contains(got, want) {
+			t.Errorf("%s: want %q in %q", release, want, got)
+		}
+	}
+}
+
+func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
+	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
+		s := testcapture.ReadFile(t, "../health/testdata/captures/healthy-3node-"+release+".txtar")
+		if needs := remediation.CompactNeeds(s, remediation.TrimNeed(s, 0)); needs.Has(remediation.CompactStorage) != want {
+			t.Errorf("%s: got %+v", release, needs)
+		}
+	}
+}
+
+// The server of N3 runs under a new name, so N3 cannot simply be started.
+func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
+	s := testcapture.ReadFile(t, "../health/testdata/network/renamed.txtar")
+	placement := s.EffectiveMetadata().Logs.Get(0).Tail().Placement
+	placement.Nodeset, placement.Replication = []cluster.NodeID{1, 3}, cluster.Replication{Node: 2}
+	d := remediation.Diagnose(s)
+	d.Steps = stepsFor(d, remediation.TrimLogs.For(message.Logs(0)))
+	if !slices.Equal(findStep(d, remediation.RecreateLostNode).Args.Nodes, []cluster.NodeID{3}) || findStep(d, remediation.StartNodes).Do != nil {
+		t.Errorf("the plan is %v", actionsOf(d.Steps))
+	}
+}
+
+// withLostRecords returns a capture in which no log server has the LSNs 1 to 100 of partition 0,
+// and no snapshot repository is configured. Both replicas have applied the LSN applied.
+func withLostRecords(t *testing.T, applied cluster.LSN) *snapshots.Snapshot {
+	t.Helper()
+	s := testcapture.ReadFile(t, "../../rules/testdata/log-records-lost/all-members-emptied.txtar")
+	for i := range s.Live.Processors {
+		p := &s.Live.Processors[i]
+		p.LastAppliedLSN, p.DurableLSN = applied, applied
+		s.Live.Settings = append(s.Live.Settings, snapshots.Setting{Node: p.Node.ID, Key: snapshots.SettingSnapshotDestination, Value: "null"})
+	}
+	return s
+}
+
+func TestProtectDataNeeds_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
+	for applied, want := range map[cluster.LSN]remediation.ActionID{150: remediation.CreateMissingSnapshots, 50: remediation.NoKnownRepair} {
+		needs := remediation.ProtectDataNeeds(sim.NewEvidence(withLostRecords(t, applied)), 0)
+		if len(needs) != 1 || needs[0].Action != want || !slices.Equal(needs[0].Args.Partitions, []cluster.PartitionID{0}) {
+			t.Errorf("with LSN %d applied: got %+v, want %s", applied, needs, want)
+		}
+	}
+}
+
+// The store of the worker may be the last usable copy of the partition.
+func TestPlan_DoesNotDrainWorkerIfAPartitionCannotBeRebuilt(t *testing.T) {
+	d := remediation.Diagnose(withLostRecords(t, 50))
+	steps := stepsFor(d, remediation.DrainWorker.For(message.Nodes(2)))
+	explains := func(step remediation.Step) bool {
+		return strings.Contains(step.Do.String(), "partition 0 cannot be rebuilt on another node")
+	}
+	if slices.Contains(actionsOf(steps), remediation.DrainWorker) || !slices.ContainsFunc(steps, explains) {
+		t.Errorf("the plan is %+v", steps)
 	}
 }
