@@ -226,7 +226,7 @@ func (s *Scenario) availableAfterFailover(
 	matched := matchFailoverCase(f)
 	limit := matched.limit
 	if matched.rule == ruleNewReplica {
-		limit = min(s.canStartReplicaIn(c, partition, NoNode), s.replicaBecomesActive(c, state, !f.replicasStay()))
+		limit = min(s.canStartReplicaIn(c, partition), s.replicaBecomesActive(c, state, !f.replicasStay()))
 	}
 	return min(writable, s.decide(matched.rule, limit))
 }

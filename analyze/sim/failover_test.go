@@ -8,6 +8,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverlog"
 )
 
 func TestFailoverCases(t *testing.T) {
@@ -188,5 +189,38 @@ func TestQueryRules(t *testing.T) {
 				t.Error("the rule lacks a source or a sentence for its unknown result")
 			}
 		})
+	}
+}
+
+// The node that logged the error may be the only one without access to the repository.
+func TestSnapshotsReadable_UnknownAfterRepositoryError(t *testing.T) {
+	for kind, want := range map[serverlog.Kind]Tristate{
+		serverlog.PeerDead: Yes, serverlog.SnapshotFailed: Unknown, serverlog.RepositoryUnreadable: Unknown,
+	} {
+		s := testcapture.ReadFile(t, captureDir+"gray/three-snapshots-kept.txtar")
+		s.Live.Settings = []snapshots.Setting{{Node: 1, Key: snapshots.SettingSnapshotIntervalRecords, Value: "1000000"}}
+		e := NewEvidence(s)
+		e.LeaderStatus(0).ArchivedLSN = 1
+		s.UnresolvedErrors = []serverlog.Message{{Kind: kind}}
+		if got := e.snapshotsReadable(0); got != want {
+			t.Errorf("after an error of kind %v: got %v, want %v", kind, got, want)
+		}
+	}
+}
+
+// Restate selects a nodeset among all log servers, even those that are down. With a replication
+// across zones, one log server without a location makes that selection fail.
+func TestNextSegmentWritable_NotWithUnlocatedLogServer(t *testing.T) {
+	for isLocated, want := range map[bool]Tristate{true: Yes, false: No} {
+		s := testcapture.ReadFile(t, captureDir+"network/zones-1-whole.txtar")
+		if !isLocated {
+			s.EffectiveMetadata().Nodes.Get(1).Location = cluster.Location{}
+		}
+		e := NewEvidence(s)
+		scenario := e.Scenarios().Without(1)[0]
+		c := &scenario.components[0]
+		if got := scenario.nextSegmentWritable(c, e.logState(0)); got != want || c.canPlaceSegment != Yes {
+			t.Errorf("N1 has a location: %t. Got %v, want %v. The others suffice: %v", isLocated, got, want, c.canPlaceSegment)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 
 	"restate-lint/internal/testing/testcluster"
@@ -65,6 +66,25 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 	for id, want := range map[cluster.NodeID]bool{1: true, 2: true, 3: false} {
 		if e.hasLoggedClockOffset(id) != want {
 			t.Errorf("%v: got %t", id, !want)
+		}
+	}
+}
+
+func TestEstimateClockLead_UnknownWithoutLiveState(t *testing.T) {
+	e := &Evidence{Snapshot: new(snapshots.Snapshot)}
+	if lead, known := e.estimateClockLead(1); known || lead != 0 {
+		t.Errorf("got %v, %t", lead, known)
+	}
+}
+
+// N1 cannot connect to N2. A link to a node that is down does not count as broken.
+func TestHasBrokenLink_ConcernsBothRunningEnds(t *testing.T) {
+	for running, want := range map[Tristate][]cluster.NodeID{Yes: {1, 2}, No: nil} {
+		e := NewEvidence(readCapture(t, "network/cut-one-node-1-whole"))
+		e.connectivity[0][1], e.Node(2).Running = No, running
+		got := slices.DeleteFunc([]cluster.NodeID{1, 2, 3, 99}, func(id cluster.NodeID) bool { return !e.hasBrokenLink(id) })
+		if !slices.Equal(got, want) {
+			t.Errorf("N2 is running: %v. %v have a broken link, want %v", running, got, want)
 		}
 	}
 }

@@ -14,15 +14,11 @@ import (
 // tristateOfAnswer converts the answers of package durability.
 var tristateOfAnswer = [...]Tristate{durability.No: No, durability.Unknown: Unknown, durability.Yes: Yes}
 
-// canStartReplicaIn reports whether a replica of partition can start or catch up on a node in
-// component c: the records that it needs exist, and the snapshot repository and the log servers can
-// supply them. The result is No if the node is down. NoNode stands for any worker without a
-// partition store.
-func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partition, node cluster.NodeID) Tristate {
-	if node != NoNode && !c.contains(s.evidence.nodeIndex(node)) {
-		return No
-	}
-	start := s.evidence.Durability.Partition(partition.ID).StartOn(node)
+// canStartReplicaIn reports whether a replica of partition can start in component c, on a worker
+// without a partition store: the records that it needs exist, and the snapshot repository and the
+// log servers can supply them.
+func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partition) Tristate {
+	start := s.evidence.Durability.Partition(partition.ID).StartOn(NoNode)
 	possible := tristateOfAnswer[start.Possible]
 	if start.NeedsSnapshot {
 		possible = min(possible, s.decide(ruleReplicaNeedsRepository, s.evidence.snapshotsReadable(partition.ID)))

@@ -208,3 +208,25 @@ func TestCandidatePool_SampleDecidesLikeAllCandidates(t *testing.T) {
 		t.Errorf("only %d of %d selections are possible", possible, rounds)
 	}
 }
+
+func TestPredict_PartitionThatWasNotCapturedIsUnknown(t *testing.T) {
+	failure := NewEvidence(readCapture(t, "network/cut-one-node-1-whole")).Sweep().Without()
+	for id, want := range map[cluster.PartitionID]Tristate{0: Yes, 999: Unknown} {
+		if got := failure.Predict(PartitionWithLogPart(id)).Unanimous; got != want {
+			t.Errorf("partition %d: got %v, want %v", id, got, want)
+		}
+	}
+}
+
+// With one of three metadata servers down, the loss of either other is harmful.
+func TestHarmfulLosses_StopsAtTheLimitOfWork(t *testing.T) {
+	for work, want := range map[int]int{0: 2, maxFailureWork: 1, maxFailureWork + 1: 0} {
+		e := NewEvidence(readCapture(t, "network/cut-one-node-1-whole"))
+		failure := e.Sweep().Without(3)
+		prediction := failure.Predict(MetadataPart())
+		failure.work = work
+		if got := prediction.HarmfulLosses(failure.GroupNodes(nodeIDs(e))); len(got) != want || failure.IsExhausted() != (want < 2) {
+			t.Errorf("after %d units of work: got %v, want %d losses. Exhausted: %t", work, got, want, failure.IsExhausted())
+		}
+	}
+}
