@@ -2,13 +2,18 @@ package health_test
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 )
 
 // N1 is dead, and has the name n1.
@@ -57,5 +62,41 @@ func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
 		if got := remediation.Diagnose(s).SelfProvisioned(); got != test.want {
 			t.Errorf("%+v: got %t", test, got)
 		}
+	}
+}
+
+// N1 is the only metadata server that responds.
+func TestSummarizeNodeTable_StartsAsManyMembersAsTheQuorumLacks(t *testing.T) {
+	for members, want := range map[cluster.NodeID]string{3: "start N2 or N3 with", 4: "start N2, N3 and N4 with"} {
+		observations := make(snapshots.Observations, members)
+		for i := range observations {
+			o := &observations[i]
+			o.Target.ID, o.State, o.IsMetadataMember = cluster.NodeID(i+1), snapshots.Offline, true
+		}
+		observations[0].State = snapshots.Alive
+		if got := health.SummarizeNodeTable(observations); !strings.Contains(got, want) {
+			t.Errorf("with %d members, want %q in %q", members, want, got)
+		}
+	}
+}
+
+// The only worker is dead, so no replica reports its state. A metadata migration makes the
+// partition unavailable rather than unknown, and the capture has no log metadata.
+func TestAssess_NamesUnobservedPartitionsIfNoLogIsCaptured(t *testing.T) {
+	e := sim.NewEvidence(testcapture.ReadArchive(t, "unobserved", txtar.Parse([]byte(`-- nodes_config.json --
+{"version":1,"cluster_name":"c","nodes":[
+ [1,{"Node":{"name":"n1","address":"http://a/","current_generation":[1,1],"roles":["worker"]}}],
+ [2,{"Node":{"name":"n2","address":"http://b/","current_generation":[2,1],"roles":["admin","metadata-server"],
+  "metadata_server_config":{"metadata_server_state":"member"}}}]]}
+-- partition_table.json --
+{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":{"start":0,"end":18446744073709551615},"log_id":0}]]}
+-- sql-nodes.json --
+[{"plain_node_id":"N1","gen_node_id":"N1:1","state":"dead"},{"plain_node_id":"N2","gen_node_id":"N2:1","state":"alive"}]
+`))))
+	e.MigratingMetadata = true
+	status := health.AssessEvidence(e)
+	i := slices.IndexFunc(status.Conditions, func(c health.Condition) bool { return c.Kind == health.AvailabilityUnknown })
+	if i < 0 || status.Conditions[i].Cause != "partitions-unobserved" {
+		t.Errorf("the conditions are %+v", status.Conditions)
 	}
 }

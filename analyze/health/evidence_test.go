@@ -237,3 +237,10 @@ func TestStatus_NonObservers(t *testing.T) {
 		}
 	}
 }
+
+// A status that was decoded from a report has no evidence.
+func TestStatus_NoNonObserversWithoutEvidence(t *testing.T) {
+	if ids := new(health.Status).NonObservers(); ids != nil {
+		t.Errorf("got %v", ids)
+	}
+}

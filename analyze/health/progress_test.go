@@ -320,3 +320,30 @@ func TestAssess_RecentProgressContradictsUnwritableLog(t *testing.T) {
 		t.Errorf("%s: %s", st.Service, st.Headline)
 	}
 }
+
+func TestBootstraps_NeedNodesConfigurationOfTheSameCluster(t *testing.T) {
+	for name, edit := range map[string]func(string, []byte) []byte{
+		"":                       unedited,
+		"no nodes configuration": withoutFiles("nodes_config|sql-nodes"),
+		"two clusters": func(file string, data []byte) []byte {
+			if file == "restatectl/sql-config.json" {
+				return []byte(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"cluster-name","value":"other"}]`)
+			}
+			return data
+		},
+	} {
+		if got := health.Assess(readProgressCapture(t, "healthy", edit)).Bootstraps(); got == nil || (len(got) > 0) != (name == "") {
+			t.Errorf("%q: got %#v", name, got)
+		}
+	}
+}
+
+// withoutFiles returns an edit that removes the files whose names match pattern.
+func withoutFiles(pattern string) func(string, []byte) []byte {
+	return func(file string, data []byte) []byte {
+		if regexp.MustCompile(pattern).MatchString(file) {
+			return nil
+		}
+		return data
+	}
+}
