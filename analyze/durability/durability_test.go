@@ -204,3 +204,15 @@ func TestLogStores_SequencerWithoutItsRecordsIsDamaged(t *testing.T) {
 		t.Errorf("want N2 emptied, and N3 merely absent: %+v", stores)
 	}
 }
+
+// A capture withholds a value that may be a secret, and keeps its hash.
+func TestDestinations_WithheldValuesAreComparedByHash(t *testing.T) {
+	for hash, want := range map[uint64]durability.Destinations{7: durability.SharedDestination, 8: durability.DifferentDestinations} {
+		s := healthyGroundTruth(2, durability.Balanced, true).capture(t)
+		settings := s.Live.SettingsOf(snapshots.SettingSnapshotDestination)
+		settings[0].Value, settings[0].Hash, settings[1].Value, settings[1].Hash = "", 7, "", hash
+		if got := newModel(s).Destinations; got != want {
+			t.Errorf("with the hashes 7 and %d: got %v, want %v", hash, got, want)
+		}
+	}
+}

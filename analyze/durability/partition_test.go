@@ -142,3 +142,60 @@ func TestTrimmed_CoverageWithDifferentDestinations(t *testing.T) {
 		}
 	}
 }
+
+// N1 and N2 have replicas. Any other worker may have kept a store from an earlier placement.
+func TestTrimmed_ListsAtMostSixteenPossibleHolders(t *testing.T) {
+	s := healthyGroundTruth(20, durability.ReplicaSetOnly, false).capture(t)
+	got := newModel(s).Partition(0).Trimmed.PossibleHolders
+	if len(got) != 16 || got[0] != 3 || got[15] != 18 {
+		t.Errorf("got %v, want N3 to N18", got)
+	}
+}
+
+// The log is trimmed beyond the stores of both workers, and beyond the captured snapshot. Another
+// repository may have a newer snapshot.
+func TestVerdict_NotLostIfAnotherRepositoryMayHaveSnapshot(t *testing.T) {
+	for name, test := range map[string]struct {
+		destination string
+		endpoints   map[int]string
+		isLost      bool
+	}{
+		"shared repository": {isLost: true},
+		"other destination": {destination: "s3://other"},
+		"other endpoint":    {endpoints: map[int]string{1: "http://a", 2: "http://b"}},
+	} {
+		truth := healthyGroundTruth(2, durability.Balanced, true)
+		truth.trimPoint, truth.repositoryCaptured, truth.endpoints = 90, true, test.endpoints
+		truth.replicas = map[int]store{1: {50, 50}, 2: {50, 50}}
+		s := truth.capture(t)
+		if test.destination != "" {
+			s.Live.SettingsOf(snapshots.SettingSnapshotDestination)[1].Value = test.destination
+		}
+		if got := newModel(s).Partition(0).Verdict(); (got == durability.Lost) != test.isLost {
+			t.Errorf("%s: the verdict is %v", name, got)
+		}
+	}
+}
+
+// A local segment has the LSNs 1 to 100. It is on the node whose replica has read all of them.
+func TestStartOn_LocalSegmentIsOnTheNodeThatReadIt(t *testing.T) {
+	for name, test := range map[string]struct {
+		own, other int
+		want       durability.Answer
+	}{
+		"the node has read it": {100, 50, durability.Yes},
+		"a peer has read it":   {50, 100, durability.No},
+		"no node has read it":  {50, 99, durability.Unknown},
+	} {
+		truth := healthyGroundTruth(2, durability.NoTrimming, false)
+		truth.segments = append(truth.segments, segment{base: 101, end: 111, sequencer: 1, stored: map[int]int{1: 10, 2: 10}})
+		truth.replicas = map[int]store{1: {test.other, 0}, 2: {test.own, 0}}
+		s := truth.capture(t)
+		local := &s.Logs.Get(0).Segments[0]
+		local.Kind, local.Placement, local.Sequencer = snapshots.Local, nil, cluster.GenerationalNodeID{}
+		s.Live.Processors[1].ReplayStatus = cluster.ReplayCatchingUp
+		if got := newModel(s).Partition(0).StartOn(2).Possible; got != test.want {
+			t.Errorf("%s: got %d, want %d", name, got, test.want)
+		}
+	}
+}
