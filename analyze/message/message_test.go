@@ -163,3 +163,11 @@ func TestIsShellSafeAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestFormat_NamesAtMostEightNodesOfAComponent(t *testing.T) {
+	groups := [][]cluster.NodeID{{1, 2, 3, 4, 5, 6, 7, 8, 9}, {11, 12, 13, 14, 15, 16, 17, 18}, {20}}
+	got := message.Args{Groups: groups}.Format(nil, "{network partition}").String()
+	if want := ": [N1, N2, N3, N4, N5, N6, N7, N8, …], [N11, N12, N13, N14, N15, N16, N17, N18], [N20]."; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want the suffix %q", got, want)
+	}
+}
