@@ -129,3 +129,9 @@ func TestWrap_BreaksAtSpacesOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestCutExcerpt_OmitsWorkflowCommandThatSpansPosition(t *testing.T) {
+	if content, caret := cutExcerpt(lineAt(t, "name: ##[error]text", "[")); content != "" || caret != 0 {
+		t.Errorf("got %q with the caret at %d", content, caret)
+	}
+}

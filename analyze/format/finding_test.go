@@ -22,6 +22,7 @@ func TestCombinedTitle(t *testing.T) {
 			"Partition 0 is down: log 0 cannot be written. Also affected: partition 1"},
 		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "",
 			"Log 0, segment 1 has no copy. Also affected: log 0, segment 2"},
+		{"p0 p0", "Partition 0 has no leader|Partition 0 is frozen", "", "Partition 0 has no leader (and 1 similar finding)"},
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead. Also affected: N1"},
 	} {
 		var findings []*lint.Finding

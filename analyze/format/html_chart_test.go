@@ -113,3 +113,16 @@ func TestTimelineChart_UnknownStateIsNoOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestTimelineChart_CountsScatteredPartitionsInLabel(t *testing.T) {
+	partitions := make([]timeline.Partition, 20)
+	for i := range partitions {
+		if partitions[i].ID = cluster.PartitionID(i); i%2 == 1 && i < 16 {
+			partitions[i].Outages = []timeline.Interval{seconds(10, 20)}
+		}
+	}
+	want := []string{"8 of 20 unavailable:10-20", "12 of 20"}
+	if got := lanesOf(timeline.Timeline{Partitions: partitions}); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

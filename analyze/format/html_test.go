@@ -11,8 +11,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/timeline"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
 )
 
 func renderHTML(t testing.TB, report *analyze.Report) []byte {
@@ -85,4 +87,18 @@ func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 		assertWellFormedHTML(t, renderHTML(t, report), report)
 		assertWellFormedHTML(t, renderHTML(t, saveAndReload(t, report)), report)
 	})
+}
+
+func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
+	logs, _, err := load.ReadAll(nil, "../../snapshots/testdata/incidents/orders")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, events := range []*timeline.Timeline{nil, timeline.New(logs)} {
+		report := checkedReport(t, must(load.Open(healthyCapture)))
+		report.Captures[0].Timeline = events
+		if got := bytes.Contains(renderHTML(t, report), []byte(`<section class="timeline">`)); got != (events != nil) {
+			t.Errorf("the result has a timeline: %t, the page has a chart: %t", events != nil, got)
+		}
+	}
 }

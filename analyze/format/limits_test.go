@@ -8,7 +8,11 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/statediff"
+	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/whatif"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestJUnitFindings_CountsThoseBeyondLimit(t *testing.T) {
@@ -56,6 +60,84 @@ func TestDescribeRestatectlOutcome_DistinguishesPanicFromRefusals(t *testing.T) 
 		})
 		if word != test.word || !strings.Contains(sentence, test.sentence) {
 			t.Errorf("%+v: %s, %s", test, word, sentence)
+		}
+	}
+}
+
+func TestHTMLMap_SummaryCountsManySinglePointsOfFailure(t *testing.T) {
+	for critical, want := range map[int]string{
+		0: "too large to simulate", 6: "N5 and N6 are single points", 7: "7 nodes are single points", 8: "Every node that is up",
+	} {
+		layout := &analyze.Layout{Partitions: make([]analyze.PartitionPlacement, 1)}
+		for id := cluster.NodeID(1); id <= 8; id++ {
+			layout.Nodes = append(layout.Nodes, analyze.NodeDescription{Node: id, Class: cluster.Registered})
+			if int(id) <= critical {
+				forecast := analyze.Forecast{Nodes: []cluster.NodeID{id}}
+				forecast.Partitions = []cluster.PartitionID{0}
+				layout.Failures = append(layout.Failures, forecast)
+			}
+		}
+		if got := newHTMLMap(&analyze.Result{Layout: layout, Health: new(remediation.Diagnosis)}).Summary; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestDescribeEvent_CountsEntitiesBeyondLimit(t *testing.T) {
+	for count, want := range map[int]string{maxNamesShown: "partitions 0, 2, 4, 6, 8, 10", maxNamesShown + 1: "7 of 24 partitions"} {
+		e := &statediff.Event{Kind: "partition", TotalEntities: 24}
+		for i := range count {
+			e.Entities = append(e.Entities, &statediff.FactChange{ID: uint32(2 * i)})
+		}
+		if got, _ := describeEvent(e); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestServiceTable_CountsOlderDeploymentsBeyondLimit(t *testing.T) {
+	for _, extra := range []int{0, 3} {
+		p, older := new(page), make([]analyze.DeploymentRevision, maxMembersShown+extra)
+		p.addServiceTable(&analyze.Description{Services: []analyze.ServiceDescription{{Service: "Cart", Older: older}}})
+		got := string(renderText(p))
+		if strings.Count(got, "(revision") != maxMembersShown || strings.Contains(got, fmt.Sprint(extra, " more")) != (extra > 0) {
+			t.Errorf("%d beyond the limit:\n%s", extra, got)
+		}
+	}
+}
+
+func TestMetadataChanges_OmitsOldestBeyondLimitUnlessAllAreRequested(t *testing.T) {
+	for _, test := range []struct {
+		extra          int
+		showAll, omits bool
+	}{{0, false, false}, {1, false, true}, {1, true, false}} {
+		changes := slices.Repeat([]timeline.Event{{Title: "newer"}}, maxEventsShown+test.extra)
+		changes[0].Title = "oldest"
+		p := &page{TextOptions: TextOptions{ShowAll: test.showAll}}
+		p.addMetadataChanges(&timeline.Timeline{MetadataChanges: changes})
+		if got := string(renderText(p)); strings.Contains(got, "oldest") == test.omits || strings.Contains(got, "--all") != test.omits {
+			t.Errorf("%+v:\n%s", test, got)
+		}
+	}
+}
+
+func TestNodeRemoval_ExplainsUndeterminedClass(t *testing.T) {
+	for class, want := range map[cluster.Class]bool{cluster.Undetermined: true, cluster.Registered: false} {
+		p := new(page)
+		p.addNodeRemoval(&whatif.NodeRemoval{Node: 1, Class: class}, true)
+		if got := string(renderText(p)); strings.Contains(got, "entry in the nodes configuration is unreadable") != want {
+			t.Errorf("%v:\n%s", class, got)
+		}
+	}
+}
+
+func TestEditorPath_DoesNotPointIntoArchive(t *testing.T) {
+	for want, r := range map[string]*analyze.Result{
+		"dir/c.tar.gz":     {LocalPath: "dir/c.tar.gz", Archive: "c.tar.gz"},
+		"dir/c/nodes.json": {LocalPath: "dir/c"},
+	} {
+		if got := editorPath(r, "nodes.json"); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
@@ -100,6 +101,22 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 		if strings.Contains(got, "causes no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
 			strings.Contains(got, "--without") != test.incomplete {
 			t.Errorf("%+v:\n%s", test, got)
+		}
+	}
+}
+
+func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
+	for _, hasOneAdmin := range []bool{false, true} {
+		s := must(load.Open("../health/testdata/network/cut-one-node-1-whole.txtar"))
+		if hasOneAdmin {
+			for _, node := range []*snapshots.Node{s.Nodes.Get(2), s.Nodes.Get(3)} {
+				node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(role cluster.Role) bool { return role == cluster.RoleAdmin })
+			}
+		}
+		r := must(whatif.NewWhatIf("1", s, nil, []string{"N1"}))
+		r.Decision = whatif.Decision{Answer: whatif.Yes}
+		if got := (format.TextOptions{}).Render(format.WhatIf(r)); strings.Contains(got, "This assumes that N2 and N3 can reach") != hasOneAdmin {
+			t.Errorf("only N1 is an admin node: %t\n%s", hasOneAdmin, got)
 		}
 	}
 }
