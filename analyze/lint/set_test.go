@@ -115,3 +115,46 @@ func FuzzSet(f *testing.F) {
 		}
 	})
 }
+
+func TestSet_LogsConvertsOnlySegments(t *testing.T) {
+	segments := NewSet(SegmentUnit, Range{Log: 3, First: 7, Last: 7, Severity: Error}, Range{Log: 3, First: 9, Last: 9, Severity: Error})
+	for want, set := range map[string]Set{"log 3": segments, "logs 5-6": NewSet(LogUnit, Range{First: 5, Last: 6, Severity: Error})} {
+		if got := set.Logs().String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// The runtime panics if an iterator continues after the loop has ended.
+func TestSet_IteratorsStopWithLoop(t *testing.T) {
+	set := NewSet(LogUnit, Range{First: 1, Last: 2, Severity: Error}, Range{First: 5, Last: 5, Severity: Error})
+	for range set.Elements {
+		break
+	}
+	for range Align(set, set) {
+		break
+	}
+}
+
+func TestSubject_WithElementIsInverseOfElement(t *testing.T) {
+	for unit, element := range map[Unit]Range{
+		SegmentUnit: {Log: 2, First: 7, Last: 7}, LogUnit: {First: 7, Last: 7}, PartitionUnit: {First: 7, Last: 7},
+	} {
+		subject := Subject{}.WithElement(unit, element)
+		if gotUnit, got := subject.Element(); gotUnit != unit || got != element {
+			t.Errorf("%s %+v becomes %s", unit, element, subject.Key())
+		}
+	}
+}
+
+func TestMergeClauses_ListsItemsWithoutNodeFirst(t *testing.T) {
+	finding := func(item string, node *cluster.NodeID) *Finding {
+		return &Finding{Subject: Subject{Node: node}, Clause: Clause{Lead: "nodesets reference", Item: item}}
+	}
+	got := MergeClauses([]*Finding{
+		finding("N4", new(cluster.NodeID(4))), finding("N0", new(cluster.NodeID(0))), finding("a removed node", nil), {},
+	})
+	if want := []string{"nodesets reference a removed node, N0 and N4"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
