@@ -417,7 +417,7 @@ func TestDifference_IsOutageOnlyWhenOutageBegins(t *testing.T) {
 // The only copy of the first segment was on N3, which is gone. A new server that takes the id does
 // not bring the records back.
 func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
-	stateWith := func(version int, name, storage string) *statediff.State {
+	stateWith := func(version int, storageOfN1, name, storage string) *statediff.State {
 		const node = `[%d,{"Node":{"name":%q,"address":"http://%[2]s/","current_generation":[%[1]d,1],"roles":["log-server"],` +
 			`"log_server_config":{"storage_state":%[3]q}}}]`
 		const segment = `[%d,{"index":%d,"kind":"replicated",` +
@@ -426,14 +426,48 @@ func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
 {"version":%d,"cluster_name":"c","nodes":[%s,%s]}
 -- bifrost_config.json --
 {"version":7,"logs":[[0,{"chain":[%s,%s]}]]}
-`, version, fmt.Sprintf(node, 1, "n1", "read-write"), fmt.Sprintf(node, 3, name, storage),
+`, version, fmt.Sprintf(node, 1, "n1", storageOfN1), fmt.Sprintf(node, 3, name, storage),
 			fmt.Sprintf(segment, 1, 0, 3), fmt.Sprintf(segment, 11, 1, 1))))
 		return statediff.StateOf(invariant.Check(t, s, rules.All(), analyze.Options{}))
 	}
 	for name, want := range map[string]bool{"n3": true, "other": false} {
-		d := statediff.Compare(stateWith(5, "n3", "data-loss"), stateWith(9, name, "read-write"))
-		if got := slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Fact == "data" }); got != want {
+		d := statediff.Compare(stateWith(5, "read-write", "n3", "data-loss"), stateWith(9, "read-write", name, "read-write"))
+		if got := hasEvent(d, "data"); got != want {
 			t.Errorf("N3 returns as %s: the safety of the data changes: %t", name, got)
 		}
+	}
+	// A reused id hides neither a new data loss, nor another fact whose value happens to be "safe".
+	d := statediff.Compare(stateWith(5, "read-write", "n3", "read-write"), stateWith(9, "data-loss", "safe", "read-write"))
+	isReused := slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool { return c.Finding.Rule == "node-id-reused" })
+	if !isReused || !hasEvent(d, "data") || !hasEvent(d, "name") {
+		t.Errorf("the id is reported as reused: %t, and the events are %+v", isReused, d.Events)
+	}
+}
+
+func hasEvent(d *statediff.Difference, fact string) bool {
+	return slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Fact == fact })
+}
+
+func TestCompare_OmitsValuesOnlyIfManyTransitionsDiffer(t *testing.T) {
+	for count, want := range map[int]string{1: "keys: 0-9 → 0-8", 100: "keys changed"} {
+		before, after := make(map[string]factTexts), make(map[string]factTexts)
+		for id := range count {
+			name := fmt.Sprint("partition ", id)
+			before[name] = factTexts{"keys": fmt.Sprintf("%d-%d", 10*id, 10*id+9)}
+			after[name] = factTexts{"keys": fmt.Sprintf("%d-%d", 10*id, 10*id+8)}
+		}
+		if events := statediff.Compare(stateFromFacts(before), stateFromFacts(after)).Events; len(events) != 1 || events[0].Description != want {
+			t.Errorf("%d partitions: got %+v, want %q", count, events, want)
+		}
+	}
+}
+
+func TestStateOf_LogWithEmptyChainExistsWithoutFacts(t *testing.T) {
+	s := testcapture.ReadArchive(t, "empty", txtar.Parse([]byte(`-- bifrost_config.json --
+{"version":7,"logs":[[0,{"chain":[]}]]}
+`)))
+	state := statediff.StateOf(invariant.Check(t, s, nil, analyze.Options{}))
+	if facts, exists := state.Facts[analyze.NumberedEntity("log", cluster.LogID(0))]; !exists || len(facts) > 0 {
+		t.Errorf("got %v", state.Facts)
 	}
 }

@@ -45,7 +45,7 @@ func (d *Difference) addReusedIDs(before, after *State) {
 			d.Findings = append(d.Findings, newChange(FindingNew, after.reusedIDFinding(node, orphaned)))
 			// the later capture alone counts the new server's copies
 			d.Events = slices.DeleteFunc(d.Events, func(e Event) bool {
-				return e.Kind == healthEntity.Kind && e.Fact == "data" && e.Entities[0].After.Text == string(health.Safe)
+				return e.Fact == "data" && e.Entities[0].After.Text == string(health.Safe)
 			})
 		}
 	}
