@@ -1,11 +1,16 @@
 package timeline_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"golang.org/x/tools/txtar"
+
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverlog"
 )
 
@@ -67,5 +72,22 @@ func TestNew_FailedAppendIsOutageUnlessCompleteLogsSkipEpochs(t *testing.T) {
 		if slices.ContainsFunc(p.Outages, func(i timeline.Interval) bool { return i.To.UTC().Second() == 51 }) != test.outage {
 			t.Errorf("%+v: %+v", test, p)
 		}
+	}
+}
+
+func TestNew_CaptureNamesOnlyNodesThatLogsDoNotName(t *testing.T) {
+	capture := testcapture.ReadArchive(t, "capture", txtar.Parse([]byte(`-- nodes_config.json --
+{"version":1,"cluster_name":"c","nodes":[
+[1,{"Node":{"name":"renamed","address":"http://n1/","current_generation":[1,1],"roles":["worker"]}}],
+[2,{"Node":{"name":"second","address":"http://n2/","current_generation":[2,1],"roles":["worker"]}}]]}
+`)))
+	const died = "20 INFO restate_node::failure_detector: N%d:1 transitioned from Alive to Dead(gossip-age=11)"
+	logs := readLog(t, fmt.Sprintf(died, 2), fmt.Sprintf(died, 3), lastLine)
+	var got []string
+	for _, n := range timeline.New(logs, new(snapshots.Snapshot), capture).Nodes {
+		got = append(got, n.Name)
+	}
+	if want := []string{"n1", "second", ""}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
