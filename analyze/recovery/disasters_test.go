@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -344,6 +345,108 @@ func TestDataDir_IsNewerThan(t *testing.T) {
 	} {
 		if !pair[0].isNewerThan(&pair[1]) || pair[1].isNewerThan(&pair[0]) {
 			t.Errorf("%s: the older copy was preferred", name)
+		}
+	}
+}
+
+// Each case adds a directory with a part of the data of N1. At most one directory of a node is
+// used, and the order of the paths does not decide which.
+func TestClassifyDataDirs_SupersedesIncompleteAndOwnerlessCopies(t *testing.T) {
+	for _, test := range []struct{ dir, part, wantOwner string }{
+		{"a", metadataServerDir, "N1"},
+		{"z", metadataServerDir, "N1"},
+		{"unnamed", partitionStoreDir, ""},
+	} {
+		d := newDisasterFixture(t, "rules")
+		d.copyFromArchive("rules", "n1/"+test.part, test.dir+"/"+test.part)
+		r, _, err := d.plan("N2,N3")
+		d.must(err)
+		got := make(map[string]string)
+		for _, c := range r.DataDirs {
+			got[c.Path] = fmt.Sprint(c.Node, " ", c.Use)
+		}
+		if want := map[string]string{"n1": "N1 used", test.dir: test.wantOwner + " superseded"}; !maps.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// The empty directory of a node that stores no data is no sign of a lost disk.
+func TestClassifyDataDirs_OmitsStatelessNodes(t *testing.T) {
+	d := newDisasterFixture(t, "metadata-in-object-store")
+	d.addEmptyServer("n3")
+	_, s, err := d.plan("")
+	d.must(err)
+	for role, want := range map[cluster.Role]bool{
+		cluster.RoleAdmin: false, cluster.RoleWorker: true, cluster.RoleLogServer: true, cluster.RoleMetadataServer: true,
+	} {
+		nodeByName(s, "n3").Roles = []cluster.Role{role}
+		dirs, err := classifyDataDirs(s, os.DirFS(d.dir))
+		d.must(err)
+		if got := slices.ContainsFunc(dirs, func(c DataDir) bool { return c.Path == "n3" }); got != want {
+			t.Errorf("with the role %v, the directory is listed: %t", role, got)
+		}
+	}
+}
+
+// The operator must not mistake a cluster with registered services for an empty replacement.
+func TestNewPlan_NamesOtherClusterWithServices(t *testing.T) {
+	d := newDisasterFixture(t, "backup-of-running-node")
+	d.copyFromArchive("rules", "n1", "other")
+	r, _, err := d.plan("N2,N3")
+	d.must(err)
+	if got := r.Headline.String(); !strings.Contains(got, "other belongs to another cluster, which has its own services") ||
+		strings.Contains(got, "empty cluster") {
+		t.Error(got)
+	}
+}
+
+// The only surviving disk, of N2, has partition stores but no log records. The backup of N1 has the
+// records that follow.
+func TestNewPlan_KeepsBackupThatRecoversMore(t *testing.T) {
+	d := newDisasterFixture(t, "metadata-in-object-store")
+	d.addEmptyServer("n3")
+	d.copyFromArchive("metadata-in-object-store", "n1/db", "n3/db")
+	recoveredLSNs := func(wantSurvivors string) (sum cluster.LSN) {
+		r, _, err := d.plan("N1,N3")
+		d.must(err)
+		if got := fmt.Sprint(r.Survivors); got != wantSurvivors || len(r.Partitions) == 0 {
+			t.Fatalf("the survivors are %s, want %s: %s", got, wantSurvivors, r.Headline)
+		}
+		for _, p := range r.Partitions {
+			sum += p.RecoveredLSN
+		}
+		return sum
+	}
+	withBackup := recoveredLSNs("[N1 N2]")
+	d.remove("n1")
+	if without := recoveredLSNs("[N2]"); withBackup <= without {
+		t.Errorf("%d records are recovered with the backup, and %d without", withBackup, without)
+	}
+}
+
+// A trimmed log proves that snapshots existed. The plan gives up the partition only after the
+// operator has confirmed their loss with an empty directory.
+func TestNewPlan_RequestsSnapshotsOfTrimmedLog(t *testing.T) {
+	d := newDisasterFixture(t, "all-data-nodes-lost")
+	d.remove("snapshots/0")
+	_, s, err := d.plan("N3,N4")
+	d.must(err)
+	log := s.Logs.Get(0)
+	log.Segments = log.Segments[:1]
+	for _, test := range []struct {
+		baseLSN             cluster.LSN
+		hasDir, wantRequest bool
+	}{{cluster.OldestLSN, false, false}, {cluster.OldestLSN + 1, false, true}, {cluster.OldestLSN + 1, true, false}} {
+		log.Segments[0].BaseLSN = test.baseLSN
+		if test.hasDir {
+			d.must(os.Mkdir(filepath.Join(d.dir, "snapshots", "0"), 0o700))
+		}
+		r, err := NewPlan("", s, os.DirFS(d.dir), Request{Lost: []string{"N3", "N4"}})
+		d.must(err)
+		isRequested := strings.Contains(fmt.Sprint(r.Steps), "Copy the snapshots of partition 0 into snapshots/0")
+		if isGivenUp := len(r.Partitions) > 0 && r.Partitions[0].IsEmpty(); isRequested != test.wantRequest || isGivenUp == test.wantRequest {
+			t.Errorf("%+v: %s\n%v", test, r.Headline, r.Steps)
 		}
 	}
 }

@@ -87,3 +87,24 @@ func TestPlanCatchUp_IgnoresStoreOfFormerWorker(t *testing.T) {
 		t.Errorf("got the workers and trims %s", got)
 	}
 }
+
+// If a partition has no surviving state, a worker whose store is empty or missing does not count as
+// holding that state.
+func TestPlanCatchUp_SelectsOnlyWorkersThatAppliedRecords(t *testing.T) {
+	for name, test := range map[string]struct {
+		stores map[cluster.PartitionID]datadir.PartitionState
+		want   string
+	}{
+		"no store":    {nil, "[]"},
+		"empty store": {map[cluster.PartitionID]datadir.PartitionState{0: {}}, "[]"},
+		"one record":  {map[cluster.PartitionID]datadir.PartitionState{0: {AppliedLSN: 1}}, "[N1]"},
+	} {
+		node := &snapshots.Node{ID: 1, Roles: []cluster.Role{cluster.RoleWorker}}
+		r := &Plan{usedDirs: []*DataDir{{node: node, partitions: test.stores}}}
+		p := &seed.Partition{State: test.stores[0]}
+		r.planCatchUp(p, nil, new(durability.LogCopies))
+		if got := fmt.Sprint(p.Workers); got != test.want {
+			t.Errorf("%s: the workers are %s, want %s", name, got, test.want)
+		}
+	}
+}

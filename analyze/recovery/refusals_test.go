@@ -3,13 +3,19 @@ package recovery
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/repository"
 )
@@ -128,5 +134,80 @@ func TestFillStoreStep_EstimatesDurationFromOneMinute(t *testing.T) {
 	long := fillStoreStep(Action{Writes: 60 * writesPerSecond}, "d", "s", "")
 	if strings.Contains(short.Do.String(), "minute") || !strings.Contains(long.Do.String(), "1 minute") {
 		t.Errorf("got %q and %q", short.Do, long.Do)
+	}
+}
+
+// A failingFS returns err for each file that matches pattern. Stat still succeeds.
+type failingFS struct {
+	fs.FS
+	pattern string
+	err     error
+}
+
+func (f failingFS) Open(name string) (fs.File, error) {
+	if matches, _ := path.Match(f.pattern, name); matches {
+		return nil, f.err
+	}
+	return f.FS.Open(name)
+}
+
+func (f failingFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(f.FS, name) }
+
+// The operator is asked for a better copy of a damaged input, but must keep an input that is only
+// unsupported.
+func TestNewPlan_DistinguishesUnsupportedFromDamagedInput(t *testing.T) {
+	for _, test := range []struct {
+		disaster, pattern string
+		lost              []string
+		wantIfDamaged     string
+	}{
+		{"rules", "n1/log-store/*", []string{"N2", "N3"}, "Copy the complete log-store directory of N1"},
+		{"idle-partitions-without-snapshot", "snapshots/3/*/*.sst", nil, "without a complete copy of the latest snapshot of partition 3"},
+	} {
+		d := newDisasterFixture(t, test.disaster)
+		_, s, err := d.plan(strings.Join(test.lost, ","))
+		d.must(err)
+		_, err = NewPlan("", s, failingFS{os.DirFS(d.dir), test.pattern, errors.ErrUnsupported}, Request{Lost: test.lost})
+		if !errors.Is(err, ErrNoRecovery) || !strings.Contains(err.Error(), "keep all copies as they are") {
+			t.Errorf("%s is unsupported: %v", test.pattern, err)
+		}
+		r, err := NewPlan("", s, failingFS{os.DirFS(d.dir), test.pattern, fs.ErrNotExist}, Request{Lost: test.lost})
+		output := fmt.Sprint(err)
+		if err == nil {
+			output = fmt.Sprint(r.Steps)
+		}
+		if !strings.Contains(output, test.wantIfDamaged) {
+			t.Errorf("%s is damaged: %s", test.pattern, output)
+		}
+	}
+}
+
+func TestPartitionTable_NeedsTableOrSnapshot(t *testing.T) {
+	if _, err := (&Plan{capture: new(snapshots.Snapshot)}).partitionTable(); !errors.Is(err, ErrNoRecovery) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestPlanActions_RegistersServicesOnlyIfRegistryIsLost(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*Plan)
+		want   bool
+	}{
+		"lost":            {func(*Plan) {}, true},
+		"recovered":       {func(r *Plan) { r.schemaRegistry = new(seed.Document) }, false},
+		"in reused store": {func(r *Plan) { r.reuseStore = true }, false},
+		"never created": {func(r *Plan) {
+			r.capture.Gaps = []documents.Gap{{Kind: documents.SchemaRegistry, KeyNotFound: true}}
+		}, false},
+	} {
+		onN1 := seed.Placement{Nodes: []cluster.NodeID{1}}
+		r := &Plan{capture: new(snapshots.Snapshot), logServers: onN1, workers: onN1}
+		test.change(r)
+		got := slices.ContainsFunc(r.planActions(Request{}), func(a Action) bool {
+			return a.Kind == RegisterServices && strings.HasPrefix(r.describeAction(a, Request{}).Command.String(), "restate deployments register")
+		})
+		if got != test.want {
+			t.Errorf("%s: the plan registers the services: %t", name, got)
+		}
 	}
 }
