@@ -198,8 +198,8 @@ func (e *evaluator) checkOptionVariables() {
 		e.reportUnknown(upgradeBlockedID, found, &gate{
 			id:      "option-value-unknown",
 			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.", text.Untrusted(name)),
-			needs: remediation.Needs{{Action: remediation.Recapture, Do: message.New("Add a .env file with the value of {} to the capture, or unset the variable.",
-				variable.String())}},
+			needs: remediation.Needs{{Action: remediation.Recapture, Do: message.New("Copy the compose file or Kubernetes manifest that sets {} "+
+				"into the capture's config directory, or unset the variable.", variable.String())}},
 		})
 	}
 }

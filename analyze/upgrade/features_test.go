@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 )
@@ -274,6 +275,89 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 		}
 		if report.Verdict != c.want || c.reason != "" && !slices.Contains(reasons, c.reason) {
 			t.Errorf("%s: %s because of %q, want %s because of %q", name, report.Verdict, reasons, c.want, c.reason)
+		}
+	}
+}
+
+// The table config exists since Restate 1.7, so its query must fail on older releases.
+func TestIsFailedEvidence_IgnoresConfigTableOfOldReleases(t *testing.T) {
+	for _, c := range []struct {
+		kind   documents.Kind
+		newest string
+		want   bool
+	}{{documents.LiveConfig, "1.6.2", false}, {documents.LiveConfig, "1.7.0", true}, {documents.LiveProcessors, "1.6.2", true}} {
+		e := &evaluator{Snapshot: snapshotOf(t, singleNodeFiles(c.newest)), newest: mustParseTarget(t, c.newest)}
+		if got := e.isFailedEvidence(documents.Gap{Kind: c.kind, Cause: documents.FailedRequest}); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
+// Without a replica set in the epoch metadata, the replication determines how many rows a partition
+// must have.
+func TestUnreportedReplicas_CountsRowsWithoutReplicaSet(t *testing.T) {
+	for _, isTooFew := range []bool{false, true} {
+		s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
+		s.Epoch(0).Current = nil
+		s.Partitions.Replication.Node = uint8(len(s.Live.ProcessorsOf(0)))
+		if isTooFew {
+			s.Partitions.Replication.Node++
+		}
+		report, err := Evaluate("test", s, nil, Request{To: compat.Release(8, 1)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := slices.ContainsFunc(report.Unknown, func(r Reason) bool {
+			return strings.HasSuffix(r.Observed, "fewer rows than replicas for partition 0")
+		}); got != isTooFew {
+			t.Errorf("with replication %v: %+v", s.Partitions.Replication, report.Unknown)
+		}
+	}
+}
+
+// A variable overrides restate.toml, so only a captured environment shows the value of the option.
+// The step must ask for a file that is read as part of a capture, which a lone .env file is not.
+func TestEvaluate_VariableValueIsKnownOnlyFromEnvironment(t *testing.T) {
+	const variable = "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES"
+	const compose = "services:\n  n1:\n    image: restatedev/restate:1.6.2\n    environment:\n      RESTATE_CLUSTER_NAME: c\n"
+	for _, c := range []struct {
+		file, content string
+		want          Verdict
+	}{
+		{"config/compose.yaml", compose + "      " + variable + ": \"false\"\n", VerdictGo},
+		{"config/compose.yaml", compose, VerdictUnknown},
+		{"restate.toml", "cluster-name = \"c\"\nexperimental-enable-vqueues = false\n", VerdictUnknown},
+	} {
+		files := singleNodeFiles("1.6.2")
+		files["env-names.txt"], files[c.file] = variable+"\n", c.content
+		report := mustEvaluate(t, files, "1.7", "")
+		if unknown := reasonIDs(report.Unknown); report.Verdict != c.want ||
+			slices.Contains(unknown, "option-value-unknown") != (c.want == VerdictUnknown) {
+			t.Errorf("%+v: %s because of %q", c, report.Verdict, unknown)
+		}
+		if steps := stepsText(report); c.want == VerdictUnknown && !strings.Contains(steps, "Copy the compose file") {
+			t.Errorf("%+v: the steps are\n%s", c, steps)
+		}
+	}
+}
+
+// A rollback past an option that only a measurement permits is not proven for every workload.
+func TestRollback_MeasuredOptionNeedsOwnTest(t *testing.T) {
+	for _, c := range []struct {
+		option, back string
+		want         bool
+	}{
+		{"invoker-yield", "1.6.2", true},
+		{"invoker-yield", "1.7.4", false}, // the target has the option
+	} {
+		files := singleNodeFiles("1.7.12")
+		files["restate.toml"] = "cluster-name = \"c\"\nexperimental-enable-" + c.option + " = true\n"
+		report := mustEvaluate(t, files, "", c.back)
+		got := slices.ContainsFunc(report.Undecided, func(r Reason) bool {
+			return strings.Contains(r.Missing, "your own workload") && strings.Contains(r.Message, c.option)
+		})
+		if got != c.want || report.Verdict != VerdictGo {
+			t.Errorf("%+v: %s, undecided is %+v", c, report.Verdict, report.Undecided)
 		}
 	}
 }

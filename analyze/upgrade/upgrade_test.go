@@ -12,6 +12,8 @@ import (
 	"github.com/sebdah/goldie/v2"
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/invariant"
@@ -599,4 +601,70 @@ func FuzzEvaluate(f *testing.F) {
 			_, _ = Evaluate("test", s, rules.All(), request)
 		}
 	})
+}
+
+// The operator can declare what the capture does not show. A declaration applies only to the gate
+// that it names.
+func TestRollback_DeclarationTriggersItsGate(t *testing.T) {
+	s := snapshotOf(t, singleNodeFiles("1.7.12"))
+	for declared, want := range map[string][]string{"multi-db-layout": {"multi-db-layout"}, "kafka-clusters": nil, NoFeature: nil} {
+		report, err := Evaluate("test", s, nil, Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{declared}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := reasonIDs(report.Blockers); !slices.Equal(got, want) {
+			t.Errorf("--uses %s: the blockers are %q, want %q", declared, got, want)
+		}
+		if warns := slices.Contains(reasonIDs(report.Warnings), "kafka-clusters"); warns != (declared == "kafka-clusters") {
+			t.Errorf("--uses %s: the warnings are %q", declared, reasonIDs(report.Warnings))
+		}
+	}
+}
+
+func TestEvaluate_ListsOnlyCrashedRules(t *testing.T) {
+	checks := []*lint.Rule{
+		{ID: "crashes", Severity: lint.Error, Run: func(*lint.Pass) { panic("out of range") }},
+		{ID: "passes", Severity: lint.Error, Run: func(*lint.Pass) {}},
+	}
+	report, err := Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), checks, Request{To: compat.Release(8, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := report.CrashedRules; len(got) != 1 || !strings.HasPrefix(got[0], "crashes: ") || !strings.Contains(got[0], "out of range") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
+	s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
+	for _, isIncomplete := range []bool{false, true} {
+		e := &evaluator{Snapshot: s, status: remediation.Diagnose(s), nodes: registeredNodes(s), report: new(Report)}
+		e.status.RedundancyIncomplete = isIncomplete
+		e.checkClusterStatus()
+		warns := slices.ContainsFunc(e.report.Warnings, func(r Reason) bool { return strings.Contains(r.Message, "too large to simulate") })
+		if warns != isIncomplete || len(e.report.Blockers) > 0 {
+			t.Errorf("the simulation is incomplete: %t, got %+v", isIncomplete, e.report)
+		}
+	}
+}
+
+// An error that follows from a harmless cause makes a restart unsafe. A warning does not, unless it
+// is about a replica that does not start.
+func TestIsWeakness_ConsidersEffects(t *testing.T) {
+	onNode := lint.Subject{Node: new(cluster.NodeID)}
+	for name, c := range map[string]struct {
+		effect lint.Finding
+		want   bool
+	}{
+		"unsafe error":   {lint.Finding{Severity: lint.Error}, false},
+		"safe error":     {lint.Finding{Severity: lint.Error, IsRestartSafe: true}, true},
+		"unsafe warning": {lint.Finding{Severity: lint.Warning, Subject: onNode}, true},
+		"stuck replica":  {lint.Finding{Severity: lint.Warning, IsRestartSafe: true, Rule: "replica-not-ready", Subject: onNode}, false},
+		"no node named":  {lint.Finding{Severity: lint.Warning, Rule: "replica-not-ready"}, true},
+	} {
+		p := &analyze.Problem{Causes: []*lint.Finding{{IsRestartSafe: true}}, Effects: []*lint.Finding{&c.effect}}
+		if got := isWeakness(p); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
 }
