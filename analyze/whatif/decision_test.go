@@ -14,6 +14,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
@@ -68,5 +69,28 @@ func TestRemoval_IsNotSafeWithDoubtfulEvidence(t *testing.T) {
 	got, err := whatif.NewRemovalReport("", s, []string{"N4"})
 	if err != nil || got.Nodes[0].Verdict == whatif.RemovalSafe || !strings.Contains(fmt.Sprint(got.Undecided), "two clusters") {
 		t.Errorf("documents of two clusters: %+v, %v", got, err)
+	}
+}
+
+// An unreadable file may define the servers that seem to be dropped.
+func TestNewScaleDownReport_UnreadableFileDropsNoNode(t *testing.T) {
+	const compose = `services:
+  n1: {image: "restatedev/restate:1.7.12", environment: {RESTATE_NODE_NAME: n1}}
+  n2: {image: "restatedev/restate:1.7.12", environment: {RESTATE_NODE_NAME: n2}}
+`
+	for isDamaged, wantDropped := range map[bool][]cluster.NodeID{false: {3}, true: {}} {
+		manifest, err := load.Read("compose", fstest.MapFS{"compose.yaml": {Data: []byte(compose)}}, "compose.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		manifest.Gaps = append(manifest.Gaps, documents.Gap{Source: ".env", Damaged: isDamaged})
+		got, err := whatif.NewScaleDownReport("", smallCluster().snapshot(t), manifest)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(got.Manifest.Dropped, wantDropped) || len(got.Nodes) != len(wantDropped) ||
+			strings.Contains(got.Manifest.Unknown, "unreadable") != isDamaged {
+			t.Errorf("a file is damaged: %t, got %+v", isDamaged, got.Manifest)
+		}
 	}
 }

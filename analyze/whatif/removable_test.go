@@ -906,3 +906,36 @@ func TestRemoval_JointPlanIncludesRemovedNodes(t *testing.T) {
 		t.Errorf("the drain, the reconfiguration and the next check apply to %q, want %q", got, want)
 	}
 }
+
+// restatectl looks up each loglet by the id that its log and segment index imply, and panics if the
+// loglet has another id. It skips the logs for a disabled log server.
+func TestRemoval_PredictsPanicOnNonstandardLogletID(t *testing.T) {
+	for storage, want := range map[string]whatif.RestatectlReason{
+		"read-only": whatif.ReasonRestatectlPanics, "disabled": whatif.ReasonStorageDisabled,
+	} {
+		m := drainedCluster()
+		m.nodes[3].storage = storage
+		s := m.snapshot(t)
+		s.Logs.Get(0).Segments[0].Loglet = cluster.NewLogletID(0, 9)
+		if got := removalOf(t, s, 4).Restatectl; got.Reason != want || *got.Accepts != (want == whatif.ReasonStorageDisabled) {
+			t.Errorf("%s: got %+v", storage, got)
+		}
+	}
+}
+
+// The remaining log servers span enough zones, but Restate spreads a nodeset only over regions and
+// may omit the only node of zone eu.b.
+func TestRemoval_BlockedIfNodesetMaySpanTooFewZones(t *testing.T) {
+	m := drainedCluster()
+	m.logReplication = "{region: 2, zone: 3}"
+	for i, location := range []string{"eu.a", "eu.a", "eu.a", "us.a", "us.a", "us.a"} {
+		m.nodes = append(m.nodes, syntheticNode{
+			id: uint32(5 + i), storage: "read-write", worker: "active", metadata: "standby", location: location, roles: []string{"log-server"},
+		})
+	}
+	removal := removalOf(t, m.snapshot(t), 4)
+	if !slices.Equal(blockerSummaries(removal), []string{"log-capacity"}) ||
+		!strings.Contains(fmt.Sprint(removal.Blockers), "may select the remaining read-write log servers from too few zones") {
+		t.Errorf("got %+v", removal.Blockers)
+	}
+}

@@ -282,3 +282,24 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 		}
 	}
 }
+
+// With one node in each zone, a nodeset for five zones survives the loss of four zones. Above 12
+// zones, at most three failures are tried.
+func TestReplication_LimitsZoneFailuresTriedAboveTwelveZones(t *testing.T) {
+	for zones, want := range map[int]int{12: 4, 13: 3} {
+		m := smallCluster()
+		template := m.nodes[0]
+		m.nodes = nil
+		for i := range zones {
+			template.id, template.location = uint32(i+1), "eu."+string(rune('a'+i))
+			m.nodes = append(m.nodes, template)
+		}
+		report, err := whatif.NewReplicationReport("", m.snapshot(t), cluster.Replication{Zone: 5}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := report.Logs.Tolerance.Zones.Sealing; got != want || report.Logs.Size != zones {
+			t.Errorf("%d zones: a nodeset of %d can be sealed without %d zones, want %d", zones, report.Logs.Size, got, want)
+		}
+	}
+}
