@@ -269,6 +269,21 @@ func TestParse_RejectsMalformedFiles(t *testing.T) {
 	}
 }
 
+// The YAML library panics if a tagged scalar stands in place of a list.
+func TestParse_ReportsLibraryPanicAsInvalidYAML(t *testing.T) {
+	if _, err := config.Parse("f", []byte("version: 1\nprofiles: !!str x\n")); err == nil || err.Error() != "f: is not valid YAML" {
+		t.Errorf("got %v", err)
+	}
+}
+
+// Each entry is valid on its own, so only decoding the whole document reveals the duplicate.
+func TestParse_RejectsKeyRepeatedByMerge(t *testing.T) {
+	_, err := config.Parse("f", []byte("version: 1\n<<: {version: 1}\n"))
+	if err == nil || !strings.HasSuffix(err.Error(), `: duplicate key "version"`) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(fullConfig))
 	f.Add(config.StarterFile)

@@ -63,6 +63,17 @@ func TestFind_RejectsLookalikes(t *testing.T) {
 	}
 }
 
+// A directory that cannot be searched may hold a configuration file that overrides its parent's.
+func TestFind_StopsAtUnsearchableDirectory(t *testing.T) {
+	root := makeTree(t, ".restate-lint.yaml")
+	if err := os.Symlink("loop", filepath.Join(root, "loop")); err != nil {
+		t.Skip(err)
+	}
+	if got, err := config.Find(filepath.Join(root, "loop")); got != "" || err == nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestRead(t *testing.T) {
 	root := makeTree(t, "a.yaml", "b/")
 	if file, err := config.Read(filepath.Join(root, "a.yaml"), "a.yaml"); err != nil || file.Name != "a.yaml" {

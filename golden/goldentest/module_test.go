@@ -31,7 +31,9 @@ func TestRun_FromSeparateModule(t *testing.T) {
 			env.Setenv("CAPTURES", filepath.Join(root, "snapshots", "testdata", "captures"))
 			return nil
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"restate-lint": runProgram, "copy-metadata": copyMetadata},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"restate-lint": runProgram, "copy-metadata": copyMetadata, "delete-text": deleteText,
+		},
 	})
 }
 
@@ -97,4 +99,11 @@ func copyMetadata(ts *testscript.TestScript, _ bool, arguments []string) {
 		content := ts.ReadFile(filepath.Join(ts.Getenv("CAPTURES"), arguments[0], "metadata", name))
 		ts.Check(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 	}
+}
+
+// deleteText implements the script command "delete-text FILE TEXT". It deletes the first occurrence
+// of TEXT from FILE.
+func deleteText(ts *testscript.TestScript, _ bool, arguments []string) {
+	content := strings.Replace(ts.ReadFile(arguments[0]), arguments[1], "", 1)
+	ts.Check(os.WriteFile(ts.MkAbs(arguments[0]), []byte(content), 0o600))
 }

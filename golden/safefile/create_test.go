@@ -1,6 +1,7 @@
 package safefile
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -37,5 +38,58 @@ func TestCreate_ReadersSeeOldOrCompleteContent(t *testing.T) {
 	assertContent("new")
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
 		t.Errorf("temporary files remain: %v, %v", entries, err)
+	}
+}
+
+// existingFile returns the path of a file with the content "previous" and the given mode, alone in
+// a temporary directory.
+func existingFile(t *testing.T, mode os.FileMode) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "report")
+	if err := errors.Join(os.WriteFile(name, []byte("previous"), mode), os.Chmod(name, mode)); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+// A rename would replace a read-only file, because it needs only a writable directory.
+func TestWritePath_RefusesReadOnlyFile(t *testing.T) {
+	name := existingFile(t, 0o400)
+	if err := WritePath(name, []byte("new"), 0o600); !errors.Is(err, errReadOnly) {
+		t.Errorf("got %v", err)
+	}
+	if got, err := os.ReadFile(name); string(got) != "previous" {
+		t.Errorf("content %q, error %v", got, err)
+	}
+}
+
+func TestWritePath_KeepsModeOfExistingFile(t *testing.T) {
+	name := existingFile(t, 0o640)
+	if err := WritePath(name, []byte("new"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(name); err != nil || info.Mode() != 0o640 {
+		t.Errorf("got %+v, %v", info, err)
+	}
+}
+
+func TestWritePath_WritesInPlaceInReadOnlyDirectory(t *testing.T) {
+	if os.Geteuid() <= 0 {
+		t.Skip("the mode of a directory restricts neither root nor Windows")
+	}
+	name := existingFile(t, 0o600)
+	dir := filepath.Dir(name)
+	if err := os.Chmod(dir, 0o500); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
+	if err := WritePath(name, []byte("new"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(name); string(got) != "new" {
+		t.Errorf("content %q, error %v", got, err)
+	}
+	if err := WritePath(filepath.Join(dir, "other"), nil, 0o600); !errors.Is(err, os.ErrPermission) {
+		t.Errorf("a new file: got %v", err)
 	}
 }

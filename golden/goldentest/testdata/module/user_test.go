@@ -21,3 +21,25 @@ func TestCustomRule(t *testing.T) {
 func TestInvalidRuleID(t *testing.T) {
 	goldentest.Options{Rules: []*lint.Rule{{ID: "node-dead", Severity: lint.Note}}}.Run(t, "captures/...")
 }
+
+func TestNoPaths(t *testing.T) {
+	goldentest.Run(t)
+}
+
+func TestMissingSeverity(t *testing.T) {
+	goldentest.Options{Rules: []*lint.Rule{{ID: "custom-a"}}}.Run(t, "captures/...")
+}
+
+func TestDuplicateRuleID(t *testing.T) {
+	rule := &lint.Rule{ID: "custom-a", Severity: lint.Note}
+	goldentest.Options{Rules: []*lint.Rule{rule, rule}}.Run(t, "captures/...")
+}
+
+func TestCrashingRule(t *testing.T) {
+	rule := &lint.Rule{ID: "custom-crash", Severity: lint.Note, Run: func(*lint.Pass) { panic("a bug") }}
+	goldentest.Options{Rules: []*lint.Rule{rule}}.Run(t, "captures/...")
+}
+
+func TestFailOnAddedFacts(t *testing.T) {
+	goldentest.Options{FailOnAddedFacts: true}.Run(t, "captures/...")
+}
