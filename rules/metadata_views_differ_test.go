@@ -35,3 +35,22 @@ func TestKeysChangedAfter_IncludesDeletions(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// The stored log has the segments 0 and 1. Only a segment that the cached copy lacks, and that has
+// too many records to be new, shows that the log metadata changed before the capture.
+func TestMayHaveChangedDuringCapture_LogsUnlessUncachedSegmentIsOld(t *testing.T) {
+	const path = "testdata/log-records-lost/end-of-segment.txtar"
+	for _, test := range []struct {
+		cachedSegments int
+		localTail      snapshots.LogletOffset
+		want           bool
+	}{{1, maxRecordsOfNewSegment, true}, {1, maxRecordsOfNewSegment + 1, false}, {2, maxRecordsOfNewSegment + 1, true}} {
+		s, cached := testcapture.ReadFile(t, path), testcapture.ReadFile(t, path).Logs
+		cached.Get(0).Segments = cached.Get(0).Segments[:test.cachedSegments]
+		s.Manifest, s.Live.CachedMetadata.Logs = &snapshots.Manifest{CapturedAt: time.Unix(1, 0)}, cached
+		s.Live.Loglets = []snapshots.LogletWorker{{Loglet: s.Logs.Get(0).Tail().Loglet, LocalTail: test.localTail}}
+		if got := mayHaveChangedDuringCapture(s, documents.BifrostConfig); got != test.want {
+			t.Errorf("%+v: got %t", test, got)
+		}
+	}
+}

@@ -187,16 +187,13 @@ func isPartitionReplicationUnsatisfiable(pass *lint.Pass, table *snapshots.Parti
 }
 
 // formatDomains counts and names the zones or regions of the nodes, as in "2 zones (eu.a and
-// eu.b)".
+// eu.b)". At least one node must have a location at that scope.
 func formatDomains(nodes []*snapshots.Node, scope cluster.Scope) string {
 	var names []string
 	for _, node := range nodes {
 		if domain, ok := node.Location.Domain(scope); ok {
 			names = append(names, domain.String())
 		}
-	}
-	if len(names) == 0 {
-		return "no " + scope.String()
 	}
 	names = sortedUnion(names)
 	return wording.Count(len(names), scope.String()) + " (" + wording.JoinAnd(names) + ")"

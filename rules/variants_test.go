@@ -1,6 +1,7 @@
 package rules_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/serverlog"
 )
@@ -196,6 +198,234 @@ func TestSnapshotUnusable_DistinguishesFailedReadFromFailedWrite(t *testing.T) {
 		got := changedFindings(t, "snapshot-unusable", "partition-not-working/all-work", logged(serverlog.Message{Kind: kind}))
 		if len(got) != 1 || !hasText(got, want) {
 			t.Errorf("want %q: %+v", want, got)
+		}
+	}
+}
+
+// onlyNeed returns the single need of the single finding, and fails the test if there are others.
+func onlyNeed(t *testing.T, findings []lint.Finding) lint.Need {
+	t.Helper()
+	if len(findings) != 1 || len(findings[0].Needs) != 1 {
+		t.Fatalf("want one finding with one need: %+v", findings)
+	}
+	return findings[0].Needs[0]
+}
+
+// findingsWithFiles is like variantFindings, but adds or replaces whole files.
+func findingsWithFiles(t *testing.T, rule, name string, contents map[string]string) []lint.Finding {
+	t.Helper()
+	files := maps.Clone(findCase(t, name).files)
+	for file, content := range contents {
+		files[file] = &fstest.MapFile{Data: []byte(content)}
+	}
+	result, _ := runRule(t, rules.Find(rule), files, cluster.Release{}, nil)
+	return result.Findings
+}
+
+// Restate 1.7.3 removed `restatectl partitions reconfigure`, and adds missing replicas by itself.
+func TestReplicationDrift_AdvisesReconfigureOnlyBefore173(t *testing.T) {
+	for release, want := range map[string]remediation.ActionID{
+		"1.7.2": remediation.ReconfigurePartitions, "1.7.3": remediation.CaptureAgain, "1.8.1": remediation.CaptureAgain,
+	} {
+		got := onlyNeed(t, variantFindings(t, "replication-drift/fewer-replicas", `"roles"`, `"binary_version":"`+release+`","roles"`))
+		if got.Action != want || want == remediation.ReconfigurePartitions && !slices.Equal(got.Args.Partitions, []cluster.PartitionID{0, 2}) {
+			t.Errorf("Restate %s: got %+v, want %s", release, got, want)
+		}
+	}
+}
+
+// nodesConfig returns a nodes configuration with a worker and read-write log server for each
+// element of nodes. An element is a worker state, optionally followed by a space and a location.
+func nodesConfig(nodes ...string) string {
+	var entries []string
+	for i, node := range nodes {
+		state, location, _ := strings.Cut(node, " ")
+		entries = append(entries, fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","address":"http://n%[1]d:5122/",`+
+			`"current_generation":[%[1]d,1],"roles":["worker","log-server"],"location":%q,`+
+			`"log_server_config":{"storage_state":"read-write"},"worker_config":{"worker_state":%q}}}]`, i+1, location, state))
+	}
+	return `{"version":5,"cluster_name":"c","nodes":[` + strings.Join(entries, ",") + "]}"
+}
+
+// logsConfig returns log metadata without logs and with the given default replication.
+func logsConfig(replication string) string {
+	return `{"version":7,"config":{"default_provider":{"replicated":{"replication_property":"` + replication + `"}}},"logs":[]}`
+}
+
+// The partition replication is 3 in every case.
+func TestReplicationUnsatisfiable_ReactivatesThenLowersThenAddsWorker(t *testing.T) {
+	for _, test := range []struct {
+		workers string
+		action  remediation.ActionID
+		nodes   []cluster.NodeID
+		copies  int
+	}{
+		{"active disabled draining", remediation.ReactivateWorker, []cluster.NodeID{2, 3}, 0},
+		{"active active draining", remediation.ReactivateWorker, []cluster.NodeID{3}, 0},
+		{"active active", remediation.LowerPartitionReplication, nil, 2},
+		{"active", remediation.LowerPartitionReplication, nil, 1},
+		{"active draining", remediation.AddWorker, nil, 0},
+	} {
+		got := onlyNeed(t, findingsWithFiles(t, "replication-unsatisfiable", "replication-unsatisfiable/workers-are-drained",
+			map[string]string{"nodes_config.json": nodesConfig(strings.Fields(test.workers)...), "bifrost_config.json": logsConfig("{node: 1}")}))
+		if got.Action != test.action || !slices.Equal(got.Args.Nodes, test.nodes) || got.Args.Replication.Copies() != test.copies {
+			t.Errorf("%s: got %+v", test.workers, got)
+		}
+	}
+}
+
+// logReplicationFindings returns the findings of replication-unsatisfiable for the given default
+// log replication, and log servers at the given locations.
+func logReplicationFindings(t *testing.T, replication string, locations ...string) []lint.Finding {
+	t.Helper()
+	var nodes []string
+	for _, location := range locations {
+		nodes = append(nodes, "active "+location)
+	}
+	return findingsWithFiles(t, "replication-unsatisfiable", "replication-unsatisfiable/log-server-without-a-zone",
+		map[string]string{"nodes_config.json": nodesConfig(nodes...), "bifrost_config.json": logsConfig(replication)})
+}
+
+func TestReplicationUnsatisfiable_DrainsServerWithoutZoneOnlyIfOthersSuffice(t *testing.T) {
+	for replication, want := range map[string]remediation.ActionID{
+		"{zone: 2}": remediation.DrainUnlocatedServers, "{node: 3, zone: 2}": remediation.RestartWithChange,
+	} {
+		got := onlyNeed(t, logReplicationFindings(t, replication, "eu.a", "eu.b", ""))
+		if got.Action != want || !slices.Equal(got.Args.Nodes, []cluster.NodeID{3}) {
+			t.Errorf("%s: got %+v, want %s for N3", replication, got, want)
+		}
+	}
+}
+
+func TestReplicationUnsatisfiable_DropsZonesFromReplicationThatMayBeRejected(t *testing.T) {
+	for _, test := range []struct {
+		replication, locations, zones string
+		want                          cluster.Replication
+	}{
+		{"{zone: 3, region: 2}", "eu.a eu.a eu.a eu.a eu.b us.a us.a us.a us.a", "3 zones (eu.a, eu.b and us.a)", cluster.Replication{Node: 3, Region: 2}},
+		// {zone: 2} would be unsatisfiable, because some log servers have no zone.
+		{"{zone: 2, region: 1}", "eu.a eu eu eu eu.b", "2 zones (eu.a and eu.b)", cluster.Replication{Node: 2, Region: 1}},
+	} {
+		findings := logReplicationFindings(t, test.replication, strings.Fields(test.locations)...)
+		got := onlyNeed(t, findings)
+		if got.Action != remediation.LowerLogReplication || got.Args.Replication != test.want ||
+			findings[0].Severity != lint.Warning || !hasText(findings, test.zones) {
+			t.Errorf("%s: got %+v", test.replication, findings)
+		}
+	}
+}
+
+// A node that provisioned its own cluster lacks peers. Lowering the replication would hide that.
+func TestReplicationUnsatisfiable_IgnoresSelfProvisionedNode(t *testing.T) {
+	for autoProvision, want := range map[string]int{"true": 0, "false": 1} {
+		got := findingsWithFiles(t, "replication-unsatisfiable", "replication-unsatisfiable/workers-are-drained", map[string]string{
+			"nodes_config.json": nodesConfig("active"), "bifrost_config.json": logsConfig("{node: 1}"),
+			"sql-config.json": fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
+				{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"http://n2:5122/\"]"}]`,
+				autoProvision, snapshots.SettingMetadataAddresses),
+		})
+		if len(got) != want {
+			t.Errorf("auto-provision = %s: %+v", autoProvision, got)
+		}
+	}
+}
+
+func TestLogRecordsLost_ReportsNothingFromTwoClusters(t *testing.T) {
+	for name, want := range map[string]int{"c": 1, "another": 0} {
+		got := findingsWithFiles(t, "log-records-lost", "log-records-lost/ahead-of-log", map[string]string{
+			"sql-config.json": `[{"plain_node_id":"N2","gen_node_id":"N2:1","key":"cluster-name","value":"` + name + `"}]`,
+		})
+		if len(got) != want {
+			t.Errorf("N2 belongs to the cluster %s: %+v", name, got)
+		}
+	}
+}
+
+// N4 is unused and was started once. N5, which registered later, was started three times.
+func TestGhostNode_UnknownGenerationIsNoEvidence(t *testing.T) {
+	for id, want := range map[cluster.NodeID]int{3: 1, 4: 0} {
+		got := changedFindings(t, "ghost-node", "ghost-node/seldom-started", func(s *snapshots.Snapshot) {
+			s.Nodes.Get(id).Generation.Generation = 0
+		})
+		if len(got) != want {
+			t.Errorf("the generation of %v is unknown: %+v", id, got)
+		}
+	}
+}
+
+// N3 is down, and N1 is running.
+func TestRoleStateMismatch_RestartCannotBringBackDisabledLogServer(t *testing.T) {
+	for id, want := range map[cluster.NodeID]string{1: "cannot restart", 3: "cannot be brought back"} {
+		got := changedFindings(t, "role-state-mismatch", "node-dead/one-of-three-down", func(s *snapshots.Snapshot) {
+			s.Nodes.Get(id).StorageState = cluster.StorageDisabled
+		})
+		if len(got) != 1 || !hasText(got, want) {
+			t.Errorf("%v: want %q: %+v", id, want, got)
+		}
+	}
+}
+
+// N1 runs with a shutdown-timeout of 5m, and N2 with 1m.
+func TestSettingNotApplied_UnnamedFileMayBelongToNodeWithItsValue(t *testing.T) {
+	for file, want := range map[string]int{
+		`shutdown-timeout = "5m"`: 0, `shutdown-timeout = "9m"`: 2, "node-name = \"n2\"\nshutdown-timeout = \"5m\"": 1,
+	} {
+		got := findingsWithFiles(t, "setting-not-applied", "setting-not-applied/changed",
+			map[string]string{"n1/restate.toml": file, "n2/restate.toml": `node-name = "n2"`})
+		if len(got) != want {
+			t.Errorf("%s: want %d findings: %+v", file, want, got)
+		}
+	}
+}
+
+// A replica with the lost records can create a snapshot. If no replica has them, and the capture
+// cannot rule out a snapshot, the data is not known to be lost.
+func TestLogRecordsLost_LooksForOldDiskIfNoReplicaHasRecords(t *testing.T) {
+	const rows = `"applied_log_lsn":150,"durable_log_lsn":120`
+	for lsn, want := range map[string]remediation.ActionID{"100": remediation.CreateMissingSnapshots, "99": remediation.Inspect} {
+		got := onlyNeed(t, variantFindings(t, "log-records-lost/end-of-segment", rows, `"applied_log_lsn":`+lsn+`,"durable_log_lsn":`+lsn))
+		if got.Action != want {
+			t.Errorf("replicas at LSN %s: got %+v, want %s", lsn, got, want)
+		}
+	}
+}
+
+// The simulation reaches its limit only with thousands of nodes, so the test sets the flag itself.
+func TestSinglePointOfFailure_ReportsIncompleteSimulation(t *testing.T) {
+	files, original := findCase(t, "single-point-of-failure/two-of-three").files, rules.Find("single-point-of-failure")
+	s, err := load.Read("case", files, fileNames(files)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, incomplete := range []bool{false, true} {
+		rule := *original
+		rule.Run = func(pass *lint.Pass) {
+			pass.Health.RedundancyIncomplete = incomplete
+			original.Run(pass)
+		}
+		if got := analyze.Check(s, []*lint.Rule{&rule}, analyze.Options{}).Findings; hasText(got, "too large") != incomplete {
+			t.Errorf("incomplete %t: %+v", incomplete, got)
+		}
+	}
+}
+
+// Each node stores the only copy of one log, so each failure affects another partition.
+func TestSinglePointOfFailure_ListsAtMostEightImpacts(t *testing.T) {
+	for nodes, suffix := range map[int]string{8: "N8: partition 7", 9: "N8: partition 7; and 1 more"} {
+		var logs, partitions []string
+		for i := range nodes {
+			logs = append(logs, fmt.Sprintf(`[%d,{"chain":[[1,{"index":0,"kind":"replicated","params":`+
+				`"{\"loglet_id\":%d,\"sequencer\":\"N%d:1\",\"replication\":{\"node\":1},\"nodeset\":[%[3]d]}"}]]}]`, i, uint64(i)<<32, i+1))
+			partitions = append(partitions, fmt.Sprintf(`[%d,{"key_range":{"start":%[1]d,"end":%[1]d},"log_id":%[1]d}]`, i))
+		}
+		result, _ := runRule(t, rules.Find("single-point-of-failure"), fstest.MapFS{
+			"nodes_config.json":   {Data: []byte(nodesConfig(slices.Repeat([]string{"active"}, nodes)...))},
+			"bifrost_config.json": {Data: []byte(strings.Replace(logsConfig("{node: 1}"), "[]", "["+strings.Join(logs, ",")+"]", 1))},
+			"partition_table.json": {Data: fmt.Appendf(nil, `{"version":1,"num_partitions":%d,"replication":{"limit":2},"partitions":[%s]}`,
+				nodes, strings.Join(partitions, ","))},
+		}, cluster.Release{Major: 1, Minor: 8}, nil)
+		if got := result.Findings; len(got) != 1 || !strings.HasSuffix(got[0].Observed, suffix) {
+			t.Errorf("%d nodes: %+v", nodes, got)
 		}
 	}
 }
