@@ -1,14 +1,21 @@
 package analyze
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 func TestClassifyOption(t *testing.T) {
@@ -60,5 +67,80 @@ func TestDescribeSources_ListsEachSupersededCopyOnce(t *testing.T) {
 	}
 	if want := []string{"1.json<3.json", "2.json<3.json", "3.json<"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The nodes configuration is truncated after N1, so N2 may or may not be registered.
+func TestDescribe_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing.T) {
+	for _, test := range []struct {
+		nodeset, replication, wantReplication string
+		wantQuorums                           bool
+	}{
+		{"[1]", `{"node":1}`, "{node: 1}", true},
+		{"[1,2]", `{"node":1}`, "{node: 1}", false},
+		{"[1]", `{"node":0}`, "invalid: ", false},
+	} {
+		params := fmt.Sprintf(`{"loglet_id":0,"sequencer":"N1:1","replication":%s,"nodeset":%s}`, test.replication, test.nodeset)
+		s := testcapture.ReadArchive(t, "truncated", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"n1","address":"http://n1/","current_generation":[1,1],"roles":["log-server"]}}],[2,
+-- bifrost_config.json --
+{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":%q}]]}]]}
+`, params)))
+		d, err := Describe("1", s, DescribeOptions{Loglet: new(cluster.LogletID)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (d.Loglet.Quorums != nil) != test.wantQuorums || !strings.HasPrefix(d.Loglet.Replication, test.wantReplication) {
+			t.Errorf("%s: %+v", params, d.Loglet)
+		}
+		for _, member := range d.Loglet.Nodeset {
+			if (member.Effective != nil) != (member.Node == 1) {
+				t.Errorf("%s: %+v", params, member)
+			}
+		}
+	}
+}
+
+func TestEntity_IsJSONKeyOfKindAndName(t *testing.T) {
+	got, err := json.Marshal(map[Entity]int{WholeCluster: 1, NumberedEntity("node", cluster.NodeID(4)): 2})
+	if want := `{"cluster":1,"node N4":2}`; err != nil || string(got) != want {
+		t.Errorf("got %s, want %s: %v", got, want, err)
+	}
+}
+
+func TestDescribe_PastedOutputClassifiesRemovedMember(t *testing.T) {
+	s, err := load.Open("../snapshots/pasted/testdata/removed-sequencer.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, err := Describe("1", s, DescribeOptions{Loglet: new(cluster.NewLogletID(0, 8))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var removed []cluster.NodeID
+	for _, member := range d.Loglet.Nodeset {
+		if member.Class == cluster.Removed {
+			removed = append(removed, member.Node)
+		}
+	}
+	if !slices.Equal(removed, []cluster.NodeID{4}) {
+		t.Errorf("the nodeset is %+v", d.Loglet.Nodeset)
+	}
+}
+
+func TestDescribePartitions_ShowsTargetOfPendingReconfiguration(t *testing.T) {
+	on := func(id cluster.NodeID) *snapshots.PartitionConfiguration {
+		return &snapshots.PartitionConfiguration{ReplicaSet: []cluster.NodeID{id}}
+	}
+	w := &describer{snapshot: &snapshots.Snapshot{Epochs: []*snapshots.Epoch{{Current: on(1), Next: on(2)}, {Partition: 1, Current: on(1)}}}}
+	if got := w.describePartitions(); len(got[0].Next) != 1 || got[0].Next[0].Node != 2 || got[1].Next != nil {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestDescribeSources_IncludesListingOfDataDirectories(t *testing.T) {
+	s := &snapshots.Snapshot{Listings: []*disks.Listing{{Source: text.FromBytes("ls.txt", []byte("log-store\n"))}}}
+	if got := describeSources(s); len(got) != 1 || got[0].Source != "ls.txt" || got[0].Kind != "listing of data directories" {
+		t.Errorf("got %+v", got)
 	}
 }

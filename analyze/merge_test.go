@@ -91,3 +91,13 @@ func TestSuppress_DescribesTheRemainingElements(t *testing.T) {
 		t.Errorf("%d findings are left, and the third is %q", len(left), got)
 	}
 }
+
+func TestSuppress_WholeFindingSuppressesEveryElement(t *testing.T) {
+	result, known := checkLogRules(t), &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
+	result.Suppress(func(*lint.Finding) *lint.Suppression { return known })
+	for _, f := range result.Findings {
+		if f.Affected.IsZero() || slices.ContainsFunc(f.Affected.Ranges, func(r lint.Range) bool { return r.Suppressed != known }) {
+			t.Errorf("%s affects %q", f.Fingerprint, f.Affected.Lines())
+		}
+	}
+}

@@ -10,10 +10,12 @@ import (
 	"testing/iotest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // A rule that requires no document has still seen nothing of a cluster that did not respond.
@@ -82,5 +84,37 @@ func TestResolveNodeSelectors_RejectsZoneIfNoNodeHasOne(t *testing.T) {
 	ids, err := analyze.ResolveNodeSelectors(s, []string{"zone:eu.a"})
 	if err == nil || !strings.Contains(err.Error(), "no node has a zone") {
 		t.Errorf("got %v, %v", ids, err)
+	}
+}
+
+func TestCheck_OutcomeIsIncompleteIfDocumentIsMissing(t *testing.T) {
+	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	for _, isCaptured := range []bool{true, false} {
+		rule := &lint.Rule{ID: "finds-anyway", Severity: lint.Note, Run: func(pass *lint.Pass) {
+			pass.Require(isCaptured, documents.PartitionTable)
+			pass.Report(lint.Finding{Title: "Found"})
+		}}
+		if got := analyze.Check(s, []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; got.State != analyze.Found || got.Incomplete == isCaptured {
+			t.Errorf("captured: %t, outcome: %+v", isCaptured, got)
+		}
+	}
+}
+
+func TestUpdateVerdict_LabelWithoutLivenessDataNamesOnlyDataLoss(t *testing.T) {
+	for _, test := range []struct {
+		basis health.Basis
+		data  health.Data
+		want  string
+	}{
+		{health.MetadataOnly, health.Lost, "1 ERROR, DATA LOST"},
+		{health.MetadataOnly, health.AtRisk, "1 ERROR"},
+		{health.Observed, health.Lost, "AVAILABLE, DATA LOST"},
+	} {
+		r := analyze.Check(testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar"), nil, analyze.Options{})
+		r.Findings = parseFindings(t, "error custom@cluster").Findings
+		r.Health.Basis, r.Health.Data = test.basis, test.data
+		if r.UpdateVerdict(); r.Verdict.Label != test.want {
+			t.Errorf("%v, %v: got %q, want %q", test.basis, test.data, r.Verdict.Label, test.want)
+		}
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // readEditedCapture loads the capture in the txtar archive at path after applying the edits.
@@ -315,5 +317,53 @@ func TestDecodeReport_RestoresOrderOfProblems(t *testing.T) {
 	want := []string{"partition-not-working", "node-dead", "log-server-data-loss", "a-retired-rule"}
 	if got := significantCauses(report.Captures[0]); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestPropagateSeverity_RaisesOnlyMostSevereRangesOfCause(t *testing.T) {
+	r := parseFindings(t, "warning cause@logs", "error effect@cluster < cause@logs")
+	r.Findings[0].SetAffected(lint.NewSet(lint.LogUnit, lint.Range{Severity: lint.Warning}, lint.Range{First: 1, Last: 1, Severity: lint.Note}))
+	r.PropagateSeverity()
+	want := []lint.Range{{Severity: lint.Error}, {First: 1, Last: 1, Severity: lint.Note}}
+	if cause := r.Findings[0]; cause.Severity != lint.Error || !slices.Equal(cause.Affected.Ranges, want) {
+		t.Errorf("%s is of severity %v, and affects %q", cause.Fingerprint, cause.Severity, cause.Affected.Lines())
+	}
+}
+
+func TestCheck_LinksCauseOnlyToEffectsInSameLogOrDocument(t *testing.T) {
+	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	about := func(subject lint.Subject) func(*lint.Pass) {
+		return func(pass *lint.Pass) { pass.Report(lint.Finding{Subject: subject, Title: "Broken"}) }
+	}
+	log := func(id cluster.LogID) func(*lint.Pass) { return about(lint.Subject{Log: &id}) }
+	document := func(kind documents.Kind) func(*lint.Pass) { return about(lint.DocumentSubject(kind, "")) }
+	node := about(lint.Subject{Node: new(cluster.NodeID(1))})
+	segmentsOfLogs0And1 := func(pass *lint.Pass) {
+		pass.ReportSegments(lint.Finding{PluralPhrase: "are broken"}, lint.Segments{
+			Count:    2,
+			Segment:  func(i int) (cluster.LogletID, lint.Severity) { return cluster.NewLogletID(cluster.LogID(i), 0), 0 },
+			Describe: func(int) lint.Finding { return lint.Finding{Phrase: "is broken"} },
+			Needs:    func(lint.Set) lint.Needs { return nil },
+		})
+	}
+	for name, test := range map[string]struct {
+		link          lint.Link
+		cause, effect func(*lint.Pass)
+		want          bool
+	}{
+		"segments and their log":       {lint.SameLog, segmentsOfLogs0And1, log(1), true},
+		"segments and another log":     {lint.SameLog, segmentsOfLogs0And1, log(2), false},
+		"segments and their document":  {lint.SameDocument, segmentsOfLogs0And1, document(documents.BifrostConfig), true},
+		"node and nodes configuration": {lint.SameDocument, node, document(documents.NodesConfig), true},
+		"node and partition table":     {lint.SameDocument, node, document(documents.PartitionTable), false},
+		"cluster and any document":     {lint.SameDocument, about(lint.Subject{}), document(documents.NodesConfig), false},
+	} {
+		r := analyze.Check(s, []*lint.Rule{
+			{ID: "cause", Severity: lint.Error, Run: test.cause, Explains: []lint.Explanation{lint.Explain(test.link, "effect")}},
+			{ID: "effect", Severity: lint.Error, Run: test.effect},
+		}, analyze.Options{})
+		if causes := r.Findings[1].CausedBy; (len(causes) > 0) != test.want {
+			t.Errorf("%s: the causes are %q", name, causes)
+		}
 	}
 }
