@@ -56,7 +56,7 @@ func newRunner(work string, packages []goPackage, mutations []mutation) (*runner
 			source, err = instrument(m.pos.Filename, source, mutations)
 		}
 		if err == nil {
-			err = os.WriteFile(replace[original], source, 0o600)
+			err = os.WriteFile(replace[original], source, 0o600) //nolint:gosec // a file in the temporary directory
 		}
 		if err != nil {
 			return nil, err
