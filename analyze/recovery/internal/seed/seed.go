@@ -4,6 +4,7 @@ package seed
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -56,7 +57,8 @@ type Partition struct {
 
 // InitialDocuments returns the epoch metadata of each partition, followed by the logs configuration
 // and the partition table. The nodesets of old segments are reduced to logServers, so that an empty
-// replacement node takes no part in reading old records.
+// replacement node takes no part in reading old records. They keep their sequencers, which the log
+// stores have recorded: a store with another one counts as the disk of another cluster.
 func InitialDocuments(partitions []Partition, logServers, workers Placement) []Document {
 	var table, logs []any
 	var docs []Document
@@ -64,9 +66,9 @@ func InitialDocuments(partitions []Partition, logServers, workers Placement) []D
 		table = append(table, []any{p.ID,
 			map[string]any{"key_range": map[string]any{"start": p.Start, "end": p.End}, "cf_name": nil, "db_name": nil, "log_id": p.Log}})
 		var chain []any
-		appendSegment := func(base cluster.LSN, index cluster.SegmentIndex, placement Placement) {
-			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"%v:1","replication":%s,"nodeset":%s}`,
-				cluster.NewLogletID(p.Log, index), placement.Nodes[0],
+		appendSegment := func(base cluster.LSN, index cluster.SegmentIndex, sequencer cluster.GenerationalNodeID, placement Placement) {
+			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"%v","replication":%s,"nodeset":%s}`,
+				cluster.NewLogletID(p.Log, index), cmp.Or(sequencer, cluster.GenerationalNodeID{ID: placement.Nodes[0], Generation: 1}),
 				marshalJSON(replicationByScope(placement.Replication)), marshalJSON(plainNodeIDs(placement.Nodes)))
 			chain = append(chain, []any{base,
 				map[string]any{"created_at": nil, "index": index, "kind": snapshots.Replicated.String(), "params": params}})
@@ -75,10 +77,10 @@ func InitialDocuments(partitions []Partition, logServers, workers Placement) []D
 			surviving := slices.DeleteFunc(slices.Clone(p.ReplaySegments[i].Placement.Nodeset), func(id cluster.NodeID) bool {
 				return !slices.Contains(logServers.Nodes, id)
 			})
-			appendSegment(p.ReplaySegments[i].BaseLSN, p.ReplaySegments[i].Index,
+			appendSegment(p.ReplaySegments[i].BaseLSN, p.ReplaySegments[i].Index, p.ReplaySegments[i].Sequencer,
 				Placement{Nodes: surviving, Replication: cluster.Replication{Node: 1}})
 		}
-		appendSegment(p.LastLSN+1, p.NewSegmentIndex, logServers)
+		appendSegment(p.LastLSN+1, p.NewSegmentIndex, cluster.GenerationalNodeID{}, logServers)
 		logs = append(logs, []any{p.Log, map[string]any{"chain": chain}})
 		if len(p.Workers) == 0 {
 			p.Workers = workers.Nodes

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -17,6 +18,19 @@ func TestRuleRequests_EmptyBookGetsDisabledRule(t *testing.T) {
 			gjson.GetBytes(changed, "#.disabled").Raw != "[true]" {
 			t.Errorf("%s: got %s and %s", book, rules, changed)
 		}
+	}
+}
+
+// A log store records the sequencer of each segment. With another one in the metadata, a check of the
+// recovered cluster reported the surviving disk as foreign (Restate 1.8.1).
+func TestInitialDocuments_OldSegmentsKeepTheirSequencers(t *testing.T) {
+	old := snapshots.Segment{
+		BaseLSN: 1, Sequencer: cluster.GenerationalNodeID{ID: 2, Generation: 3}, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1, 2}},
+	}
+	survivor := Placement{Nodes: []cluster.NodeID{1}, Replication: cluster.Replication{Node: 1}}
+	docs := InitialDocuments([]Partition{{LastLSN: 9, NewSegmentIndex: 1, ReplaySegments: []snapshots.Segment{old}}}, survivor, survivor)
+	if got := gjson.GetBytes(docs[1].Text, "logs.0.1.chain.#.1.params.@fromstr.sequencer").Raw; got != `["N2:3","N1:1"]` {
+		t.Errorf("the sequencers are %s in %s", got, docs[1].Text)
 	}
 }
 
