@@ -290,7 +290,13 @@ var stories = []story{
 		})
 		op.WaitHealthy()
 		op.must("config", "set", "--log-replication", "{zone: 2}")
-		_, _ = op.try("logs", "reconfigure", "--log-id", "0-3") // seals the logs, and then fails
+		op.Eventually("see the logs stop", func() error {
+			_, _ = op.try("logs", "reconfigure", "--log-id", "0-3") // seals the logs, and then fails
+			if c := op.check().Health; c.Service != health.Outage {
+				return errors.New(c.Headline.String())
+			}
+			return nil
+		})
 	}},
 	{"a node starts without its disk, which still exists", "log-server-data-loss", 3, actions{"restore-old-disk"}, func(op *operator) {
 		op.Kill(3)
