@@ -50,7 +50,11 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 					slices.Sort(stops)
 					stops = slices.Compact(stops)
 					after := remediation.Diagnose(snapshot, a.Nodes[0], b.Nodes[0])
-					want := after.Partitions.Unavailable
+					// A partition that the first failure leaves unknown is shown as unknown for the pair.
+					unknown := remediation.Diagnose(snapshot, a.Nodes[0]).Partitions.Unknown
+					want := slices.DeleteFunc(slices.Clone(after.Partitions.Unavailable), func(id cluster.PartitionID) bool {
+						return a.Undecided > 0 && slices.Contains(unknown, id) && !slices.Contains(stops, id)
+					})
 					if majority != (after.Metadata.State != health.Unavailable) {
 						t.Errorf("without %v and %v: majority %v, and the status is %+v", a.Nodes, b.Nodes, majority, after.Metadata)
 					}

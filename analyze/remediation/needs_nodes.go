@@ -310,27 +310,27 @@ func (p *triage) isOutageOverIn(scenarios sim.Scenarios) bool {
 }
 
 // handlePermanentLoss returns the needs that make stopped logs writable if the missing nodes are
-// permanently lost. If a log cannot be sealed, one of candidates has to return with an empty disk.
-// It returns none without a metadata quorum, because nothing can be reconfigured then.
-func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) (needs Needs) {
+// permanently lost. If too few members of an open segment are left to find its tail, one of candidates
+// has to return with an empty disk. Otherwise a new segment can use a new node. It returns none
+// without a metadata quorum, because nothing can be reconfigured then.
+func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) Needs {
 	if p.status.Metadata.State == health.Unavailable {
 		return nil
 	}
-	for _, log := range p.status.Logs.Unavailable {
+	for _, log := range union(p.status.Logs.Unavailable, p.status.Logs.Unknown) {
 		placement := p.evidence.TailSegment(log).Placement
-		if p.evidence.QuorumChecker(placement) == nil {
-			continue
-		}
-		if p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No {
-			// a new segment can use a new node
-			needs = Needs{ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
+		findsTail := func(s *sim.Scenario) bool { return s.CanFindTail(placement) == sim.Yes }
+		if p.evidence.QuorumChecker(placement) == nil || slices.ContainsFunc(p.details.Scenarios, findsTail) {
 			continue
 		}
 		if members := filter(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); len(members) > 0 {
-			return append(needs, recreateNeed(members))
+			return Needs{recreateNeed(members)}
 		}
 	}
-	return needs
+	if len(p.status.Logs.Unavailable) == 0 {
+		return nil
+	}
+	return Needs{ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
 }
 
 // nodesToKeepRunning returns the nodes whose failure would or might cause an outage. The critical

@@ -23,16 +23,33 @@ func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuoru
 	return quorum.WriteQuorum(func(m cluster.Member) bool { return s.storesRecords(c, from, m) })
 }
 
+// answersSeal reports whether member takes part in sealing a segment. A log server that peers
+// consider dead because of clock skew does too: with Restate 1.8.1, one that was ten minutes ahead
+// still sealed its segments.
+func (s *Scenario) answersSeal(c *component, from int, member cluster.Member) bool {
+	i := s.evidence.nodeIndex(member.Node)
+	skewedButResponsive := i >= 0 && s.running[i] && s.evidence.NodeStates[i].ClockSkewed &&
+		s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
+	return member.State.CanRespond() && (skewedButResponsive || s.logServerResponds(c, from, member))
+}
+
 // hasFMajorityIn reports whether the log servers that respond in component c form an f-majority,
-// which sealing requires. A log server that peers consider dead because of clock skew counts too:
-// with Restate 1.8.1, one that was ten minutes ahead still sealed its segments.
+// which sealing requires.
 func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum) bool {
-	return quorum.FMajority(func(m cluster.Member) bool {
-		i := s.evidence.nodeIndex(m.Node)
-		skewedButResponsive := i >= 0 && s.running[i] && s.evidence.NodeStates[i].ClockSkewed &&
-			s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
-		return m.State.CanRespond() && (skewedButResponsive || s.logServerResponds(c, from, m))
-	}).Passed()
+	return quorum.FMajority(func(m cluster.Member) bool { return s.answersSeal(c, from, m) }).Passed()
+}
+
+// findsTailIn reports whether component c can seal a segment and determine where it ends. That
+// takes an f-majority. If a member has a record that it does not know to be committed, it also
+// takes enough members for a write quorum, whatever their storage state.
+func (s *Scenario) findsTailIn(c *component, quorum *nodesetQuorum) Tristate {
+	switch {
+	case !s.hasFMajorityIn(c, -1, quorum):
+		return No
+	case quorum.WriteQuorum(func(m cluster.Member) bool { return s.answersSeal(c, -1, m) }):
+		return Yes
+	}
+	return s.decide(ruleTailRepair, Unknown)
 }
 
 // logWritableIn reports whether component c can append to log, either in the open segment or in a
@@ -65,7 +82,7 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	case !sealing && s.hasWriteQuorumIn(c, s.sequencerIndex(c, tail), quorum):
 		return min(s.staysWritable(c, log, quorum), s.pendingSegmentWritable(c, log))
 	case sealing && s.hasFMajorityIn(c, -1, quorum), quorum.needsNewNodeset && s.canSealTail(c, tail):
-		return s.canExtend(c, log)
+		return min(s.findsTailIn(c, quorum), s.canExtend(c, log))
 	}
 	return No
 }

@@ -132,6 +132,14 @@ func TestQueryRules(t *testing.T) {
 			s.Snapshot.Logs.DefaultProvider, s.selector = nil, nil
 			return nil
 		}},
+		{ruleTailRepair, Unknown, func(s subject) nodes {
+			open := *s.log.tail()
+			open.Placement = new(*open.Placement)
+			open.Placement.Nodeset, open.Placement.Replication = nodes{s.state.Leader, s.others[0]}, cluster.Replication{Node: 2}
+			replaceTail(s, open)
+			s.quorumOf(s.log.tail().Placement).needsNewNodeset = true
+			return s.others[:1]
+		}},
 		{ruleLeaderOpensSegment, Yes, func(s subject) nodes { return nodes{s.state.Leader} }},
 		{ruleStorageStateOpensSegment, Yes, func(s subject) nodes {
 			s.quorumOf(s.log.tail().Placement).needsNewNodeset = true

@@ -239,6 +239,17 @@ func (s *Scenario) CanSeal(placement *snapshots.Placement) Tristate {
 	return s.checkQuorum(placement, s.hasFMajorityIn)
 }
 
+// CanFindTail reports whether, in some component, an open segment with the given placement can be
+// sealed and its end determined, so that a new segment can follow it. It returns Unknown if that
+// depends on the last records, or if placement is nil or incomplete.
+func (s *Scenario) CanFindTail(placement *snapshots.Placement) Tristate {
+	quorum := s.evidence.quorumOf(placement)
+	if quorum == nil {
+		return s.decide(ruleNodesetNotCaptured, Unknown)
+	}
+	return s.bestComponentResult(func(c *component) Tristate { return s.findsTailIn(c, quorum) })
+}
+
 func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *component, from int, quorum *nodesetQuorum) bool) Tristate {
 	quorum := s.evidence.quorumOf(placement)
 	if quorum == nil {

@@ -35,7 +35,8 @@ func TestOperations_PlansStartFromCurrentState(t *testing.T) {
 		{"read-only/2-one-dead", "check", `
 			nodes set-storage-state --nodes N3 --storage-state read-write
 			logs reconfigure --log-id 1-3
-			status`},
+			status
+			nodes set-storage-state --nodes N2 --storage-state provisioning --force`},
 		{"single/too-many-read-only", "check", "nodes set-storage-state --nodes N2,N4 --storage-state read-write"},
 	} {
 		_, output, _ := runCLI(t, nil, append(strings.Fields(c.command), filepath.Join(root, c.capture))...)

@@ -69,6 +69,14 @@ var planChecks = []reportCheck{
 	}},
 	// The new node N4 is still starting. The next capture had a plan that ended well.
 	{"removable N3 gone-member-and-starting-node.tar.gz", 1, map[string]string{`nodes.0.steps.#(action=="no-known-repair")`: ""}},
+	// N2 was removed and N4 is lost, so the open segments of logs 1-3 have one member left. Restarts did not help.
+	{"check open-segments-with-one-member.tar.gz", 1, map[string]string{
+		healthPath + `steps.#(action=="recreate-lost-node").args.nodes`: `["N4"]`, healthPath + "steps.2.action": `"recreate-lost-node"`,
+	}},
+	// The same with the sequencer lost: `logs reconfigure` failed with "cannot find the tail of the loglet".
+	{"check open-segment-without-sequencer.tar.gz", 1, map[string]string{
+		healthPath + "logs.unknown": "[2,3]", healthPath + "steps.2.action": `"recreate-lost-node"`,
+	}},
 	// The upgrade follows only if a new capture shows that the repair has worked.
 	{"upgrade --to 1.8 upgrade-step-order.tar.gz", 1, map[string]string{`steps.#(do%"*rerun restate-lint upgrade*").action`: `"capture-again"`}},
 	// N4 was erased from the nodes configuration. The capture shows that this document is current.
