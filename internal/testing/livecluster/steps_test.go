@@ -242,7 +242,7 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 		op.restartWithDefaults(nodes)
 	case remediation.AddNode, remediation.AddLogServer, remediation.AddWorker, remediation.AddMetadataServer:
 		op.addNode()
-	case remediation.AwaitStartup:
+	case remediation.AwaitStartup, remediation.DiagnoseCrashLoop: // the story has just restarted the node, or else the verification fails
 		time.Sleep(20 * time.Second) // a node counts as starting for 15 s
 	case remediation.VerifyNodesOnline:
 		op.diagnoseExits()
@@ -374,6 +374,8 @@ func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
 			return fmt.Errorf("no response for %v", failed)
 		}
 		return nil
+	case remediation.DiagnoseCrashLoop:
+		return op.checkAlive(nodes[0])
 	case remediation.AddLogServerRole:
 		holds = showsNode(nodes[0], `:.*log-server`)
 	case remediation.RejoinMetadataStore:

@@ -318,6 +318,10 @@ var stories = []story{
 	}},
 	{"logs have long chains", "log-not-trimmed", 3, actions{"compact-storage"}, (*operator).growChains},
 	{"a member of a write quorum is removed", "", 3, actions{"start-stand-in", "remove-stand-in"}, (*operator).removeFromWriteQuorum},
+	{"two members of a nodeset are lost at once", "", 5, actions{"recreate-lost-node"}, func(op *operator) {
+		op.loseNode(4)
+		op.forceOut(2)
+	}},
 	{"a removed node returns with its data", "", 4, actions{"renew-generation"}, func(op *operator) {
 		op.Stop(4) // its peers record the shutdown
 		op.forceOut(4)
