@@ -35,20 +35,20 @@ func TestLogSurvivesAnyFailure_CountsOnlyForUndisturbedSegment(t *testing.T) {
 // N1 considers both its peers dead, although they served reads. That is a pause of N1 only with
 // respect to the nodes that the last view has as alive.
 func TestDropTransientVerdicts_NeedsBothNodesAliveAtEnd(t *testing.T) {
-	for dead, want := range map[cluster.NodeID][2]Tristate{0: {Yes, Yes}, 1: {No, No}, 3: {Yes, No}} {
+	for failed, want := range map[cluster.NodeID][2]Tristate{0: {Yes, Yes}, 1: {No, No}, 3: {Yes, No}} {
 		s := readCapture(t, "progress/reads-time-out")
 		e := NewEvidence(s)
 		clear(e.observed.seenAlive)
 		for i := range e.NodeStates {
 			node := &e.NodeStates[i]
 			node.FailureReason, e.links[0][i] = "", link{canConnect: Yes, considersAlive: No}
-			if s.Live.Node(node.ID).State = snapshots.Alive; node.ID == dead {
+			if s.Live.Node(node.ID).State = snapshots.Alive; node.ID == failed {
 				s.Live.Node(node.ID).State = snapshots.Dead
 			}
 		}
 		e.dropTransientVerdicts()
 		if got := [2]Tristate{e.links[0][1].considersAlive, e.links[0][2].considersAlive}; got != want {
-			t.Errorf("%v is dead at the end: N1 considers its peers alive: %v, want %v", dead, got, want)
+			t.Errorf("%v is dead at the end: N1 considers its peers alive: %v, want %v", failed, got, want)
 		}
 	}
 }
