@@ -110,6 +110,9 @@ func TestLowerReplication_KeepsScopes(t *testing.T) {
 		{"3", zones("", ""), "{node: 2}", "{node: 2}"},
 		{"2", zones(""), "{node: 1}", "{node: 1}"},
 		{"2", nil, "", ""},
+		// a nodeset has 7 of these 8 servers, so it spans at least 3 of the 4 zones
+		{"{region: 4}", zones("eu.a", "eu.a", "eu.a", "eu.a", "eu.a", "eu.b", "eu.c", "us.a"),
+			"{node: 4, zone: 3, region: 2}", "{zone: 4, region: 2}"},
 		// a log server without a zone makes selection by zone fail
 		{"{zone: 4}", append(zones("eu"), six...), "", "{node: 4, zone: 2}"},
 	} {

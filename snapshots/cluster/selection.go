@@ -228,11 +228,12 @@ func (replication Replication) impliedFactors() Replication {
 // none. Satisfiable factors are kept. The others are lowered to tolerate the loss of one domain:
 // two of three zones, three of five nodes, and at least two. If every server has a zone, the result
 // constrains zones even if replication did not, so that the fewer copies do not share a zone.
-// Restate never rejects a nodeset that it selects for the result.
+// The zone factor is then lowered until Restate never rejects a nodeset that it selects.
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
 	lowered := lowerReplication(replication, servers, MaxRecommendedCopies)
-	if SelectNodeset(servers, lowered, 0).MayBeRejected {
-		lowered = Replication{Node: uint8(lowered.Copies()), Region: lowered.Region}
+	for SelectNodeset(servers, lowered, 0).MayBeRejected {
+		lowered.Node, lowered.Zone = uint8(lowered.Copies()), lowered.Zone-1
+		lowered = lowerReplication(lowered, servers, MaxRecommendedCopies) // drops implied factors
 	}
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
 }
