@@ -2,7 +2,10 @@ package snapshots
 
 import (
 	"bytes"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 	"time"
@@ -53,15 +56,25 @@ type resultReader struct {
 const rowSniffSize = 4 << 10
 
 // nextHasAnyField reports whether the scanner's next value is an object with one of the named
-// fields in its first rowSniffSize bytes.
+// fields in its first rowSniffSize bytes. A damaged object ends with the line of its first syntax
+// error, because gjson would otherwise find the fields of the values that follow it.
 func nextHasAnyField(scanner *text.Scanner, names ...string) bool {
 	c, _ := scanner.Peek()
 	head := scanner.Lookahead(rowSniffSize)
 	head = head[:min(len(head), rowSniffSize)]
 	return c == '{' && slices.ContainsFunc(names, func(name string) bool {
-		// bytes.Contains is a fast prefilter
-		return bytes.Contains(head, []byte(name)) && gjson.GetBytes(head, name).Exists()
+		if !bytes.Contains(head, []byte(name)) { // a fast prefilter
+			return false
+		}
+		field := gjson.GetBytes(head, name)
+		lineStart := bytes.LastIndexByte(head[:field.Index], '\n')
+		return field.Exists() && (lineStart < 0 || isIncompleteJSON(head[:lineStart+1]))
 	})
+}
+
+// isIncompleteJSON reports whether prefix is the start of a JSON value, without a syntax error.
+func isIncompleteJSON(prefix []byte) bool {
+	return errors.Is(json.NewDecoder(bytes.NewReader(prefix)).Decode(new(json.RawMessage)), io.ErrUnexpectedEOF)
 }
 
 // nextIsRow reports whether the scanner's next object is a table row: it has a partition, log or

@@ -121,6 +121,24 @@ func TestCheck_TextAroundDocumentsChangesNothing(t *testing.T) {
 	}
 }
 
+// A broken line is not a damaged table row just because a later line has the id column of a table.
+func TestCheck_BrokenLineDoesNotTakeFieldsOfLaterLines(t *testing.T) {
+	const metadata = "../../snapshots/testdata/captures/removed-node-1.7.12/0-before/metadata/"
+	content := `{"level": oops` + "\n"
+	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
+		document, err := os.ReadFile(metadata + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		content += string(document) + "\n" + `{"level":"info","log_id":3}` + "\n"
+	}
+	for i, transport := range transports {
+		if code, report := checkTexts(t, t.TempDir(), transport(content)); code != 0 {
+			t.Errorf("transport %d: exit code %d and the gaps %s", i, code, report.Get("captures.0.gaps"))
+		}
+	}
+}
+
 func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
 	terminal, err := os.ReadFile("../../snapshots/pasted/testdata/terminals/terminal.txt")
 	if err != nil {
