@@ -84,7 +84,7 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 		var history []string
 		previous, previousData := durability.Safe, health.Safe
 		for range 8 {
-			s := truth.capture(t)
+			s := truth.captureWithStartTimes(t)
 			verdict, data := newModel(s).Partition(0).Verdict(), health.Assess(s).Data
 			rebuildable, lost := truth.oracle()
 			// Without the repository, the capture may not show the newest snapshot.
@@ -112,6 +112,20 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 	}
 	if len(seen) != 4 {
 		t.Errorf("some verdicts never occurred: %v", seen)
+	}
+}
+
+// LSNs 41 to 50 exist nowhere, unless the starting replica on N2 is still opening a store.
+func TestAssess_LossIsProvenOnlyIfStartingReplicaIsOverdue(t *testing.T) {
+	truth := &groundTruth{nodes: 2, trimPoint: 16, replicas: map[int]store{1: {40, 40}, 2: {}}, segments: []segment{
+		{base: 1, end: 51, sequencer: 1, stored: map[int]int{1: 0, 2: 0}},
+		{base: 51, end: 101, sequencer: 1, stored: map[int]int{1: 50, 2: 50}},
+	}}
+	if got := health.Assess(truth.capture(t)).Data; got != health.AtRisk {
+		t.Errorf("without start times: got %s, want %s", got, health.AtRisk)
+	}
+	if got := health.Assess(truth.captureWithStartTimes(t)).Data; got != health.Lost {
+		t.Errorf("with start times: got %s, want %s", got, health.Lost)
 	}
 }
 

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 )
 
 // A groundTruth is the true state of a cluster with one partition, including what a capture cannot
@@ -79,8 +81,8 @@ func row(node int, columns object) object {
 	return columns
 }
 
-// capture returns what a capture of the groundTruth shows.
-func (truth *groundTruth) capture(t *testing.T) *snapshots.Snapshot {
+// capture returns what a capture of the groundTruth shows, with any extra files.
+func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *snapshots.Snapshot {
 	t.Helper()
 	encode := func(value any) []byte {
 		data, err := json.Marshal(value)
@@ -114,7 +116,7 @@ func (truth *groundTruth) capture(t *testing.T) *snapshots.Snapshot {
 		}
 		chain = append(chain, []any{s.base, object{"index": i, "kind": "replicated", "params": string(encode(params))}})
 	}
-	archive := new(txtar.Archive)
+	archive := &txtar.Archive{Files: extra}
 	add := func(name string, value any) {
 		archive.Files = append(archive.Files, txtar.File{Name: name, Data: encode(value)})
 	}
@@ -139,6 +141,23 @@ func (truth *groundTruth) capture(t *testing.T) *snapshots.Snapshot {
 		})
 	}
 	return testcapture.ReadArchive(t, "generated", archive)
+}
+
+// captureWithStartTimes is like capture, but also shows that every replica has had an hour to
+// start. health.Assess then concludes what newModel assumes.
+func (truth *groundTruth) captureWithStartTimes(t *testing.T) *snapshots.Snapshot {
+	t.Helper()
+	status := " NODE-ID  NAME  UPTIME  ROLES\n"
+	placement := &snapshots.PartitionConfiguration{ModifiedAt: time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)}
+	for node := 1; node <= truth.nodes; node++ {
+		status += fmt.Sprintf(" N%d:2     n%[1]d    1h      admin | http-ingress | log-server | worker\n", node)
+		if _, isReplica := truth.replicas[node]; isReplica {
+			placement.ReplicaSet = append(placement.ReplicaSet, cluster.NodeID(node))
+		}
+	}
+	s := truth.capture(t, txtar.File{Name: "restatectl/status.txt", Data: []byte(status)})
+	s.Epochs, s.Live.Time = []*snapshots.Epoch{{Current: placement}}, placement.ModifiedAt.Add(time.Hour)
+	return s
 }
 
 func (truth *groundTruth) nodeEntries() (entries []any) {
