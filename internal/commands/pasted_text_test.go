@@ -178,7 +178,7 @@ func TestCheck_TablesSurviveEveryTransport(t *testing.T) {
 }
 
 // arbitraryValue generates JSON values from the field names of documents and manifests.
-// The names that make a file a manifest, such as apiVersion and image, are left out.
+// The only manifest that these names can form is a compose file; see isComposeOverride.
 func arbitraryValue(depth int) *rapid.Generator[any] {
 	names := rapid.SampledFrom([]string{
 		"version", "nodes", "logs", "config", "cluster_name", "partitions", "num_partitions", "services", "kind", "volumes", "current",
@@ -192,6 +192,21 @@ func arbitraryValue(depth int) *rapid.Generator[any] {
 	return rapid.OneOf(generators...)
 }
 
+// isComposeOverride reports whether value has a service with volumes. As YAML, it is then a compose
+// file that starts no Restate server. That passes, because the pre-commit hook checks every compose
+// file of a repository.
+func isComposeOverride(value any) bool {
+	root, _ := value.(map[string]any)
+	services, _ := root["services"].(map[string]any)
+	for _, service := range services {
+		keys, _ := service.(map[string]any)
+		if _, found := keys["volumes"]; found {
+			return true
+		}
+	}
+	return false
+}
+
 func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 	dir := t.TempDir()
 	// One setting alone is a server configuration.
@@ -203,7 +218,12 @@ func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 		text := strings.Join(rapid.SliceOf(rapid.OneOf(rapid.SampledFrom(lines), rapid.String())).Draw(r, "text"), "\n")
 		for _, content := range []string{string(asJSON), string(asYAML), text, text + "\n" + string(asJSON)} {
 			code, report := checkTexts(t, dir, content)
-			if verdict := report.Get("captures.0.verdict"); code != 1 && code != 3 || verdict.Exists() && !verdict.Get("severity").Exists() {
+			verdict := report.Get("captures.0.verdict")
+			isExpected := (code == 1 || code == 3) && (!verdict.Exists() || verdict.Get("severity").Exists())
+			if content == string(asYAML) && isComposeOverride(value) {
+				isExpected = code == 0 && strings.Contains(verdict.Get("text").Str, "do not start any Restate server")
+			}
+			if !isExpected {
 				r.Fatalf("exit code %d and verdict %s for\n%s", code, verdict, content)
 			}
 		}

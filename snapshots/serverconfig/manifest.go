@@ -30,7 +30,7 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 	if len(file) > maxFileSize || !hasManifestKey(file) {
 		return nil, ErrNotManifest
 	}
-	isManifest := hasManifestStructure(file)
+	whole := file
 	var objects []*yamlValue
 	var keys, weight int
 	offset := int64(0)
@@ -46,7 +46,7 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 			switch {
 			case bytes.Contains(document, []byte("{{")) && root == nil:
 				return nil, errors.New("a template: render it first, for example with helm template, and check the result")
-			case root == nil && !isManifest && !bytes.Contains(document, []byte("image")):
+			case root == nil && !bytes.Contains(document, []byte("image")) && !hasManifestStructure(whole):
 				return nil, ErrNotManifest
 			case root == nil || keys > 2*maxKeys || weight > maxWeight:
 				return nil, errors.New("invalid or oversized YAML: check only the part that defines the Restate servers")
@@ -66,23 +66,18 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 	for _, w := range append(found, parseKubernetes(objects)...) {
 		servers = append(servers, w.buildServer(source))
 	}
-	if len(servers) == 0 && !isManifest {
+	if len(servers) == 0 && !hasManifestStructure(whole) {
 		return nil, ErrNotManifest
 	}
 	return servers, nil
 }
 
-// manifestStructures holds, for each sort of manifest, the patterns that such a file matches. They
-// work on the text, because documents that do not mention Restate are not worth parsing.
+// manifestStructures holds the patterns for each sort of manifest that its top-level keys identify.
+// They work on the text, because documents that do not mention Restate are not worth parsing.
 var manifestStructures = [][]func() *regexp.Regexp{
 	{ // Kubernetes
 		text.LazyRegexp(`(?m)^apiVersion: *["']?(?:[\w.-]+/)?v\d`),
 		text.LazyRegexp(`(?m)^kind: *["']?[A-Z]`),
-	},
-	{ // Compose
-		text.LazyRegexp(`(?m)^services:(?:\s|#.*)*[ {]["']?[\w.-]+["']?:`),
-		text.LazyRegexp(`[ {,](?:image|build|extends|command|entrypoint|environment|env_file|ports|volumes|networks|` +
-			`depends_on|deploy|profiles|restart|container_name|healthcheck|labels|platform|mem_limit):\s`),
 	},
 	{ // a compose file without services
 		text.LazyRegexp(`(?m)^version: *["']?[23](?:\.\d+)?["']?\s*$`),
@@ -101,6 +96,30 @@ var manifestStructures = [][]func() *regexp.Regexp{
 func hasManifestStructure(file []byte) bool {
 	return slices.ContainsFunc(manifestStructures, func(patterns []func() *regexp.Regexp) bool {
 		return !slices.ContainsFunc(patterns, func(pattern func() *regexp.Regexp) bool { return !pattern().Match(file) })
+	}) || hasComposeService(file)
+}
+
+var (
+	composeServicesPattern = text.LazyRegexp(`(?m)^services:`)
+	composeServiceKeys     = []string{
+		"image", "build", "extends", "command", "entrypoint", "environment", "env_file", "ports", "volumes", "networks",
+		"depends_on", "deploy", "profiles", "restart", "container_name", "healthcheck", "labels", "platform", "mem_limit",
+	}
+)
+
+// hasComposeService reports whether an entry under "services" in file has a key of a Compose
+// service. Any key suffices, because a service in an override file needs no image. A file that is
+// invalid or too large to parse must name an image.
+func hasComposeService(file []byte) bool {
+	if !composeServicesPattern().Match(file) {
+		return false
+	}
+	root := parseYAML(file, 0)
+	if root == nil {
+		return bytes.Contains(file, []byte(" image: "))
+	}
+	return slices.ContainsFunc(root.mapping("services"), func(service yamlField) bool {
+		return slices.ContainsFunc(service.mapping(), func(f yamlField) bool { return slices.Contains(composeServiceKeys, f.name) })
 	})
 }
 

@@ -1,6 +1,7 @@
 package serverconfig
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -62,6 +63,22 @@ b: 2 of 1.8.1, 0 bytes, open true, lost "", renamed true, nowhere ""
 		servers, err := ParseManifest(text.FromBytes(name, file), file)
 		if got := summarizeServers(string(file), servers); err != nil || got != want {
 			t.Errorf("%s: %v\n%s\nwant\n%s", name, err, got, want)
+		}
+	}
+}
+
+func TestParseManifest_ComposeKeyMustBelongToAService(t *testing.T) {
+	for file, want := range map[string]error{
+		"services:\n  app:\n    volumes: [./src:/src]\n":                    nil,
+		"# override\n---\nservices:\n  app:\n    ports: !reset []\n":        nil,
+		"x-app: &app\n  build: .\nservices:\n  app:\n    <<: *app\n":        nil,
+		"services:\n" + strings.Repeat("  app:\n    image: app\n", maxKeys): nil,
+		"services:\n  app: 1\nbackup:\n  volumes: [a]\n":                    ErrNotManifest,
+		"services:\n  volumes: [a]\n":                                       ErrNotManifest,
+		"services:\n  app:\n    backup:\n      volumes: [a]\n":              ErrNotManifest,
+	} {
+		if servers, err := ParseManifest(text.FromBytes("file", nil), []byte(file)); len(servers) > 0 || !errors.Is(err, want) {
+			t.Errorf("%.80q: %d servers and the error %v, want %v", file, len(servers), err, want)
 		}
 	}
 }
