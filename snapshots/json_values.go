@@ -67,9 +67,23 @@ func (r *Reader) readRemainder(f *inputFile, results *resultReader, start int64,
 	}
 	// A syntax error suggests text that only starts with a bracket. Any other error may have hit a
 	// document before the fields that identify it.
-	if _, isSyntax := errors.AsType[*text.SyntaxError](err); err != nil && !isSyntax && f.expected {
+	if err != nil && f.expected && !f.hasSyntaxError(start, err) {
 		r.addFileGap(f, err.Error())
 	}
+}
+
+// hasSyntaxError reports whether the value at the byte offset start of f, for which the scanner
+// returned err, is invalid JSON. The scanner does not validate scalars, so it reports any unclosed
+// bracket as a truncation. Only the first line is validated, because other text may follow a
+// truncated document.
+func (f *inputFile) hasSyntaxError(start int64, err error) bool {
+	if errors.Is(err, text.ErrTruncated) {
+		content := f.content(maxTextSize)
+		line, _, _ := bytes.Cut(content[min(start, int64(len(content))):], []byte("\n"))
+		return len(line) > 0 && !isIncompleteJSON(bytes.TrimRight(line, jsonSpace))
+	}
+	_, isSyntax := errors.AsType[*text.SyntaxError](err)
+	return isSyntax
 }
 
 var errTooManyValues = fmt.Errorf("more than %d documents in one file", text.MaxElements)

@@ -139,6 +139,22 @@ func TestCheck_BrokenLineDoesNotTakeFieldsOfLaterLines(t *testing.T) {
 	}
 }
 
+func TestCheck_UnclosedLastLineIsDamageOnlyIfItIsTruncatedJSON(t *testing.T) {
+	var export string
+	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
+		document, err := os.ReadFile("../../snapshots/testdata/captures/removed-node-1.7.12/0-before/metadata/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		export += string(document) + "\n"
+	}
+	for end, want := range map[string]int{`{"level": oops`: 0, `{"version": 3, "num_par`: 3, `{"version": 3, "num_par` + "\r\n$ exit": 3} {
+		if code, report := checkTexts(t, t.TempDir(), export+end+"\n"); code != want {
+			t.Errorf("%q: exit code %d, want %d; the gaps are %s", end, code, want, report.Get("captures.0.gaps"))
+		}
+	}
+}
+
 func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
 	terminal, err := os.ReadFile("../../snapshots/pasted/testdata/terminals/terminal.txt")
 	if err != nil {
