@@ -126,7 +126,7 @@ func checkNodesetRejection(pass *lint.Pass) {
 		Title: fmt.Sprintf("With the log replication %v, Restate can select a nodeset in too few zones, and reject it",
 			provider.Replication),
 		Observed: "log servers in " + formatDomains(nodesetCandidates(pass), cluster.ZoneScope),
-		Expected: "a replication that constrains either zones or regions",
+		Expected: "a replication that every selected nodeset satisfies",
 		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
 		Pos:      provider.Pos,
 		Needs:    lint.Needs{remediation.LowerLogReplication.For(message.Args{Replication: reliable})},
