@@ -26,14 +26,16 @@ import (
 //
 // See forEachSeed for TRIALS and SEED; -parallel limits the clusters that run at once. FAULTS is
 // the number of faults for each cluster (default 5), and FAULT selects keys of availabilityFaults.
-// KEEP names a directory for the captures, which TestAvailabilityScore can score again.
+// If KEEP names a directory, the captures are saved in its subdirectory TestAvailabilityTrials,
+// which TestAvailabilityScore can score again.
 func TestAvailabilityTrials(t *testing.T) {
 	skipIfShort(t)
 	faults, err := strconv.Atoi(cmp.Or(os.Getenv("FAULTS"), "5"))
 	if err != nil {
 		t.Fatalf("FAULTS: %v", err)
 	}
-	dir := cmp.Or(os.Getenv("KEEP"), t.TempDir())
+	// other tests also write files named truth.json below KEEP, and these must not be scored
+	dir := filepath.Join(cmp.Or(os.Getenv("KEEP"), t.TempDir()), t.Name())
 	t.Run("collect", func(t *testing.T) {
 		forEachSeed(t, func(t *testing.T, seed uint64) {
 			t.Parallel()
