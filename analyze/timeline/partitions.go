@@ -352,7 +352,8 @@ func (b *builder) leaderlessIntervals(l leadership, messages []message) (interva
 }
 
 // appendBackoffInterval returns the outage that the AppendWaveFailed message m implies. The outage
-// ends with a new leader or with the next retry, whose success is not logged.
+// ends with a new leader, with a new segment, or with the next retry, whose success is not logged.
+// The interval is empty if the segment had been replaced before the append began.
 func (b *builder) appendBackoffInterval(m message, leaderships []leadership) Interval {
 	s := Interval{To: m.LastTime + m.Duration, Explanation: whyAppendBackoff, AtLeast: true}
 	if s.To > b.To {
@@ -367,7 +368,29 @@ func (b *builder) appendBackoffInterval(m message, leaderships []leadership) Int
 	if others := startingBetween(leaderships, s.From+1, s.end()); len(others) > 0 {
 		s.To, s.AtLeast = others[0].From, false
 	}
+	if replaced := b.segmentReplacedAt(m, s.end()); replaced < s.end() {
+		s.To, s.AtLeast = max(s.From, replaced), true
+	}
 	return s
+}
+
+// segmentReplacedAt returns the time of the first message that shows a later segment than the one
+// in the AppendWaveFailed message wave, or endOfTime if there is none before until. The sequencer
+// of a replaced segment keeps retrying its appends while the partition runs on the next segment.
+// Observed on Restate 1.6.2, after an isolated node returned and reconfigured the log.
+func (b *builder) segmentReplacedAt(wave message, until Time) Time {
+	if wave.Segments == 0 {
+		return endOfTime
+	}
+	replaced := endOfTime
+	for _, messages := range [][]message{b.byPartition[wave.ID], b.byKind[serverlog.SegmentSealed]} {
+		for _, m := range firstMessagesBetween(messages, wave.Time-minute, until) {
+			if m.ID == wave.ID && m.Segments > wave.Segments {
+				replaced = min(replaced, m.Time)
+			}
+		}
+	}
+	return replaced
 }
 
 // rejectedWriteInterval returns the outage of a sealed log whose new segment the metadata store

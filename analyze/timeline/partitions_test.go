@@ -110,3 +110,30 @@ func TestNew_RejectedWriteIsOutage(t *testing.T) {
 		}
 	}
 }
+
+// The sequencer of a replaced segment keeps retrying, although the partition no longer waits for it.
+func TestNew_AppendBackoffEndsWithItsSegment(t *testing.T) {
+	const (
+		wave = "30 WARN restate_bifrost: Append wave failed, retrying with a new wave after 5s. " +
+			"Status is [N1(COMMITTED), N2(ERROR(attempts=1))] wave=5 loglet_id=0_1"
+		reconfigured = " INFO restate_bifrost: Reconfiguration complete log_metadata_version=v12 log_id=0 current_segment="
+		sealed       = ` INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name="replicated_loglet: seal" loglet_id=`
+	)
+	for name, test := range map[string]struct {
+		lines   []string
+		wantEnd int // in seconds; 0 if there is no outage
+	}{
+		"no later segment":          {[]string{wave}, 35},
+		"previous segment replaced": {[]string{"25" + reconfigured + "0", wave}, 35},
+		"segment replaced before":   {[]string{"25" + reconfigured + "1", wave}, 0},
+		"segment sealed":            {[]string{wave, "31" + sealed + "0_1"}, 35},
+		"next segment sealed":       {[]string{wave, "31" + sealed + "0_2"}, 31},
+		"segment of another log":    {[]string{wave, "31" + sealed + "1_2"}, 35},
+	} {
+		lines := append([]string{becameLeaderLine}, test.lines...)
+		outages := timeline.New(readLog(t, append(lines, "90 INFO restate_worker: Rebalancing the memory budget")...)).Partitions[0].Outages
+		if len(outages) != min(test.wantEnd, 1) || len(outages) == 1 && outages[0].To.UTC().Second() != test.wantEnd {
+			t.Errorf("%s: want the end %d, got %+v", name, test.wantEnd, outages)
+		}
+	}
+}

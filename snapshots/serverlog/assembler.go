@@ -209,7 +209,7 @@ func (a *assembler) addMessage(m Message) {
 		a.lastPanic = Message{}
 	}
 	if window := repetitionWindows[m.Kind]; window > 0 {
-		key := repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.Subject}
+		key := repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.Subject, m.Segments}
 		if last, known := log.lastRepeatable[key]; known && log.Messages[last].absorbRepetition(m, window) {
 			return
 		} else if len(log.lastRepeatable) > maxRepetitionKeys {

@@ -129,8 +129,24 @@ func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
 		relevant = relevant && r.valueAfter("log_id") == "" && r.valueAfter("otel.name") != ""
 	}
 	if relevant {
+		m.Segments = r.segmentCount(m.Kind)
 		emit(m)
 	}
+}
+
+// segmentCount returns the value of Message.Segments for a record of the given kind.
+func (r record) segmentCount(kind Kind) uint32 {
+	switch kind {
+	case AppendWaveFailed, SegmentSealed: // loglet 1_0 is the first segment of log 1
+		if _, index, found := strings.Cut(cutAtAny(r.valueAfter("loglet_id"), " "), "_"); found {
+			return uint32(parseLeadingNumber(index)) + 1
+		}
+	case LogReconfigured: // the field has the index of the segment that was replaced
+		if index := r.valueAfter("current_segment"); index != "" {
+			return uint32(parseLeadingNumber(index)) + 2
+		}
+	}
+	return 0
 }
 
 // decodeTransition completes m from a failure detector's state transition. It reports whether a

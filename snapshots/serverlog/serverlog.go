@@ -55,11 +55,12 @@ type Log struct {
 
 // A repetitionKey is equal for messages that can be collapsed into one.
 type repetitionKey struct {
-	kind    Kind
-	id      uint32
-	peer    cluster.NodeID
-	reason  Reason
-	subject string
+	kind     Kind
+	id       uint32
+	peer     cluster.NodeID
+	reason   Reason
+	subject  string
+	segments uint32
 }
 
 // IsStderrOnly reports whether the log contains only warnings and errors, as standard error does.
@@ -165,6 +166,9 @@ type Message struct {
 	ID    uint32
 	Count int32
 	Kind  Kind
+	// Segments is the least number of segments that log ID has had according to the message, or 0
+	// if the message names no segment. AppendWaveFailed and SegmentSealed concern the last of them.
+	Segments uint32
 	// Reason explains a failure. Subject is the service address or invocation id concerned. Either
 	// may be empty.
 	Reason  Reason
