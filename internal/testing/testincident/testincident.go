@@ -38,6 +38,9 @@ const (
 	startTolerance = 500 * time.Millisecond
 	endTolerance   = time.Second
 	retryTolerance = 4 * time.Second
+	// probeGap is how long before the real start of an outage the last response may arrive. Clients
+	// send a request every 200 ms, through each node in turn, and one node may be unreachable.
+	probeGap = 400 * time.Millisecond
 	// CoarseTolerance is the value of minDetectable for incidents in which no leader is logged and
 	// replicas may take long to catch up. An outage may then appear to end this much too early:
 	// with Restate 1.6.2, a follower that reconfigured the log was ready 2 s before the leader.
@@ -167,7 +170,7 @@ func (truth GroundTruth) Diff(got *timeline.Timeline, complete bool, minDetectab
 				} else if minDetectable == CoarseTolerance {
 					tolerance = CoarseTolerance
 				}
-				if complete && !ongoing && (startError > startTolerance || endError < -tolerance) {
+				if complete && !ongoing && (startError > startTolerance+probeGap || endError < -tolerance) {
 					diff.Understated = append(diff.Understated,
 						fmt.Sprintf("partition %d: the start of %v is off by %v, and its end by %v", p.ID, reported, startError, endError))
 				}
