@@ -3,6 +3,7 @@
 package livecluster
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -25,11 +26,11 @@ import (
 // from the server logs. Besides the variables of forEachSeed, it reads:
 //
 //	SERVER     the release of the servers; random if not set
-//	INCIDENTS  a directory in which to keep the logs
+//	INCIDENTS  a directory in which to keep the logs; KEEP if not set
 //
-// SEED=1 (Restate 1.6.2) has a known, intermittent failure: when an isolated node returns, a short
-// outage can be reported as up to 6 s too long. The sequencer of a sealed loglet keeps logging
-// failed append waves, and no message shows when the partition resumed on the next segment.
+// SEED=1 (Restate 1.6.2) has a known, intermittent failure, seen in one of nine runs on a busy
+// machine. That release does not log its leaders, so the end of a failover is inferred from the
+// reconfiguration of the log, and the partition may respond more than CoarseTolerance later.
 func TestIncidents(t *testing.T) {
 	forEachSeed(t, func(t *testing.T, seed uint64) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -202,8 +203,8 @@ func (i *incident) injectFault() {
 // compare checks the timeline of the server logs against the outages that the clients saw.
 func (i *incident) compare() {
 	dir := i.TempDir()
-	if keep := os.Getenv("INCIDENTS"); keep != "" {
-		dir = filepath.Join(keep, filepath.Base(i.Name()))
+	if keep := cmp.Or(os.Getenv("INCIDENTS"), os.Getenv("KEEP")); keep != "" {
+		dir = filepath.Join(keep, i.Name())
 		if err := os.MkdirAll(dir, 0o750); err != nil {
 			i.Fatal(err)
 		}
