@@ -28,9 +28,10 @@ import (
 //	SERVER     the release of the servers; random if not set
 //	INCIDENTS  a directory in which to keep the logs; KEEP if not set
 //
-// SEED=1 (Restate 1.6.2) has a known, intermittent failure, seen in one of nine runs on a busy
-// machine. That release does not log its leaders, so the end of a failover is inferred from the
-// reconfiguration of the log, and the partition may respond more than CoarseTolerance later.
+// SEED=1 (Restate 1.6.2) has known, intermittent failures, seen in two of ten runs on a busy
+// machine. When an isolated node returns and seals a log, the partition can be unavailable for 3 to
+// 5 s, and the timeline misses that outage. Also, that release does not log its leaders, so the
+// inferred end of a failover can be more than CoarseTolerance too early.
 func TestIncidents(t *testing.T) {
 	forEachSeed(t, func(t *testing.T, seed uint64) {
 		random := rand.New(rand.NewPCG(seed, 1))
