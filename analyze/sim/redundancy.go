@@ -45,6 +45,20 @@ func (s *Scenario) toleratedFailures(log *logState) int {
 	return min(forNewSegments, c.logRedundancy.writers.ToleratedFailures(tail.Placement.Nodeset, tail.Placement.Replication))
 }
 
+// countsWriteQuorum reports whether counting the log servers that accept records proves that
+// placement has a write quorum. Unlike quorumOf, it allocates nothing for each placement. It first
+// has to index all nodes, so it returns false unless there are more logs than nodes.
+func (s *Scenario) countsWriteQuorum(placement *snapshots.Placement) bool {
+	if s.reachable != nil || s.evidence.logCount <= len(s.running) || !hasKnownQuorums(placement) {
+		return false
+	}
+	c := &s.components[0] // the only one, because all links work
+	if c.logRedundancy == nil {
+		c.logRedundancy = s.newLogRedundancy(c)
+	}
+	return c.logRedundancy.writers.ToleratedFailures(placement.Nodeset, placement.Replication) >= 0
+}
+
 func (s *Scenario) newLogRedundancy(c *component) *logRedundancy {
 	writers := make([]cluster.Member, 0, len(s.evidence.NodeStates))
 	for i := range s.evidence.NodeStates {

@@ -53,7 +53,7 @@ type component struct {
 	canPlaceSegment  Tristate       // there are enough log servers for a new segment
 	canPlaceReplicas bool           // there are enough workers for a new replica set
 	withoutEndpoints []component    // cached result of withoutEachBrokenEndpoint
-	logRedundancy    *logRedundancy // created by the first call of toleratedFailures
+	logRedundancy    *logRedundancy // created on first use
 }
 
 // findBrokenLinks returns the value of Scenario.brokenLinks for the matrix reachable.

@@ -230,6 +230,9 @@ func (s *Scenario) isPlacementIndependent(c *component, partition *snapshots.Par
 // HasWriteQuorum reports whether, in some component, the writable members of placement's nodeset
 // satisfy its replication property. It returns Unknown if placement is nil or incomplete.
 func (s *Scenario) HasWriteQuorum(placement *snapshots.Placement) Tristate {
+	if s.countsWriteQuorum(placement) {
+		return Yes
+	}
 	return s.checkQuorum(placement, s.hasWriteQuorumIn)
 }
 
