@@ -306,10 +306,14 @@ var logsAreComplete = &precondition{
 
 func (m *model) logsBehindReplicas(logs []cluster.LogID) []cluster.LogID {
 	e := m.status.Evidence()
+	isAhead := func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 }
+	if len(e.Durability.PartitionsWhere(isAhead)) == 0 { // faster than a search for each log
+		return nil
+	}
 	if len(logs) == 0 {
 		logs = allLogs(e.Snapshot)
 	}
-	return filter(logs, func(id cluster.LogID) bool { return len(e.Durability.Partition(e.PartitionOfLog(id)).AheadOfLog) > 0 })
+	return filter(logs, func(id cluster.LogID) bool { return isAhead(e.Durability.Partition(e.PartitionOfLog(id))) })
 }
 
 // segmentCanBePlaced requires enough working log servers for a new segment.
