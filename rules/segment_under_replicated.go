@@ -23,13 +23,14 @@ var _ = register(lint.Rule{
 		model := pass.Health.Evidence().Durability
 		registered := cluster.NewPool(pass.Snapshot.Nodes.Candidates(func(*snapshots.Node) bool { return true }))
 		var weakened, lost noderefs.Segments
+		var members []cluster.Member
 		for segment, placement := range replicatedSegments(pass) {
 			counts := placement.MemberCounts
 			switch copies := placement.Replication.Copies(); {
 			case !pass.Require(copies > 0, documents.BifrostConfig):
 			case counts.Distinct < copies: // the nodeset was always too small, which metadata-corrupt reports
 			case model.MayLackCopies(segment.Metadata()):
-				members := membersOf(pass, segment)
+				members = model.MembersInto(members, segment.Metadata())
 				left := cluster.IDs(slices.DeleteFunc(members, cluster.Member.IsLost))
 				if len(left) == 0 {
 					lost = append(lost, segment)

@@ -21,6 +21,8 @@ type logCopies struct {
 	// damagedLogs are those of which any untrimmed segment did, in ascending order.
 	damagedLogs                       []cluster.LogID
 	hasUndecodable, hasUnknownMembers bool
+	// members is a buffer for addLog.
+	members []cluster.Member
 }
 
 func findLogCopies(e *sim.Evidence) *logCopies {
@@ -54,7 +56,8 @@ func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 		}
 		hasLost, count := false, segment.Placement.MemberCounts
 		if model.MayLackCopies(&segment) && e.Snapshot.Nodes != nil {
-			for _, member := range model.Members(&segment) {
+			c.members = model.MembersInto(c.members, &segment)
+			for _, member := range c.members {
 				if member.IsLost() && member.Class != cluster.Unknown { // a node that was never registered lost nothing
 					c.lostOn[member.Node], hasLost = true, true
 				}
