@@ -6,11 +6,22 @@ import "bytes"
 // spelled ^[.
 var colorPattern = LazyRegexp(`(\x1b|\^\[)(\[[\d;?]*[a-zA-Z]|\(B)|\[\d[\d;]*m`)
 
-// mayHaveColors is a fast prefilter: few lines have colors, but many have node lists such as
-// [N1, N2].
+// mayHaveColors is a fast prefilter for colorPattern: few lines have colors, but many have other
+// brackets, such as the node list [N1, N2] or a JSON array.
 func mayHaveColors(output []byte) bool {
-	return bytes.Contains(output, []byte("\x1b(")) || bytes.Contains(output, []byte("^[")) ||
-		bytes.Count(output, []byte("[")) > bytes.Count(output, []byte("[N"))+bytes.Count(output, []byte("[\n"))
+	if bytes.IndexByte(output, '\x1b') >= 0 {
+		return true
+	}
+	for {
+		before, after, found := bytes.Cut(output, []byte("["))
+		if !found {
+			return false
+		}
+		output = bytes.TrimLeft(after, "0123456789;")
+		if bytes.HasSuffix(before, []byte("^")) || len(output) < len(after) && bytes.HasPrefix(output, []byte("m")) {
+			return true
+		}
+	}
 }
 
 // StripColors returns output without terminal color codes. The result may share memory with output.
