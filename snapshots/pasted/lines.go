@@ -28,10 +28,17 @@ var (
 
 // marginLength returns the length in bytes of the margin at the start of line.
 func marginLength(line []byte) int {
-	if len(line) == 0 || line[0] == ' ' {
+	line = line[:min(len(line), 200)]
+	if len(line) == 0 || line[0] == ' ' || !mayHaveMargin(line) {
 		return 0
 	}
-	return len(marginPattern().Find(line[:min(len(line), 200)]))
+	return len(marginPattern().Find(line))
+}
+
+// mayHaveMargin is a fast prefilter for marginPattern. line must not be empty.
+func mayHaveMargin(line []byte) bool {
+	return line[0] == '>' || line[0] == '[' ||
+		bytes.Contains(line, []byte("Z ")) || bytes.Contains(line, []byte(": ")) || bytes.Contains(line, []byte("| "))
 }
 
 // HasPrompt reports whether a line of content starts with a shell prompt.
@@ -112,11 +119,13 @@ const (
 )
 
 // splitWords returns the words of line, which starts at the given byte offset, as a terminal shows
-// them. A border is a word of its own. width is the width of the whole line.
-func splitWords(line []byte, offset int) (words []word, width int) {
+// them. A border is a word of its own. width is the width of the whole line. The result
+// overwrites buffer, which may be nil.
+func splitWords(buffer []word, line []byte, offset int) (words []word, width int) {
+	words = buffer[:0]
 	colors := text.FindColors(line)
 	var current word
-	var letters []byte
+	letters := make([]byte, 0, 64) // on the stack, and enough for most words
 	endWord := func() {
 		if len(letters) > 0 {
 			current.text, current.end = string(letters), width

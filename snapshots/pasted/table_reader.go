@@ -61,6 +61,7 @@ type tableReader struct {
 	tables    []*Table
 	grid      *grid // the current table, or nil
 	cellLines int
+	words     []word // of the current line; the next line overwrites them
 
 	nodesVersion uint64 // from the last title of a node list
 	filtered     bool   // the last command printed only some rows
@@ -117,7 +118,8 @@ func (r *tableReader) readLine(line []byte, offset int) {
 		return
 	}
 	margin := marginLength(line)
-	words, width := splitWords(line[margin:], offset+margin)
+	words, width := splitWords(r.words, line[margin:], offset+margin)
+	r.words = words
 	if len(words) == 0 {
 		if r.grid != nil {
 			r.grid.addBlankLine()
