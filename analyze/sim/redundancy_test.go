@@ -44,6 +44,28 @@ func randomLogCluster(t *testing.T, random *rand.Rand) *Evidence {
 	return e
 }
 
+func TestHasWriteQuorum_CountingAgreesWithQuorumChecker(t *testing.T) {
+	random, counted := property.Rand(3), 0
+	for round := range property.Cases(200) {
+		e := randomLogCluster(t, random)
+		e.logCount = len(e.NodeStates) + 1 // enough logs for counting to pay
+		for _, s := range e.Scenarios() {
+			for log := range e.Snapshot.Logs.All() {
+				placement := e.TailSegment(log.ID).Placement
+				if s.countsWriteQuorum(placement) {
+					counted++
+				}
+				if got, want := s.HasWriteQuorum(placement), s.checkQuorum(placement, s.hasWriteQuorumIn); got != want {
+					t.Fatalf("cluster %d: log %d has a write quorum: %v, want %v", round, log.ID, got, want)
+				}
+			}
+		}
+	}
+	if counted == 0 {
+		t.Error("counting never proved a write quorum")
+	}
+}
+
 func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
 	random, proven, unproven := property.Rand(2), 0, 0
 	for round := range property.Cases(200) {
