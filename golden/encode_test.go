@@ -57,6 +57,17 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 	}
 }
 
+// Restate's partition ids have 16 bits, so one group can hold 65536 partitions.
+func TestDecode_AcceptsEveryPartitionID(t *testing.T) {
+	g, err := golden.Decode(bytes.Replace(exampleGolden().Encode(), []byte(`"node N2"`), []byte(`"partitions 0-65535"`), 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, found := g.State.Facts[parseEntity("partition 65535")]; !found {
+		t.Error("the last partition is missing")
+	}
+}
+
 func TestDecode_IgnoresWhitespace(t *testing.T) {
 	want := exampleGolden().Encode()
 	var pretty bytes.Buffer

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
@@ -59,6 +60,35 @@ func TestText_PartialExportListsUncheckedRulesOnlyOnRequest(t *testing.T) {
 		got := string(renderTextReport(t, format.TextOptions{ShowAllMissingDocuments: all}, r))
 		if strings.Contains(got, "rules that need") != all {
 			t.Errorf("all missing documents %t:\n%s", all, got)
+		}
+	}
+}
+
+func TestPrometheus_CaptureIsIncompleteIfRuleCrashed(t *testing.T) {
+	for _, crashed := range []bool{false, true} {
+		r, want := smallResult(t), "1"
+		if crashed {
+			r.Outcomes, want = []analyze.Outcome{{Rule: "a", State: analyze.Crashed}}, "0"
+		}
+		got := renderAs(t, "prometheus", &analyze.Report{Captures: []*analyze.Result{r}})
+		if !regexp.MustCompile(`(?m)^\w+_complete\{.*\} ` + want + `$`).MatchString(got) {
+			t.Errorf("crashed %t:\n%s", crashed, got)
+		}
+	}
+}
+
+func TestText_UnknownReasonNamesOnlyItsOwnParts(t *testing.T) {
+	r := smallResult(t)
+	r.Health.Service, r.Health.UnknownReasons = health.Degraded, []health.UnknownReason{
+		{Reason: message.New("A."), Metadata: true},
+		{Reason: message.New("B."), Logs: []cluster.LogID{1}},
+		{Reason: message.New("C."), Partitions: []cluster.PartitionID{2}},
+		{Reason: message.New("D."), Data: true},
+	}
+	got := string(renderTextReport(t, format.TextOptions{}, r))
+	for _, want := range []string{"(metadata): A.", "(log 1): B.", "(partition 2): C.", "(data): D."} {
+		if !strings.Contains(got, "Why unknown "+want) {
+			t.Errorf("no %q in\n%s", want, got)
 		}
 	}
 }

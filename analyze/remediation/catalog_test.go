@@ -90,3 +90,17 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 		}
 	}
 }
+
+func TestStep_ForbidsRestartOfOwnNodesOrOfAny(t *testing.T) {
+	for action, want := range map[ActionID][2]bool{ // the node of the step, and another one
+		AwaitStartup:         {true, false},
+		ConnectMetadataStore: {true, false},
+		RestoreNetwork:       {true, true},
+		StartNodes:           {false, false},
+	} {
+		step := Step{Action: action, Args: message.Nodes(1)}
+		if got := [2]bool{step.ForbidsRestartOf(1), step.ForbidsRestartOf(2)}; got != want {
+			t.Errorf("%s: got %v, want %v", action, got, want)
+		}
+	}
+}

@@ -575,6 +575,9 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 		if report.Verdict != VerdictGo || got != want {
 			t.Errorf("%s: %s, %q", capture, report.Verdict, got)
 		}
+		if hasLoop := len(report.RestartLoop) > 0; hasLoop != (want == "") {
+			t.Errorf("%s: the loop waits for redundancy, so only a cluster that has it may get one: %q", capture, report.RestartLoop)
+		}
 	}
 }
 
