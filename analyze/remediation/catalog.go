@@ -239,7 +239,8 @@ var catalog = []action{
 		command: probeCommand,
 		warning: noRestartWarning,
 
-		vary: varyProbe, forbidsRestart: ofAnyNode,
+		vary:   varyProbe,
+		effect: probesNodes, isDone: areNodesProbed, forbidsRestart: ofAnyNode,
 	},
 	{
 		id: recoverFromSnapshots, phase: phaseInvestigate,

@@ -30,6 +30,8 @@ type model struct {
 	// freeLeaders and freePlacements are the partitions whose leader election, or placement, is no
 	// longer frozen.
 	freeLeaders, freePlacements []cluster.PartitionID
+	// probed are the unresponsive nodes that the operator has checked for a running process.
+	probed []cluster.NodeID
 	// mayStartEmpty are the nodes that were allowed to start with an empty disk.
 	mayStartEmpty []cluster.NodeID
 	// joinedMetadata are the nodes that were added to the metadata store.
@@ -116,6 +118,15 @@ func (m *model) hasDone(ids ...ActionID) bool {
 	return slices.ContainsFunc(ids, func(id ActionID) bool { return slices.Contains(m.actions, id) })
 }
 
+// hasMet reports whether the steps so far have met a need. For an action whose result the model
+// does not record, any step with that action counts.
+func (m *model) hasMet(need *Need) bool {
+	if isDone := need.Action.entry().isDone; isDone != nil {
+		return isDone(m, need.Args)
+	}
+	return m.hasDone(need.Action)
+}
+
 // scenarios returns the present scenarios, in which the nodes restored work too. The cluster must
 // have been assessed.
 func (m *model) scenarios(restored ...cluster.NodeID) sim.Scenarios {
@@ -130,10 +141,15 @@ func (m *model) logScenarios(restored ...cluster.NodeID) sim.Scenarios {
 }
 
 // isRestoredLogServer reports whether a step has brought the node id back so that it takes records.
-// Starting a node that was declared gone does not change its storage state.
+// Starting a node, or repairing one of its faults, does not change its storage state.
 func (m *model) isRestoredLogServer(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
-	return has(m.repaired, id) && (node == nil || !node.StorageState.IsRetired() || has(m.mayStartEmpty, id) || has(m.disks, id))
+	return has(m.repaired, id) && (node == nil || !isOutOfService(node.StorageState) || has(m.mayStartEmpty, id) || has(m.disks, id))
+}
+
+// isOutOfService reports whether a log server takes no records until the operator changes its state.
+func isOutOfService(state cluster.StorageState) bool {
+	return state.AwaitsRepair() || state.IsRetired()
 }
 
 // remainingOutage returns a sentence about what is certain to be unavailable in the model, or nil.
@@ -177,6 +193,8 @@ func leavesOutcomeOpen(m *model, _ message.Args) { m.isOpenEnded = true }
 
 // confirms is the effect of a step of which the model records only that it is done, such as a check.
 func confirms(*model, message.Args) {}
+
+func probesNodes(m *model, args message.Args) { m.probed = union(m.probed, args.Nodes) }
 
 // restoresNodes makes Args.Nodes working members of the cluster, even if they are not registered.
 func restoresNodes(m *model, args message.Args) { m.progress = m.withRepaired(args.Nodes) }
@@ -252,6 +270,8 @@ func areNodesCurrent(m *model, _ message.Args) bool {
 	exported, newest := m.snapshot().Document(documents.NodesConfig), m.snapshot().Live.ReportedVersion(documents.NodesConfig)
 	return exported != nil && newest != nil && newest.Version <= exported.Version
 }
+
+func areNodesProbed(m *model, args message.Args) bool { return isSubset(args.Nodes, m.probed) }
 
 func areNodesRestored(m *model, args message.Args) bool {
 	return len(args.Nodes) > 0 && isSubset(slices.Concat(args.Nodes, args.OtherNodes), m.repaired)

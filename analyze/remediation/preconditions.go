@@ -143,18 +143,27 @@ var restartIsAllowed = &precondition{
 	obstacle:  says("The steps that restart nodes are left out, because a restart is not safe until the metadata is repaired."),
 }
 
-// restartHazards returns the needs of the cluster's conditions that have no step yet, and that must
-// be met before nodes restart. An empty list of nodes means any node.
-func (m *model) restartHazards(nodes []cluster.NodeID) (hazards Needs) {
+// restartHazards returns the needs that have no step yet, and that must be met before nodes restart.
+// They come from the cluster's conditions, and from the start of nodeset members, which the
+// precondition of a later step may ask for. An empty list of nodes means any node.
+func (m *model) restartHazards(nodes []cluster.NodeID) Needs {
+	needs := StartNeeds(m.status.Evidence(), m.downMembers()...)
 	for _, request := range m.requests() {
-		for _, need := range request.Needs {
-			// snapshotsMatchLogs is the precondition for abandoning snapshots, which restarts nodes too
-			if need.Action != AbandonSnapshots && !m.hasDone(need.Action) && forbidding(nodes)(need) {
-				hazards = append(hazards, need)
-			}
-		}
+		needs = append(needs, request.Needs...)
 	}
-	return hazards
+	return filter(needs, func(need Need) bool {
+		// snapshotsMatchLogs is the precondition for abandoning snapshots, which restarts nodes too
+		return need.Action != AbandonSnapshots && forbidding(nodes)(need) && !m.hasMet(&need)
+	})
+}
+
+// downMembers returns, in ascending order, the nodes that can be started, and that are members of
+// a segment without a write quorum.
+func (m *model) downMembers() []cluster.NodeID {
+	return filter(m.status.Unresponsive, func(id cluster.NodeID) bool {
+		return m.remedyFor(id) == startNode && slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(),
+			func(segment health.LogPlacement) bool { return slices.Contains(segment.Placement.Nodeset, id) })
+	})
 }
 
 // forbidding returns a function that reports whether a need forbids the restart of one of nodes.
@@ -572,7 +581,7 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 		return noRemedy
 	case class != cluster.Registered:
 		return standIn
-	case node.StorageState.AwaitsRepair() || node.StorageState.IsRetired(),
+	case isOutOfService(node.StorageState),
 		node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
 		return emptyNode
 	case m.status.IsImpaired(id):
