@@ -21,7 +21,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -154,25 +153,41 @@ func addresses(nodes []*node) string {
 
 func (c *Cluster) node(id int) *node { return c.nodes[id-1] }
 
-// reservedPorts holds the ports assigned to any node, including nodes that are down.
-var reservedPorts sync.Map
-
-// freePort returns an unused port of the loopback interface. The port is below the ephemeral range,
-// so it is still free when its node restarts.
+// freePort returns an unused TCP port of the loopback interface, and reserves it until the test ends,
+// so that it is still free when its node restarts. The port is below the ephemeral range. The
+// reservation is a UDP socket with the same number, which other test processes see too.
 func freePort(t testing.TB) int {
 	t.Helper()
 	for range 100 {
 		port := 10_000 + rand.IntN(20_000)
-		if _, known := reservedPorts.LoadOrStore(port, true); known {
-			continue
-		}
-		if listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-			listener.Close()
+		if reservePort(t, port) {
 			return port
 		}
 	}
 	t.Fatal("no free port")
 	return 0
+}
+
+// reservePort reserves port for the test, and reports false if it is reserved or in use.
+func reservePort(t testing.TB, port int) bool {
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	reservation, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return false
+	}
+	t.Cleanup(func() { reservation.Close() })
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return false
+	}
+	listener.Close()
+	return true
+}
+
+func TestFreePort_StaysReservedWhileNothingListens(t *testing.T) {
+	if port := freePort(t); reservePort(t, port) {
+		t.Errorf("port %d was reserved twice", port)
+	}
 }
 
 // replication returns the replication factor of logs and partitions.
