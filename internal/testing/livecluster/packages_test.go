@@ -3,6 +3,7 @@
 package livecluster
 
 import (
+	"crypto/rand"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,26 +13,29 @@ import (
 	"testing"
 )
 
-// installBinary returns the path of a Restate binary, after installing its npm package in the
-// user's cache directory. If that fails, it calls skipMissing.
+// installBinary returns the path of a Restate binary in the user's cache directory, after extracting
+// it from its npm package. If that fails, it calls skipMissing. The binary appears atomically, so
+// parallel tests never run one that is partly written.
 func installBinary(t testing.TB, name, version string) string {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		skipMissing(t, "no place to keep %s: %v", name, err)
 	}
-	processor := strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
-	installed := filepath.Join(cache, "restate-lint", name+"-"+version)
-	file := filepath.Join(installed, "node_modules", "@restatedev", fmt.Sprintf("%s-%s-%s", name, runtime.GOOS, processor), "bin", name)
+	dir := filepath.Join(cache, "restate-lint", name+"-"+version)
+	file := filepath.Join(dir, name)
 	if _, err := os.Stat(file); err == nil {
 		return file
 	}
-	npm := exec.Command("npm", "install", "--prefix", installed, "--ignore-scripts", "--no-save", "--no-audit", "--no-fund",
+	prefix := filepath.Join(dir, "install-"+rand.Text())
+	defer os.RemoveAll(prefix)
+	npm := exec.Command("npm", "install", "--prefix", prefix, "--ignore-scripts", "--no-save", "--no-audit", "--no-fund",
 		fmt.Sprintf("@restatedev/%s@%s", name, version))
 	if output, err := npm.CombinedOutput(); err != nil {
 		skipMissing(t, "%s %s cannot be installed: %v\n%s", name, version, err, output)
 	}
-	if _, err := os.Stat(file); err != nil {
+	platformPackage := fmt.Sprintf("%s-%s-%s", name, runtime.GOOS, strings.Replace(runtime.GOARCH, "amd64", "x64", 1))
+	if err := os.Rename(filepath.Join(prefix, "node_modules", "@restatedev", platformPackage, "bin", name), file); err != nil {
 		skipMissing(t, "%s %s has no program for this system: %v", name, version, err)
 	}
 	return file
