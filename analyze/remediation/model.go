@@ -144,12 +144,7 @@ func (m *model) logScenarios(restored ...cluster.NodeID) sim.Scenarios {
 // Starting a node, or repairing one of its faults, does not change its storage state.
 func (m *model) isRestoredLogServer(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
-	return has(m.repaired, id) && (node == nil || !isOutOfService(node.StorageState) || has(m.mayStartEmpty, id) || has(m.disks, id))
-}
-
-// isOutOfService reports whether a log server takes no records until the operator changes its state.
-func isOutOfService(state cluster.StorageState) bool {
-	return state.AwaitsRepair() || state.IsRetired()
+	return has(m.repaired, id) && (node == nil || !node.StorageState.IsOutOfService() || has(m.mayStartEmpty, id) || has(m.disks, id))
 }
 
 // remainingOutage returns a sentence about what is certain to be unavailable in the model, or nil.

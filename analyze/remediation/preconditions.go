@@ -235,7 +235,7 @@ var trimHasWriteQuorums = segmentPrecondition("{Log names} cannot be trimmed, be
 // logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed. If its
 // sequencer is gone, Restate also needs a write quorum to complete the last records. Measured with
 // Restate 1.8.1: without one, `logs reconfigure` fails with "cannot find the tail of the loglet".
-var logsCanBeSealed = segmentPrecondition("{Log names} cannot get a new segment, because too few members of the present one are left.",
+var logsCanBeSealed = segmentPrecondition("{Log names} cannot get a new segment, because too few members of the open segment are left.",
 	func(m *model, s *sim.Scenario, segment health.LogPlacement) sim.Tristate {
 		switch {
 		case !segment.IsOpen || has(m.movedLogs, segment.Log):
@@ -581,7 +581,7 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 		return noRemedy
 	case class != cluster.Registered:
 		return standIn
-	case isOutOfService(node.StorageState),
+	case node.StorageState.IsOutOfService(),
 		node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
 		return emptyNode
 	case m.status.IsImpaired(id):

@@ -23,10 +23,10 @@ func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuoru
 	return quorum.WriteQuorum(func(m cluster.Member) bool { return s.storesRecords(c, from, m) })
 }
 
-// answersSeal reports whether member takes part in sealing a segment. A log server that peers
+// respondsToSeal reports whether member takes part in sealing a segment. A log server that peers
 // consider dead because of clock skew does too: with Restate 1.8.1, one that was ten minutes ahead
 // still sealed its segments.
-func (s *Scenario) answersSeal(c *component, from int, member cluster.Member) bool {
+func (s *Scenario) respondsToSeal(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
 	skewedButResponsive := i >= 0 && s.running[i] && s.evidence.NodeStates[i].ClockSkewed &&
 		s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
@@ -36,7 +36,7 @@ func (s *Scenario) answersSeal(c *component, from int, member cluster.Member) bo
 // hasFMajorityIn reports whether the log servers that respond in component c form an f-majority,
 // which sealing requires.
 func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum) bool {
-	return quorum.FMajority(func(m cluster.Member) bool { return s.answersSeal(c, from, m) }).Passed()
+	return quorum.FMajority(func(m cluster.Member) bool { return s.respondsToSeal(c, from, m) }).Passed()
 }
 
 // findsTailIn reports whether component c can seal a segment and determine where it ends. That
@@ -46,7 +46,7 @@ func (s *Scenario) findsTailIn(c *component, quorum *nodesetQuorum) Tristate {
 	switch {
 	case !s.hasFMajorityIn(c, -1, quorum):
 		return No
-	case quorum.WriteQuorum(func(m cluster.Member) bool { return s.answersSeal(c, -1, m) }):
+	case quorum.WriteQuorum(func(m cluster.Member) bool { return s.respondsToSeal(c, -1, m) }):
 		return Yes
 	}
 	return s.decide(ruleTailRepair, Unknown)

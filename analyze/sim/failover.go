@@ -206,7 +206,7 @@ var (
 		Name: "tail-repair", MeasuredOn: on181,
 		Source: "With one member left of an open segment that needs two copies, some logs got a new segment, " +
 			`and others failed with "cannot find the tail of the loglet".`,
-		Doubt: "The log needs a new segment, and too few members of the present one may be left to complete its last records.",
+		Doubt: "The log needs a new segment, and too few members of the open segment may be left to complete its last records.",
 	}
 	ruleLocalLoglet = &Rule{
 		Name: "local-loglet", Source: "The metadata does not name the node that stores a local or in-memory segment.",

@@ -131,6 +131,10 @@ func (state StorageState) AwaitsRepair() bool { return state.traits().stage == s
 // IsRetired reports whether the log server is not expected to start again.
 func (state StorageState) IsRetired() bool { return state.traits().stage == stageRetired }
 
+// IsOutOfService reports whether the log server does not start until the operator intervenes: it
+// awaits repair, or is retired.
+func (state StorageState) IsOutOfService() bool { return state.AwaitsRepair() || state.IsRetired() }
+
 // HasLostData reports whether the log server had records and no longer has them.
 func (state StorageState) HasLostData() bool { return state.traits().lostData }
 

@@ -36,6 +36,22 @@ func TestStorageState_CapabilitiesMatchRestate(t *testing.T) {
 	}
 }
 
+func TestStorageState_IsOutOfService(t *testing.T) {
+	for state, want := range map[cluster.StorageState]bool{
+		cluster.StorageProvisioning: false,
+		cluster.StorageReadWrite:    false,
+		cluster.StorageReadOnly:     false,
+		cluster.StorageGone:         true,
+		cluster.StorageDataLoss:     true,
+		cluster.StorageDisabled:     true,
+		"melting":                   false,
+	} {
+		if got := state.IsOutOfService(); got != want {
+			t.Errorf("%q: got %v, want %v", state, got, want)
+		}
+	}
+}
+
 func TestKnown_AcceptsAllListedValues(t *testing.T) {
 	checkAllKnown(t, cluster.StorageStates, 6)
 	checkAllKnown(t, cluster.WorkerStates, 4)
