@@ -98,9 +98,18 @@ func launchOn(network *network, t testing.TB, version string, metadata int, sett
 		server:          installBinary(t, "restate-server", version),
 		restatectl:      installBinary(t, "restatectl", restatectlVersion),
 	}
+	t.Cleanup(c.logOutputIfFailed)
 	c.Add(settings...)
 	c.provision(provision...)
 	return c
+}
+
+// logOutputIfFailed adds the end of each server log to the output of a test that has failed.
+func (c *Cluster) logOutputIfFailed() {
+	for id := 1; id <= len(c.nodes) && c.t.Failed(); id++ {
+		log, _ := os.ReadFile(c.Log(id))
+		c.t.Logf("N%d wrote last:\n%s", id, log[max(len(log)-5000, 0):])
+	}
 }
 
 // provision runs restatectl provision with extra arguments until the cluster exists.
@@ -205,6 +214,8 @@ func (c *Cluster) configure(id int) {
 	if n.roles != nil {
 		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(n.roles, `", "`))
 	}
+	// A server exits at startup if it happens to ask a node that runs no metadata server.
+	metadataServers := slices.DeleteFunc(slices.Clone(c.nodes[:c.metadataServers]), func(n *node) bool { return n.isStandIn })
 	settings := fmt.Sprintf(`cluster-name = "live"
 %[1]s
 base-dir = %[2]q
@@ -228,7 +239,7 @@ bind-address = "%[9]s:%[6]d"
 type = "replicated"
 addresses = ["%[7]s"]
 `, identity, c.Dir(id), n.port, cmp.Or(n.advertised, n.address()), n.admin, n.ingress,
-		strings.ReplaceAll(addresses(c.nodes[:c.metadataServers]), ",", `", "`), n.settings, n.host)
+		strings.ReplaceAll(addresses(metadataServers), ",", `", "`), n.settings, n.host)
 	if err := os.WriteFile(c.Config(id), []byte(settings), 0o600); err != nil {
 		c.t.Fatal(err)
 	}

@@ -284,12 +284,6 @@ func newRecoveryOperator(t *testing.T, scenario disaster) *recoveryOperator {
 	} else {
 		r.Cluster = Start(t, "1.8.1", max(scenario.nodes, 3), settings)
 	}
-	t.Cleanup(func() {
-		for id := 1; id <= len(r.nodes) && t.Failed(); id++ {
-			log, _ := os.ReadFile(r.Log(id))
-			t.Logf("N%d wrote last:\n%s", id, log[max(len(log)-5000, 0):])
-		}
-	})
 	r.installRestateLint()
 	r.Serve()
 	assertAvailable(t, r.Cluster, "before")
