@@ -1042,7 +1042,8 @@ var catalog = []action{
 		id: StartStandIn, phase: phaseTrim,
 		do: "Without {nodes}, some segments have no write quorum, so they cannot be trimmed or replaced. " +
 			"Start a stand-in {for it|for each}: a new server with an empty data directory, a new node-name, " +
-			"roles = [\"log-server\"], and force-node-id set to the number in {its|the} id.",
+			"roles = [\"log-server\"], and force-node-id set to the number in {its|the} id. " +
+			"Its metadata-client.addresses must not include its own address, or it may exit at startup.",
 		command: awaitWritableCommand,
 		warning: "A stand-in has none of the old records, although Restate counts it as a member. " +
 			"Keep the other log servers and their disks until a later step has trimmed the logs.",
