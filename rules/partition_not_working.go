@@ -120,6 +120,9 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		f.Phrase, f.PluralPhrase = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
 		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: describeLogCommand(partition.Log)}}
+	case pass.Health.MayLackTail(partition.Log):
+		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
+		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: describeLogCommand(partition.Log)}}
 	case len(processors) == 0:
 	case allMatch(processors, isStarting):
 		f.Why += " All its replicas are still starting."

@@ -53,6 +53,16 @@ func (p *Partition) NeededSegments() iter.Seq[int] {
 	}
 }
 
+// CanReadLog reports whether the nodes for which isUp is true have all records that a new replica
+// of the partition needs.
+func (p *Partition) CanReadLog(isUp func(cluster.NodeID) bool) Answer {
+	answer := Yes
+	for i := range p.NeededSegments() {
+		answer = min(answer, p.model.IsReadable(&p.Log.Segments[i], isUp))
+	}
+	return answer
+}
+
 // IsReadable reports whether every record of a needed segment has a copy on a node for which
 // isUp is true. It is No if none of these nodes can have a copy, and Unknown if the other members
 // may have been the write quorum of a record. The tables do not show which records a member missed.

@@ -71,7 +71,7 @@ func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.
 	log := e.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
 	overdue, _ := e.OverdueSnapshot(partition.ID)
 	data := e.Durability.Partition(partition.ID)
-	switch covered, readable := data.CanRebuild(), st.canReadLog(data); {
+	switch covered, readable := data.CanRebuild(), data.CanReadLog(st.isResponsive); {
 	case covered == durability.No:
 		return FromNothing, rebuildObstacle(e, data)
 	case overdue != nil:

@@ -143,6 +143,13 @@ func (st *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
 		slices.ContainsFunc(state.Replicas, st.IsUp)
 }
 
+// MayLackTail reports whether the state of a log is unknown, and [sim.Scenario.MayLackTail] holds
+// in one of the scenarios.
+func (st *Status) MayLackTail(log cluster.LogID) bool {
+	return st.Logs.State(log) == Unknown &&
+		slices.ContainsFunc(st.Details().Scenarios, func(s *sim.Scenario) bool { return s.MayLackTail(log) })
+}
+
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
 func (st *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, partitions []cluster.PartitionID) {
 	for log := range st.evidence.Snapshot.EffectiveMetadata().Logs.All() {

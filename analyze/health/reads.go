@@ -39,16 +39,6 @@ func (st *Status) UnreadableSegments() (u UnreadableSegments) {
 
 func (st *Status) isResponsive(id cluster.NodeID) bool { return !st.IsUnresponsive(id) }
 
-// canReadLog reports whether the responsive log servers have all records that a new replica of the
-// partition needs.
-func (st *Status) canReadLog(p *durability.Partition) durability.Answer {
-	answer := durability.Yes
-	for i := range p.NeededSegments() {
-		answer = min(answer, st.evidence.Durability.IsReadable(&p.Log.Segments[i], st.isResponsive))
-	}
-	return answer
-}
-
 // readsAfterAnyFailure reports whether all needed segments stay readable if one more node fails. It
 // assumes that no member has lost its copies.
 func (st *Status) readsAfterAnyFailure() durability.Answer {

@@ -30,7 +30,7 @@ func (p *triage) repairRemainingOutage() Needs {
 	stoppedDespiteLog := filter(status.Partitions.Unavailable, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
 		// StoreRepairNeeds has the needs for a rejected write
-		return !slices.Contains(stoppedLogs, log) && p.snapshot.RejectedWrite(log) == nil &&
+		return !slices.Contains(stoppedLogs, log) && !status.MayLackTail(log) && p.snapshot.RejectedWrite(log) == nil &&
 			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
 	})
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
@@ -131,7 +131,8 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) Needs {
 		needs = append(needs, Need{Action: CheckSnapshotDestination})
 	}
 	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
-	if !neverStarted && !reportsCause {
+	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != durability.Yes
+	if !neverStarted && !reportsCause && !mayLackRecords { // a downgrade is the cause that leaves no trace
 		needs = append(needs, Need{Action: UndoDowngrade})
 	}
 	return needs

@@ -114,7 +114,7 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 		state.Stalled, state.CannotStart = false, false
 	}
 	// a stall caused by an unwritable log ends with the log's repair
-	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No
+	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No && !s.MayLackTail(partition.Log)
 	leads := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(s.evidence.nodeIndex(state.Leader)) })
 	if slices.Contains(repair.Unfrozen, partition.ID) {
 		state.Stalled = state.Stalled && (leads || !state.LeadershipFrozen)

@@ -253,6 +253,14 @@ func (s *Scenario) CanFindTail(placement *snapshots.Placement) Tristate {
 	return s.bestComponentResult(func(c *component) Tristate { return s.findsTailIn(c, quorum) })
 }
 
+// MayLackTail reports whether a log is not known to be writable, and too few members of its open
+// segment may be left to find the tail. Measured with Restate 1.8.1: the partition of such a log can
+// stay without a leader, and a restart of its replicas does not help.
+func (s *Scenario) MayLackTail(log cluster.LogID) bool {
+	placement := s.evidence.TailSegment(log).Placement
+	return s.LogWritable(log) != Yes && s.evidence.quorumOf(placement) != nil && s.CanFindTail(placement) != Yes
+}
+
 func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *component, from int, quorum *nodesetQuorum) bool) Tristate {
 	quorum := s.evidence.quorumOf(placement)
 	if quorum == nil {

@@ -72,10 +72,15 @@ var planChecks = []reportCheck{
 	// N2 was removed and N4 is lost, so the open segments of logs 1-3 have one member left. Restarts did not help.
 	{"check open-segments-with-one-member.tar.gz", 1, map[string]string{
 		healthPath + `steps.#(action=="recreate-lost-node").args.nodes`: `["N4"]`, healthPath + "steps.2.action": `"recreate-lost-node"`,
+		healthPath + `steps.#(action=="restart-nodes")`: "", healthPath + `steps.#(action=="no-known-repair")`: "",
 	}},
 	// The same with the sequencer lost: `logs reconfigure` failed with "cannot find the tail of the loglet".
 	{"check open-segment-without-sequencer.tar.gz", 1, map[string]string{
 		healthPath + "logs.unknown": "[2,3]", healthPath + "steps.2.action": `"recreate-lost-node"`,
+	}},
+	// N3 and N4 were removed. Partition 0 waits for the tail of its log, and partition 2 for lost records. Restarts did not help.
+	{"check two-members-removed.tar.gz", 1, map[string]string{
+		planActions: `["diagnose-partition-start","await-partitions-moved","no-known-repair","no-known-repair"]`,
 	}},
 	// The upgrade follows only if a new capture shows that the repair has worked.
 	{"upgrade --to 1.8 upgrade-step-order.tar.gz", 1, map[string]string{`steps.#(do%"*rerun restate-lint upgrade*").action`: `"capture-again"`}},
