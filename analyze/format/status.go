@@ -77,8 +77,8 @@ func (p *page) addStatusRows(list []statusRow) {
 // the reasons for the same parts, only the first is shown unless ShowAll is set.
 func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
 	partsOf := func(r health.UnknownReason) string {
-		return joinNonEmpty("; ", textIf(r.Metadata, "metadata"), textIf(len(r.Logs) > 0, wording.NounWithIDs("log", r.Logs)),
-			textIf(len(r.Partitions) > 0, wording.NounWithIDs("partition", r.Partitions)), textIf(r.Data, "data"))
+		return joinNonEmpty("; ", textIf(r.Metadata, "metadata"), wording.NounWithIDs("log", r.Logs),
+			wording.NounWithIDs("partition", r.Partitions), textIf(r.Data, "data"))
 	}
 	if !p.ShowAll {
 		reasons = slices.CompactFunc(slices.Clone(reasons), func(a, b health.UnknownReason) bool { return partsOf(a) == partsOf(b) })
