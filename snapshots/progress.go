@@ -141,6 +141,26 @@ func (p *Progress) LastingLeader(id cluster.PartitionID) cluster.NodeID {
 	return leader
 }
 
+// SawElection reports whether the samples of one observer show partition id in more than one leader
+// epoch. Observers that merely disagree, as they do across a network partition, show no election.
+func (p *Progress) SawElection(id cluster.PartitionID) bool {
+	if p == nil {
+		return false
+	}
+	for _, samples := range p.series {
+		epochs := make(map[cluster.LeaderEpoch]bool)
+		for _, sample := range samples {
+			if leader, ok := sample.leaders[id]; ok {
+				epochs[leader.epoch] = true
+			}
+		}
+		if len(epochs) > 1 {
+			return true
+		}
+	}
+	return false
+}
+
 // commonLeader is StableLeader with same as the comparison of two samples.
 func (p *Progress) commonLeader(id cluster.PartitionID, same func(a, b leaderSample) bool) (leader cluster.NodeID, sampled bool) {
 	if p == nil {

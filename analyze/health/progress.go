@@ -26,7 +26,8 @@ type ObservedStates struct {
 type Ingress struct {
 	Node cluster.NodeID `json:"node"`
 	// TimedOut lists, in ascending order, the partitions whose read timed out although they are not
-	// unavailable. More partitions of the same leaders may be affected: the capture skips them.
+	// unavailable and kept their leader. More partitions of the same leaders may be affected: the
+	// capture skips them.
 	TimedOut []cluster.PartitionID `json:"timed_out"`
 	// ReachesAllLeaders is true if no read timed out, and the leader of every partition that is not
 	// unavailable responded to one.
@@ -76,12 +77,13 @@ func (a *assessor) recordObservations() {
 
 // summarizeIngresses returns the ingresses whose reads show whether they reach the leaders, in
 // ascending order of nodes. A partition that neither responded to a read nor applied records shows
-// nothing about an ingress.
+// nothing about an ingress. Neither does one that elected a leader during the capture: with Restate
+// 1.8.1, a read at that time can time out on a working network.
 func (a *assessor) summarizeIngresses() (list []Ingress) {
 	timedOut := make(map[cluster.NodeID][]cluster.PartitionID)
 	for _, partition := range a.evidence.EffectivePartitions {
 		reads := a.evidence.IngressReads(partition.ID)
-		if a.status.Partitions.State(partition.ID) == Unavailable ||
+		if a.status.Partitions.State(partition.ID) == Unavailable || a.snapshot.Progress.SawElection(partition.ID) ||
 			!slices.ContainsFunc(reads, hasResponded) && a.evidence.LeaderProgress(&partition).Trend != snapshots.Advancing {
 			continue
 		}

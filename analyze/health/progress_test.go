@@ -72,6 +72,7 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 		"only-admin-dead":             {"Uuuuuu", "??????"},
 		"broken-link-1.6.2":           {"aaaaaa", "aaaaaa"},
 		"leader-in-minority":          {"aaaaaa", "aaaaaa"},
+		"leaders-change":              {"aaaa", "aaaa"},
 		"reads-time-out":              {"AUAAUA", "auaaaa"},
 	}
 	for _, s := range loadSamples(t, "progress") {
@@ -277,6 +278,40 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 		}
 		if got := summarizeStates(&d.Status); d.Service != test.service || got != test.states || action != test.action {
 			t.Errorf("%s %s: %s, %s, first step %q: %s", test.pattern, test.result, d.Service, got, action, d.Headline)
+		}
+	}
+}
+
+// A read can time out while its partition changes leaders. That shows no fault of the ingress, but
+// a timeout of a partition that keeps its leader still does.
+func TestAssess_TimeoutDuringElection(t *testing.T) {
+	d := remediation.Diagnose(readProgressCapture(t, "leaders-change", unedited))
+	if d.Service != health.ServiceAvailable || len(d.HangingIngresses()) > 0 {
+		t.Errorf("%s, requests hang at %v: %s", d.Service, d.HangingIngresses(), d.Headline)
+	}
+	d = remediation.Diagnose(readProgressCapture(t, "leaders-change", func(_ string, data []byte) []byte {
+		return bytes.Replace(data, []byte(`"N3","partition_id":1,"ingress_read":"responded"`),
+			[]byte(`"N3","partition_id":1,"ingress_read":"timed-out"`), 1)
+	}))
+	if d.Service != health.Degraded || !slices.Equal(d.HangingIngresses(), []cluster.NodeID{3}) {
+		t.Errorf("after a timeout of partition 1: %s, requests hang at %v: %s", d.Service, d.HangingIngresses(), d.Headline)
+	}
+}
+
+// Across a network partition, observers can disagree about a leader although none sees it change.
+func TestSawElection_ComparesSamplesOfOneObserver(t *testing.T) {
+	for files, want := range map[string]bool{"-by-N3-leaders": false, "sample-2-by-N3-leaders": true} {
+		s := readProgressCapture(t, "broken-link-1.6.2", func(file string, data []byte) []byte {
+			if !strings.Contains(file, files) {
+				return data
+			}
+			return bytes.ReplaceAll(data, []byte(`"leader_epoch":`), []byte(`"leader_epoch":1`))
+		})
+		if leader, _ := s.Progress.StableLeader(0); leader != 0 {
+			t.Fatalf("a later epoch in %s: all samples still agree on %v", files, leader)
+		}
+		if got := s.Progress.SawElection(0); got != want {
+			t.Errorf("a later epoch in %s: got %t, want %t", files, got, want)
 		}
 	}
 }
