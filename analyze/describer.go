@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/wording"
 )
 
 // A describer builds the descriptions of logs, partitions and nodes, and resolves their node ids

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // An Entity identifies a part of a cluster, such as a node or a log, that facts are recorded for.

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 const toolName = "restate-lint"

@@ -10,9 +10,9 @@ import (
 
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // ErrNoNodes is returned when the nodes configuration, which every quorum calculation needs, is

@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // A Verdict is the conclusion about one capture, which every output format shows. It combines the

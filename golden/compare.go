@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // A Difference describes how the current report of a capture differs from its golden.

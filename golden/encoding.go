@@ -14,10 +14,9 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
-	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // ErrConflict is wrapped by the error for a golden that contains git merge conflict markers.
@@ -58,7 +57,7 @@ func encodeFacts(all map[analyze.Entity]analyze.Facts) (members []string) {
 	for value, ids := range partitions {
 		slices.Sort(ids)
 		kind := wording.Plural(len(ids), "partition", partitionGroup)
-		values[analyze.NamedEntity(kind, strings.Join(cluster.FormatRanges(ids), " "))] = value
+		values[analyze.NamedEntity(kind, strings.Join(wording.FormatRanges(ids), " "))] = value
 	}
 	sortKey := func(e analyze.Entity) string {
 		if e.Kind == partitionGroup {

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze"
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/load"
 )
 

@@ -15,8 +15,8 @@ import (
 	"sync"
 
 	"restate-lint/analyze"
-	"restate-lint/golden/safefile"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/safefile"
+	"restate-lint/internal/wording"
 )
 
 // A Store is a directory with one golden file per capture. It never reads or writes outside the

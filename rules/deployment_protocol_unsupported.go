@@ -9,11 +9,11 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // minServiceProtocol is the lowest service protocol version with which Restate 1.6 and later start

@@ -6,10 +6,10 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // protectData returns the needs of a partition that cannot be rebuilt.

@@ -6,8 +6,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{

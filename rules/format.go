@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // formatNodeIDs lists the ids in ascending order, as in "N1, N2 and N4".

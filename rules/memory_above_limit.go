@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/serverconfig"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{

@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/wording"
 )
 
 // These rules report the running nodes that the health assessment considers impaired. Each cause

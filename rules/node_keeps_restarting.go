@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{

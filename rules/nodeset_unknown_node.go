@@ -6,10 +6,10 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
-	"restate-lint/snapshots/wording"
 )
 
 // This rule reports a nodeset member that is not in the nodes configuration, or whose id now belongs

@@ -6,10 +6,10 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/wording"
 )
 
 // referencesTo returns an index of the segments and partitions that reference the nodes. If a

@@ -20,7 +20,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/rules/spelling"
+	"restate-lint/internal/spelling"
 )
 
 var registry []*lint.Rule

@@ -23,11 +23,11 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testrocksdb"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/wording"
 )
 
 // A testCase is a small capture with the expected result of one rule. It is stored as a txtar

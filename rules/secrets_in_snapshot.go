@@ -6,9 +6,9 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{

@@ -9,9 +9,9 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverconfig"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{

@@ -10,12 +10,12 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 var _ = register(lint.Rule{

@@ -16,11 +16,11 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/wording"
 )
 
 // TestReport checks properties of the reports on all real captures and all rule test cases. They

@@ -9,10 +9,10 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // A Manifest records how a capture was taken (capture.json). `restate-lint capture` writes it; a

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
@@ -21,7 +22,6 @@ import (
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // A Snapshot is the parsed capture of one cluster at one point in time. It may be incomplete: a

@@ -6,9 +6,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // maxInputsNamed is the number of loose files up to which a report names each of them.

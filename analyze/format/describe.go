@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // Describe formats the description of a capture. Long tables are truncated unless

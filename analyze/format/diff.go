@@ -8,8 +8,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // Diff formats the changes to a cluster between two captures.
@@ -158,7 +158,7 @@ func describeEvent(e *statediff.Event) (subject, description string) {
 		names, numbers = append(names, changed.Entity), append(numbers, changed.ID)
 	}
 	if e.Kind == "log" || e.Kind == "partition" {
-		names = cluster.FormatRanges(numbers)
+		names = wording.FormatRanges(numbers)
 	}
 	kind, list := wording.Plural(len(e.Entities), e.Kind, e.Kind+"s"), strings.Join(names, ", ")
 	switch {

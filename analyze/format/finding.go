@@ -8,8 +8,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // Finding formats one finding with all its details, after a blank line. The source excerpt is

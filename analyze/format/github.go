@@ -9,8 +9,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // githubFormat writes a workflow annotation for each problem. The most severe problems of all

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/statediff"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // A GoldenResult is the outcome of comparing one capture with its golden file.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // A timelineChart is the template data of the SVG chart of a timeline: lanes for partitions and

@@ -8,9 +8,9 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // An htmlMap is the template data of the cluster map: the nodes, the partitions on each, and the

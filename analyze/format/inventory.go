@@ -10,9 +10,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // addInventory adds a line with the cluster's name, Restate releases and size.

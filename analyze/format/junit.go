@@ -10,7 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // junitFormat writes a test suite for each capture, with one test for the cluster status and one

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // renderMarkdown renders a page as GitHub Flavored Markdown.

@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 var ndjsonFormat = Format{

@@ -12,7 +12,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // TextOptions control the human-readable formats. The zero value prints findings of every severity,

@@ -8,8 +8,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 const (

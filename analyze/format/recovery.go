@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/recovery"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // RecoveryPlan formats a disaster recovery plan: the data directories, the data that each partition

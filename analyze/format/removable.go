@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 var removalVerdictStyles = map[whatif.RemovalVerdict]textStyle{

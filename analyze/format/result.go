@@ -11,9 +11,9 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/wording"
 )
 
 // visibleProblems returns the problems of r of at least MinSeverity, without their effects below

@@ -13,8 +13,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // sarifFormat writes one SARIF run for each capture. GitHub code scanning closes the alerts that a

@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // A Tally accumulates the totals of a report across its captures. The zero value is ready to use.

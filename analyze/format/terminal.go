@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // A terminalWriter renders the blocks of a page into a buffer as terminal text.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 var textFormat = Format{

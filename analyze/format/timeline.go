@@ -5,7 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // maxEventsShown limits the timeline events in human-readable output.

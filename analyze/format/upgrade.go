@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // Upgrade formats an upgrade report: the verdict, what prevents a "go", the steps, and the

@@ -10,8 +10,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // WhatIf formats a failure simulation: the cluster status without the selected nodes, whether they

@@ -13,9 +13,9 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // The goldens hold the status and the steps for each capture, as captured and after the failure of
@@ -134,7 +134,7 @@ func renderStatus(c *remediation.Diagnosis) string {
 	data := "data " + string(c.Data)
 	for i, partitions := range [][]cluster.PartitionID{c.SnapshotCoverage.Missing, c.SnapshotCoverage.Unknown} {
 		if len(partitions) > 0 {
-			data += fmt.Sprintf(", snapshots %s %s", []string{"missing", "unknown"}[i], strings.Join(cluster.FormatRanges(partitions), ","))
+			data += fmt.Sprintf(", snapshots %s %s", []string{"missing", "unknown"}[i], strings.Join(wording.FormatRanges(partitions), ","))
 		}
 	}
 	return fmt.Sprintf("%s, %s: %s\n%s: %s; metadata %s, %d of %d alive; logs%s; partitions%s", c.Service, data, c.Headline.String(),
@@ -147,7 +147,7 @@ func renderGroup[ID ~uint32](g health.Group[ID]) (text string) {
 		ids   []ID
 	}{{health.Unavailable, g.Unavailable}, {health.NoRedundancy, g.NoRedundancy}, {health.Unknown, g.Unknown}} {
 		if len(part.ids) > 0 {
-			text += fmt.Sprintf(" %s %s", part.state, strings.Join(cluster.FormatRanges(part.ids), ","))
+			text += fmt.Sprintf(" %s %s", part.state, strings.Join(wording.FormatRanges(part.ids), ","))
 		}
 	}
 	return cmp.Or(text, " work") + fmt.Sprintf(" of %d", g.Total)

@@ -6,10 +6,10 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/wording"
 )
 
 // LostEvidence is a request of the capture that failed, and without which some claims are unknown.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/wording"
 )
 
 // SummarizeNodeTable describes a cluster from nothing but the table of nodes that restatectl

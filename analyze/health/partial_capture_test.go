@@ -8,8 +8,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/wording"
 )
 
 const toleratesFailureHeadline = "The cluster tolerates the loss of any one node."

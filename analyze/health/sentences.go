@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/message"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/wording"
 )
 
 // This file holds the wording of the conditions that need more than one template. Nothing here

@@ -1,10 +1,10 @@
 package health
 
 import (
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/wording"
 )
 
 // addReasonWithoutNodes adds the condition for a capture without a nodes configuration, which says

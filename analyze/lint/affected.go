@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // An Occurrence describes one element of the set that a finding affects.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // A Clause summarizes a finding in the verdict of a report. The verdict includes the clause of

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sort"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // A Unit is the kind of the elements of a Set.

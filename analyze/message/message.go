@@ -13,11 +13,11 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // Args are the values for the named placeholders of a Template: the nodes, logs and partitions that
@@ -276,7 +276,7 @@ func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 		return RangeArgs(" ", a.Partitions)
 	// never widen the range: other partitions may be frozen on purpose
 	case "{exact partition args}":
-		return " " + strings.Join(cluster.FirstRanges(a.Partitions, maxRanges), " ")
+		return " " + strings.Join(wording.FirstRanges(a.Partitions, maxRanges), " ")
 	case "{partition}":
 		return wording.NounWithIDs("partition", a.Partitions)
 	case "{Partition}":
@@ -356,7 +356,7 @@ const maxRanges = 24
 // for the prefix " ". If there are too many ranges, it returns a single range from the first id to
 // the last, so use it only for commands that are harmless for the ids in between.
 func RangeArgs[ID ~uint32](prefix string, ids []ID) string {
-	ranges := cluster.FirstRanges(ids, maxRanges+1)
+	ranges := wording.FirstRanges(ids, maxRanges+1)
 	if len(ranges) > maxRanges {
 		ranges = []string{fmt.Sprintf("%d-%d", ids[0], ids[len(ids)-1])}
 	}

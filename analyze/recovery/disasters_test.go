@@ -13,6 +13,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -221,9 +222,9 @@ func TestNewPlan_Disasters(t *testing.T) {
 			for what, got := range map[string][2]string{
 				"survivors":    {fmt.Sprint(r.Survivors), test.survivors},
 				"replacements": {strings.Join(r.dirPaths(DirOtherCluster, DirEmpty), " "), test.replacements},
-				"complete":     {strings.Join(cluster.FormatRanges(complete), ", "), test.complete},
+				"complete":     {strings.Join(wording.FormatRanges(complete), ", "), test.complete},
 				"rules":        {gjson.GetBytes(r.Files["rules.json"], "#.limits.concurrency").String(), test.rules},
-				"empty":        {strings.Join(cluster.FormatRanges(empty), ", "), test.empty},
+				"empty":        {strings.Join(wording.FormatRanges(empty), ", "), test.empty},
 			} {
 				if got[0] != got[1] {
 					t.Errorf("%s: got %s, want %s\n%s", what, got[0], got[1], r.Headline)

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/recovery/internal/seed"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -21,7 +22,6 @@ import (
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores/datadir"
 	"restate-lint/snapshots/stores/valuejson"
-	"restate-lint/snapshots/wording"
 )
 
 // validateSnapshots returns an error if any partition snapshot belongs to another cluster, or if

@@ -10,10 +10,10 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/repository"
-	"restate-lint/snapshots/wording"
 )
 
 // identifyCluster checks that the data directories belong to the cluster that created the

@@ -11,9 +11,9 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // A Verification is the result of comparing a recovered cluster with its recovery plan.

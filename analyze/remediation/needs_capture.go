@@ -6,10 +6,10 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/wording"
 )
 
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They

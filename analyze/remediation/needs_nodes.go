@@ -8,10 +8,10 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
-	"restate-lint/snapshots/wording"
 )
 
 // actionByFault maps each fault of an impaired node to the action that repairs it.

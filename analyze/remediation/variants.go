@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze/message"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // A variant adapts an action to the cluster m and to the arguments of one step. a and args are

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // An Event groups entities of one kind that changed in the same way.

@@ -15,11 +15,11 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
-	"restate-lint/snapshots/wording"
 )
 
 // A State is a comparable summary of a checked cluster: facts about its entities, and its findings.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/wording"
 )
 
 // newEvent returns an event that happened once to n. Use a zero node for an event of the cluster, a

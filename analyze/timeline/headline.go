@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/wording"
 )
 
 // summarize sets Headline and Cause to describe the worst outage. An ongoing outage outranks any
@@ -346,7 +346,7 @@ func (o outage) describePartitions(total int) string {
 	if len(o) == 2 {
 		return "partitions " + wording.JoinAnd(partitionIDs(o))
 	}
-	if len(cluster.FormatRanges(partitionIDs(o))) <= 4 {
+	if len(wording.FormatRanges(partitionIDs(o))) <= 4 {
 		return wording.NounWithIDs("partition", partitionIDs(o))
 	}
 	return fmt.Sprintf("%d of %s", len(o), wording.Count(total, "partition"))

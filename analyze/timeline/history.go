@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -12,7 +13,6 @@ import (
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // metadataChanges returns the changes to nodes, segments and replica sets between captures and in

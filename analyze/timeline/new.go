@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/wording"
 )
 
 // New reconstructs the timeline of one cluster from its server logs. The optional captures supply

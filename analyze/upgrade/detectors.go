@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // A detection is the evidence in a capture that a gate applies. If observed is empty, the gate does

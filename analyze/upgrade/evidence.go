@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // requiredDocuments are the documents on which a verdict rests. If one was never requested, it is

@@ -9,12 +9,12 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // A usage is a feature or an experimental option that the cluster uses.

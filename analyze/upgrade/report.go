@@ -17,11 +17,11 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // NoFeature is the entry of Request.UsedFeatures that declares that no features are in use other

@@ -17,11 +17,11 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/wording"
 )
 
 func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {

@@ -26,9 +26,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
+	"restate-lint/internal/spelling"
 	"restate-lint/rules"
-	"restate-lint/rules/spelling"
 )
 
 // StarterFile is the configuration that "config init" writes. It changes no defaults, and shows

@@ -15,7 +15,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"restate-lint/analyze/format"
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/text"
 )
 

@@ -14,10 +14,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // Matches reports whether the suppression covers a finding with this rule id and entity in the

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/rules/spelling"
+	"restate-lint/internal/spelling"
 )
 
 // completionFlag is the last argument when a shell requests completion candidates.

@@ -12,7 +12,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/internal/redact"
-	"restate-lint/snapshots/wording"
+	"restate-lint/internal/wording"
 )
 
 // captureScript is the shell script that captures a cluster. The capture command fills in the flag

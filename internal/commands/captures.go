@@ -17,10 +17,10 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/recovery"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // captureArguments returns the positional arguments of a command that takes captures. It returns a

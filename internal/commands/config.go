@@ -11,8 +11,8 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/golden/config"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/wording"
 )
 
 func configCommand() commandSpec {

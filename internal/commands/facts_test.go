@@ -13,8 +13,8 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
-	"restate-lint/snapshots/cluster"
 )
 
 // TestCheck_FactsOfRealCaptures pins what check decides about every real capture, without any
@@ -96,5 +96,5 @@ func listed[T any](label string, items []T) string {
 }
 
 func ranges[ID ~uint32](label string, ids []ID) string {
-	return listed(label, cluster.FirstRanges(ids, len(ids)))
+	return listed(label, wording.FirstRanges(ids, len(ids)))
 }

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/load"
 )
 

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"restate-lint/analyze/format"
-	"restate-lint/rules/spelling"
+	"restate-lint/internal/spelling"
 	"restate-lint/snapshots/text"
 )
 

@@ -11,9 +11,9 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/rules/spelling"
+	"restate-lint/internal/spelling"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 func goldenAcceptCommand() commandSpec {

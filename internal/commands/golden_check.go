@@ -6,8 +6,8 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/wording"
 )
 
 func goldenCheckCommand() commandSpec {

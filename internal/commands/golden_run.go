@@ -13,7 +13,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
-	"restate-lint/rules/spelling"
+	"restate-lint/internal/spelling"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"

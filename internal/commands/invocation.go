@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/load"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
 )
 
 // A formatFlag is a repeatable --format flag together with the formats that its command supports.

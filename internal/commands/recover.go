@@ -17,10 +17,10 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/recovery"
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/wording"
 )
 
 func recoverCommand() commandSpec {

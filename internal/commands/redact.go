@@ -9,10 +9,10 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/golden/safefile"
 	"restate-lint/internal/redact"
+	"restate-lint/internal/safefile"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 func redactCommand() commandSpec {

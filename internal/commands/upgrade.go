@@ -11,8 +11,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/spelling"
 	"restate-lint/rules"
-	"restate-lint/rules/spelling"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
-	"restate-lint/snapshots/wording"
 )
 
 // allowlistText specifies which values survive redaction. Its header documents the syntax.

@@ -181,28 +181,6 @@ func parseDecimal(digits string, limit uint64) (value uint64, ok bool) {
 	return value, err == nil && value <= limit
 }
 
-// FormatRanges collapses sorted ids into ranges of consecutive values, such as "0-3" and "7".
-func FormatRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) []string {
-	return FirstRanges(ids, len(ids))
-}
-
-// FirstRanges is like FormatRanges, but returns at most limit ranges.
-func FirstRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID, limit int) (ranges []string) {
-	for start := 0; start < len(ids) && len(ranges) < limit; {
-		end := start + 1
-		for end < len(ids) && ids[end] <= ids[end-1]+1 {
-			end++
-		}
-		text := strconv.FormatUint(uint64(ids[start]), 10)
-		if last := ids[end-1]; last != ids[start] {
-			text += "-" + strconv.FormatUint(uint64(last), 10)
-		}
-		ranges = append(ranges, text)
-		start = end
-	}
-	return ranges
-}
-
 // HLC is a hybrid logical clock timestamp as Restate writes it since 1.6 (modified_at, tail_ts):
 // milliseconds since 2022-01-01 UTC in the upper 42 bits and a counter in the lower 22, plus one. 0
 // means that there is none.

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is

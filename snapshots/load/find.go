@@ -19,6 +19,7 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
@@ -26,7 +27,6 @@ import (
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
-	"restate-lint/snapshots/wording"
 )
 
 // textIfAny returns text, or "" if items is empty.
@@ -60,7 +60,7 @@ func describeLogs(pass *lint.Pass, prefix string, want func(*snapshots.Log) bool
 			found = append(found, log.ID)
 		}
 	}
-	return textIfAny(found, prefix+"log "+wording.JoinAnd(cluster.FormatRanges(found)))
+	return textIfAny(found, prefix+"log "+wording.JoinAnd(wording.FormatRanges(found)))
 }
 
 // capturedDeployments returns the deployments in the schema registry, or nil if the registry is

@@ -10,8 +10,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/wording"
 )
 
 // T is the part of testing.TB and rapid.T that the checks need.

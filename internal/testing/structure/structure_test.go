@@ -25,8 +25,15 @@ const (
 // layers lists the top-level folders from top to bottom. "." is package main.
 var layers = []string{".", "internal", "golden", "rules", "analyze", "snapshots"}
 
-// layerOf returns the index in layers of a directory relative to the module root, or -1.
+// leaves are the general utilities. Every layer may import them, and they import no layer.
+var leaves = []string{"internal/safefile", "internal/spelling", "internal/wording"}
+
+// layerOf returns the index in layers of a directory relative to the module root, or -1. The leaves
+// lie below all layers.
 func layerOf(dir string) int {
+	if slices.Contains(leaves, dir) {
+		return len(layers)
+	}
 	top, _, _ := strings.Cut(dir, "/")
 	return slices.Index(layers, top)
 }

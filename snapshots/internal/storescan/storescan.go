@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/etcd"
 	"restate-lint/snapshots/internal/objectstore"
@@ -20,7 +21,6 @@ import (
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/datadir"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/wording"
 )
 
 // SniffSize is the number of leading bytes of a file that IsStoreCandidate needs.

@@ -5,8 +5,8 @@ import (
 	"io/fs"
 	"path"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/internal/rocksdb"
-	"restate-lint/snapshots/wording"
 )
 
 // A dbDir is an open RocksDB database and the path of its directory.

@@ -2,9 +2,11 @@ package wording
 
 import (
 	"testing"
-
-	"restate-lint/snapshots/cluster"
 )
+
+type testID string
+
+func (id testID) String() string { return string(id) }
 
 func TestNameOnce_NamesOnlyTheFirstMention(t *testing.T) {
 	for input, want := range map[string]string{
@@ -16,7 +18,7 @@ func TestNameOnce_NamesOnlyTheFirstMention(t *testing.T) {
 		"N1 (disabled), then N1":                "N1 (disabled), then N1 (a)",
 	} {
 		got := input
-		if NewNodeMentions(map[cluster.NodeID]string{1: "a", 2: "n1"}).NameOnce(&got); got != want {
+		if NewNodeMentions(map[testID]string{"N1": "a", "N2": "n1"}).NameOnce(&got); got != want {
 			t.Errorf("%s: got %s, want %s", input, got, want)
 		}
 	}

@@ -2,8 +2,6 @@ package wording
 
 import (
 	"strings"
-
-	"restate-lint/snapshots/cluster"
 )
 
 // NodeMentions edits the sentences of one report so that the name of each node appears once, where
@@ -13,8 +11,14 @@ type NodeMentions struct {
 	named    map[string]bool
 }
 
+// A nodeID is a map key that prints as "N3".
+type nodeID interface {
+	comparable
+	String() string
+}
+
 // NewNodeMentions returns the editor for a report on nodes with the given names.
-func NewNodeMentions[Name ~string](names map[cluster.NodeID]Name) *NodeMentions {
+func NewNodeMentions[ID nodeID, Name ~string](names map[ID]Name) *NodeMentions {
 	if len(names) == 0 {
 		return nil
 	}

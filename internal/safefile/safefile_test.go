@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/golden/safefile"
+	"restate-lint/internal/safefile"
 )
 
 func TestFindConflictMarker(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/rules/spelling"
+	"restate-lint/internal/spelling"
 )
 
 func TestNearest(t *testing.T) {

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"restate-lint/snapshots/cluster"
 )
 
 // Count formats n with a regular noun: "1 log" or "1,234 logs".
@@ -85,7 +83,7 @@ func ListWithVerb[T any](items []T, singular, plural string) string {
 // NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
 // or has 64 bytes or more. A name that looks like a node id is spelled out, so that in a list it
 // reads neither as another node nor as the name of all: "N5 (N5 is the server named n2)".
-func NodeLabel[Name ~string](id cluster.NodeID, name Name) string {
+func NodeLabel[Name ~string](id fmt.Stringer, name Name) string {
 	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
 		return id.String()
 	}
@@ -101,12 +99,34 @@ func looksLikeNodeID(name string) bool {
 	return found && digits != "" && strings.Trim(digits, "0123456789") == ""
 }
 
+// FormatRanges collapses sorted ids into ranges of consecutive values, such as "0-3" and "7".
+func FormatRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) []string {
+	return FirstRanges(ids, len(ids))
+}
+
+// FirstRanges is like FormatRanges, but returns at most limit ranges.
+func FirstRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID, limit int) (ranges []string) {
+	for start := 0; start < len(ids) && len(ranges) < limit; {
+		end := start + 1
+		for end < len(ids) && ids[end] <= ids[end-1]+1 {
+			end++
+		}
+		text := strconv.FormatUint(uint64(ids[start]), 10)
+		if last := ids[end-1]; last != ids[start] {
+			text += "-" + strconv.FormatUint(uint64(last), 10)
+		}
+		ranges = append(ranges, text)
+		start = end
+	}
+	return ranges
+}
+
 // maxRanges is the number of ranges that IDRanges prints before "…".
 const maxRanges = 12
 
 // IDRanges formats sorted ids as ranges: "0, 3-5, 8". It prints at most 12 ranges.
 func IDRanges[ID ~uint16 | ~uint32 | ~uint64](ids []ID) string {
-	all := cluster.FirstRanges(ids, maxRanges+1)
+	all := FirstRanges(ids, maxRanges+1)
 	if len(all) > maxRanges {
 		all = append(all[:maxRanges], "…")
 	}
