@@ -18,7 +18,7 @@ jobs:
           cache-dependency-path: | # the script pins the linters
             go.sum
             .ci/nightly
-      - run: sudo apt-get update && sudo apt-get install --yes busybox etcd-client etcd-server iproute2 nftables prometheus python3-venv
+      - run: sudo apt-get update && sudo apt-get install --yes busybox iproute2 nftables prometheus python3-venv
       - name: Run as root, for network namespaces and mounts
         run: sudo --preserve-env env "PATH=$PATH" REQUIRE_TOOLS=1 .ci/nightly
       - name: Keep the counterexamples of properties and fuzz targets

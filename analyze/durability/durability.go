@@ -20,9 +20,6 @@
 // The model describes disks, not processes: it assumes that the disks of unresponsive nodes are
 // intact. Package sim adds which of them can be reached.
 //
-// Copies of data directories show single records instead of ranges. [LogCopies] determines how much
-// of a partition they preserve, for disaster recovery.
-//
 // # What the evidence proves
 //
 // These facts were measured on Restate 1.7.12 and 1.8.1. [Partition.Inferences] names the

@@ -100,8 +100,8 @@ const (
 	CheckNodesOnline ActionID = "check-nodes-online"
 	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
 	ProbeNodes ActionID = "probe-nodes"
-	// recoverFromSnapshots applies to a capture that contains only partition snapshots.
-	recoverFromSnapshots ActionID = "recover-from-snapshots"
+	// preserveSnapshots applies to a capture that contains only partition snapshots.
+	preserveSnapshots ActionID = "preserve-snapshots"
 	// CollectDataDirs applies to the log servers Args.Nodes, whose data directories are missing
 	// from the captured ones.
 	CollectDataDirs ActionID = "collect-data-dirs"

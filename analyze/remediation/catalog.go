@@ -243,14 +243,13 @@ var catalog = []action{
 		effect: probesNodes, isDone: areNodesProbed, forbidsRestart: ofAnyNode,
 	},
 	{
-		id: recoverFromSnapshots, phase: phaseInvestigate,
-		do: "If all disks of the cluster are lost, " +
-			"run `restate-lint recover` to plan a new cluster that starts from these snapshots.",
+		id: preserveSnapshots, phase: phaseInvestigate,
+		do: "If all disks of the cluster are lost, no repair is known. Keep these snapshots unchanged.",
 	},
 	{
 		id: CollectDataDirs, phase: phaseInvestigate,
 		do: "Add {a copy|copies} of the data {directory|directories} of {nodes} to the directory that you checked, then check it again. " +
-			"If {that disk is|those disks are} permanently lost, see `restate-lint recover --help`.",
+			"If {that disk is|those disks are} permanently lost, no repair is known: keep all remaining disks.",
 
 		effect: leavesOutcomeOpen,
 	},
@@ -749,8 +748,8 @@ var catalog = []action{
 	},
 	{
 		id: PreserveRemainingData, phase: phaseHandlePermanentLoss,
-		do: "If most disks are permanently lost, copy every remaining data directory and the snapshots, " +
-			"and keep the originals. Run `restate-lint recover` on the copies.",
+		do: "If most disks are permanently lost, no repair is known. " +
+			"Keep all remaining disks, and copy their data directories and the snapshots.",
 		warning: "Do not run `restatectl provision`, even if an error message suggests it. " +
 			"It creates a new, empty cluster with the same name.",
 	},

@@ -33,7 +33,7 @@ func needsWithoutCluster(s *snapshots.Snapshot, details *health.Details) Needs {
 	case details.MixedClusters:
 		return needsFor(CaptureSeparately)
 	case details.OnlyRepository:
-		return needsFor(recoverFromSnapshots)
+		return needsFor(preserveSnapshots)
 	case len(details.MembersWithoutQuorum) > 0:
 		return quorumNeeds(details.MembersWithoutQuorum)
 	case len(details.UnjoinedServers) > 0:

@@ -108,7 +108,7 @@ var livenessIsKnown = &precondition{
 }
 
 const noQuorumObstacle = "No step gives the metadata store a quorum, so no metadata can be changed. " +
-	"If the disks of most members are lost, see `restate-lint recover --help`."
+	"If the disks of most members are lost, no repair is known: keep all remaining disks."
 
 // metadataIsWritable requires a metadata quorum, without which restatectl changes nothing.
 var metadataIsWritable = &precondition{

@@ -23,7 +23,7 @@ type Step struct {
 	Verification message.Message `json:"verification"`
 	// Risk classifies the warning. It is empty for most steps.
 	Risk Risk `json:"risk,omitempty"`
-	// Action identifies the catalog entry. It is empty only in a plan for disaster recovery.
+	// Action identifies the catalog entry.
 	Action ActionID `json:"action,omitempty"`
 	// Args are the nodes, logs and partitions that the action applies to.
 	Args message.Args `json:"args,omitzero"`

@@ -34,10 +34,7 @@ func TestAged_RealInputs(t *testing.T) {
 		patterns []string
 	}{
 		{"check @/blob-files.tar.gz", 0, []string{callsItDamage, "not (?i)could not be read"}},
-		{"recover --lost N2 @/blob-files-recover.tar.gz", 0,
-			[]string{callsItDamage, "metadata-migration-mode", "keeps all data up to 27 December 2026, 09:57", `makes about \d+ writes`}},
 		{"check @/wal-dir-not-copied.tar.gz", 3, []string{callsItDamage, `"/data/wal"`, "rocksdb-wal-dir", `"n1/wal"`}},
-		{"recover @/wal-dir-not-copied.tar.gz", 3, []string{callsItDamage, `"/data/wal"`}},
 		{"check @/wal-dir-copied.tar.gz", 0, []string{callsItDamage, "not separate capture"}},
 		{"check @/wal-dir-copied.tar.gz/...", 0, []string{callsItDamage, "not 2 captures"}},
 		{"check @/dynamodb-item-limit.tar.gz", 1, []string{"metadata-oversize", "96% of DynamoDB's item size limit"}},
@@ -65,7 +62,7 @@ func TestAged_RedactionKeepsFindings(t *testing.T) {
 // survivorFiles returns the files of the surviving node of a real cluster, by path.
 func survivorFiles(t *testing.T) map[string][]byte {
 	t.Helper()
-	packed, err := os.ReadFile(agedDir + "/blob-files-recover.tar.gz")
+	packed, err := os.ReadFile(agedDir + "/blob-files-survivor.tar.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +103,7 @@ func TestUnsupportedStore_IsNeitherDamagedNorDiscarded(t *testing.T) {
 		"Raft log":         {"replicated-metadata-server/000008.log", withUnknownRecord, 3, 0},
 		"Raft log's size":  {"replicated-metadata-server/000008.log", func([]byte) []byte { return zeros }, 3, 0},
 		"log store":        {"log-store/000008.log", withUnknownRecord, 3, 1},
-		"partition stores": {"db/MANIFEST-000005", withUnknownRecord, 0, 1}, // only recover reads them
+		"partition stores": {"db/MANIFEST-000005", withUnknownRecord, 0, 1}, // they hold no metadata
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, out := t.TempDir(), t.TempDir()
@@ -117,7 +114,6 @@ func TestUnsupportedStore_IsNeitherDamagedNorDiscarded(t *testing.T) {
 				addFile(t, filepath.Join(dir, file), content)
 			}
 			expectRun(t, []string{"check", "--format", "json", dir}, test.checkCode, `not "capture-damaged@|"damaged"`)
-			expectRun(t, []string{"recover", "--lost", "N2", dir}, 3, "not (?i)empty|corrupt|Recovery steps")
 			expectRun(t, []string{"export", "-o", out, dir}, test.checkCode)
 			if written, _ := filepath.Glob(filepath.Join(out, "nodes_config.json")); len(written) != test.exported {
 				t.Errorf("exported %v", written)
@@ -143,7 +139,7 @@ func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
 	_, _ = archive.Close(), compressor.Close()
 	name := filepath.Join(t.TempDir(), "copy.tar.gz")
 	addFile(t, name, packed.Bytes())
-	for _, command := range [][]string{{"check"}, {"recover"}, {"export", "-o", t.TempDir()}} {
+	for _, command := range [][]string{{"check"}, {"export", "-o", t.TempDir()}} {
 		expectRun(t, append(command, name), 3, "restate-lint's limit", "not nodes_config.json: v|raft log|whole store")
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/recovery"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -59,15 +58,6 @@ func countStdinArguments(arguments []string) (n int) {
 // isPathArgument reports whether argument names an existing file or directory, or standard input.
 func isPathArgument(argument string) bool {
 	return pathExists(argument) || countStdinArguments([]string{argument}) > 0
-}
-
-// quoteArguments returns path arguments as they would be typed in a shell command.
-func quoteArguments(arguments []string) string {
-	quoted := make([]string, len(arguments))
-	for i, argument := range arguments {
-		quoted[i] = load.QuoteArg(argument)
-	}
-	return strings.Join(quoted, " ")
 }
 
 // findArgumentCaptures validates the positional arguments and passes them to findCaptures.
@@ -158,7 +148,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*sn
 func analysisError(s *snapshots.Snapshot, flag string, err error) error {
 	text := formatMessage("%s: %v", s.Name, err)
 	switch {
-	case errors.Is(err, analyze.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease), errors.Is(err, recovery.ErrNoRecovery):
+	case errors.Is(err, analyze.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease):
 		return errors.New(text)
 	case flag != "":
 		return usageErrorf("%s: %s", flag, text)

@@ -59,7 +59,7 @@ func (c *invocation) rootCommand() *cli.Command {
 			inGroup("check and inspect",
 				checkCommand(), captureCommand(), describeCommand(), exportCommand(), rulesCommand(), explainCommand()),
 			inGroup("before a change", whatIfCommand(), removableCommand(), upgradeCommand()),
-			inGroup("after an incident", diffCommand(), timelineCommand(), recoverCommand()),
+			inGroup("after an incident", diffCommand(), timelineCommand()),
 			inGroup("CI", goldenCommand(), configCommand(), renderCommand()),
 			inGroup("sharing", redactCommand(), minimizeCommand()),
 			inGroup("shell integration", completionCommand(), manCommand()),

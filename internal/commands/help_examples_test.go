@@ -13,7 +13,6 @@ const (
 	exampleCaptures = "../../snapshots/testdata/captures/"
 	exampleCluster  = exampleCaptures + "removed-node-1.7.12/"
 	exampleLogs     = "../../snapshots/testdata/incidents/orders/logs.tar.gz"
-	exampleSurvivor = "../../snapshots/stores/datadir/testdata/survivor.tar.gz"
 )
 
 // exampleInputs maps each input that the examples in the help name to the test data that stands in
@@ -29,8 +28,6 @@ var exampleInputs = map[string]string{
 	"snapshot.db.gz":      "../../snapshots/internal/etcd/testdata/capture/snapshot.db.gz",
 	"logs/logs.tar.gz":    exampleLogs,
 	"cluster.yaml":        "testdata/restarts/cluster.yaml",
-	"copies":              exampleSurvivor,
-	"recovered.tar":       exampleSurvivor,
 }
 
 // fakeKubectl is a shell script that imitates kubectl. "logs" prints the server logs in the archive

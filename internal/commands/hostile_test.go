@@ -127,7 +127,6 @@ func TestRun_EscapesHostileCaptureText(t *testing.T) {
 				"--survey", "--format=json"},
 			{"whatif", "--replication={zone: 2}"}, {"whatif", "--replication={zone: 2}", "--format=json"},
 			{"removable"}, {"removable", "N2"}, {"removable", "--format=json"},
-			{"recover"}, {"recover", "--lost=N1"}, {"recover", "--format=json"},
 			{"upgrade", "--to=1.7"}, {"upgrade", "--to=1.7", "--format=json"},
 			{"whatif", "--format=markdown"}, {"whatif", "--without=N1", "--format=html"},
 			{"removable", "--format=html"}, {"removable", "N2", "--format=markdown"},

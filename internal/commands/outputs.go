@@ -129,7 +129,6 @@ type outputRequest struct{ format, file string }
 // parseOutputRequests combines --format and --output. A format without "=FILE" is written to the
 // --output file, if any. names lists the supported formats, the default first.
 func parseOutputRequests(c *cli.Context, names []string) (requests []outputRequest, err error) {
-	// The --output of recover is a directory, not a string slice, so it yields no files here.
 	files := slices.DeleteFunc(slices.Clone(c.StringSlice("output")), func(file string) bool { return file == "" })
 	unused := files
 	for _, word := range c.StringSlice("format") {

@@ -263,23 +263,6 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 					}
 				}
 			}
-			repository, err := os.ReadFile(filepath.Join(captures, "../../stores/datadir/testdata/repository.tar.gz"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			w.writeFile(filepath.Join(w.dir, name, "repository"), string(repository))
-			try(`(restate-lint recover .*)`, "recover", "--", "./"+name+"/repository")
-			plan := w.runLinter("recover", "--format=json", "--output="+name+"/plan", "--", "./"+name+"/repository")
-			for _, command := range suggestedCommands(t, plan) {
-				code, output, stderr := w.runShell(command)
-				if strings.HasPrefix(command, "sh ") && (code != 0 || !strings.HasSuffix(output, "done\n")) {
-					t.Errorf("exit code %d of %s\n%s", code, command, stderr)
-				}
-			}
-			// the fake tools wrote files there that are not valid documents
-			if err := os.RemoveAll(filepath.Join(w.dir, name, "plan")); err != nil {
-				t.Fatal(err)
-			}
 			for _, capture := range []string{"1", "2"} {
 				if err := os.CopyFS(filepath.Join(w.dir, name, name, capture),
 					os.DirFS(filepath.Join(captures, "healthy-3node-1.7.12"))); err != nil {
@@ -295,7 +278,7 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 			w.writeFile(filepath.Join(w.dir, name, "logs", "restate.log"),
 				"2026-01-02T03:04:05.678901Z INFO restate_server: Starting Restate Server 1.8.1\n")
 			try(`(restate-lint timeline .*)`, "check", "--", name+"/logs")
-			w.assertFilesUnchanged(name, "plan", "goldens")
+			w.assertFilesUnchanged(name, "goldens")
 		})
 	}
 }

@@ -25,7 +25,7 @@ var RealSets = []Set{
 	{"operations", []string{"internal/commands/testdata/*.tar.*", "internal/commands/testdata/*/*.tar.*", "analyze/upgrade/testdata/*.txtar"}},
 	{"cases", []string{"internal/commands/testdata/*/*/*.tar.*", "internal/commands/testdata/*/*/*.db.gz"}},
 	{"disks", []string{
-		"snapshots/testdata/stores/*-*", "snapshots/stores/datadir/testdata/killed-cluster", "analyze/recovery/testdata/disasters/*.tar.zst",
+		"snapshots/testdata/stores/*-*", "snapshots/stores/datadir/testdata/killed-cluster", "snapshots/testdata/disasters/*.tar.zst",
 	}},
 }
 

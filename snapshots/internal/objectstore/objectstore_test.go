@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tidwall/gjson"
 	"pgregory.net/rapid"
 
 	"restate-lint/internal/testing/property"
@@ -80,7 +81,7 @@ func TestRead_RealObjects(t *testing.T) {
 			t.Fatalf("%s: %v", key, err)
 		}
 		value, err := valuejson.Render(key, v.Payload)
-		if err != nil || value.Err != nil || value.Version != v.Version || v.Version == 0 {
+		if err != nil || value.Err != nil || uint32(gjson.GetBytes(value.Text, "version").Uint()) != v.Version || v.Version == 0 {
 			t.Errorf("%s: %v, %+v, version %d", key, err, value, v.Version)
 		}
 		older := encodeCBORObject("V1", uint64(v.Version), v.Payload, 1<<63)

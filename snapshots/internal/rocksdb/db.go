@@ -338,17 +338,20 @@ func (db *DB) openTable(number, listedSize uint64) *table {
 	return t
 }
 
-// visitTables calls visit for the writes in the SST files of column family f. See
-// table.visitVersions for prefixLen and wantBlock. An imported SST file has the column family id of
-// its source database, so a matching column family name is accepted too.
-func (db *DB) visitTables(f *familyState, prefixLen int, wantBlock func(after, last []byte) bool, visit func(keyVersion)) {
+// visitTables calls visit for the writes in the SST files of column family f, and opens no further
+// file once wantsMore returns false. See table.visitVersions for prefixLen. An imported SST file has
+// the column family id of its source database, so a matching column family name is accepted too.
+func (db *DB) visitTables(f *familyState, prefixLen int, wantsMore func() bool, visit func(keyVersion)) {
 	for _, n := range slices.Sorted(maps.Keys(f.tables)) {
+		if !wantsMore() {
+			return
+		}
 		t := db.openTable(n, f.tables[n].size)
 		if t == nil {
 			continue
 		}
 		if t.familyID == f.id || !t.hasFamilyID || t.familyName != "" && t.familyName == f.name {
-			for _, err := range t.visitVersions(prefixLen, wantBlock, visit) {
+			for _, err := range t.visitVersions(prefixLen, visit) {
 				db.addProblem(t.name, err)
 			}
 		} else {

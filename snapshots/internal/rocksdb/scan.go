@@ -5,7 +5,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"sort"
 
 	"restate-lint/snapshots/text"
 )
@@ -19,8 +18,6 @@ type Entry struct {
 	// Operands are the merge operands written after Value, oldest first. The caller must apply the
 	// merge operator.
 	Operands [][]byte
-	// Sequence is the sequence number of the newest write to the key; 0 if RocksDB discarded it.
-	Sequence uint64
 }
 
 // Scan yields the live keys of the named column family in ascending order. It yields nothing if the
@@ -74,9 +71,8 @@ func (db *DB) newMemoryBudget() func(bytes int) bool {
 }
 
 // visitFamily calls visit for the writes of the named column family, first from the WALs and then
-// from the SST files, until visit returns false. See table.visitVersions for prefixLen and
-// wantBlock; a nil wantBlock selects all blocks.
-func (db *DB) visitFamily(name string, prefixLen int, wantBlock func(after, last []byte) bool, visit func(keyVersion) bool) {
+// from the SST files, until visit returns false. See table.visitVersions for prefixLen.
+func (db *DB) visitFamily(name string, prefixLen int, visit func(keyVersion) bool) {
 	f, more := db.familyByName(name), true
 	if f == nil {
 		return
@@ -89,14 +85,14 @@ func (db *DB) visitFamily(name string, prefixLen int, wantBlock func(after, last
 		more = more && visit(v)
 	}
 	db.replayWALs(f, func(v keyVersion) bool { forward(v); return more })
-	db.visitTables(f, prefixLen, func(after, last []byte) bool { return more && (wantBlock == nil || wantBlock(after, last)) }, forward)
+	db.visitTables(f, prefixLen, func() bool { return more }, forward)
 }
 
 // loadVersions returns all point writes and range tombstones of the named column family, sorted by
 // compareKeyVersions. The value of a large put may be nil; see valueLoader.
 func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones rangeTombstones) {
 	reserve, valueBytes := db.newMemoryBudget(), 0
-	db.visitFamily(name, 0, nil, func(v keyVersion) bool {
+	db.visitFamily(name, 0, func(v keyVersion) bool {
 		valueBytes += len(v.value)
 		if v.op == opPut && valueBytes > maxRetainedBytes && len(v.value) > maxSmallValueBytes {
 			v.value = nil
@@ -123,7 +119,7 @@ func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones range
 // sequence number below tombstoneSeq are deleted by a range tombstone. ok is false if the key is
 // not live.
 func resolveEntry(versions []keyVersion, tombstoneSeq uint64, values *valueLoader) (e Entry, ok bool) {
-	e = Entry{Key: versions[0].key, Sequence: versions[0].sequence}
+	e = Entry{Key: versions[0].key}
 	for _, v := range versions {
 		if v.op == opMerge && v.sequence >= tombstoneSeq {
 			e.Operands = append(e.Operands, v.value)
@@ -161,7 +157,7 @@ func (c *rangeTombstones) maxCoveringSequence(key []byte) (sequence uint64) {
 // keys shorter than prefixLen. Of the SST files it reads little more than the index blocks.
 func (db *DB) MaxKeyPerPrefix(name string, prefixLen int) iter.Seq[[]byte] {
 	reserve, highest := db.newMemoryBudget(), make(map[string][]byte)
-	db.visitFamily(name, prefixLen, nil, func(v keyVersion) bool {
+	db.visitFamily(name, prefixLen, func(v keyVersion) bool {
 		if len(v.key) < prefixLen || v.op == opDeleteRange {
 			return true
 		}
@@ -175,30 +171,4 @@ func (db *DB) MaxKeyPerPrefix(name string, prefixLen int) iter.Seq[[]byte] {
 		return true
 	})
 	return slices.Values(slices.SortedFunc(maps.Values(highest), bytes.Compare))
-}
-
-// A KeyRange is the keys from First to Last, inclusive.
-type KeyRange struct{ First, Last []byte }
-
-// Puts yields every put in the WALs and SST files of the named column family whose key is in one of
-// ranges, which must not overlap. The puts come in no particular order, and include those that were
-// later overwritten or deleted. Only the SST data blocks that overlap a range are read. An entry is
-// valid only until the next one is yielded.
-func (db *DB) Puts(name string, ranges ...KeyRange) iter.Seq[Entry] {
-	ranges = slices.SortedFunc(slices.Values(ranges), func(a, b KeyRange) int { return bytes.Compare(a.First, b.First) })
-	overlaps := func(first, last []byte) bool {
-		i := sort.Search(len(ranges), func(i int) bool { return bytes.Compare(ranges[i].Last, first) >= 0 })
-		return i < len(ranges) && bytes.Compare(ranges[i].First, last) <= 0
-	}
-	return func(yield func(Entry) bool) {
-		blobs := valueLoader{db: db}
-		defer blobs.close()
-		db.visitFamily(name, 0, overlaps, func(v keyVersion) bool {
-			if !v.isPut() || !overlaps(v.key, v.key) {
-				return true
-			}
-			value := blobs.load(v)
-			return value == nil || yield(Entry{Key: v.key, Value: value, Sequence: v.sequence})
-		})
-	}
 }

@@ -1,7 +1,6 @@
 package rocksdb
 
 import (
-	"bytes"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -91,20 +90,6 @@ func TestScan_MatchesMapModel(t *testing.T) {
 		for key := range db.MaxKeyPerPrefix("f", 1) {
 			maxKeys = append(maxKeys, string(key))
 		}
-		// reading only the blocks that cover a key finds its newest value
-		for key, e := range model {
-			var newest Entry
-			for write := range db.Puts("f", KeyRange{[]byte(key), []byte(key)}) {
-				if string(write.Key) != key {
-					t.Fatalf("%q is outside the range of %q", write.Key, key)
-				} else if write.Sequence >= newest.Sequence {
-					newest = Entry{Value: bytes.Clone(write.Value), Sequence: write.Sequence}
-				}
-			}
-			if e.Value != nil && !bytes.Equal(newest.Value, e.Value) {
-				t.Fatalf("%q: got %q, want %q", key, newest.Value, e.Value)
-			}
-		}
 		if wanted := slices.Sorted(maps.Values(highest)); !slices.Equal(maxKeys, wanted) {
 			t.Fatalf("highest keys: got %q, want %q", maxKeys, wanted)
 		}
@@ -114,7 +99,7 @@ func TestScan_MatchesMapModel(t *testing.T) {
 func formatEntries(entries []Entry) string {
 	var b strings.Builder
 	for _, e := range entries {
-		fmt.Fprintf(&b, "%q %d: %q %t + %q\n", e.Key, e.Sequence, e.Value, e.Value == nil, e.Operands)
+		fmt.Fprintf(&b, "%q: %q %t + %q\n", e.Key, e.Value, e.Value == nil, e.Operands)
 	}
 	return b.String()
 }
@@ -134,7 +119,6 @@ func applyToModel(model map[string]*Entry, v testrocksdb.KeyVersion) {
 		e = &Entry{Key: []byte(v.Key)}
 		model[v.Key] = e
 	}
-	e.Sequence = v.Sequence
 	switch v.Op {
 	case testrocksdb.Put:
 		e.Value, e.Operands = []byte(v.Value), nil
@@ -305,14 +289,14 @@ func TestScan_WALRecordsSpanBlocks(t *testing.T) {
 // kinds of file and no manifest.
 func TestOpen_AssignsImportedTablesByFamilyName(t *testing.T) {
 	table := func(family uint32, sequence uint64) *fstest.MapFile {
-		written := []testrocksdb.KeyVersion{{Key: "applied", Sequence: sequence, Op: testrocksdb.Put, Value: "x"}}
+		written := []testrocksdb.KeyVersion{{Key: fmt.Sprint("key", sequence), Sequence: sequence, Op: testrocksdb.Put, Value: "x"}}
 		return &fstest.MapFile{Data: testrocksdb.Table{Format: 6, Family: family, FamilyName: "data-2"}.Encode(written, nil)}
 	}
 	db, err := Open(fstest.MapFS{"s/000010.sst": table(1, 5), "s/000020.sst": table(3, 9)}, "s")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if writes := slices.Collect(db.Puts("data-2", KeyRange{Last: []byte("z")})); len(writes) != 2 {
+	if writes := slices.Collect(db.Scan("data-2")); len(writes) != 2 {
 		t.Errorf("the family has the writes %v, and the problems are %v", writes, db.Problems())
 	}
 }

@@ -240,10 +240,9 @@ func (e *blockEntry) keyVersion() keyVersion {
 // visitVersions calls visit for the range tombstones of the table, and then for its point writes in
 // key order. It returns an error for each unreadable block, and continues with the next.
 //
-// It skips data blocks whose key range (after, last] wantBlock rejects. If prefixLen is positive,
-// it also skips blocks whose index key has the same first prefixLen bytes as those of both
-// neighbors.
-func (t *table) visitVersions(prefixLen int, wantBlock func(after, last []byte) bool, visit func(keyVersion)) (problems []error) {
+// If prefixLen is positive, it skips blocks whose index key has the same first prefixLen bytes as
+// those of both neighbors.
+func (t *table) visitVersions(prefixLen int, visit func(keyVersion)) (problems []error) {
 	if t.rangeDelHandle != (blockHandle{}) {
 		problems = append(problems, t.visitBlock(t.rangeDelHandle, internalKeyTrailerSize, func(e *blockEntry) {
 			v := e.keyVersion()
@@ -251,7 +250,7 @@ func (t *table) visitVersions(prefixLen int, wantBlock func(after, last []byte) 
 			visit(v)
 		}))
 	}
-	blocks, err := t.selectDataBlocks(prefixLen, wantBlock)
+	blocks, err := t.dataBlocks(prefixLen)
 	for i, b := range blocks {
 		if 0 < i && i+1 < len(blocks) && 0 < prefixLen && len(b.prefix) == prefixLen &&
 			b.prefix == blocks[i-1].prefix && b.prefix == blocks[i+1].prefix {
@@ -275,8 +274,8 @@ type indexedBlock struct {
 	handle blockHandle
 }
 
-// selectDataBlocks reads the index block and returns the data blocks that wantBlock accepts.
-func (t *table) selectDataBlocks(prefixLen int, wantBlock func(after, last []byte) bool) (blocks []indexedBlock, err error) {
+// dataBlocks reads the index block and returns the data blocks.
+func (t *table) dataBlocks(prefixLen int) (blocks []indexedBlock, err error) {
 	index, err := t.readBlock(t.indexHandle)
 	if err != nil {
 		return nil, err
@@ -286,7 +285,6 @@ func (t *table) selectDataBlocks(prefixLen int, wantBlock func(after, last []byt
 		trailer = 0
 	}
 	next := uint64(0)
-	var after []byte
 	err = decodeBlockEntries(index, trailer, true, func(e *blockEntry) {
 		// rejecting overlaps bounds the number of blocks by the file size
 		if e.handle.offset < next || e.handle.end() > t.size {
@@ -294,10 +292,8 @@ func (t *table) selectDataBlocks(prefixLen int, wantBlock func(after, last []byt
 			return
 		}
 		last := e.key[:len(e.key)-trailer]
-		if wantBlock(after, last) {
-			blocks = append(blocks, indexedBlock{string(last[:min(prefixLen, len(last))]), e.handle})
-		}
-		after, next = append(after[:0], last...), e.handle.end()
+		blocks = append(blocks, indexedBlock{string(last[:min(prefixLen, len(last))]), e.handle})
+		next = e.handle.end()
 	})
 	if next == math.MaxUint64 {
 		err = errors.New("the index points backwards, or beyond the end of the table")

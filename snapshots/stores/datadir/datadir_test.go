@@ -14,6 +14,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"restate-lint/internal/testing/testrocksdb"
@@ -46,8 +47,8 @@ func renderValue(t testing.TB, v stores.Value) string {
 	if value.Err != nil {
 		t.Fatalf("%s: %v", v.Key, value.Err)
 	}
-	if value.Version != v.Version {
-		t.Errorf("%s: version %d is stored as %d", v.Key, value.Version, v.Version)
+	if version := uint32(gjson.GetBytes(value.Text, "version").Uint()); version != v.Version {
+		t.Errorf("%s: version %d is stored as %d", v.Key, version, v.Version)
 	}
 	return string(value.Text)
 }

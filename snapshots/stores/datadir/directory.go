@@ -48,17 +48,3 @@ func parseStorageMarker(value []byte) (name string, id uint32, err error) {
 	}
 	return name, id, err
 }
-
-// IsIntact reports whether the named directory holds a RocksDB database that opens without
-// problems. It does not verify the data in SST files or WALs.
-func IsIntact(fsys fs.FS, name string) bool {
-	db, err := rocksdb.Open(fsys, name)
-	return err == nil && len(db.Problems()) == 0
-}
-
-// WALDir returns the directory of fsys with the write-ahead logs of the named database, or "" if
-// they are in the database's own directory or were not copied.
-func WALDir(fsys fs.FS, name string) string { return rocksdb.WALDir(fsys, name) }
-
-// ErrNoDatabase is returned for a directory without a RocksDB database.
-var ErrNoDatabase = rocksdb.ErrNoDatabase

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testrocksdb"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/stores"
 )
@@ -29,7 +28,7 @@ func addSeedValues(f *testing.F, dir, family string, add func(key string, value 
 	}
 }
 
-// checkBoundedRead runs every reader on directory "m". It fails the test if Read allocates too much
+// checkBoundedRead runs Read on directory "m". It fails the test if Read allocates too much
 // for an input of size bytes, or returns an inconsistent store.
 func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	t.Helper()
@@ -37,9 +36,6 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	runtime.ReadMemStats(&before)
 	found, _ := Read(files, "m")
 	runtime.ReadMemStats(&after)
-	_, _ = ReadPartitions(files, "m")
-	_, _ = ReadPartitionSnapshot(files, "m", 0)
-	_, _ = ReadRecords(files, "m", map[cluster.LogletID]uint64{0: 1, 1<<32 | 3: 2})
 	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<10; got > limit {
 		t.Errorf("%d bytes allocated for %d", got, size)
 	}

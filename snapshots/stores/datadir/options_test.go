@@ -1,7 +1,6 @@
 package datadir
 
 import (
-	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -10,13 +9,10 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/internal/rocksdb"
-	"restate-lint/snapshots/stores"
 )
 
 // optionFixtures returns the stores of four Restate 1.8.1 servers, each killed after a restart:
@@ -60,25 +56,15 @@ func TestRead_StoresWithOptions(t *testing.T) {
 		if len(found) != 1 || len(unreadable)+len(found[0].Problems) > 0 {
 			t.Fatalf("%s: %+v, %v", name, found, unreadable)
 		}
-		from := make(map[cluster.LogletID]uint64)
+		got := make(map[cluster.LogletID]uint64)
 		for _, loglet := range found[0].LogServer.Loglets {
-			if want, known := tails[cluster.LogletID(loglet.ID)]; known && loglet.LocalTail == want {
-				from[cluster.LogletID(loglet.ID)] = 1
-			}
-		}
-		records, err := ReadRecords(files, dir, from)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			got[cluster.LogletID(loglet.ID)] = loglet.LocalTail
 		}
 		for id, tail := range tails {
-			hasNoTime := func(r Record) bool { return time.Unix(0, int64(r.CreatedAtNanos)).Year() != 2026 }
-			if uint64(len(records[id])) != tail-1 || slices.ContainsFunc(records[id], hasNoTime) {
-				t.Errorf("%s: loglet %v has the records %v, want %d with their times", name, id, records[id], tail-1)
+			if got[id] != tail {
+				t.Errorf("%s: loglet %v has the tail %d, want %d", name, id, got[id], tail)
 			}
 		}
-	}
-	if partitions, err := ReadPartitions(files, "plain/n1/db-0"); err != nil || partitions[0].AppliedLSN == 0 {
-		t.Errorf("a database for one partition: %v, %v", partitions, err)
 	}
 }
 
@@ -87,7 +73,7 @@ func TestRead_ReportsMissingAndTruncatedBlobFiles(t *testing.T) {
 	files := optionFixtures(t)
 	delete(files, dir+"/"+obsolete)
 	db, _ := openDBDir(files, dir)
-	if records := slices.Collect(db.db.Puts("data", rocksdb.KeyRange{Last: []byte{0xff}})); len(records) == 0 || len(db.db.Problems()) > 0 {
+	if records := slices.Collect(db.db.Scan("data")); len(records) == 0 || len(db.db.Problems()) > 0 {
 		t.Fatalf("without %s: %d records, %v", obsolete, len(records), db.db.Problems())
 	}
 	blobs, _ := fs.Glob(files, dir+"/*.blob")
@@ -107,13 +93,14 @@ func TestRead_ReportsMissingAndTruncatedBlobFiles(t *testing.T) {
 	}
 }
 
-func TestReadRecords_VerifiesBlobs(t *testing.T) {
+func TestScan_VerifiesBlobs(t *testing.T) {
 	const name = "plain/n1/log-store/000011.blob"
 	files := optionFixtures(t)
 	files[name].Data[500] ^= 1
-	_, err := ReadRecords(files, path.Dir(name), map[cluster.LogletID]uint64{0: 1, 1 << 32: 1})
-	if problem, ok := errors.AsType[*stores.Problem](err); !ok || problem.Source != name || errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("got %v, want damage in %s", err, name)
+	dir, _ := openDBDir(files, path.Dir(name))
+	_ = slices.Collect(dir.db.Scan("data"))
+	if problems := dir.db.Problems(); len(problems) != 1 || problems[0].Source != name || problems[0].Cause != "" {
+		t.Errorf("got %v, want damage in %s", problems, name)
 	}
 }
 

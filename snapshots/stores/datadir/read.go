@@ -1,7 +1,5 @@
 // Package datadir reads the RocksDB databases in the data directory of a stopped or killed Restate
-// node. Read returns the stores of replicated metadata servers and log servers for a capture. The
-// other functions list log records and the state of partition stores, for planning disaster
-// recovery.
+// node. Read returns the stores of replicated metadata servers and log servers for a capture.
 package datadir
 
 import (

@@ -17,9 +17,7 @@ import (
 
 // A Value is a metadata value rendered as JSON.
 type Value struct {
-	// Version is the value's own "version" field; 0 if it is absent or unreadable.
-	Version uint32
-	Text    []byte
+	Text []byte
 	// Err is the reason why Text is truncated; nil if Text is complete.
 	Err error
 }
@@ -129,7 +127,7 @@ func FromJSON(document []byte) (*Value, error) {
 	if err := p.writeJSON(root, 0); err != nil {
 		return nil, err
 	}
-	return &Value{Version: uint32(min(root.Get(versionKey).Uint(), math.MaxUint32)), Text: append(p.out, '\n')}, nil
+	return &Value{Text: append(p.out, '\n')}, nil
 }
 
 func (p *printer) writeJSON(value gjson.Result, depth int) error {

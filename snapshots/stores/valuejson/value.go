@@ -8,7 +8,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"strconv"
 	"unicode/utf8"
 
@@ -75,7 +74,7 @@ func renderFlexBuffers(body []byte) (*Value, error) {
 	}
 	p := printer{maxBytes: maxOutputSize(len(body))}
 	err = p.writeFlexValue(root, 0)
-	return &Value{Version: uint32(min(root.Field(versionKey).Uint(), math.MaxUint32)), Text: append(p.out, '\n'), Err: err}, nil
+	return &Value{Text: append(p.out, '\n'), Err: err}, nil
 }
 
 func (p *printer) writeFlexValue(v flexbuffers.Value, depth int) error {

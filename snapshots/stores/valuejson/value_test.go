@@ -43,9 +43,6 @@ func TestRender_MatchesRestatectlOutput(t *testing.T) {
 		if got := string(v.Text); got != string(printed[key]) {
 			t.Errorf("%s is printed as\n%s\nwant\n%s", key, got, printed[key])
 		}
-		if want := gjson.GetBytes(printed[key], "version").Uint(); uint64(v.Version) != want {
-			t.Errorf("%s has version %d, want %d", key, v.Version, want)
-		}
 	}
 }
 
@@ -64,7 +61,7 @@ func TestRender_NormalizesJSONPayloads(t *testing.T) {
 			}
 		}
 		v, err := Render(key, append([]byte{codecJSON}, text...))
-		if err != nil || len(v.Text) != len(text) || uint64(v.Version) != gjson.GetBytes(text, "version").Uint() {
+		if err != nil || len(v.Text) != len(text) {
 			t.Errorf("%s in JSON: %v, %v", key, v, err)
 		}
 	}
@@ -97,8 +94,8 @@ func TestRender_RuleBook(t *testing.T) {
   ]
 }
 `
-	if got := string(v.Text); got != want || v.Version != 1 {
-		t.Errorf("version %d:\n%s", v.Version, got)
+	if got := string(v.Text); got != want {
+		t.Errorf("got\n%s", got)
 	}
 	if !gjson.Valid(want) {
 		t.Error("not JSON")
