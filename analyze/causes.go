@@ -270,8 +270,6 @@ func (r *Result) Problems() (problems []*Problem) {
 		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.direct[i]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Needs) > 0 {
 			key.settingFix = f.Needs[0].Do.Key()
-		} else if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 { // a saved report
-			key.settingFix = f.Steps[0].Do.Key()
 		}
 		groups[key] = append(groups[key], i)
 	}

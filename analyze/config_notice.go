@@ -38,8 +38,6 @@ const (
 	BundledWithCapture ConfigNoticeKind = "bundled-with-capture"
 )
 
-var configNoticeKinds = []ConfigNoticeKind{UnusedEntry, ExpiredEntry, BundledWithCapture}
-
 // NewConfigNotice returns a notice about the configuration file at the path file. The notice keeps
 // only the base name.
 func NewConfigNotice(kind ConfigNoticeKind, file string) ConfigNotice {

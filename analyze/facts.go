@@ -103,3 +103,25 @@ func (f Facts) AddIfNotEmpty(name, value string) {
 
 // AddCounter sets the fact name to the value n of an increasing counter.
 func (f Facts) AddCounter(name string, n uint64) { f[name] = FactValue{Text: fmt.Sprint(n), Number: n} }
+
+// UnmarshalText parses an entity such as "node N4" from a golden file.
+func (e *Entity) UnmarshalText(content []byte) error {
+	kind, name, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
+	*e = NamedEntity(kind, name)
+	if id, err := cluster.ParseNodeID(e.Name); err == nil && (kind == "node" || kind == "log" || kind == "partition") {
+		e.ID = uint32(id)
+	}
+	return nil
+}
+
+// UnmarshalText parses a value from a golden file. It recovers Nodes from the node ids in the
+// text, and leaves Number zero.
+func (v *FactValue) UnmarshalText(content []byte) error {
+	*v = FactValue{Text: string(content)}
+	for word := range strings.FieldsSeq(v.Text) {
+		if id, err := cluster.ParseNodeID(word); err == nil && word == id.String() {
+			v.Nodes = append(v.Nodes, id)
+		}
+	}
+	return nil
+}

@@ -91,7 +91,7 @@ func countInventory(s *snapshots.Snapshot) Inventory {
 		counts.Nodes = s.Nodes.Len()
 		for node := range s.Nodes.All() {
 			if node.Name != "" && wording.NodeLabel(node.ID, node.Name) != node.ID.String() {
-				name := text.Untrusted(strings.ToValidUTF8(string(node.Name), "\uFFFD")) // as a saved report has it
+				name := text.Untrusted(strings.ToValidUTF8(string(node.Name), "\uFFFD")) // as JSON has it
 				counts.NodeNames = append(counts.NodeNames, NodeName{node.ID, name})
 			}
 			switch {

@@ -1,13 +1,8 @@
 package analyze_test
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"strings"
 	"testing"
-	"testing/iotest"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
@@ -43,39 +38,6 @@ func TestUpdateVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
 		if r.UpdateVerdict(); (r.Verdict.Label == "CHECK INCOMPLETE") != (name != "") || (r.Verdict.Severity > 0) != (name != "") {
 			t.Errorf("%q: %+v", name, r.Verdict)
 		}
-	}
-}
-
-func TestDecodeReport_RejectsMalformedFinding(t *testing.T) {
-	for finding, isValid := range map[string]bool{
-		`"fingerprint":"a-b@cluster","severity":"note"`:            true,
-		`"fingerprint":"a-b@cluster","severity":"error"`:           true,
-		`"fingerprint":"a-b@cluster"`:                              false,
-		`"fingerprint":"a-b","severity":"note"`:                    false,
-		`"fingerprint":"A B@cluster","severity":"note"`:            false,
-		`"fingerprint":"a-b@cluster","severity":"note","rule":"c"`: false,
-	} {
-		saved := fmt.Appendf(nil, `{"schema_version":%d,"captures":[{"findings":[{%s}]}]}`, analyze.SchemaVersion, finding)
-		_, err := analyze.DecodeReport(saved, nil)
-		if (err == nil) != isValid || err != nil && !errors.Is(err, analyze.ErrNotReport) {
-			t.Errorf("%s: %v", finding, err)
-		}
-	}
-}
-
-func TestReadReport_RejectsMalformedNoticeAndPassesOnReadError(t *testing.T) {
-	for notice, isValid := range map[analyze.ConfigNotice]bool{
-		{Kind: analyze.UnusedEntry, Message: "m"}: true, {Kind: analyze.UnusedEntry}: false, {Kind: "other", Message: "m"}: false,
-	} {
-		report := analyze.NewReport("1")
-		report.ConfigNotices = []analyze.ConfigNotice{notice}
-		saved, _ := json.Marshal(report)
-		if _, err := analyze.ReadReport(bytes.NewReader(saved), nil); (err == nil) != isValid {
-			t.Errorf("%+v: %v", notice, err)
-		}
-	}
-	if _, err := analyze.ReadReport(iotest.ErrReader(iotest.ErrTimeout), nil); !errors.Is(err, iotest.ErrTimeout) {
-		t.Errorf("got %v", err)
 	}
 }
 

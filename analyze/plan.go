@@ -9,7 +9,7 @@ import (
 )
 
 // plan replaces the remediation plan of r with one for its conditions and findings, and gives each
-// finding its part. It does nothing for a result that was decoded from a report.
+// finding its part.
 //
 // Errors are planned together with the conditions, and warnings after them. The steps for notes,
 // for suppressed findings, and those that can be done at any time, stay with their findings.
@@ -48,7 +48,7 @@ func (index *requestIndex) addRemainders(r *Result, plan *remediation.Plan) bool
 }
 
 // Requests returns what the planner is asked for on behalf of each of the problems, which must be
-// those of r. The result must not have been decoded from a report.
+// those of r.
 func (r *Result) Requests(problems []*Problem) [][]remediation.Request {
 	index, requests := newRequestIndex(r), make([][]remediation.Request, len(problems))
 	for i, problem := range problems {

@@ -12,7 +12,7 @@ import (
 	"restate-lint/analyze/remediation"
 )
 
-// A saved report can have any number of problems, so Problems must scale linearly: 20 times as many
+// A report can have any number of problems, so Problems must scale linearly: 20 times as many
 // must take about 20 times as long, not 400 times.
 func BenchmarkManyProblems(b *testing.B) {
 	each := func(problems int) float64 {

@@ -303,23 +303,6 @@ func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 	}
 }
 
-// The JSON form has no urgency, so the decoder must take it from the rules.
-func TestDecodeReport_RestoresOrderOfProblems(t *testing.T) {
-	const saved = `{"schema_version": 3, "captures": [{"name": "c", "findings": [
-		{"severity": "error", "fingerprint": "a-retired-rule@cluster"},
-		{"severity": "error", "fingerprint": "log-server-data-loss@node/N2"},
-		{"severity": "error", "fingerprint": "node-dead@node/N1"},
-		{"severity": "error", "fingerprint": "partition-not-working@partition/0"}]}]}`
-	report, err := analyze.DecodeReport([]byte(saved), rules.All())
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := []string{"partition-not-working", "node-dead", "log-server-data-loss", "a-retired-rule"}
-	if got := significantCauses(report.Captures[0]); !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
 func TestPropagateSeverity_RaisesOnlyMostSevereRangesOfCause(t *testing.T) {
 	r := parseFindings(t, "warning cause@logs", "error effect@cluster < cause@logs")
 	r.Findings[0].SetAffected(lint.NewSet(lint.LogUnit, lint.Range{Severity: lint.Warning}, lint.Range{First: 1, Last: 1, Severity: lint.Note}))

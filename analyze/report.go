@@ -2,7 +2,7 @@
 // runs lint rules on the capture, and links their findings into problems by root cause. The engine
 // contains no checks: the caller passes them in, usually from package rules.
 //
-// The package also defines the JSON report (Report, ReadReport) and describes the content of a
+// The package also defines the JSON report (Report) and describes the content of a
 // capture (Describe). Package format renders these values. Other subpackages simulate the cluster
 // (sim) and implement the remaining commands.
 package analyze
@@ -86,7 +86,7 @@ type Result struct {
 	// root if that is known. It is empty if the documents are separate files.
 	Archive string `json:"archive,omitempty"`
 	// LocalPath is the capture's directory or archive relative to the working directory, with
-	// forward slashes, for output that an editor reads. It is empty if unknown, and is not saved.
+	// forward slashes, for output that an editor reads. It is empty if unknown, and is not in JSON.
 	LocalPath   string         `json:"-"`
 	ClusterName text.Untrusted `json:"cluster_name"`
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
@@ -108,9 +108,6 @@ type Result struct {
 	Outcomes []Outcome `json:"outcomes"`
 	// Findings is sorted by descending severity, then by rule and subject.
 	Findings []lint.Finding `json:"findings"`
-
-	// Facts is set only in a golden file, which must be comparable without its capture.
-	Facts map[Entity]Facts `json:"facts,omitempty"`
 
 	// Inventory counts the nodes, logs and partitions of the capture.
 	Inventory Inventory           `json:"inventory"`

@@ -60,7 +60,8 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 		}
 	}
 	want := analyze.Summary{Error: 1, Suppressed: 4, Crashed: 1}
-	if got := analyze.NewReport("1", result).Summary; got != want {
+	var got analyze.Summary
+	if got.Add(result); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/golden"
 )
 
@@ -24,26 +24,29 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		is         error
 		message    string
 	}{
-		{"empty", "", analyze.ErrNotReport, "line 1: not a report of restate-lint: unexpected end of JSON input"},
-		{"truncated", good[:len(good)/2], analyze.ErrNotReport, "unexpected end of JSON input"},
-		{"a syntax error", with(`"c"`, `c`), analyze.ErrNotReport, "line 4: not a report of restate-lint: invalid character 'c'"},
-		{"trailing text", good + "{}", analyze.ErrNotReport, "after top-level value"},
-		{"a list", "[]", analyze.ErrNotReport, "it is of the type array"},
-		{"a capture", `{"version": 3, "logs": []}`, analyze.ErrNotReport, "it has no schema_version"},
-		{"a report without captures", `{"schema_version": 3, "captures": []}`, nil, "the report covers 0 captures"},
+		{"empty", "", golden.ErrMalformed, "line 1: not a golden file: unexpected end of JSON input"},
+		{"truncated", good[:len(good)/2], golden.ErrMalformed, "unexpected end of JSON input"},
+		{"a syntax error", with(`"c"`, `c`), golden.ErrMalformed, "line 4: not a golden file: invalid character 'c'"},
+		{"trailing text", good + "{}", golden.ErrMalformed, "after top-level value"},
+		{"a list", "[]", golden.ErrMalformed, "it is of the type array"},
+		{"a capture", `{"version": 3, "logs": []}`, golden.ErrMalformed, "it has no schema_version"},
+		{"a report without captures", `{"schema_version": 3, "captures": []}`, nil, "it covers 0 captures"},
+		{"a null capture", `{"schema_version": 3, "captures": [null]}`, golden.ErrMalformed, "it has no facts"},
+		{"an older schema", `{"schema_version": 1, "captures": {}}`, nil, "Delete the file"},
+		{"a malformed rule id", with(`finds@log/2`, `A B@log/2`), golden.ErrMalformed, "is not the fingerprint"},
 		{"a newer schema", with(`"schema_version": 3`, `"schema_version": 4, "more": true`), nil, "schema_version 4 is not supported"},
 		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict,
 			"line 6: contains merge conflict markers"},
 		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict,
 			"line 6: contains merge conflict markers"},
-		{"an unknown severity", with(`"warning"`, `"fatal"`), analyze.ErrNotReport, `"fatal" is not a severity`},
-		{"no severity", with(`"severity": "warning",`, ``), analyze.ErrNotReport, "has no severity"},
-		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), analyze.ErrNotReport, `"log/2" is not the fingerprint of a finding`},
-		{"a reversed range", with(`"title"`, `"affected": ["log 1 error: 4-2"], "title"`), analyze.ErrNotReport, "ends before it starts"},
-		{"a malformed range", with(`"title"`, `"affected": ["log 1: 4"], "title"`), analyze.ErrNotReport, "is not a list of ranges"},
-		{"two units", with(`"title"`, `"affected": ["logs note: 1", "partitions note: 1"], "title"`), analyze.ErrNotReport, "is not a list"},
+		{"an unknown severity", with(`"warning"`, `"fatal"`), golden.ErrMalformed, `"fatal" is not a severity`},
+		{"no severity", with(`"severity": "warning",`, ``), golden.ErrMalformed, "has no severity"},
+		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), golden.ErrMalformed, `"log/2" is not the fingerprint of a finding`},
+		{"a reversed range", with(`"title"`, `"affected": ["log 1 error: 4-2"], "title"`), golden.ErrMalformed, "ends before it starts"},
+		{"a malformed range", with(`"title"`, `"affected": ["log 1: 4"], "title"`), golden.ErrMalformed, "is not a list of ranges"},
+		{"two units", with(`"title"`, `"affected": ["logs note: 1", "partitions note: 1"], "title"`), golden.ErrMalformed, "is not a list"},
 		{"too many partitions", with(`"node N2"`, `"partitions 0-65535 7"`), nil, "is not a list of distinct partitions"},
-		{"a finding twice", with(`finds@log/10`, `finds@log/2`), analyze.ErrNotReport, `the finding "finds@log/2" is there twice`},
+		{"a finding twice", with(`finds@log/10`, `finds@log/2`), golden.ErrMalformed, `the finding "finds@log/2" is there twice`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := golden.Decode([]byte(test.text))
@@ -108,4 +111,16 @@ func FuzzDecode(f *testing.F) {
 			t.Fatal(d.Summary())
 		}
 	})
+}
+
+func TestDecode_TakesUrgencyFromRules(t *testing.T) {
+	g, err := golden.Decode([]byte(`{"schema_version": 3, "captures": [{"facts": {}, "findings": [
+		{"severity": "error", "fingerprint": "a-retired-rule@cluster"},
+		{"severity": "error", "fingerprint": "node-dead@node/N1"}]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if retired, known := g.Findings[0].Urgency, g.Findings[1].Urgency; retired != (lint.Urgency{}) || known == retired {
+		t.Errorf("a retired rule has the urgency %v, and node-dead %v", retired, known)
+	}
 }

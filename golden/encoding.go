@@ -8,21 +8,17 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/statediff"
 	"restate-lint/internal/safefile"
 	"restate-lint/internal/wording"
-	"restate-lint/rules"
 )
 
 // ErrConflict is wrapped by the error for a golden that contains git merge conflict markers.
 var ErrConflict = safefile.ErrConflict
 
-// Encode returns the golden as a JSON report with one entity, finding or log per line. The encoding
+// Encode returns the golden as JSON with one entity, finding or log per line. The encoding
 // is deterministic, and escapes terminal control characters.
 func (g *Golden) Encode() []byte {
 	source := ""
@@ -171,31 +167,4 @@ func compareNatural(a, b string) int {
 		}
 	}
 	return cmp.Or(len(a)-len(b), strings.Compare(a, b))
-}
-
-// Decode parses a JSON report of exactly one capture as a golden, regardless of whitespace and
-// order. The error wraps ErrConflict if text contains merge conflict markers.
-func Decode(text []byte) (*Golden, error) {
-	text = safefile.TrimBOM(text)
-	if line := safefile.FindConflictMarker(text); line > 0 {
-		return nil, fmt.Errorf("line %d: %w", line, ErrConflict)
-	}
-	report, err := analyze.DecodeReport(text, rules.All())
-	if err != nil {
-		return nil, err
-	}
-	if len(report.Captures) != 1 {
-		return nil, fmt.Errorf("the report covers %d captures, but a golden file must cover exactly one", len(report.Captures))
-	}
-	saved := report.Captures[0]
-	for _, f := range saved.Findings {
-		if f.Suppressed != nil {
-			f.Suppressed.Reason = cmp.Or(f.Suppressed.Reason, "see the configuration file for the reason")
-		}
-	}
-	if err := expandPartitionGroups(saved.Facts); err != nil {
-		return nil, err
-	}
-	state := &statediff.State{Facts: saved.Facts, Findings: saved.Findings}
-	return &Golden{Capture: string(saved.Name), Source: gjson.GetBytes(text, "captures.0.source").Str, State: state}, nil
 }

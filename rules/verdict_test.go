@@ -65,7 +65,6 @@ func TestReport(t *testing.T) {
 		{"NoAllClearWithError", checkNoAllClearWithError, 200},
 		{"VerdictNamesAbsentNodes", checkVerdictNamesAbsentNodes, 20},
 		{"NodesetRulesFailLikeFullRun", checkNodesetRulesFailLikeFullRun, 20},
-		{"SavedReportRendersTheSame", checkSavedReportRendersTheSame, 1000},
 		{"SkippingRulesKeepsTheState", checkSkippingRulesKeepsTheState, 50},
 		{"NodesAreNamedOnce", checkNodesAreNamedOnce, 20},
 		{"CountsAgree", checkCountsAgree, 200},
@@ -243,32 +242,6 @@ func checkNothingIsPrintedTwice(t *testing.T, r *analyze.Result) bool {
 		}
 	}
 	return len(details) > 0
-}
-
-// Only the text with --all and the HTML page show excerpts of the source files. The format line
-// lists every occurrence with its position, of which a saved report has only the examples.
-func checkSavedReportRendersTheSame(t *testing.T, r *analyze.Result) bool {
-	var saved bytes.Buffer
-	if err := format.EncodeJSON(&saved, analyze.NewReport("1", r)); err != nil {
-		t.Fatal(err)
-	}
-	read, err := analyze.ReadReport(&saved, rules.All())
-	if err != nil {
-		t.Errorf("%s: %v", r.Name, err)
-		return true
-	}
-	isAbridged := slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Affected.Len() > len(f.Examples) })
-	for _, f := range format.Formats() {
-		if f.Name == "html" || f.Name == "line" && isAbridged {
-			continue
-		}
-		options := format.TextOptions{MinSeverity: lint.Warning}
-		if want, got := printReport(t, r, f.Name, options), printReport(t, read.Captures[0], f.Name, options); got != want {
-			t.Errorf("%s as %s:\n%s\nafter it was saved:\n%s", r.Name, f.Name, want, got)
-			break
-		}
-	}
-	return true
 }
 
 func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {

@@ -20,7 +20,7 @@ func (p *page) addInputs(inputs []snapshots.Input) {
 	for _, input := range inputs {
 		var contents []string
 		for _, content := range input.Contents {
-			name := Sanitize(string(content)) // a saved report may contain anything
+			name := Sanitize(string(content))
 			if contents = append(contents, name); !slices.Contains(all, name) && len(all) < 100 {
 				all = append(all, name)
 			}

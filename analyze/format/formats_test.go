@@ -89,7 +89,7 @@ func comprehensiveReport(t testing.TB) *analyze.Report {
 			}
 		}
 	}
-	report := analyze.NewReport("1.2.3", captured, small)
+	report := newReport("1.2.3", captured, small)
 	report.Failures = []analyze.CaptureFailure{{Capture: "nowhere", Reason: "no such file or directory"}}
 	unused := analyze.NewConfigNotice(analyze.UnusedEntry, "/home/me/.restate-lint.yaml")
 	unused.Line, unused.Entry, unused.Message = 7, "trim-gap@log/*", "the suppression of trim-gap for log/* matches no finding in the checked captures"
@@ -216,7 +216,7 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 	r.Outcomes[0].Missing = []documents.Kind{}
 	rooted := *r
 	rooted.Name, rooted.Path, rooted.Findings = text.Untrusted(named+"2"), content, r.Findings[:1]
-	report := analyze.NewReport("1", r, &rooted)
+	report := newReport("1", r, &rooted)
 	report.Failures = []analyze.CaptureFailure{{Capture: text.Untrusted(content), Reason: named}}
 	remark := analyze.NewConfigNotice(analyze.UnusedEntry, named)
 	remark.Line, remark.Entry, remark.Message = 1, content, named
@@ -655,4 +655,28 @@ func printAll(p format.Printer, report *analyze.Report) error {
 		}
 	}
 	return p.End(&total)
+}
+
+// renderReport returns report in format f, as the command line would print it.
+func renderReport(t testing.TB, f format.Format, report *analyze.Report) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	if err := printAll(f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+// newReport returns a report with the results sorted by name, and their summary.
+func newReport(version string, results ...*analyze.Result) *analyze.Report {
+	report := &analyze.Report{
+		SchemaVersion: analyze.SchemaVersion,
+		Tool:          analyze.Tool{Name: "restate-lint", Version: version},
+		Captures:      append([]*analyze.Result{}, results...),
+	}
+	slices.SortStableFunc(report.Captures, func(a, b *analyze.Result) int { return cmp.Compare(a.Name, b.Name) })
+	for _, result := range results {
+		report.Summary.Add(result)
+	}
+	return report
 }

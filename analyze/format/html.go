@@ -1,9 +1,7 @@
 package format
 
 import (
-	"bytes"
 	"cmp"
-	"compress/gzip"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/base64"
@@ -34,7 +32,6 @@ var htmlFormat = Format{
 	escapesItself:   true,
 	makePrinter: func(w io.Writer, options Options) Printer {
 		p := &htmlPrinter{w: w, rules: options.Rules, htmlDocument: htmlDocument{Tool: options.Tool}}
-		p.jsonPrinter = newJSONPrinter(&p.jsonReport, options)
 		return Printer{p.printResult, p.finish}
 	},
 	WriteAnswer: func(w io.Writer, options Options, a Answer) error {
@@ -98,7 +95,6 @@ type htmlDocument struct {
 	Title    string
 	Blocks   []*block
 	Clusters []htmlArticle
-	Report   string // the JSON report, gzipped and base64-encoded, for analyze.ReadReport
 }
 
 func (htmlDocument) Style() template.CSS { return template.CSS(htmlStyle) } //nolint:gosec // part of the program
@@ -110,10 +106,8 @@ func (f htmlDocument) write(w io.Writer) error { return htmlTemplate().Execute(w
 // collapsible problems.
 type htmlPrinter struct {
 	htmlDocument
-	w           io.Writer
-	rules       []*lint.Rule
-	jsonPrinter Printer
-	jsonReport  bytes.Buffer
+	w     io.Writer
+	rules []*lint.Rule
 }
 
 // An htmlArticle is the rendered HTML of one capture, with the fields needed to sort it and to link
@@ -170,9 +164,6 @@ type htmlProblem struct {
 }
 
 func (p *htmlPrinter) printResult(r *analyze.Result) error {
-	if err := p.jsonPrinter.Result(r); err != nil {
-		return err
-	}
 	r = sanitizedCopy(r)
 	c := &htmlCluster{
 		Result:     r,
@@ -285,14 +276,6 @@ func newHTMLProblem(p *analyze.Problem) htmlProblem {
 var leadingValuePattern = text.LazyRegexp(`^("[^"]*"|[^,\]}"]+)`)
 
 func (p *htmlPrinter) finish(total *Tally) error {
-	if err := p.jsonPrinter.End(total); err != nil {
-		return err
-	}
-	var packed bytes.Buffer
-	packer := gzip.NewWriter(&packed)
-	_, _ = packer.Write(p.jsonReport.Bytes()) // writes to a bytes.Buffer cannot fail
-	_ = packer.Close()
-	p.Report = base64.URLEncoding.EncodeToString(packed.Bytes())
 	total = sanitizedCopy(total)
 	notices := &page{}
 	for _, f := range total.Failures {

@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
-	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 )
@@ -45,23 +44,6 @@ func assertWellFormedHTML(t *testing.T, out []byte, _ *analyze.Report) {
 	}
 }
 
-func TestHTML_EmbedsReport(t *testing.T) {
-	report := comprehensiveReport(t)
-	read, err := analyze.ReadReport(bytes.NewReader(renderHTML(t, report)), rules.All())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if want, got := renderReport(t, format.Formats()[1], report), renderReport(t, format.Formats()[1], read); !bytes.Equal(got, want) {
-		t.Errorf("the report in the page:\n%s\nwant:\n%s", got, want)
-	}
-	for _, text := range []string{`<script type="application/gzip" id="report">`,
-		`<script type="application/gzip" id="report">H4sI</script>`} {
-		if _, err := analyze.ReadReport(strings.NewReader(text), rules.All()); err == nil {
-			t.Errorf("%s is read", text)
-		}
-	}
-}
-
 // The content security policy allows only the page's own script and style, and no network requests.
 func TestHTML_AllowsOnlyItsOwnScript(t *testing.T) {
 	page := string(renderHTML(t, comprehensiveReport(t)))
@@ -79,13 +61,11 @@ func TestHTML_AllowsOnlyItsOwnScript(t *testing.T) {
 	}
 }
 
-// Every capture renders as well-formed HTML, both directly and from a saved report.
 func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
 		report := checkedReport(t, s)
 		report.Captures[0].FillLayout()
 		assertWellFormedHTML(t, renderHTML(t, report), report)
-		assertWellFormedHTML(t, renderHTML(t, saveAndReload(t, report)), report)
 	})
 }
 

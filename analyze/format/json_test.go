@@ -8,7 +8,6 @@ import (
 	"path"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -129,7 +128,7 @@ func checkedReport(t *testing.T, s *snapshots.Snapshot) *analyze.Report {
 	if err := r.HashSources(); err != nil {
 		t.Fatal(err)
 	}
-	return analyze.NewReport("1.2.3", r)
+	return newReport("1.2.3", r)
 }
 
 func TestJSON_MatchesSchemaForEveryCapture(t *testing.T) {
@@ -154,7 +153,7 @@ func TestJSON_MatchesSchemaForEveryCapture(t *testing.T) {
 
 func TestJSON_EmptyReportMatchesSchema(t *testing.T) {
 	schema := loadSchema(t, "schema.json")
-	for _, r := range []*analyze.Report{analyze.NewReport("1"), analyze.NewReport("1", smallResult(t))} {
+	for _, r := range []*analyze.Report{newReport("1"), newReport("1", smallResult(t))} {
 		var out bytes.Buffer
 		if err := format.EncodeJSON(&out, r); err != nil {
 			t.Fatal(err)
@@ -177,13 +176,13 @@ func TestJSON_EveryRuleOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if err := format.EncodeJSON(&out, analyze.NewReport("1.2.3", r)); err != nil {
+	if err := format.EncodeJSON(&out, newReport("1.2.3", r)); err != nil {
 		t.Fatal(err)
 	}
 	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
 	r.Outcomes = r.Outcomes[:1]
 	out.Reset()
-	if err := format.EncodeJSON(&out, analyze.NewReport("1.2.3", r)); err != nil {
+	if err := format.EncodeJSON(&out, newReport("1.2.3", r)); err != nil {
 		t.Fatal(err)
 	}
 	assertGolden(t, "report.json", out.Bytes())
@@ -196,10 +195,6 @@ func TestJSON_ComprehensiveReportMatchesSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
-	read, err := analyze.ReadReport(&out, rules.All())
-	if err != nil || !slices.Equal(read.ConfigNotices, report.ConfigNotices) || len(read.ConfigNotices) != 2 {
-		t.Errorf("%v, %+v", err, read)
-	}
 }
 
 // The escapes that protect terminals must not change the decoded values.
@@ -207,7 +202,7 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 	r := smallResult(t)
 	r.Name = "<a&b> ä 大 \x1b[2J \u202e \u009b \U000e0041 \u2028 \x7f \n"
 	var out bytes.Buffer
-	if err := format.EncodeJSON(&out, analyze.NewReport("1", r)); err != nil {
+	if err := format.EncodeJSON(&out, newReport("1", r)); err != nil {
 		t.Fatal(err)
 	}
 	assertTerminalSafe(t, out.Bytes())

@@ -41,21 +41,12 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 		}
 	}
 	for f, occurrences := range resolvedOccurrences(r) {
-		var described []lint.Range
 		for _, o := range occurrences {
 			one := &lint.Finding{Subject: o.Subject, Pos: o.Pos}
 			if o.Severity >= options.Text.MinSeverity {
 				message := Sanitize(o.Title + textIf(o.Nodeset != "", "; nodeset "+o.Nodeset))
 				add(findingPos(r, one), o.Severity, message+archivePosSuffix(r, one), f.Rule)
 			}
-			_, element := o.Subject.Element()
-			described = append(described, element)
-		}
-		// A saved report describes only its examples.
-		rest := f.Active().Without(lint.NewSet(f.Affected.Unit, described...))
-		if rest = rest.Filter(func(r lint.Range) bool { return r.Severity >= options.Text.MinSeverity }); !rest.IsZero() {
-			others := f.Part(rest)
-			add(text.Position{File: f.Pos.File}, others.Severity, others.Title+" ("+strings.Join(rest.Lines(), "; ")+")", f.Rule)
 		}
 	}
 	return lines

@@ -229,7 +229,7 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 	markdown := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "markdown" })]
 	var out bytes.Buffer
 	if err := printAll(markdown.NewPrinter(&out, format.Options{Text: format.TextOptions{MultipleCaptures: true}}),
-		analyze.NewReport("1", fleet...)); err != nil {
+		newReport("1", fleet...)); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"\n- … and 50 more\n", "\n- … and 10 more problems\n", " more captures omitted for length"} {

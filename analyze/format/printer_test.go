@@ -32,11 +32,11 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 		}
 		all = append(all, r)
 	}
-	failing := analyze.NewReport("1.2.3", all[0])
+	failing := newReport("1.2.3", all[0])
 	failing.Failures = []analyze.CaptureFailure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
 	schema := loadSchema(t, "schema.json")
 	for _, report := range []*analyze.Report{
-		analyze.NewReport("1.2.3"), analyze.NewReport("1.2.3", smallResult(t)), analyze.NewReport("1.2.3", all...), failing,
+		newReport("1.2.3"), newReport("1.2.3", smallResult(t)), newReport("1.2.3", all...), failing,
 	} {
 		var want, got bytes.Buffer
 		encoder := json.NewEncoder(&want)
@@ -61,7 +61,7 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 	addFindings(good, smallFinding(good, 0, 0))
 	addFindings(bad, smallFinding(bad, 0, 0), smallFinding(bad, 1, 0))
 	bad.Findings[1].Severity = 99
-	report := analyze.NewReport("1.2.3", good)
+	report := newReport("1.2.3", good)
 	for _, f := range format.Formats() {
 		var out bytes.Buffer
 		p := f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules})

@@ -51,5 +51,5 @@ func TestSARIF_MatchesOfficialSchemaForEveryCapture(t *testing.T) {
 		assertValidJSON(t, schema, out.Bytes())
 	}
 	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { check(t, checkedReport(t, s), documentedRules) })
-	check(t, analyze.NewReport("1"), rules.All())
+	check(t, newReport("1"), rules.All())
 }

@@ -60,7 +60,7 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 			if name == "whole" && len(result.Findings) < 6 {
 				t.Errorf("only %d findings", len(result.Findings))
 			}
-			report := analyze.NewReport("dev", result)
+			report := newReport("dev", result)
 			var out bytes.Buffer
 			if err := format.Formats()[0].NewPrinter(&out,
 				format.Options{Text: format.TextOptions{ShowAll: true, MinSeverity: lint.Note}}).Result(result); err != nil {

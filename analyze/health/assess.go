@@ -26,8 +26,7 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 }
 
 // Reassess returns the status of the same capture with the nodes assumedDown treated as failed,
-// instead of those that st assumes. The result equals that of AssessEvidence, which is slower. st
-// must not have been decoded from a report.
+// instead of those that st assumes. The result equals that of AssessEvidence, which is slower.
 func (st *Status) Reassess(assumedDown ...cluster.NodeID) *Status {
 	return st.facts.assess(assumedDown)
 }

@@ -36,8 +36,7 @@ const (
 
 // Bootstraps determines whether each partition could be rebuilt if only the workers' partition
 // stores were lost, and groups the partitions by result. The nodes in Unresponsive supply no records.
-// The result is empty if the capture has no nodes configuration or mixes two clusters. st must not
-// have been decoded from a report.
+// The result is empty if the capture has no nodes configuration or mixes two clusters.
 func (st *Status) Bootstraps() []Bootstrap {
 	list, e := []Bootstrap{}, st.evidence
 	if e.Snapshot.Nodes == nil || e.Snapshot.ClusterMismatch() != nil {

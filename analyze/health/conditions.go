@@ -340,7 +340,7 @@ var kindIndex = func() map[Kind]int {
 	return index
 }()
 
-// traits returns the row of kindTable, or the zero value for a kind that a saved report made up.
+// traits returns the row of kindTable, or the zero value for an unknown kind.
 func (k Kind) traits() kindTraits {
 	if i, known := kindIndex[k]; known {
 		return kindTable[i]
@@ -403,8 +403,7 @@ func (st *Status) conclude() {
 
 // With returns a copy of the status with additional conditions of the kind Reported, each of which
 // must have its Text. They degrade the cluster. The model does not know their effect on a further
-// failure, so the copy does not claim that one is tolerated. st must not have been decoded from a
-// report.
+// failure, so the copy does not claim that one is tolerated.
 func (st *Status) With(reported ...Condition) *Status {
 	degraded := *st
 	degraded.Conditions = append(filter(st.Conditions, func(c Condition) bool {
@@ -418,5 +417,5 @@ func (st *Status) With(reported ...Condition) *Status {
 }
 
 // Describe returns the sentence for c, which may be a part of one of the status's conditions, such
-// as one of its nodes. st must not have been decoded from a report.
+// as one of its nodes.
 func (st *Status) Describe(c Condition) message.Message { return c.Kind.traits().sentence(st, &c) }

@@ -28,7 +28,6 @@ func TestKindTable_MatchesJSONSchema(t *testing.T) {
 	}
 }
 
-// A saved report may come from a release with other kinds and faults.
 func TestKindAndFault_UnknownValuesHaveNoTraits(t *testing.T) {
 	if kind := Kind("made-up"); kind.IsFault() || kind.IsAboutNodes() || kind.Phrase(1) != "" {
 		t.Errorf("the kind has the traits %+v", kind.traits())

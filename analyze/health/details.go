@@ -93,8 +93,8 @@ type DataLoss struct {
 	PossiblyWiped map[cluster.NodeID][]cluster.LogletID
 }
 
-// Details returns the results that remediation is planned from. They are zero for a status that
-// was decoded from a report. The other methods in this file require Details().Assessed.
+// Details returns the results that remediation is planned from. The other methods in this file
+// require Details().Assessed.
 func (st *Status) Details() *Details { return &st.details }
 
 // IsUp reports whether a registered node is known to be running and is not crash-looping.

@@ -237,10 +237,3 @@ func TestStatus_NonObservers(t *testing.T) {
 		}
 	}
 }
-
-// A status that was decoded from a report has no evidence.
-func TestStatus_NoNonObserversWithoutEvidence(t *testing.T) {
-	if ids := new(health.Status).NonObservers(); ids != nil {
-		t.Errorf("got %v", ids)
-	}
-}

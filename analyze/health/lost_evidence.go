@@ -45,7 +45,7 @@ func (l *LostEvidence) Describe() string {
 }
 
 // IsExplainedByFault reports whether the result lacks only rows that a known fault of the cluster
-// withheld, such as a broken link. It returns false for a status that was decoded from a report.
+// withheld, such as a broken link.
 func (l *LostEvidence) IsExplainedByFault() bool { return l.explained }
 
 // LostEvidenceFor returns the failed requests that leave claim unknown, or nil if there are none.

@@ -18,7 +18,7 @@ type UnreadableSegments struct {
 }
 
 // UnreadableSegments returns the needed segments that are unreadable without the nodes in
-// Unresponsive. st must not have been decoded from a report.
+// Unresponsive.
 func (st *Status) UnreadableSegments() (u UnreadableSegments) {
 	model := st.evidence.Durability
 	for _, p := range model.Partitions() {

@@ -167,8 +167,7 @@ func (st *Status) ImpactOfLosing(id cluster.NodeID) (impact Impact) {
 	return impact
 }
 
-// Evidence returns the evidence that the status was derived from, or nil if the status was decoded
-// from a report.
+// Evidence returns the evidence that the status was derived from.
 func (st *Status) Evidence() *sim.Evidence { return st.evidence }
 
 // IsDataIntact reports whether nothing indicates that records are lost or at risk. Unknown snapshot
@@ -197,7 +196,7 @@ func (st *Status) IsImpaired(id cluster.NodeID) bool {
 // IsStoreAccessUnverified reports whether the metadata store is external and the capture did not
 // check that every responsive node can reach it. A node without access cannot take over partitions.
 func (st *Status) IsStoreAccessUnverified() bool {
-	return st.evidence != nil && st.Metadata.Members == 0 &&
+	return st.Metadata.Members == 0 &&
 		slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
 			return !st.IsUnresponsive(n.ID) && !st.evidence.Snapshot.Manifest.QueriedStoreThrough(n.ID)
 		})
@@ -207,9 +206,6 @@ func (st *Status) IsStoreAccessUnverified() bool {
 // peers they reach, so a network partition between these nodes can go undetected. It returns nil if
 // there are fewer than two.
 func (st *Status) NonObservers() (ids []cluster.NodeID) {
-	if st.evidence == nil {
-		return nil
-	}
 	for _, node := range st.evidence.NodeStates {
 		if len(node.Roles) > 0 && !node.HasRole(cluster.RoleAdmin) && !st.IsUnresponsive(node.ID) {
 			ids = append(ids, node.ID)
@@ -251,13 +247,6 @@ func (st *Status) UntrimmableLogs() (ids []cluster.LogID) {
 		}
 	}
 	return slices.Compact(ids)
-}
-
-// IsValid reports whether Service and Data have known values, and a condition is stated. Use it
-// to check a status that was decoded from a report.
-func (st *Status) IsValid() bool {
-	return slices.Contains(serviceBySeverity, st.Service) &&
-		slices.Contains(dataBySeverity, st.Data) && slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.IsStated() })
 }
 
 // Service is the overall availability of a cluster.

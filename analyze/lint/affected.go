@@ -62,16 +62,14 @@ func (f *Finding) Active() Set {
 }
 
 // Occurrences yields an occurrence for each element of f.Active, in ascending order. A finding from
-// a saved report yields only its examples, and one without a set yields itself. The text of the
+// a golden file yields none, and one without a set yields itself. The text of the
 // occurrences is not escaped for printing.
 func (f *Finding) Occurrences() iter.Seq[Occurrence] {
 	switch {
 	case f.Affected.IsZero():
 		return slices.Values([]Occurrence{f.AsOccurrence()})
 	case f.source == nil:
-		return slices.Values(slices.SortedStableFunc(slices.Values(f.Examples), func(a, b Occurrence) int {
-			return CompareSubjects(&a.Subject, &b.Subject)
-		}))
+		return func(func(Occurrence) bool) {}
 	}
 	return func(yield func(Occurrence) bool) {
 		for one := range f.source.describeAll(f.Active()) {
@@ -104,14 +102,12 @@ func (s *source) describeAll(set Set) iter.Seq[*Finding] {
 // SetAffected replaces f.Affected with set, which must not be empty. The finding takes the severity
 // of the most severe unsuppressed range, and is suppressed if all ranges are. Its title, examples,
 // details and needs then describe the active part of set, as far as they can: a finding from a
-// saved report can only lose examples.
+// golden file has only a title.
 func (f *Finding) SetAffected(set Set) {
 	worst := slices.MaxFunc(set.Ranges, compareWeight)
 	f.Affected, f.Severity, f.Suppressed = set, worst.Severity, worst.Suppressed
 	active := f.Active()
-	if f.source == nil {
-		f.Examples = slices.DeleteFunc(slices.Clone(f.Examples), func(o Occurrence) bool { return active.Find(&o.Subject) == nil })
-	} else {
+	if f.source != nil {
 		f.describe(active)
 	}
 	switch {

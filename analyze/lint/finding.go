@@ -56,7 +56,7 @@ type Finding struct {
 	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
 	// blocks an upgrade only if the target release makes it an error.
 	IsRestartSafe bool `json:"-"`
-	// Urgency is copied from the rule by the engine, also when a saved report is decoded.
+	// Urgency is copied from the rule by the engine, also when a golden file is decoded.
 	Urgency Urgency `json:"-"`
 	// Condition is the kind of the condition of the cluster's status that the finding gives the
 	// details of, or empty. The engine sets it from Rule.Reports and Rule.Details.
@@ -74,7 +74,7 @@ type Finding struct {
 	// Suppressed is nil unless the finding, and thus every range of Affected, is suppressed.
 	Suppressed *Suppression `json:"suppressed,omitempty"`
 
-	source *source // nil without Affected, and in a saved report
+	source *source // nil without Affected, and in a golden file
 }
 
 // Entity returns the part of the fingerprint after the "@", without any "#2". It is the key of the

@@ -135,7 +135,7 @@ func (s Set) Find(subject *Subject) *Range {
 	return &s.Ranges[i]
 }
 
-// Elements yields each element as a range of its own. A set from a saved report is untrusted, and
+// Elements yields each element as a range of its own. A set from a golden file is untrusted, and
 // can have billions of elements.
 func (s Set) Elements(yield func(Range) bool) {
 	for _, r := range s.Ranges {

@@ -113,7 +113,7 @@ func New(template Template, values ...any) Message {
 	return Message{msg}
 }
 
-// Verbatim returns a message for text that is already rendered, such as text from a saved report.
+// Verbatim returns a message for text that is already rendered.
 // It returns nil for the empty string.
 func Verbatim(rendered string) Message {
 	if rendered == "" {

@@ -112,8 +112,7 @@ func init() {
 	}
 }
 
-// entry returns the catalog entry. An id that a saved report or a custom rule made up counts as
-// Inspect.
+// entry returns the catalog entry. An id that a custom rule made up counts as Inspect.
 func (id ActionID) entry() *action { return cmp.Or(entries[id], entries[Inspect]) }
 
 // ActionIDs returns the ids of all actions, in the order of the catalog.

@@ -13,8 +13,8 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// Requests returns what the conditions of the cluster need, for Diagnosis.Plan. The diagnosis must
-// not have been decoded from a report, and the caller must not modify the result.
+// Requests returns what the conditions of the cluster need, for Diagnosis.Plan. The caller must
+// not modify the result.
 func (d *Diagnosis) Requests() []Request { return slices.Clip(d.capturedModel().requests()) }
 
 // RequestsFor returns the indexes in Requests of the requests for a condition with the given topic

@@ -75,8 +75,7 @@ type placedStep struct {
 // a check. If nothing can establish it, the step is left out, and the stage ends with a step of the
 // action NoKnownRepair that states what remains. Needs that earlier steps have met get no step.
 //
-// To include what the conditions of the cluster need, pass the result of Requests. The diagnosis
-// must not have been decoded from a report.
+// To include what the conditions of the cluster need, pass the result of Requests.
 func (d *Diagnosis) Plan(requests ...Request) *Plan {
 	plan := &Plan{Steps: []Step{}, parts: make([][]*placedStep, len(requests))}
 	requests = withExclusiveNeeds(requests)

@@ -35,7 +35,7 @@ type State struct {
 
 	// outcomes maps rule ids to their outcomes. It is nil for a State read from a golden file.
 	outcomes map[string]analyze.Outcome
-	// snapshot is the capture, or nil for a State from a golden file or a saved report.
+	// snapshot is the capture, or nil for a State from a golden file.
 	snapshot *snapshots.Snapshot
 	// diagnosis is that of the snapshot, and nil without one.
 	diagnosis *remediation.Diagnosis
@@ -50,8 +50,8 @@ type State struct {
 // transient.
 const restartSettleTime = 2 * time.Minute
 
-// StateOf extracts the State from a check result. A result without a snapshot, as read from a saved
-// report, yields findings but no facts.
+// StateOf extracts the State from a check result. A result without a snapshot yields findings
+// but no facts.
 func StateOf(r *analyze.Result) *State {
 	state := &State{
 		Facts:    make(map[analyze.Entity]analyze.Facts),

@@ -27,7 +27,9 @@ func Example() {
 		result := analyze.Check(snapshot, rule, analyze.Options{Settings: file.RuleSettings()})
 		account := config.NewSuppressor(file, today)
 		account.Apply(result)
-		fmt.Println(today, analyze.NewReport("1", result).Summary.Suppressed, "suppressed")
+		var summary analyze.Summary
+		summary.Add(result)
+		fmt.Println(today, summary.Suppressed, "suppressed")
 		for _, remark := range account.Remarks() {
 			fmt.Println(remark)
 		}

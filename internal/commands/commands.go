@@ -60,7 +60,7 @@ func (c *invocation) rootCommand() *cli.Command {
 				checkCommand(), captureCommand(), describeCommand(), exportCommand(), rulesCommand(), explainCommand()),
 			inGroup("before a change", whatIfCommand(), removableCommand(), upgradeCommand()),
 			inGroup("after an incident", diffCommand(), timelineCommand()),
-			inGroup("CI", goldenCommand(), configCommand(), renderCommand()),
+			inGroup("CI", goldenCommand(), configCommand()),
 			inGroup("sharing", redactCommand(), minimizeCommand()),
 			inGroup("shell integration", completionCommand(), manCommand()),
 		),

@@ -205,12 +205,10 @@ func TestGolden_ComparesExactSets(t *testing.T) {
 	}
 }
 
-// The format line prints every reference with its position. From a saved report, it prints the
-// examples, and one line with the ranges of all others.
+// The format line prints every reference with its position.
 func TestFormatLine_PrintsEveryReference(t *testing.T) {
 	m := newChainModel(property.Rand(0), 3, 500)
-	capture, saved := m.write(t), filepath.Join(t.TempDir(), "report.json")
-	_, lines, _ := runCLI(t, nil, "check", "--no-config", "--rule", "nodeset-*", "--format", "line", "--format", "json="+saved, capture)
+	_, lines, _ := runCLI(t, nil, "check", "--no-config", "--rule", "nodeset-*", "--format", "line", m.write(t))
 	var got []string
 	pattern := regexp.MustCompile(`json:1:\d+: error: Log (\d+), segment (\d+) .*?references (N\d+)`)
 	for _, match := range pattern.FindAllStringSubmatch(lines, -1) {
@@ -218,11 +216,6 @@ func TestFormatLine_PrintsEveryReference(t *testing.T) {
 	}
 	if slices.Sort(got); !slices.Equal(got, m.references()) {
 		t.Errorf("got %d references, want %d", len(got), len(m.references()))
-	}
-	_, rendered, _ := runCLI(t, nil, "render", "--format", "line", saved)
-	if strings.Count(rendered, "error: Log ") != len(m.absent)*lint.MaxExamples ||
-		strings.Count(rendered, " segments of ") != len(m.absent) {
-		t.Errorf("for %d absent nodes, render prints:\n%s", len(m.absent), rendered)
 	}
 }
 

@@ -79,10 +79,10 @@ func (c *invocation) selectedProfile(file *config.File) (*analyze.Profile, error
 }
 
 // reportFlags returns the flags that select which findings are shown and which fail the run,
-// followed by more. failOnUsage begins the usage text of --fail-on.
-func reportFlags(failOnUsage string, more ...cli.Flag) []cli.Flag {
+// followed by more.
+func reportFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		newEnumFlag("fail-on", failOnUsage+" on findings at or above this severity", "error", "warning", "note", "never"),
+		newEnumFlag("fail-on", "exit with 1 on findings at or above this severity", "error", "warning", "note", "never"),
 		newEnumFlag("show", "print findings at or above this severity", "warning", "note", "error"),
 		boolFlag("all", "print every finding in full, including notes"),
 		boolFlag("show-suppressed", "also print suppressed findings; they never affect the exit code"),

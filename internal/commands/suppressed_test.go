@@ -16,7 +16,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/commands"
-	"restate-lint/rules"
 )
 
 // Suppressions must not remove findings from JSON reports. Matching findings are marked in JSON and
@@ -42,7 +41,7 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 			t.Fatal(err, stderr.String())
 		}
 		defer func() { _ = file.Close() }()
-		if report, err = analyze.ReadReport(file, rules.All()); err != nil {
+		if err := json.NewDecoder(file).Decode(&report); err != nil {
 			t.Fatal(err)
 		}
 		return report, suppressedInSARIF(t, saved+".sarif"), code

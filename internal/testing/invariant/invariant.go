@@ -46,7 +46,8 @@ func checkStates(r *analyze.Result) (violations []string) {
 	unknown := st.Metadata.State == health.Unknown || len(st.Logs.Unknown)+len(st.Partitions.Unknown) > 0
 	hasOutage := slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.Kind.Topic() == health.TopicOutage && c.IsStated() })
 	tolerant := st.FaultTolerance == health.ToleratesAnyNode
-	require(st.IsValid(), "the status is not valid")
+	require(st.Service != "" && st.Data != "", "a state is not set")
+	require(slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.IsStated() }), "no condition is stated")
 	require(hasOutage == (st.Service == health.Outage), "the conditions and the service disagree about an outage")
 	require(!unavailable || hasOutage, "a part is unavailable without an outage")
 	require(!unknown || !isWorking(st), "the cluster is called available although a state is unknown")
