@@ -26,8 +26,7 @@ func (r *Result) FillLayout() {
 	if s == nil || s.Nodes == nil || r.Layout != nil {
 		return
 	}
-	w := &describer{snapshot: s}
-	r.Layout = &Layout{Nodes: w.describeNodes(r.Health), Partitions: partitionPlacements(s, r.Health)}
+	r.Layout = &Layout{Nodes: LayoutNodes(s, r.Health), Partitions: partitionPlacements(s, r.Health)}
 	responsive := ResponsiveNodes(s, r.Health)
 	layoutSize := len(responsive)
 	for _, p := range r.Layout.Partitions {
@@ -66,7 +65,7 @@ func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) [
 		p.Replicas = assignment.Replicas
 		if log := metadata.Logs.Get(p.Log); log != nil && log.Tail() != nil && log.Tail().Placement != nil {
 			placement := log.Tail().Placement
-			p.Nodeset, p.Replication = placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)], formatReplication(placement)
+			p.Nodeset, p.Replication = placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)], placement.FormatReplication()
 		}
 	}
 	return list

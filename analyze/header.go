@@ -77,7 +77,8 @@ func ListGaps(s *snapshots.Snapshot) []Gap {
 	return gaps
 }
 
-func listDocuments(s *snapshots.Snapshot) []Document {
+// ListDocuments returns the documents of s as reports list them, without hashes.
+func ListDocuments(s *snapshots.Snapshot) []Document {
 	documents := make([]Document, len(s.Documents))
 	for i, d := range s.Documents {
 		documents[i] = Document{Kind: d.Key(), Source: d.Source.Name, Bytes: d.Source.Original().Size, Version: uint32(d.Version)}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 )
@@ -82,7 +83,7 @@ func newRequestIndex(r *Result) *requestIndex {
 	index := &requestIndex{
 		diagnosis: r.Health, requests: r.Health.Requests(), byFinding: make(map[*lint.Finding][]int, len(r.Findings)),
 		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
-		mixesClusters: r.Snapshot.ClusterMismatch() != nil,
+		mixesClusters: integrity.ClusterMismatch(r.Snapshot) != nil,
 	}
 	for f := range r.Unsuppressed {
 		index.unsuppressed[f.Fingerprint] = f

@@ -2,9 +2,8 @@
 // runs lint rules on the capture, and links their findings into problems by root cause. The engine
 // contains no checks: the caller passes them in, usually from package rules.
 //
-// The package also defines the JSON report (Report) and describes the content of a
-// capture (Describe). Package format renders these values. Other subpackages simulate the cluster
-// (sim) and implement the remaining commands.
+// The package also defines the JSON report (Report), which package format renders. Other
+// subpackages simulate the cluster (sim) and implement the remaining commands.
 package analyze
 
 import (

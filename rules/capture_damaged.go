@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
@@ -140,7 +141,7 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 // reportClusterMismatch reports a capture whose stored metadata and live query results come from
 // different clusters.
 func reportClusterMismatch(pass *lint.Pass) {
-	if mixed := pass.Snapshot.ClusterMismatch(); mixed != nil {
+	if mixed := integrity.ClusterMismatch(pass.Snapshot); mixed != nil {
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
 			Title:    "nodes_config and the live state come from different clusters",

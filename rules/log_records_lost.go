@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -21,7 +22,7 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Topic: health.TopicData},
 	Reports:  faults{health.RecordsLost: lint.Error},
 	Run: func(pass *lint.Pass) {
-		if !pass.Require(pass.Snapshot.ClusterMismatch() == nil, documents.NodesConfig) {
+		if !pass.Require(integrity.ClusterMismatch(pass.Snapshot) == nil, documents.NodesConfig) {
 			return // the rows and the chains may describe different logs
 		}
 		for _, p := range pass.Health.Evidence().Durability.Partitions() {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -103,7 +104,7 @@ func sizeLimits(pass *lint.Pass) []sizeLimit {
 // etcdLimits returns the limits that apply only if the metadata store is etcd.
 func etcdLimits(pass *lint.Pass) (limits []sizeLimit) {
 	limits = append(limits, sizeLimit{
-		bytes: snapshots.EtcdReadLimit, name: "the size that Restate can read from etcd", maxSeverity: lint.Error,
+		bytes: integrity.EtcdReadLimit, name: "the size that Restate can read from etcd", maxSeverity: lint.Error,
 		why: "Above the limit, Restate still writes the document, but a node that restarts cannot read it. " +
 			"Without the schema registry, that node has no services.",
 	})
@@ -114,7 +115,7 @@ func etcdLimits(pass *lint.Pass) (limits []sizeLimit) {
 	if request.bytes == 0 && !exceedsEtcdDefault(pass.Snapshot) {
 		request.bytes, request.name = defaultEtcdRequestLimit, "etcd's default request limit"
 	}
-	if request.bytes > 0 && request.bytes < snapshots.EtcdReadLimit {
+	if request.bytes > 0 && request.bytes < integrity.EtcdReadLimit {
 		request.needs = lint.Needs{{
 			Action:  remediation.EditConfiguration,
 			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -45,7 +46,7 @@ var _ = register(lint.Rule{
 			f.Pos = members[0].MetadataServerStatePos
 		}
 		switch {
-		case pass.Health.HasStoreDefect(snapshots.StoreLostEncoding):
+		case pass.Health.HasStoreDefect(integrity.StoreLostEncoding):
 			return // the store responds, and metadata-store-unusable reports the cause
 		case store.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 		case store.Members > 0 && store.Alive == 0:

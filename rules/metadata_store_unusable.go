@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
@@ -23,7 +23,7 @@ var _ = register(lint.Rule{
 		pass.Require(s.Nodes != nil, documents.NodesConfig)
 		for _, defect := range pass.Health.StoreDefects {
 			// metadata-corrupt and key-ranges-broken locate the cause
-			if defect.Kind != snapshots.StoreDocumentUndecodable {
+			if defect.Kind != integrity.StoreDocumentUndecodable {
 				f := storeDefectFinding(&defect)
 				f.Needs = remediation.StoreRepairNeeds(defect)
 				pass.Report(f)
@@ -32,7 +32,7 @@ var _ = register(lint.Rule{
 		if len(pass.Health.StoreDefects) > 0 {
 			return
 		}
-		for _, defect := range s.SuspectedStoreDefects() {
+		for _, defect := range integrity.SuspectedStoreDefects(s) {
 			f := storeDefectFinding(&defect)
 			f.Severity = lint.Warning
 			f.Title = fmt.Sprintf("The metadata store may hold an older %s than the nodes use", defect.Key)
@@ -54,13 +54,13 @@ var _ = register(lint.Rule{
 })
 
 // storeDefectFinding returns the finding for a defect of the metadata store, without needs.
-func storeDefectFinding(defect *snapshots.StoreDefect) lint.Finding {
+func storeDefectFinding(defect *integrity.StoreDefect) lint.Finding {
 	f := lint.Finding{Subject: lint.Subject{Document: defect.Key}, Pos: defect.Pos}
 	if defect.UsedPos.File != "" {
 		f.AddRelated(defect.UsedPos, "the value that a node reported")
 	}
 	switch defect.Kind {
-	case snapshots.StoreOutdated:
+	case integrity.StoreOutdated:
 		counter := "version"
 		if defect.Document == documents.EpochMetadata {
 			counter = "leader epoch"
@@ -69,30 +69,30 @@ func storeDefectFinding(defect *snapshots.StoreDefect) lint.Finding {
 			defect.Stored, defect.Used)
 		f.Observed, f.Expected = fmt.Sprintf("%s %d in the store", counter, defect.Stored), fmt.Sprintf("at least %s %d", counter, defect.Used)
 		f.Why = "The store was restored from a backup or replaced. A node that restarts continues from the old metadata."
-	case snapshots.StoreForeign:
+	case integrity.StoreForeign:
 		f.Title = "The metadata store belongs to another cluster than the running nodes"
 		f.Observed, f.Expected = "a nodes_config that contradicts the running nodes", "the metadata of this cluster"
 		f.Why = "A node that restarts does not find its own cluster in the store."
-	case snapshots.StoreLacksDocument:
+	case integrity.StoreLacksDocument:
 		f.Title = defect.Key + " is missing from the metadata store"
 		f.Observed, f.Expected = "the key does not exist", "the document that the cluster has been using"
 		f.Why = "Running nodes keep using their cached copy. A node that restarts has none."
-	case snapshots.StoreFull:
+	case integrity.StoreFull:
 		f.Title = "etcd has raised the alarm NOSPACE and rejects all writes"
 		f.Observed, f.Expected = "the alarm NOSPACE in etcd's database, or in a server log", "no alarm"
 		f.Why = "Services cannot be changed, and a node that restarts exits. An etcd restored from this file has the alarm too."
-	case snapshots.StoreRejectsWrite:
+	case integrity.StoreRejectsWrite:
 		f.Title = "The metadata store rejects " + defect.Key + " as too large"
 		f.Observed, f.Expected = "rejected writes at the end of a server log", "a document below the store's size limit"
 		f.Why = "No log can get a new segment, so a partition that loses its leader stays unavailable. A restart does not help."
-	case snapshots.StoreLostEncoding:
+	case integrity.StoreLostEncoding:
 		f.Title = defect.Key + " has lost its Content-Encoding header in the bucket"
 		f.Observed, f.Expected = "a codec error when a node reads the object", "Content-Encoding: binary/bilrost+v1"
 		f.Why = "Only this header records how the object is encoded. Without it, no node can start."
-	case snapshots.StoreDocumentTooLarge:
+	case integrity.StoreDocumentTooLarge:
 		f.Title = defect.Key + " is too large for the nodes to read from the metadata store"
 		f.Observed = "a document above the message size limit"
-		f.Expected = "at most " + formatSize(snapshots.EtcdReadLimit) + " in etcd"
+		f.Expected = "at most " + formatSize(integrity.EtcdReadLimit) + " in etcd"
 		f.Why = "Running nodes keep using their cached copy. A node that restarts has none."
 	}
 	return f

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
 )
@@ -19,7 +20,7 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		for _, p := range pass.Health.Evidence().Durability.Partitions() {
-			if !p.SnapshotAheadOfLog || !pass.Require(s.ClusterMismatch() == nil, documents.NodesConfig) {
+			if !p.SnapshotAheadOfLog || !pass.Require(integrity.ClusterMismatch(s) == nil, documents.NodesConfig) {
 				continue
 			}
 			pass.Report(lint.Finding{

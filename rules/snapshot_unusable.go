@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -45,7 +46,7 @@ var _ = register(lint.Rule{
 					{Action: remediation.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
 					createSnapshot(id),
 				}
-				if name, fingerprint := s.OriginMismatch(o); name || fingerprint {
+				if name, fingerprint := integrity.OriginMismatch(s, o); name || fingerprint {
 					f.Needs[0] = lint.Need{Action: remediation.ChangeSnapshotDestination}
 				}
 				pass.Report(f)
@@ -66,7 +67,7 @@ var _ = register(lint.Rule{
 // cluster, partition or log. Otherwise it returns the zero Finding.
 func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (f lint.Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
-	switch name, fingerprint := pass.Snapshot.OriginMismatch(o); {
+	switch name, fingerprint := integrity.OriginMismatch(pass.Snapshot, o); {
 	case name:
 		return lint.Finding{
 			Phrase:       fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),

@@ -25,7 +25,6 @@ func (s *Snapshot) collectFailedRequests() {
 	s.findDamagedOutputs()
 	if s.Manifest != nil {
 		s.findLostOutputs()
-		s.findFailedRereads()
 	}
 }
 

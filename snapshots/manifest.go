@@ -37,10 +37,10 @@ type Manifest struct {
 	// member of etcd, including those that succeeded when the capture script repeated them.
 	EtcdConnectFailures []EtcdConnectFailure
 
-	finalVersions map[string]cluster.Version // see finalVersion
+	finalVersions map[string]cluster.Version // see FinalVersion
 	failedRereads []string                   // keys whose second read, at the end of the capture, returned no version
 
-	lostEncoding documents.Kind // see firstWithLostEncoding
+	lostEncoding documents.Kind // see FirstWithLostEncoding
 
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
 	storeSlow    bool                             // a metadata store request was slow
@@ -67,14 +67,15 @@ type Request struct {
 	// ErrorText is restatectl's error output, truncated. It can be set for a successful query that
 	// lacks the rows of some nodes.
 	ErrorText string
+	// TooLarge is set if the node could not read the document because of its size.
+	TooLarge bool
+	// The request began no earlier than Start, and ended no later than LatestEnd. Each is zero if
+	// unknown.
+	Start, LatestEnd time.Time
 
 	missingNodes   []cluster.NodeID // unresponsive nodes, whose rows are missing
 	failingNodes   []cluster.NodeID // nodes that returned an error instead of their rows
 	readsNodeTable bool             // see nodeTablePattern
-	tooLarge       bool             // the node could not read the document because of its size
-	// The request began no earlier than start, and ended no later than latestEnd. Each is zero if
-	// unknown.
-	start, latestEnd time.Time
 }
 
 // A StoreResponse is the result of reading from the metadata store through one node.
@@ -170,7 +171,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 		}
 		request.recordTimes(entry, latency)
 		request.readsNodeTable = problem != "" && nodeTablePattern().MatchString(command)
-		request.tooLarge = request.Failed && storeReadTooLargePattern().MatchString(problem)
+		request.TooLarge = request.Failed && storeReadTooLargePattern().MatchString(problem)
 		if request.Failed {
 			_, reason := classifyError(problem)
 			m.failureReasons[reason] = true
@@ -250,9 +251,9 @@ func (m *Manifest) discardUndeliveredStoreRequests(observations []Observation) {
 // recordTimes sets the bounds of the time in which the request ran, from its entry in the manifest.
 // The start time and the latency are each truncated to whole seconds.
 func (r *Request) recordTimes(entry gjson.Result, latency time.Duration) {
-	r.start, _ = time.Parse(time.RFC3339, entry.Get("at").String())
-	if !r.start.IsZero() && entry.Get("seconds").Exists() {
-		r.latestEnd = r.start.Add(latency + 2*time.Second)
+	r.Start, _ = time.Parse(time.RFC3339, entry.Get("at").String())
+	if !r.Start.IsZero() && entry.Get("seconds").Exists() {
+		r.LatestEnd = r.Start.Add(latency + 2*time.Second)
 	}
 }
 
@@ -260,7 +261,7 @@ func (r *Request) recordTimes(entry gjson.Result, latency time.Duration) {
 // metadata key. failed lists the keys whose value is null or otherwise not a version.
 func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Version, failed []string) {
 	versions = make(map[string]cluster.Version)
-	for _, kind := range append([]documents.Kind{documents.SchemaRegistry}, requiredDocuments...) {
+	for _, kind := range []documents.Kind{documents.SchemaRegistry, documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable} {
 		value := object.Get(string(kind))
 		if version, err := strconv.ParseUint(value.Raw, 10, 32); err == nil {
 			versions[string(kind)] = cluster.Version(version)
@@ -347,9 +348,9 @@ const reasonStoreNotReached = "the capturing machine cannot connect to the adver
 // unreachable server. A normal request takes a tenth of a second.
 const slowStoreLatency = 4 * time.Second
 
-// firstWithLostEncoding returns the kind of the first document that a node could not decode because
+// FirstWithLostEncoding returns the kind of the first document that a node could not decode because
 // its object lost the Content-Encoding header, or "". The receiver may be nil.
-func (m *Manifest) firstWithLostEncoding() documents.Kind {
+func (m *Manifest) FirstWithLostEncoding() documents.Kind {
 	if m == nil {
 		return ""
 	}

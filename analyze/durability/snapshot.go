@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -15,7 +16,7 @@ func (p *Partition) readSnapshot() {
 	latest, archived := s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)
 	takenBeforeTail := true
 	switch {
-	case latest != nil && s.SnapshotDefect(latest) == "":
+	case latest != nil && integrity.FindSnapshotDefect(s, latest) == "":
 		p.SnapshotLSN = latest.MinAppliedLSN
 		// The repository may have been captured later than the tables.
 		takenBeforeTail = archived != nil && archived.ArchivedLSN > p.Tail ||
@@ -90,7 +91,7 @@ func (p *Partition) isOutdated(replica *snapshots.ProcessorStatus) bool {
 // missing, damaged or from another cluster.
 func (p *Partition) hasDefectiveSnapshot() bool {
 	latest := p.model.capture.Repository.Get(p.ID)
-	return latest != nil && p.model.capture.SnapshotDefect(latest) != ""
+	return latest != nil && integrity.FindSnapshotDefect(p.model.capture, latest) != ""
 }
 
 // snapshotCoversFor reports whether one worker can read a usable snapshot that includes lsn.

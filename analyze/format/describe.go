@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -15,9 +16,9 @@ import (
 
 // Describe formats the description of a capture. Long tables are truncated unless
 // TextOptions.ShowAll is set.
-func Describe(d *analyze.Description) Answer { return newAnswer(d, (*page).addDescription) }
+func Describe(d *describe.Description) Answer { return newAnswer(d, (*page).addDescription) }
 
-func (p *page) addDescription(d *analyze.Description) {
+func (p *page) addDescription(d *describe.Description) {
 	p.addInventory(d.ClusterName, &d.Inventory)
 	if d.Sources != nil {
 		p.addSources(d)
@@ -55,10 +56,10 @@ func (p *page) addDescription(d *analyze.Description) {
 
 const showAllHint = "--all shows them"
 
-func (p *page) addSources(d *analyze.Description) {
+func (p *page) addSources(d *describe.Description) {
 	p.addSection("documents")
 	addTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "STORE", "REMARK"}, d.Sources,
-		func(s *analyze.SourceDescription) []string {
+		func(s *describe.Source) []string {
 			remark := cmp.Or(textIf(s.SupersededBy != "", "superseded by "+s.SupersededBy.String()), textIf(!s.Complete, "incomplete"))
 			return formatCells(s.Kind, formatNonZero(cluster.Version(s.Version)), wording.GroupDigits(int(s.Bytes)),
 				s.Source, s.Store, remark)
@@ -68,7 +69,7 @@ func (p *page) addSources(d *analyze.Description) {
 	}
 	p.addSection("stores")
 	header := []string{"STORE", "KIND", "FORMAT", "BYTES", "KEYS", "OLDER-VALUES", "OTHER-KEYS", "LOGLETS", "PROBLEMS"}
-	addTable(p, header, d.Stores, func(s *analyze.StoreDescription) []string {
+	addTable(p, header, d.Stores, func(s *describe.Store) []string {
 		return []string{s.Store.String(), s.Kind, s.Format, wording.GroupDigits(int(s.Bytes)), formatNonZero(s.Values),
 			formatNonZero(s.OlderValues), formatNonZero(s.OtherKeys), formatNonZero(s.Loglets), formatNonZero(s.Problems)}
 	}, showAllHint)
@@ -81,7 +82,7 @@ func (p *page) addSources(d *analyze.Description) {
 	}
 }
 
-func metadataServerRow(m *analyze.MetadataServerDescription) []string {
+func metadataServerRow(m *describe.MetadataServer) []string {
 	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.OtherCluster, "belongs to another cluster"),
 		textIf(m.Diverged, "diverged"),
 		textIf(m.EntriesBehind > 0, fmt.Sprint(m.EntriesBehind, " behind")), textIf(m.TornWAL, "last write torn"),
@@ -101,14 +102,14 @@ func (p *page) addDocumentTitle(title string, kind documents.Kind, documents []a
 	p.addSection(title)
 }
 
-func (p *page) addOptionTable(d *analyze.Description) {
+func (p *page) addOptionTable(d *describe.Description) {
 	p.addSection("experimental and maintenance options")
-	addTable(p, []string{"OPTION", "KIND", "NODES", "FILES"}, d.Options, func(o *analyze.OptionDescription) []string {
+	addTable(p, []string{"OPTION", "KIND", "NODES", "FILES"}, d.Options, func(o *describe.ServerOption) []string {
 		return formatCells(o.Name, o.Kind, wording.Join(o.Nodes, ","), wording.Join(o.Files, ","))
 	}, showAllHint)
 }
 
-func (p *page) addNodeTable(d *analyze.Description) {
+func (p *page) addNodeTable(d *describe.Description) {
 	p.addDocumentTitle("nodes", documents.NodesConfig, d.Documents)
 	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE",
 		"IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
@@ -123,7 +124,7 @@ func (p *page) addNodeTable(d *analyze.Description) {
 	}, showAllHint)
 }
 
-func (p *page) addLogTable(d *analyze.Description) {
+func (p *page) addLogTable(d *describe.Description) {
 	p.addDocumentTitle("logs", documents.BifrostConfig, d.Documents)
 	if provider := d.Provider; provider != nil {
 		size := cmp.Or(formatNonZero(provider.TargetNodesetSize), "automatic")
@@ -131,7 +132,7 @@ func (p *page) addLogTable(d *analyze.Description) {
 			textIf(provider.Replication != "", ", replication "+provider.Replication+", nodeset size "+size))
 	}
 	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
-	addTable(p, names, d.Logs, func(log *analyze.LogDescription) []string {
+	addTable(p, names, d.Logs, func(log *describe.Log) []string {
 		if tail := log.Tail; tail != nil {
 			return append(formatCells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN), p.segmentCells(tail)...)
 		}
@@ -139,10 +140,10 @@ func (p *page) addLogTable(d *analyze.Description) {
 	}, "--all shows them, and --log N shows the chain of one log")
 }
 
-func (p *page) addServiceTable(d *analyze.Description) {
+func (p *page) addServiceTable(d *describe.Description) {
 	p.addDocumentTitle("services", documents.SchemaRegistry, d.Documents)
 	addTable(p, []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}, d.Services,
-		func(s *analyze.ServiceDescription) []string {
+		func(s *describe.Service) []string {
 			var older []string
 			for _, by := range s.Older[:min(len(s.Older), maxMembersShown)] {
 				older = append(older, fmt.Sprintf("%s (revision %d)", by.Deployment, by.Revision))
@@ -155,7 +156,7 @@ func (p *page) addServiceTable(d *analyze.Description) {
 		}, showAllHint)
 }
 
-func (p *page) addLogChain(log *analyze.LogDescription) {
+func (p *page) addLogChain(log *describe.Log) {
 	p.addSection(fmt.Sprintf("log %d", log.Log), ": ", wording.Count(log.Segments, "segment"))
 	// The newest segments matter most, so the oldest segments of a long chain are omitted.
 	chain := log.Chain
@@ -164,7 +165,7 @@ func (p *page) addLogChain(log *analyze.LogDescription) {
 		p.addIndented(2, "… ", wording.Count(older, "older segment"), ": ", showAllHint)
 	}
 	header := []string{"SEGMENT", "FROM-LSN", "TO-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
-	addTable(p, header, chain, func(s *analyze.SegmentDescription) []string {
+	addTable(p, header, chain, func(s *describe.Segment) []string {
 		to := cmp.Or(textIf(s.ToLSN != nil && *s.ToLSN < s.FromLSN, "empty"), formatCells(s.ToLSN)[0], "…")
 		return append(formatCells(s.Segment, s.FromLSN, to), p.segmentCells(s)...)
 	}, "")
@@ -172,18 +173,18 @@ func (p *page) addLogChain(log *analyze.LogDescription) {
 
 // segmentCells returns the cells that all segment tables share: state, kind, loglet, replication,
 // sequencer and nodeset.
-func (p *page) segmentCells(s *analyze.SegmentDescription) []string {
+func (p *page) segmentCells(s *describe.Segment) []string {
 	nodeset := cmp.Or(textIf(s.Defect != "", "cannot be decoded: "+s.Defect), p.formatMembers(s.Nodeset))
 	return formatCells(s.State, s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
 }
 
 // formatNodeGeneration returns "N1:2" for the current generation of a node, a labelled form such as
 // "N1:2 (older generation)" otherwise, and "" for nil.
-func formatNodeGeneration(s *analyze.GenerationDescription) string {
+func formatNodeGeneration(s *describe.Generation) string {
 	if s == nil {
 		return ""
 	}
-	return s.Node.String() + textIf(s.Relation != analyze.CurrentGeneration, parenthesize(string(s.Relation)))
+	return s.Node.String() + textIf(s.Relation != describe.CurrentGeneration, parenthesize(string(s.Relation)))
 }
 
 // maxMembersShown limits the nodeset members in a table cell. Of a larger nodeset, only the members
@@ -191,12 +192,12 @@ func formatNodeGeneration(s *analyze.GenerationDescription) string {
 const maxMembersShown = 16
 
 // formatMembers returns a list such as "[N1, N3, N4 (removed)]". Active members have no label.
-func (p *page) formatMembers(members []analyze.MemberDescription) string {
+func (p *page) formatMembers(members []describe.Member) string {
 	if members == nil {
 		return ""
 	}
 	usual := cluster.Undetermined
-	if slices.ContainsFunc(members, func(m analyze.MemberDescription) bool { return m.Class != usual }) {
+	if slices.ContainsFunc(members, func(m describe.Member) bool { return m.Class != usual }) {
 		usual = cluster.Registered
 	}
 	var list []string
@@ -212,10 +213,10 @@ func (p *page) formatMembers(members []analyze.MemberDescription) string {
 	return "[" + strings.Join(list, ", ") + "]"
 }
 
-func (p *page) addPartitionTable(d *analyze.Description) {
+func (p *page) addPartitionTable(d *describe.Description) {
 	p.addDocumentTitle("partitions", documents.PartitionTable, d.Documents)
 	names := []string{"PARTITION", "LOG", "EPOCH", "LEADER", "REPLICATION", "REPLICAS", "NEXT", "POLICIES", "FIRST-KEY", "LAST-KEY"}
-	addTable(p, names, d.Partitions, func(partition *analyze.PartitionDescription) []string {
+	addTable(p, names, d.Partitions, func(partition *describe.Partition) []string {
 		return formatCells(partition.Partition, partition.Log, formatNonZero(partition.Epoch),
 			formatNodeGeneration(partition.Leader), partition.Replication,
 			p.formatMembers(partition.ReplicaSet), p.formatMembers(partition.Next), formatPolicies(partition.Policies),
@@ -225,7 +226,7 @@ func (p *page) addPartitionTable(d *analyze.Description) {
 
 // formatPolicies returns a partition's policies, such as "placement frozen (hardware swap), leader
 // pinned to N4", or "" for nil.
-func formatPolicies(described *analyze.PolicyDescription) string {
+func formatPolicies(described *describe.Policy) string {
 	if described == nil {
 		return ""
 	}
@@ -236,7 +237,7 @@ func formatPolicies(described *analyze.PolicyDescription) string {
 		textIf(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
 }
 
-func (p *page) addLoglet(l *analyze.LogletDescription) {
+func (p *page) addLoglet(l *describe.Loglet) {
 	p.addSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.RawID))
 	addField := func(name, text string) { p.addField(12, name, bindLabels(text)) }
 	for _, use := range l.Uses {
@@ -264,7 +265,7 @@ func (p *page) addLoglet(l *analyze.LogletDescription) {
 		// a nodeset has at most 128 members, so the table is never truncated
 		untruncated := &page{TextOptions: TextOptions{ShowAll: true}}
 		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-RESPOND"}
-		addTable(untruncated, header, l.Nodeset, func(m *analyze.MemberDescription) []string {
+		addTable(untruncated, header, l.Nodeset, func(m *describe.Member) []string {
 			return formatCells(m.Node, memberClass(m), m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
 		}, "")
 		p.blocks = append(p.blocks, untruncated.blocks...)
@@ -282,7 +283,7 @@ func (p *page) addLoglet(l *analyze.LogletDescription) {
 
 // memberClass returns the class of a nodeset member. For a member that is not registered it returns
 // the label, which may be more precise: "removed or unknown".
-func memberClass(m *analyze.MemberDescription) string {
+func memberClass(m *describe.Member) string {
 	if m.Class == cluster.Registered {
 		return m.Class.String()
 	}
@@ -297,7 +298,7 @@ var fMajorityDescriptions = map[cluster.FMajority]string{
 	cluster.NoFMajority:     "not possible: the loglet cannot be sealed, and its tail cannot be found",
 }
 
-func (p *page) addQuorums(l *analyze.LogletDescription) {
+func (p *page) addQuorums(l *describe.Loglet) {
 	q := l.Quorums
 	addField := func(name string, good bool, text string) {
 		if good {

@@ -8,25 +8,25 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/analyze/format"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
 
-var fullView = analyze.DescribeOptions{Nodes: true, Logs: true, Partitions: true}
+var fullView = describe.Options{Nodes: true, Logs: true, Partitions: true}
 
-func mustDescribe(t *testing.T, s *snapshots.Snapshot, view analyze.DescribeOptions) *analyze.Description {
+func mustDescribe(t *testing.T, s *snapshots.Snapshot, view describe.Options) *describe.Description {
 	t.Helper()
-	d, err := analyze.Describe("1.2.3", s, view)
+	d, err := describe.Capture("1.2.3", s, view)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return d
 }
 
-func describeText(t *testing.T, text format.TextOptions, s *snapshots.Snapshot, view analyze.DescribeOptions) []byte {
+func describeText(t *testing.T, text format.TextOptions, s *snapshots.Snapshot, view describe.Options) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	out.WriteString(text.Render(format.Describe(mustDescribe(t, s, view))))
@@ -47,17 +47,17 @@ func openCapture(t *testing.T, capture string) *snapshots.Snapshot {
 	return s
 }
 
-func viewLog(id cluster.LogID) analyze.DescribeOptions { return analyze.DescribeOptions{Log: &id} }
+func viewLog(id cluster.LogID) describe.Options { return describe.Options{Log: &id} }
 
-func viewLoglet(log cluster.LogID, index cluster.SegmentIndex) analyze.DescribeOptions {
+func viewLoglet(log cluster.LogID, index cluster.SegmentIndex) describe.Options {
 	id := cluster.NewLogletID(log, index)
-	return analyze.DescribeOptions{Loglet: &id}
+	return describe.Options{Loglet: &id}
 }
 
 func TestDescribe(t *testing.T) {
 	tests := []struct {
 		golden, capture string
-		view            analyze.DescribeOptions
+		view            describe.Options
 	}{
 		{"describe-unknown-node.txt", "unknown-node-1.7.12/b-tail-segment", fullView},
 		{"describe-removed-node.txt", "removed-node-1.7.12/4-tombstone", fullView},
@@ -103,9 +103,9 @@ func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
 		text = append(text, describeText(t, format.TextOptions{}, s, viewLoglet(0, index))...)
 	}
 	local, undecodable := cluster.LogletID(1234567890123456789), cluster.NewLogletID(0, 7)
-	text = append(text, describeText(t, format.TextOptions{}, s, analyze.DescribeOptions{Loglet: &local})...)
-	text = append(text, describeText(t, format.TextOptions{}, s, analyze.DescribeOptions{Loglet: &undecodable})...)
-	text = append(text, describeText(t, format.TextOptions{}, s, analyze.DescribeOptions{Logs: true, Nodes: true})...)
+	text = append(text, describeText(t, format.TextOptions{}, s, describe.Options{Loglet: &local})...)
+	text = append(text, describeText(t, format.TextOptions{}, s, describe.Options{Loglet: &undecodable})...)
+	text = append(text, describeText(t, format.TextOptions{}, s, describe.Options{Logs: true, Nodes: true})...)
 	assertGolden(t, "describe-sequencers.txt", text)
 }
 
@@ -148,17 +148,17 @@ func TestDescribe_RejectsUnknownLogOrLoglet(t *testing.T) {
 	log := cluster.LogID(9)
 	tests := []struct {
 		s    *snapshots.Snapshot
-		view analyze.DescribeOptions
+		view describe.Options
 		want string
 	}{
-		{openCapture(t, "removed-node-1.7.12/4-tombstone"), analyze.DescribeOptions{Log: &log},
+		{openCapture(t, "removed-node-1.7.12/4-tombstone"), describe.Options{Log: &log},
 			"log 9 is not in the capture, which has 4 logs"},
 		{openCapture(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture, which has 4 logs"},
 		{openCapture(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json"), viewLoglet(0, 1),
 			"loglet 0_1: no bifrost_config was captured"},
 	}
 	for _, test := range tests {
-		if _, err := analyze.Describe("1", test.s, test.view); err == nil || err.Error() != test.want {
+		if _, err := describe.Capture("1", test.s, test.view); err == nil || err.Error() != test.want {
 			t.Errorf("got %v, want %s", err, test.want)
 		}
 	}
@@ -192,13 +192,13 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
 	schema := loadSchema(t, "description.schema.json")
 	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
-		views := []analyze.DescribeOptions{fullView, {}}
+		views := []describe.Options{fullView, {}}
 		for log := range s.Logs.All() {
 			views = append(views, viewLog(log.ID))
 			for i := range log.Segments {
 				if log.Segments[i].Placement != nil {
 					id := log.Segments[i].Loglet
-					views = append(views, analyze.DescribeOptions{Loglet: &id})
+					views = append(views, describe.Options{Loglet: &id})
 				}
 			}
 		}
@@ -227,7 +227,7 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 		if s == nil {
 			t.Fatal(store, err)
 		}
-		d := mustDescribe(t, s, analyze.DescribeOptions{Documents: true})
+		d := mustDescribe(t, s, describe.Options{Documents: true})
 		if err := d.HashSources(); err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
@@ -57,7 +58,7 @@ func (p *page) addDiff(d *statediff.Diff) {
 
 // addOlderDeployments lists the current deployment of each service that also has older deployments.
 // The operator may have tried to roll back to one of them without effect.
-func (p *page) addOlderDeployments(services []analyze.ServiceDescription) {
+func (p *page) addOlderDeployments(services []describe.Service) {
 	var lines []string
 	for _, service := range services {
 		if len(service.Older) > 0 {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/statediff"
@@ -97,8 +98,8 @@ func TestDescribeEvent_CountsEntitiesBeyondLimit(t *testing.T) {
 
 func TestServiceTable_CountsOlderDeploymentsBeyondLimit(t *testing.T) {
 	for _, extra := range []int{0, 3} {
-		p, older := new(page), make([]analyze.DeploymentRevision, maxMembersShown+extra)
-		p.addServiceTable(&analyze.Description{Services: []analyze.ServiceDescription{{Service: "Cart", Older: older}}})
+		p, older := new(page), make([]describe.DeploymentRevision, maxMembersShown+extra)
+		p.addServiceTable(&describe.Description{Services: []describe.Service{{Service: "Cart", Older: older}}})
 		got := string(renderText(p))
 		if strings.Count(got, "(revision") != maxMembersShown || strings.Contains(got, fmt.Sprint(extra, " more")) != (extra > 0) {
 			t.Errorf("%d beyond the limit:\n%s", extra, got)

@@ -8,11 +8,11 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
@@ -303,7 +303,7 @@ func cachedMetadataNotice(r *analyze.Result) string {
 		return ""
 	}
 	missing := "was not captured"
-	if r.Health.HasStoreDefect(snapshots.StoreLostEncoding) {
+	if r.Health.HasStoreDefect(integrity.StoreLostEncoding) {
 		missing = "could not be read"
 	} else if r.Health.Metadata.State == health.Unavailable {
 		missing = "did not respond"

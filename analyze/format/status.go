@@ -7,10 +7,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -187,7 +187,7 @@ func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
 	case health.NoRedundancy:
 		return "available", joinNonEmpty(": ", detail, "no redundancy")
 	case health.Unavailable:
-		if c.HasStoreDefect(snapshots.StoreLostEncoding) {
+		if c.HasStoreDefect(integrity.StoreLostEncoding) {
 			return "unreadable", "metadata cannot be changed"
 		} else if m.Members == 0 {
 			return "unresponsive", "metadata cannot be changed"

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -34,7 +35,7 @@ func (st *Status) Reassess(assumedDown ...cluster.NodeID) *Status {
 // captureFacts are the inputs of an assessment that do not depend on assumed failures.
 type captureFacts struct {
 	evidence     *sim.Evidence
-	storeDefects []snapshots.StoreDefect
+	storeDefects []integrity.StoreDefect
 	// failedRequests include those that failed without reporting an error.
 	failedRequests []snapshots.FailedRequest
 	// sealedLogs need a new segment for their next write, and the sequencers of backoffLogs are
@@ -46,8 +47,8 @@ type captureFacts struct {
 func newCaptureFacts(e *sim.Evidence) *captureFacts {
 	return &captureFacts{
 		evidence:       e,
-		storeDefects:   e.Snapshot.StoreDefects(),
-		failedRequests: slices.Concat(e.Snapshot.FailedRequests(), silentFailures(e)),
+		storeDefects:   integrity.StoreDefects(e.Snapshot),
+		failedRequests: slices.Concat(e.Snapshot.FailedRequests(), integrity.FailedRereads(e.Snapshot), silentFailures(e)),
 		sealedLogs:     logsWhere(e.Snapshot, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
 		backoffLogs:    logsWhere(e.Snapshot, e.IsSequencerInBackoff),
 		copies:         sync.OnceValue(func() *logCopies { return findLogCopies(e) }),
@@ -73,13 +74,13 @@ func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
 	}
 	var a *assessor
 	switch _, listed := e.EffectiveNodes.UnreadableIDs(); {
-	case len(st.StoreDefects) > 0 && (e.Snapshot.Nodes == nil || st.HasStoreDefect(snapshots.StoreForeign)):
+	case len(st.StoreDefects) > 0 && (e.Snapshot.Nodes == nil || st.HasStoreDefect(integrity.StoreForeign)):
 		st.add(Condition{Kind: NotAssessed, Cause: causeStoreDefective})
 		st.addStoreDefects()
 	case e.Snapshot.Nodes == nil:
 		st.addReasonWithoutNodes(e.Snapshot)
 		st.LostEvidence = st.findLostEvidence()
-	case e.Snapshot.ClusterMismatch() != nil:
+	case integrity.ClusterMismatch(e.Snapshot) != nil:
 		st.add(Condition{Kind: NotAssessed, Cause: causeMixedClusters})
 		st.details.MixedClusters = true
 	case !listed:

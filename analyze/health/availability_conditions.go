@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -35,7 +36,7 @@ func (a *assessor) addOutages() {
 		c := Condition{Kind: MetadataUnavailable}
 		switch {
 		case st.Metadata.Members > 0 || !a.snapshot.Manifest.MetadataStoreUnresponsive():
-		case st.HasStoreDefect(snapshots.StoreLostEncoding):
+		case st.HasStoreDefect(integrity.StoreLostEncoding):
 			c.Cause = causeStoreUnreadable
 		default:
 			c.Cause, c.Name = causeStoreUnresponsive, a.externalStoreName()
@@ -116,8 +117,8 @@ func (a *assessor) predatesReplicaSets() bool {
 // mayLackServices reports whether running nodes cannot read the schema registry from the store. A
 // node that started since then has no services, and no table shows which version a node has cached.
 func (a *assessor) mayLackServices() bool {
-	return a.status.Basis == Observed && slices.ContainsFunc(a.status.StoreDefects, func(d snapshots.StoreDefect) bool {
-		return d.Document == documents.SchemaRegistry && d.Kind != snapshots.StoreOutdated
+	return a.status.Basis == Observed && slices.ContainsFunc(a.status.StoreDefects, func(d integrity.StoreDefect) bool {
+		return d.Document == documents.SchemaRegistry && d.Kind != integrity.StoreOutdated
 	})
 }
 
@@ -146,12 +147,12 @@ func (st *Status) addStoreDefects() {
 	outdated := false
 	for _, defect := range st.StoreDefects {
 		switch {
-		case defect.Kind == snapshots.StoreDocumentUndecodable:
+		case defect.Kind == integrity.StoreDocumentUndecodable:
 			st.add(Condition{Kind: DocumentUndecodable, Document: defect.Document})
-		case defect.Kind != snapshots.StoreOutdated || !outdated:
+		case defect.Kind != integrity.StoreOutdated || !outdated:
 			st.add(Condition{Kind: StoreDefective, Cause: Cause(defect.Kind), Document: defect.Document})
 		}
-		outdated = outdated || defect.Kind == snapshots.StoreOutdated
+		outdated = outdated || defect.Kind == integrity.StoreOutdated
 	}
 	if len(st.StoreDefects) > 0 {
 		st.add(Condition{Kind: RestartUnsafe})
@@ -159,8 +160,8 @@ func (st *Status) addStoreDefects() {
 }
 
 // HasStoreDefect reports whether the metadata store has a defect of the given kind.
-func (st *Status) HasStoreDefect(kind snapshots.StoreDefectKind) bool {
-	return slices.ContainsFunc(st.StoreDefects, func(d snapshots.StoreDefect) bool { return d.Kind == kind })
+func (st *Status) HasStoreDefect(kind integrity.StoreDefectKind) bool {
+	return slices.ContainsFunc(st.StoreDefects, func(d integrity.StoreDefect) bool { return d.Kind == kind })
 }
 
 // addNodeFaults adds the conditions about nodes and their replicas.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/durability"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -39,7 +40,7 @@ const (
 // The result is empty if the capture has no nodes configuration or mixes two clusters.
 func (st *Status) Bootstraps() []Bootstrap {
 	list, e := []Bootstrap{}, st.evidence
-	if e.Snapshot.Nodes == nil || e.Snapshot.ClusterMismatch() != nil {
+	if e.Snapshot.Nodes == nil || integrity.ClusterMismatch(e.Snapshot) != nil {
 		return list
 	}
 	scenarios := e.Scenarios()
@@ -62,7 +63,7 @@ func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.
 	e := st.evidence
 	latest, leader := e.Snapshot.Repository.Get(partition.ID), e.LeaderStatus(partition.ID)
 	if latest != nil { // Restate prefers a snapshot even if the log is complete
-		if flaw := e.Snapshot.SnapshotDefect(latest); flaw != "" {
+		if flaw := integrity.FindSnapshotDefect(e.Snapshot, latest); flaw != "" {
 			return FromNothing, message.New("the newest snapshot {}", flaw)
 		}
 	}

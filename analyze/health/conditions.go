@@ -96,7 +96,7 @@ const (
 	LogsSealed         Kind = "logs-sealed"
 	SchedulerDisabled  Kind = "scheduler-disabled"
 	// StoreDefective means that the metadata store cannot supply metadata that the cluster has been
-	// using. Cause is the snapshots.StoreDefectKind.
+	// using. Cause is the integrity.StoreDefectKind.
 	StoreDefective Kind = "store-defective"
 	// DocumentUndecodable means that the store holds a change that the nodes rejected.
 	DocumentUndecodable Kind = "document-undecodable"

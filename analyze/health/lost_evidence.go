@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
@@ -108,8 +109,9 @@ func (st *Status) isInconclusive() bool {
 		return false
 	}
 	s := st.evidence.Snapshot
+	hasFailures := len(s.FailedRequests()) > 0 || len(integrity.FailedRereads(s)) > 0
 	return st.LacksEvidence(ClaimAvailable) || s.NoResponseReason() != "" ||
-		s.WasRequested(documents.LiveProcessors) && (st.Basis == Observed && s.Logs != nil || len(s.FailedRequests()) > 0)
+		s.WasRequested(documents.LiveProcessors) && (st.Basis == Observed && s.Logs != nil || hasFailures)
 }
 
 // findLostEvidence returns the failed requests of the capture whose evidence some claim needs, in

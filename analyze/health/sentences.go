@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -195,14 +196,14 @@ func sayOnlyDataDirs(st *Status, _ *Condition) message.Message {
 }
 
 var sayStoreDefect = sayByCause(map[Cause]message.Template{
-	Cause(snapshots.StoreOutdated): "The metadata store is older than the metadata that the nodes use: it was restored or replaced.",
-	Cause(snapshots.StoreForeign): "The metadata store belongs to another cluster than the running nodes, " +
+	Cause(integrity.StoreOutdated): "The metadata store is older than the metadata that the nodes use: it was restored or replaced.",
+	Cause(integrity.StoreForeign): "The metadata store belongs to another cluster than the running nodes, " +
 		"unless files of this capture were replaced.",
-	Cause(snapshots.StoreFull):             "etcd is full and rejects all writes (alarm NOSPACE).",
-	Cause(snapshots.StoreRejectsWrite):     "The metadata store rejects the {document} as too large.",
-	Cause(snapshots.StoreLostEncoding):     "Objects in the metadata bucket have lost their Content-Encoding header.",
-	Cause(snapshots.StoreLacksDocument):    "The {document} is missing from the metadata store.",
-	Cause(snapshots.StoreDocumentTooLarge): "The {document} in the metadata store is too large for the nodes to read.",
+	Cause(integrity.StoreFull):             "etcd is full and rejects all writes (alarm NOSPACE).",
+	Cause(integrity.StoreRejectsWrite):     "The metadata store rejects the {document} as too large.",
+	Cause(integrity.StoreLostEncoding):     "Objects in the metadata bucket have lost their Content-Encoding header.",
+	Cause(integrity.StoreLacksDocument):    "The {document} is missing from the metadata store.",
+	Cause(integrity.StoreDocumentTooLarge): "The {document} in the metadata store is too large for the nodes to read.",
 })
 
 func sayNodesDown(st *Status, c *Condition) message.Message {

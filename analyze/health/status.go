@@ -13,10 +13,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/durability"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -82,7 +82,7 @@ type Status struct {
 	UnknownReasons []UnknownReason `json:"unknown_reasons,omitempty"`
 	// StoreDefects are the reasons why the metadata store cannot start a node. While there is one,
 	// no node may be restarted.
-	StoreDefects []snapshots.StoreDefect `json:"store_defects,omitempty"`
+	StoreDefects []integrity.StoreDefect `json:"store_defects,omitempty"`
 	// LostEvidence lists the failed requests of the capture that leave a Claim unknown.
 	LostEvidence []LostEvidence `json:"lost_evidence,omitempty"`
 

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -72,7 +73,7 @@ func statusRequests(status *health.Status) []Request {
 			requests = append(requests, Request{topic: health.TopicOutage}) // see run.planStage
 		}
 	}
-	if !status.HasStoreDefect(snapshots.StoreLostEncoding) { // that defect explains the failed requests
+	if !status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains the failed requests
 		add(health.TopicUnknown, RepeatNeeds(status.LostEvidence))
 	}
 	return requests
@@ -189,7 +190,7 @@ func (p *triage) restoreMetadataStore() Needs {
 	knownCauses := len(p.details.StartingNodes) + len(p.details.UnreadableDocuments) +
 		len(p.missing.startable) + len(p.missing.dataLost) + len(p.status.Impaired)
 	switch {
-	case p.status.HasStoreDefect(snapshots.StoreLostEncoding): // StoreRepairNeeds has the step
+	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // StoreRepairNeeds has the step
 	case p.details.ExternalStore != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
 		needs = append(needs, RestoreMetadataStore.For(message.Args{Text: p.details.ExternalStore}))
 	case knownCauses == 0:

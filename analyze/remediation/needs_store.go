@@ -1,24 +1,24 @@
 package remediation
 
 import (
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
-	"restate-lint/snapshots"
 )
 
 // StoreRepairNeeds returns the needs for defects of the metadata store. No node may restart until
 // they are met.
-func StoreRepairNeeds(defects ...snapshots.StoreDefect) (needs Needs) {
+func StoreRepairNeeds(defects ...integrity.StoreDefect) (needs Needs) {
 	for _, defect := range defects {
 		switch defect.Kind {
-		case snapshots.StoreDocumentUndecodable:
+		case integrity.StoreDocumentUndecodable:
 			needs = append(needs, RepairDocumentNeeds(defect.Document)...)
-		case snapshots.StoreDocumentTooLarge:
+		case integrity.StoreDocumentTooLarge:
 			needs = append(needs, shrinkStoredDocument.For(message.Args{Document: defect.Document, Text: defect.Key}))
-		case snapshots.StoreRejectsWrite:
+		case integrity.StoreRejectsWrite:
 			needs = append(needs, Need{Action: makeRoomForLogMetadata})
-		case snapshots.StoreFull:
+		case integrity.StoreFull:
 			needs = append(needs, needsFor(compactEtcd, defragmentEtcd, disarmEtcdAlarm)...)
-		case snapshots.StoreLostEncoding:
+		case integrity.StoreLostEncoding:
 			needs = append(needs, Need{Action: restoreContentEncoding})
 		default:
 			needs = append(needs, needsFor(saveNodeState, reconnectOriginalStore)...)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
@@ -248,7 +249,7 @@ type Diff struct {
 	BeforeVerdict analyze.Verdict `json:"-"`
 	AfterVerdict  analyze.Verdict `json:"-"`
 	// Services are the services registered in the later capture.
-	Services []analyze.ServiceDescription `json:"services,omitzero"`
+	Services []describe.Service `json:"services,omitzero"`
 	*Difference
 }
 
@@ -262,5 +263,5 @@ func NewDiff(version string, before, after *analyze.Result) *Diff {
 		return earlier != nil && earlier.Name != named.Name
 	})
 	return &Diff{header, before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
-		analyze.DescribeServices(after.Snapshot), Compare(StateOf(before), StateOf(after))}
+		describe.Services(after.Snapshot), Compare(StateOf(before), StateOf(after))}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
@@ -137,7 +138,7 @@ func (state *State) addClusterFacts(s *snapshots.Snapshot, metadata *snapshots.C
 		facts.Add("fingerprint", s.Nodes.Fingerprint)
 	}
 	if s.Logs != nil && s.Logs.DefaultProvider != nil {
-		provider := analyze.DescribeProvider(s.Logs.DefaultProvider)
+		provider := describe.DefaultProvider(s.Logs.DefaultProvider)
 		facts.Add("log provider", provider.Kind)
 		facts.AddIfNotEmpty("log replication", provider.Replication)
 		facts.Add("nodeset size", provider.TargetNodesetSize)
@@ -210,9 +211,9 @@ func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMet
 		} else if metadata.Logs.Document.Complete {
 			facts.AddCounter("head lsn", uint64(log.Head().BaseLSN))
 		}
-		facts.Add("state", analyze.SealedSegment)
+		facts.Add("state", describe.SealedSegment)
 		if tail.Kind != snapshots.SealMarker {
-			facts.Add("state", analyze.OpenSegment)
+			facts.Add("state", describe.OpenSegment)
 			facts.AddCounter("segment", uint64(tail.Index))
 		}
 		if tail.Placement != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
@@ -118,7 +119,7 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Dia
 			used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
 			continue // the nodes have cached a newer chain
 		}
-		described, err := analyze.Describe("", s, analyze.DescribeOptions{Loglet: &tail.Loglet})
+		described, err := describe.Capture("", s, describe.Options{Loglet: &tail.Loglet})
 		if err != nil {
 			t.Fatal(err)
 		}

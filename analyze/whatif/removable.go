@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
@@ -153,7 +154,7 @@ func (r *removalChecker) recordMissingEvidence() {
 	if r.status.Inconclusive && !r.status.LacksEvidence(health.ClaimRemovable) {
 		r.undecided.Add("live state", "the capture does not show whether the cluster is available")
 	}
-	if s.ClusterMismatch() != nil {
+	if integrity.ClusterMismatch(s) != nil {
 		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
 	}

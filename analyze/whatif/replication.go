@@ -136,7 +136,7 @@ func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, do
 func newNodeSelection(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) NodeSelection {
 	answer := NodeSelection{
 		Possible: chosen.Possible() && !chosen.MayBeRejected, MayBeRejected: chosen.MayBeRejected, Size: chosen.Size,
-		Candidates: cluster.IDs(candidates), Shortfalls: analyze.FormatShortfalls(chosen.Shortfalls),
+		Candidates: cluster.IDs(candidates), Shortfalls: cluster.FormatShortfalls(chosen.Shortfalls),
 		WithoutLocation: analyze.OrEmpty(chosen.Unlocated),
 	}
 	if now != (cluster.Replication{}) {

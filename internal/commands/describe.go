@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
 	"restate-lint/analyze/format"
 	"restate-lint/snapshots/cluster"
 )
@@ -47,7 +47,7 @@ func runDescribe(c *invocation) error {
 	if err != nil {
 		return err
 	}
-	description, err := analyze.Describe(Version, s, view)
+	description, err := describe.Capture(Version, s, view)
 	if err != nil {
 		return analysisError(s, "", err)
 	}
@@ -68,8 +68,8 @@ func isLogletArgument(argument string) bool {
 
 // parseDescribeView returns the sections that the flags and the LOGLET argument select, which is ""
 // if omitted. The default is nodes, logs, partitions and services.
-func parseDescribeView(c *invocation, logletArgument string) (analyze.DescribeOptions, error) {
-	view := analyze.DescribeOptions{
+func parseDescribeView(c *invocation, logletArgument string) (describe.Options, error) {
+	view := describe.Options{
 		Nodes:      c.Bool("nodes"),
 		Logs:       c.Bool("logs"),
 		Partitions: c.Bool("partitions"),
@@ -95,8 +95,8 @@ func parseDescribeView(c *invocation, logletArgument string) (analyze.DescribeOp
 		}
 		view.Log = new(cluster.LogID(n))
 	}
-	if view == (analyze.DescribeOptions{}) {
-		view = analyze.DescribeOptions{Nodes: true, Logs: true, Partitions: true, Services: true}
+	if view == (describe.Options{}) {
+		view = describe.Options{Nodes: true, Logs: true, Partitions: true, Services: true}
 	}
 	return view, nil
 }

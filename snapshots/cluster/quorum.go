@@ -1,6 +1,11 @@
 package cluster
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/internal/wording"
+)
 
 // FMajority is the result of checking whether a set of responding nodes rules out a write quorum
 // among the remaining nodes. That is required to seal a loglet, find its tail or read past a gap.
@@ -270,4 +275,13 @@ func countDomains(scope Scope, members []Member, limit int) int {
 		}
 	}
 	return len(seen)
+}
+
+// FormatShortfalls formats each shortfall as a phrase such as "1 of 2 zones".
+func FormatShortfalls(shortfalls []Shortfall) []string {
+	phrases := make([]string, len(shortfalls))
+	for i, shortfall := range shortfalls {
+		phrases[i] = fmt.Sprintf("%d of %s", shortfall.Have, wording.Count(shortfall.Want, shortfall.Scope.String()))
+	}
+	return phrases
 }

@@ -1,14 +1,15 @@
-package analyze
+package describe
 
 import (
+	"restate-lint/analyze"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
-// DescribeOptions select the parts of a Description. The zero value selects only the lists of
+// Options select the parts of a Description. The zero value selects only the lists of
 // documents and gaps.
-type DescribeOptions struct {
+type Options struct {
 	Nodes, Logs, Partitions, Services bool
 	// Documents selects the list of all sources and stores that were read.
 	Documents bool
@@ -20,53 +21,53 @@ type DescribeOptions struct {
 // evaluates nothing. A field is nil if it was not selected or its document was not captured. An
 // empty list means that the cluster has no such items.
 type Description struct {
-	Header
-	Documents []Document `json:"documents"`
-	Gaps      []Gap      `json:"gaps"`
+	analyze.Header
+	Documents []analyze.Document `json:"documents"`
+	Gaps      []analyze.Gap      `json:"gaps"`
 
 	// Sources are the inputs that were read, sorted by name. Stores are the stores that some of
 	// these inputs came from.
-	Sources []SourceDescription `json:"sources,omitzero"`
-	Stores  []StoreDescription  `json:"stores,omitzero"`
+	Sources []Source `json:"sources,omitzero"`
+	Stores  []Store  `json:"stores,omitzero"`
 
 	// Nodes lists every registered and removed node, then every unknown node that a log references.
-	Nodes      []NodeDescription      `json:"nodes,omitzero"`
-	Provider   *ProviderDescription   `json:"default_provider,omitempty"`
-	Logs       []LogDescription       `json:"logs,omitzero"` // sorted by id, without chains
-	Partitions []PartitionDescription `json:"partitions,omitzero"`
-	Services   []ServiceDescription   `json:"services,omitzero"` // sorted by name
+	Nodes      []analyze.NodeDescription `json:"nodes,omitzero"`
+	Provider   *Provider                 `json:"default_provider,omitempty"`
+	Logs       []Log                     `json:"logs,omitzero"` // sorted by id, without chains
+	Partitions []Partition               `json:"partitions,omitzero"`
+	Services   []Service                 `json:"services,omitzero"` // sorted by name
 	// Options lists the experimental and maintenance options in force, sorted by name. It is
 	// selected together with Nodes.
-	Options []OptionDescription `json:"options,omitempty"`
-	Log     *LogDescription     `json:"log,omitempty"`
-	Loglet  *LogletDescription  `json:"loglet,omitempty"`
+	Options []ServerOption `json:"options,omitempty"`
+	Log     *Log           `json:"log,omitempty"`
+	Loglet  *Loglet        `json:"loglet,omitempty"`
 
 	snapshot *snapshots.Snapshot
 }
 
-// A ProviderDescription describes the default loglet provider, which determines how new segments
+// A Provider describes the default loglet provider, which determines how new segments
 // are created.
-type ProviderDescription struct {
+type Provider struct {
 	Kind        snapshots.LogletKind `json:"kind"`
 	Replication string               `json:"replication,omitempty"`
 	// TargetNodesetSize is 0 if Restate chooses the size automatically.
 	TargetNodesetSize uint16 `json:"target_nodeset_size"`
 }
 
-// A LogDescription describes a log, with or without its chain of segments.
-type LogDescription struct {
+// A Log describes a log, with or without its chain of segments.
+type Log struct {
 	Log      cluster.LogID `json:"log"`
 	Segments int           `json:"segments"`
 	// HeadLSN is the first LSN of the chain, and Tail is its last segment. Both are nil for an
 	// empty chain.
-	HeadLSN *cluster.LSN        `json:"head_lsn,omitempty"`
-	Tail    *SegmentDescription `json:"tail,omitempty"`
+	HeadLSN *cluster.LSN `json:"head_lsn,omitempty"`
+	Tail    *Segment     `json:"tail,omitempty"`
 	// Chain lists all segments. It is nil in the list of all logs.
-	Chain []SegmentDescription `json:"chain,omitzero"`
+	Chain []Segment `json:"chain,omitzero"`
 }
 
-// A SegmentDescription describes one segment of a log's chain.
-type SegmentDescription struct {
+// A Segment describes one segment of a log's chain.
+type Segment struct {
 	Segment cluster.SegmentIndex `json:"segment"`
 	FromLSN cluster.LSN          `json:"from_lsn"`
 	// ToLSN is the last LSN of the segment. It is less than FromLSN for an empty segment, and nil
@@ -75,11 +76,11 @@ type SegmentDescription struct {
 	State SegmentState         `json:"state"`
 	Kind  snapshots.LogletKind `json:"kind"`
 	// Loglet is nil for a seal marker and for a segment that cannot be decoded.
-	Loglet      *cluster.LogletID      `json:"loglet,omitempty"`
-	Replication string                 `json:"replication,omitempty"`
-	Sequencer   *GenerationDescription `json:"sequencer,omitempty"`
-	Nodeset     []MemberDescription    `json:"nodeset,omitzero"`
-	Defect      string                 `json:"defect,omitempty"`
+	Loglet      *cluster.LogletID `json:"loglet,omitempty"`
+	Replication string            `json:"replication,omitempty"`
+	Sequencer   *Generation       `json:"sequencer,omitempty"`
+	Nodeset     []Member          `json:"nodeset,omitzero"`
+	Defect      string            `json:"defect,omitempty"`
 }
 
 // A SegmentState distinguishes the open tail segment from sealed segments and seal markers.
@@ -105,9 +106,9 @@ const (
 	NewerGeneration GenerationRelation = "newer generation"
 )
 
-// A GenerationDescription describes the node generation that is a segment's sequencer or a
+// A Generation describes the node generation that is a segment's sequencer or a
 // partition's leader.
-type GenerationDescription struct {
+type Generation struct {
 	Node     cluster.GenerationalNodeID `json:"node"`
 	Relation GenerationRelation         `json:"relation"`
 	// Configured is the generation in the nodes configuration. It is zero unless it differs from
@@ -115,15 +116,15 @@ type GenerationDescription struct {
 	Configured cluster.GenerationalNodeID `json:"configured,omitzero"`
 }
 
-// A MemberDescription describes a member of a nodeset or a replica set.
-type MemberDescription struct {
+// A Member describes a member of a nodeset or a replica set.
+type Member struct {
 	Node  cluster.NodeID `json:"node"`
 	Class cluster.Class  `json:"class"`
 	// Label summarizes the member for display: its class, or its state if that is unusual.
 	Label        string               `json:"label"`
 	StorageState cluster.StorageState `json:"storage_state,omitempty"`
 
-	// The following fields are set only in a LogletDescription, and only if the nodes configuration
+	// The following fields are set only in a Loglet, and only if the nodes configuration
 	// was captured.
 	Name     text.Untrusted   `json:"name,omitempty"`
 	Location cluster.Location `json:"location,omitzero"`
@@ -134,20 +135,20 @@ type MemberDescription struct {
 	MayRespond    *bool `json:"may_respond,omitempty"`
 }
 
-// A LogletDescription describes a loglet, its nodeset and its quorums.
-type LogletDescription struct {
+// A Loglet describes a loglet, its nodeset and its quorums.
+type Loglet struct {
 	Loglet cluster.LogletID `json:"loglet"`
 	RawID  uint64           `json:"raw_id"`
 	// Uses are the segments that reference this loglet. There is exactly one unless the metadata is
 	// corrupt.
-	Uses        []LogletUse            `json:"uses"`
-	Kind        snapshots.LogletKind   `json:"kind"`
-	Replication string                 `json:"replication,omitempty"`
-	Sequencer   *GenerationDescription `json:"sequencer,omitempty"`
-	Nodeset     []MemberDescription    `json:"nodeset,omitzero"`
+	Uses        []LogletUse          `json:"uses"`
+	Kind        snapshots.LogletKind `json:"kind"`
+	Replication string               `json:"replication,omitempty"`
+	Sequencer   *Generation          `json:"sequencer,omitempty"`
+	Nodeset     []Member             `json:"nodeset,omitzero"`
 	// nil without a nodes configuration
-	Quorums *QuorumDescription `json:"quorums,omitempty"`
-	Defect  string             `json:"defect,omitempty"`
+	Quorums *Quorum `json:"quorums,omitempty"`
+	Defect  string  `json:"defect,omitempty"`
 	// Warnings has a sentence for each nodeset member that is removed or unknown.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -162,9 +163,9 @@ type LogletUse struct {
 	ToLSN   *cluster.LSN         `json:"to_lsn,omitempty"`
 }
 
-// A QuorumDescription lists the quorums that a nodeset has by its configuration, assuming that
+// A Quorum lists the quorums that a nodeset has by its configuration, assuming that
 // every registered member is running.
-type QuorumDescription struct {
+type Quorum struct {
 	Effective []cluster.NodeID `json:"effective_nodeset"`
 	// Shortfalls lists the scopes at which the effective nodeset cannot satisfy the replication
 	// property, such as "1 of 2 zones".
@@ -186,9 +187,9 @@ type ObservedQuorums struct {
 	FMajority       bool             `json:"f_majority"`
 }
 
-// A PartitionDescription combines a partition's entry in the partition table with its epoch
+// A Partition combines a partition's entry in the partition table with its epoch
 // metadata.
-type PartitionDescription struct {
+type Partition struct {
 	Partition cluster.PartitionID `json:"partition"`
 	// FirstKey and LastKey are the bounds of the key range, in decimal. They and Log are unset if
 	// the partition table does not list the partition.
@@ -198,20 +199,20 @@ type PartitionDescription struct {
 	// The following fields are unset if the epoch metadata was not captured.
 	Epoch cluster.LeaderEpoch `json:"epoch,omitempty"`
 	// the last node that claimed leadership; it may no longer lead
-	Leader *GenerationDescription `json:"leader,omitempty"`
+	Leader *Generation `json:"leader,omitempty"`
 	// Replication and ReplicaSet are unset if the epoch metadata has no current configuration. Next
 	// is set only during a reconfiguration.
-	Replication string              `json:"replication,omitempty"`
-	ReplicaSet  []MemberDescription `json:"replica_set,omitzero"`
-	Next        []MemberDescription `json:"next_replica_set,omitzero"`
+	Replication string   `json:"replication,omitempty"`
+	ReplicaSet  []Member `json:"replica_set,omitzero"`
+	Next        []Member `json:"next_replica_set,omitzero"`
 	// Policies are the operator's overrides for the partition (Restate 1.7 and later), or nil if
 	// there are none.
-	Policies *PolicyDescription `json:"policies,omitempty"`
+	Policies *Policy `json:"policies,omitempty"`
 }
 
-// A PolicyDescription lists the operator's overrides of a partition's placement and leadership.
+// A Policy lists the operator's overrides of a partition's placement and leadership.
 // Each freeze is given as its reason, which may be empty. A nil reason means not frozen.
-type PolicyDescription struct {
+type Policy struct {
 	PlacementFrozen  *text.Untrusted `json:"placement_frozen,omitempty"`
 	LeadershipFrozen *text.Untrusted `json:"leadership_frozen,omitempty"`
 	// LeaderPinnedTo is the node or location to which leadership is pinned, or empty if there is no

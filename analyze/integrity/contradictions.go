@@ -1,9 +1,12 @@
-package snapshots
+// Package integrity decides whether what a cluster has stored is usable and belongs to it: the
+// documents in its metadata store, and its partition snapshots.
+package integrity
 
 import (
 	"cmp"
 	"fmt"
 
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
@@ -19,7 +22,7 @@ type Contradiction struct {
 // ClusterMismatch returns evidence that the captured nodes configuration and the responding nodes
 // belong to different clusters, or nil if there is none. It relies on two invariants: a node
 // changes its name and address only when it starts, and its generation never decreases.
-func (s *Snapshot) ClusterMismatch() *Contradiction {
+func ClusterMismatch(s *snapshots.Snapshot) *Contradiction {
 	if s.Nodes == nil || s.Live == nil || s.IsFromCache(documents.NodesConfig) {
 		return nil
 	}
@@ -65,10 +68,10 @@ const (
 	DamagedSnapshot SnapshotDefect = "is damaged"
 )
 
-// SnapshotDefect returns the defect of the partition snapshot that latest points to, or "" if none
-// is known.
-func (s *Snapshot) SnapshotDefect(latest *repository.LatestSnapshot) SnapshotDefect {
-	if name, fingerprint := s.OriginMismatch(&latest.Origin); name || fingerprint {
+// FindSnapshotDefect returns the defect of the partition snapshot that latest points to, or "" if
+// none is known.
+func FindSnapshotDefect(s *snapshots.Snapshot, latest *repository.LatestSnapshot) SnapshotDefect {
+	if name, fingerprint := OriginMismatch(s, &latest.Origin); name || fingerprint {
 		return ForeignSnapshot
 	}
 	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.HasMetadata &&
@@ -84,7 +87,7 @@ func (s *Snapshot) SnapshotDefect(latest *repository.LatestSnapshot) SnapshotDef
 // OriginMismatch reports whether the cluster name and the fingerprint in a file of the snapshot
 // repository differ from those in the nodes configuration. Missing values and rounded fingerprints
 // never differ.
-func (s *Snapshot) OriginMismatch(o *repository.Origin) (name, fingerprint bool) {
+func OriginMismatch(s *snapshots.Snapshot, o *repository.Origin) (name, fingerprint bool) {
 	if s.Nodes == nil {
 		return false, false
 	}

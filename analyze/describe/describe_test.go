@@ -1,7 +1,6 @@
-package analyze
+package describe
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -71,7 +70,7 @@ func TestDescribeSources_ListsEachSupersededCopyOnce(t *testing.T) {
 }
 
 // The nodes configuration is truncated after N1, so N2 may or may not be registered.
-func TestDescribe_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing.T) {
+func TestCapture_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing.T) {
 	for _, test := range []struct {
 		nodeset, replication, wantReplication string
 		wantQuorums                           bool
@@ -86,7 +85,7 @@ func TestDescribe_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing
 -- bifrost_config.json --
 {"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":%q}]]}]]}
 `, params)))
-		d, err := Describe("1", s, DescribeOptions{Loglet: new(cluster.LogletID)})
+		d, err := Capture("1", s, Options{Loglet: new(cluster.LogletID)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,19 +100,12 @@ func TestDescribe_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing
 	}
 }
 
-func TestEntity_IsJSONKeyOfKindAndName(t *testing.T) {
-	got, err := json.Marshal(map[Entity]int{WholeCluster: 1, NumberedEntity("node", cluster.NodeID(4)): 2})
-	if want := `{"cluster":1,"node N4":2}`; err != nil || string(got) != want {
-		t.Errorf("got %s, want %s: %v", got, want, err)
-	}
-}
-
-func TestDescribe_PastedOutputClassifiesRemovedMember(t *testing.T) {
-	s, err := load.Open("../snapshots/pasted/testdata/removed-sequencer.txt")
+func TestCapture_PastedOutputClassifiesRemovedMember(t *testing.T) {
+	s, err := load.Open("../../snapshots/pasted/testdata/removed-sequencer.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := Describe("1", s, DescribeOptions{Loglet: new(cluster.NewLogletID(0, 8))})
+	d, err := Capture("1", s, Options{Loglet: new(cluster.NewLogletID(0, 8))})
 	if err != nil {
 		t.Fatal(err)
 	}

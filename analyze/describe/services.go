@@ -1,12 +1,12 @@
-package analyze
+package describe
 
 import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
 
-// A ServiceDescription names the deployment that receives new invocations of a service.
-type ServiceDescription struct {
+// A Service names the deployment that receives new invocations of a service.
+type Service struct {
 	Service text.Untrusted `json:"service"`
 	DeploymentRevision
 	// Older lists the previous deployments of the service, which only finish running invocations.
@@ -21,19 +21,19 @@ type DeploymentRevision struct {
 	Revision uint64         `json:"revision"`
 }
 
-// DescribeServices describes all services in the schema registry. It returns nil if the registry
+// Services describes all services in the schema registry. It returns nil if the registry
 // was not captured.
-func DescribeServices(s *snapshots.Snapshot) []ServiceDescription {
+func Services(s *snapshots.Snapshot) []Service {
 	if s.Registry == nil && !s.HasNoSchema() {
 		return nil
 	}
-	described := []ServiceDescription{}
+	described := []Service{}
 	for _, service := range s.Registry.Services() {
 		revisions := make([]DeploymentRevision, len(service.Deployments))
 		for i, served := range service.Deployments {
 			revisions[i] = DeploymentRevision{served.ID, served.Endpoint, served.Revision}
 		}
-		described = append(described, ServiceDescription{service.Name, revisions[0], revisions[1:]})
+		described = append(described, Service{service.Name, revisions[0], revisions[1:]})
 	}
 	return described
 }

@@ -1,4 +1,4 @@
-package analyze
+package describe
 
 import (
 	"fmt"
@@ -11,14 +11,14 @@ import (
 
 // findPastedLoglet describes the loglet id from pasted restatectl output, which shows neither LSNs
 // nor storage states. It returns nil if the output does not show the loglet.
-func (w *describer) findPastedLoglet(id cluster.LogletID) *LogletDescription {
+func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 	loglets := w.snapshot.PastedLoglets()
 	i := slices.IndexFunc(loglets, func(loglet *pasted.Loglet) bool { return loglet.ID == id })
 	if i < 0 {
 		return nil
 	}
 	loglet := loglets[i]
-	described := &LogletDescription{
+	described := &Loglet{
 		Loglet: id, RawID: uint64(id), Kind: snapshots.Replicated,
 		Uses:    []LogletUse{{Log: id.Log(), Segment: id.Index(), State: OpenSegment}},
 		Nodeset: w.describeNodeset(&snapshots.Placement{Nodeset: loglet.Nodeset}),
@@ -46,7 +46,7 @@ var absenceWarnings = map[pasted.Presence]string{
 
 // markAbsentMembers adds a warning to described for each distinct nodeset member that is not
 // registered, and completes the members' classes and labels from pasted restatectl output.
-func (w *describer) markAbsentMembers(described *LogletDescription) {
+func (w *describer) markAbsentMembers(described *Loglet) {
 	warned := make(map[cluster.NodeID]bool)
 	for i := range described.Nodeset {
 		member := &described.Nodeset[i]

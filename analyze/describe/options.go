@@ -1,4 +1,4 @@
-package analyze
+package describe
 
 import (
 	"maps"
@@ -10,9 +10,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An OptionDescription describes an experimental or maintenance option that is in force. It omits
+// A ServerOption describes an experimental or maintenance option that is in force. It omits
 // the value, which may be a secret.
-type OptionDescription struct {
+type ServerOption struct {
 	// Name is the full name of the setting, such as "worker.disable-scheduler".
 	Name text.Untrusted `json:"name"`
 	Kind OptionKind     `json:"kind"`
@@ -56,11 +56,11 @@ func classifyOption(name string) OptionKind {
 
 // describeOptions returns the experimental and maintenance options that running nodes report or
 // configuration files set, sorted by name.
-func describeOptions(e *sim.Evidence) (described []OptionDescription) {
-	byName := make(map[string]*OptionDescription)
-	option := func(name string) *OptionDescription {
+func describeOptions(e *sim.Evidence) (described []ServerOption) {
+	byName := make(map[string]*ServerOption)
+	option := func(name string) *ServerOption {
 		if byName[name] == nil {
-			byName[name] = &OptionDescription{Name: text.CloneUntrusted(name), Kind: classifyOption(name)}
+			byName[name] = &ServerOption{Name: text.CloneUntrusted(name), Kind: classifyOption(name)}
 		}
 		return byName[name]
 	}

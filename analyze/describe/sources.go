@@ -1,4 +1,4 @@
-package analyze
+package describe
 
 import (
 	"cmp"
@@ -11,9 +11,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A SourceDescription describes an input of the capture: a document, a server configuration or a
+// A Source describes an input of the capture: a document, a server configuration or a
 // directory listing.
-type SourceDescription struct {
+type Source struct {
 	Source text.Untrusted `json:"source"`
 	// Kind is the metadata key, the SQL table, or a description such as "server configuration".
 	Kind    string `json:"kind"`
@@ -28,9 +28,9 @@ type SourceDescription struct {
 	Complete bool `json:"complete"`
 }
 
-// A StoreDescription describes a captured store, such as an etcd database or the data directories
+// A Store describes a captured store, such as an etcd database or the data directories
 // of metadata servers.
-type StoreDescription struct {
+type Store struct {
 	Store  text.Untrusted `json:"store"`
 	Kind   string         `json:"kind"`
 	Format string         `json:"format"`
@@ -45,11 +45,11 @@ type StoreDescription struct {
 	// Loglets counts the loglets in a log server's store.
 	Loglets int `json:"loglets,omitempty"`
 	// Members are the metadata servers whose data directories were read, in directory order.
-	Members []MetadataServerDescription `json:"members,omitempty"`
+	Members []MetadataServer `json:"members,omitempty"`
 }
 
-// A MetadataServerDescription describes the data directory of one metadata server.
-type MetadataServerDescription struct {
+// A MetadataServer describes the data directory of one metadata server.
+type MetadataServer struct {
 	Directory text.Untrusted `json:"directory"`
 	// Node and NodeName identify the node. They are zero if the directory does not record them.
 	Node     cluster.NodeID `json:"node,omitempty"`
@@ -74,10 +74,10 @@ type MetadataServerDescription struct {
 	Standby      bool `json:"standby,omitempty"`
 }
 
-func describeSources(s *snapshots.Snapshot) []SourceDescription {
-	sources := []SourceDescription{}
+func describeSources(s *snapshots.Snapshot) []Source {
+	sources := []Source{}
 	addDocument := func(d *documents.Document, supersededBy text.Untrusted) {
-		described := SourceDescription{
+		described := Source{
 			Source: d.Source.Name, Kind: d.Key(), Version: uint32(d.Version), Bytes: d.Source.Size,
 			SupersededBy: supersededBy, Complete: d.Complete,
 		}
@@ -103,7 +103,7 @@ func describeSources(s *snapshots.Snapshot) []SourceDescription {
 		}
 	}
 	addOther := func(source *text.Source, kind string) {
-		sources = append(sources, SourceDescription{Source: source.Name, Kind: kind, Bytes: source.Size, Complete: true})
+		sources = append(sources, Source{Source: source.Name, Kind: kind, Bytes: source.Size, Complete: true})
 	}
 	for i, config := range s.Configs {
 		// a compose file can define several servers
@@ -114,16 +114,16 @@ func describeSources(s *snapshots.Snapshot) []SourceDescription {
 	for _, listing := range s.Listings {
 		addOther(listing.Source, "listing of data directories")
 	}
-	slices.SortStableFunc(sources, func(a, b SourceDescription) int {
+	slices.SortStableFunc(sources, func(a, b Source) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Version, b.Version))
 	})
 	return sources
 }
 
-func describeStores(s *snapshots.Snapshot) []StoreDescription {
-	described := []StoreDescription{}
+func describeStores(s *snapshots.Snapshot) []Store {
+	described := []Store{}
 	for _, store := range s.Stores {
-		d := StoreDescription{
+		d := Store{
 			Store: s.StoreName(store), Kind: string(store.Kind), Format: store.Format, Bytes: store.Size,
 			Values: len(store.Values), OlderValues: store.SupersededCount + len(store.Deleted),
 			OtherKeys: store.UnrelatedKeyCount, Problems: len(store.Problems),
@@ -139,12 +139,12 @@ func describeStores(s *snapshots.Snapshot) []StoreDescription {
 	return described
 }
 
-func describeMetadataServers(s *snapshots.Snapshot, store *stores.Store) (described []MetadataServerDescription) {
+func describeMetadataServers(s *snapshots.Snapshot, store *stores.Store) (described []MetadataServer) {
 	raft := store.Raft
 	used := &raft.Members[raft.SourceMember]
 	for i := range raft.Members {
 		m := &raft.Members[i]
-		d := MetadataServerDescription{
+		d := MetadataServer{
 			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: text.Untrusted(m.NodeName),
 			ClusterName: text.Untrusted(m.ClusterName), Fingerprint: m.Fingerprint,
 			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.LastEntry.Index, Term: m.LastEntry.Term,

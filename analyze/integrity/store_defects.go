@@ -1,4 +1,4 @@
-package snapshots
+package integrity
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverlog"
@@ -70,19 +71,19 @@ var requiredDocuments = []documents.Kind{documents.NodesConfig, documents.Bifros
 
 // StoreDefects returns the defects of the metadata store that the capture proves, at most one for
 // each kind of document.
-func (s *Snapshot) StoreDefects() (defects []StoreDefect) {
+func StoreDefects(s *snapshots.Snapshot) (defects []StoreDefect) {
 	if len(s.Documents) == 0 {
 		return nil
 	}
-	if mismatch := s.ClusterMismatch(); mismatch != nil {
+	if mismatch := ClusterMismatch(s); mismatch != nil {
 		// Only one run of the capture script rules out that the operator mixed the files.
-		if s.Manifest.successfulRequest(string(documents.NodesConfig)) == nil || !s.matchesFinalVersion(s.Nodes.Document) {
+		if successfulRequest(s.Manifest, string(documents.NodesConfig)) == nil || !matchesFinalVersion(s, s.Nodes.Document) {
 			return nil
 		}
 		return []StoreDefect{{Kind: StoreForeign, Document: documents.NodesConfig, Key: string(documents.NodesConfig),
 			Pos: mismatch.StoredPos, UsedPos: mismatch.ReportedPos}}
 	}
-	leads, rejected := s.versionLeads(), s.RejectedWrite()
+	leads, rejected := versionLeads(s), s.RejectedWrite()
 	for _, kind := range slices.Concat(requiredDocuments, []documents.Kind{documents.SchemaRegistry, documents.EpochMetadata}) {
 		defect := StoreDefect{Document: kind, Key: string(kind)}
 		lead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
@@ -93,11 +94,11 @@ func (s *Snapshot) StoreDefects() (defects []StoreDefect) {
 			defect.Kind, defect.Pos = StoreFull, rejected.Source.Pos(rejected.Offset, "")
 		case kind == documents.BifrostConfig && rejected != nil && rejected.Reason == serverlog.ReasonWriteTooLarge:
 			defect.Kind, defect.Pos = StoreRejectsWrite, rejected.Source.Pos(rejected.Offset, "")
-		case s.Manifest.firstWithLostEncoding() == kind:
+		case s.Manifest.FirstWithLostEncoding() == kind:
 			defect.Kind = StoreLostEncoding
-		case required && s.isAbsentFromProvisionedStore(kind):
+		case required && isAbsentFromProvisionedStore(s, kind):
 			defect.Kind = StoreLacksDocument
-		case s.isTooLargeToRead(kind):
+		case isTooLargeToRead(s, kind):
 			defect.Kind = StoreDocumentTooLarge
 		case lead >= 0:
 			defect = leads[lead].StoreDefect
@@ -106,7 +107,7 @@ func (s *Snapshot) StoreDefects() (defects []StoreDefect) {
 		default:
 			continue
 		}
-		defect.Pos = cmp.Or(defect.Pos, s.documentPos(kind))
+		defect.Pos = cmp.Or(defect.Pos, documentPos(s, kind))
 		defects = append(defects, defect)
 	}
 	return defects
@@ -114,7 +115,7 @@ func (s *Snapshot) StoreDefects() (defects []StoreDefect) {
 
 // documentPos returns the position of the document of the given kind or, if it was not captured,
 // the start of the file that records its absence.
-func (s *Snapshot) documentPos(kind documents.Kind) text.Position {
+func documentPos(s *snapshots.Snapshot, kind documents.Kind) text.Position {
 	if d := s.Document(kind); d != nil {
 		return d.Pos(d.Offset, "")
 	}
@@ -129,29 +130,27 @@ func (s *Snapshot) documentPos(kind documents.Kind) text.Position {
 // captured one, if the capture cannot show which was read first. Small leads in documents that
 // Restate changes by itself are left out: nodes of healthy clusters are often a few versions ahead
 // of the captured bifrost_config.
-func (s *Snapshot) SuspectedStoreDefects() (defects []StoreDefect) {
-	if s.ClusterMismatch() != nil {
+func SuspectedStoreDefects(s *snapshots.Snapshot) (defects []StoreDefect) {
+	if ClusterMismatch(s) != nil {
 		return nil
 	}
-	for _, lead := range s.versionLeads() {
-		if !lead.proven && (lead.Kind == StoreLacksDocument || lead.Used-lead.Stored > s.harmlessLead(lead.Document)) {
+	for _, lead := range versionLeads(s) {
+		if !lead.proven && (lead.Kind == StoreLacksDocument || lead.Used-lead.Stored > harmlessLead(s, lead.Document)) {
 			defects = append(defects, lead.StoreDefect)
 		}
 	}
 	return defects
 }
 
-// findFailedRereads adds a failed request for each document of which the nodes use a newer version
+// FailedRereads returns a failed request for each document of which the nodes use a newer version
 // than the captured one, if the second read, which would have told a race from a restore, failed.
-func (s *Snapshot) findFailedRereads() {
-	if len(s.Manifest.failedRereads) == 0 {
-		return
-	}
-	for _, lead := range s.versionLeads() {
-		if !lead.proven && slices.Contains(s.Manifest.failedRereads, lead.Key) {
-			s.addFailedRequest(FailedRequest{Kind: FinalVersionRequest, Key: lead.Key})
+func FailedRereads(s *snapshots.Snapshot) (failed []snapshots.FailedRequest) {
+	for _, lead := range versionLeads(s) {
+		if !lead.proven && s.Manifest.IsFinalVersionLost(lead.Key) {
+			failed = append(failed, snapshots.FailedRequest{Kind: snapshots.FinalVersionRequest, Key: lead.Key})
 		}
 	}
+	return failed
 }
 
 // fewVersions is how often Restate is assumed to change a document during a capture, apart from the
@@ -161,7 +160,7 @@ const fewVersions = 10
 // harmlessLead returns by how many versions, or leader epochs, the nodes may be ahead of the
 // captured document without raising suspicion. It allows for sealing and extending every log, and
 // for a restart of every node.
-func (s *Snapshot) harmlessLead(kind documents.Kind) uint64 {
+func harmlessLead(s *snapshots.Snapshot, kind documents.Kind) uint64 {
 	switch {
 	case isChangedByOperators(kind):
 		return 0
@@ -177,38 +176,16 @@ func isChangedByOperators(kind documents.Kind) bool {
 	return kind == documents.SchemaRegistry || kind == documents.PartitionTable
 }
 
-// ChangedDuringCapture reports whether the store held a newer version of a document at the end of
-// the capture than the captured one. A difference between that document and the other evidence is
-// then no fault of the cluster.
-func (s *Snapshot) ChangedDuringCapture(kind documents.Kind) bool {
-	d := s.Document(kind)
-	final, reread := s.Manifest.finalVersion(string(kind))
-	return reread && d != nil && final > d.Version
-}
-
-// findJoinedNodes records the nodes that registered during the capture: the nodes configuration
-// changed, and a node's cached copy lists them.
-func (s *Snapshot) findJoinedNodes() {
-	if s.Nodes == nil || s.Live == nil || !s.ChangedDuringCapture(documents.NodesConfig) {
-		return
-	}
-	for i := range s.Live.Nodes {
-		if id := s.Live.Nodes[i].ID; s.Nodes.Get(id) == nil && len(s.Nodes.joinedSince) < fewVersions {
-			s.Nodes.joinedSince = append(s.Nodes.joinedSince, id)
-		}
-	}
-}
-
 // matchesFinalVersion reports whether d is compatible with the version that the store returned at
 // the end of the capture. It returns true if the capture did not read the version again.
-func (s *Snapshot) matchesFinalVersion(d *documents.Document) bool {
-	final, reread := s.Manifest.finalVersion(d.Key())
+func matchesFinalVersion(s *snapshots.Snapshot, d *documents.Document) bool {
+	final, reread := s.Manifest.FinalVersion(d.Key())
 	return !reread || final >= d.Version
 }
 
 // isKeyAbsent reports whether the store is known not to have the document of the given kind.
-func (s *Snapshot) isKeyAbsent(kind documents.Kind) bool {
-	final, _ := s.Manifest.finalVersion(string(kind))
+func isKeyAbsent(s *snapshots.Snapshot, kind documents.Kind) bool {
+	final, _ := s.Manifest.FinalVersion(string(kind))
 	return final == 0 && s.Document(kind) == nil &&
 		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
 }
@@ -216,14 +193,14 @@ func (s *Snapshot) isKeyAbsent(kind documents.Kind) bool {
 // isAbsentFromProvisionedStore reports whether the store lacks a document although the cluster has
 // been in use. Provisioning writes the required documents one after the other, so the presence of
 // another one is not enough: a node must use the document, or a partition must have had a leader.
-func (s *Snapshot) isAbsentFromProvisionedStore(kind documents.Kind) bool {
-	return s.isKeyAbsent(kind) && (s.Live.ReportedVersion(kind) != nil || len(s.Epochs) > 0 || s.Schema != nil || s.Logs.Len() > 0)
+func isAbsentFromProvisionedStore(s *snapshots.Snapshot, kind documents.Kind) bool {
+	return isKeyAbsent(s, kind) && (s.Live.ReportedVersion(kind) != nil || len(s.Epochs) > 0 || s.Schema != nil || s.Logs.Len() > 0)
 }
 
 // isTooLargeToRead reports whether a node failed to read the document because of its size, or a
 // copy of etcd shows that it would.
-func (s *Snapshot) isTooLargeToRead(kind documents.Kind) bool {
-	if s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return r.Kind == kind && r.tooLarge }) {
+func isTooLargeToRead(s *snapshots.Snapshot, kind documents.Kind) bool {
+	if s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r snapshots.Request) bool { return r.Kind == kind && r.TooLarge }) {
 		return true
 	}
 	return slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
@@ -249,15 +226,15 @@ type nodeView struct {
 }
 
 // versionLeads compares the stored documents with the versions that the nodes use.
-func (s *Snapshot) versionLeads() (leads []versionLead) {
+func versionLeads(s *snapshots.Snapshot) (leads []versionLead) {
 	if s.Live == nil {
 		return nil
 	}
 	compare := func(kind documents.Kind, view nodeView) {
 		if d := s.Document(kind); d != nil && d.Version > 0 && !s.HasInexactNumbers(d) {
-			leads = s.appendLead(leads, StoreDefect{Kind: StoreOutdated, Document: kind, Key: d.Key(), Stored: uint64(d.Version)}, d, view)
-		} else if kind == documents.SchemaRegistry && s.isKeyAbsent(kind) {
-			leads = s.appendLead(leads, StoreDefect{Kind: StoreLacksDocument, Document: kind, Key: string(kind)}, nil, view)
+			leads = appendLead(s, leads, StoreDefect{Kind: StoreOutdated, Document: kind, Key: d.Key(), Stored: uint64(d.Version)}, d, view)
+		} else if kind == documents.SchemaRegistry && isKeyAbsent(s, kind) {
+			leads = appendLead(s, leads, StoreDefect{Kind: StoreLacksDocument, Document: kind, Key: string(kind)}, nil, view)
 		}
 	}
 	for i, table := range []documents.Kind{documents.LiveNodes, documents.LiveLogs, documents.LivePartitions} {
@@ -274,7 +251,7 @@ func (s *Snapshot) versionLeads() (leads []versionLead) {
 		if cmp.Or(cmp.Compare(view.version, schema.version), cmp.Compare(view.age, schema.age)) > 0 {
 			schema = view
 		}
-		epoch := s.epochs[p.Partition]
+		epoch := storedEpoch(s, p.Partition)
 		if !epochLead && epoch != nil && epoch.Epoch > 0 && p.LeaderEpoch > epoch.Epoch {
 			view.version = uint64(p.LeaderEpoch)
 			defect := StoreDefect{
@@ -283,17 +260,26 @@ func (s *Snapshot) versionLeads() (leads []versionLead) {
 				Key:      epoch.Document.Key(),
 				Stored:   uint64(epoch.Epoch),
 			}
-			leads, epochLead = s.appendLead(leads, defect, epoch.Document, view), true
+			leads, epochLead = appendLead(s, leads, defect, epoch.Document, view), true
 		}
 	}
 	compare(documents.SchemaRegistry, schema)
-	return s.appendAbsentEpoch(leads)
+	return appendAbsentEpoch(s, leads)
+}
+
+// storedEpoch returns the epoch metadata of partition id as read from the store, or nil. A node's
+// cached copy does not count.
+func storedEpoch(s *snapshots.Snapshot, id cluster.PartitionID) *snapshots.Epoch {
+	if s.IsFromCache(documents.EpochMetadata) {
+		return nil
+	}
+	return s.Epoch(id)
 }
 
 // appendAbsentEpoch appends a lead if the store lacks the epoch metadata of a partition that has
 // had a leader. Of several such partitions it selects the one that has been idle longest, which is
 // the best evidence against a first election during the capture.
-func (s *Snapshot) appendAbsentEpoch(leads []versionLead) []versionLead {
+func appendAbsentEpoch(s *snapshots.Snapshot, leads []versionLead) []versionLead {
 	absent := make(map[string]bool)
 	for _, gap := range s.Gaps {
 		if gap.Kind == documents.EpochMetadata && gap.KeyNotFound {
@@ -304,7 +290,7 @@ func (s *Snapshot) appendAbsentEpoch(leads []versionLead) []versionLead {
 	var partition cluster.PartitionID
 	for i := range s.Live.Processors {
 		p := &s.Live.Processors[i]
-		if p.LeaderEpoch == 0 || s.epochs[p.Partition] != nil || view.version > 0 && p.IdleDuration <= view.age {
+		if p.LeaderEpoch == 0 || storedEpoch(s, p.Partition) != nil || view.version > 0 && p.IdleDuration <= view.age {
 			continue
 		}
 		if key := fmt.Sprintf("pp_epoch_%d", p.Partition); absent[key] {
@@ -312,9 +298,9 @@ func (s *Snapshot) appendAbsentEpoch(leads []versionLead) []versionLead {
 			view = nodeView{version: uint64(p.LeaderEpoch), table: documents.LiveProcessors, pos: p.Pos, age: p.IdleDuration}
 		}
 	}
-	for _, lead := range s.appendLead(nil, defect, nil, view) {
+	for _, lead := range appendLead(s, nil, defect, nil, view) {
 		// A partition whose log has been trimmed had its first leader long before the capture.
-		lead.proven = lead.proven || s.hasDroppedSegments(partition)
+		lead.proven = lead.proven || hasDroppedSegments(s, partition)
 		leads = append(leads, lead)
 	}
 	return leads
@@ -322,7 +308,7 @@ func (s *Snapshot) appendAbsentEpoch(leads []versionLead) []versionLead {
 
 // hasDroppedSegments reports whether a trim has removed segments with records from the log of
 // partition id.
-func (s *Snapshot) hasDroppedSegments(id cluster.PartitionID) bool {
+func hasDroppedSegments(s *snapshots.Snapshot, id cluster.PartitionID) bool {
 	partition := s.Partitions.Get(id)
 	if partition == nil {
 		return false
@@ -333,8 +319,8 @@ func (s *Snapshot) hasDroppedSegments(id cluster.PartitionID) bool {
 
 // appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
 // proves the defect. stored is the captured document, or nil if the store lacks it.
-func (s *Snapshot) appendLead(leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView) []versionLead {
-	final, reread := s.Manifest.finalVersion(defect.Key)
+func appendLead(s *snapshots.Snapshot, leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView) []versionLead {
+	final, reread := s.Manifest.FinalVersion(defect.Key)
 	if reread {
 		defect.Stored = uint64(final)
 	}
@@ -345,7 +331,7 @@ func (s *Snapshot) appendLead(leads []versionLead, defect StoreDefect, stored *d
 	if stored != nil {
 		defect.Pos = stored.Pos(stored.Offset, "")
 	}
-	return append(leads, versionLead{defect, reread || s.rulesOutRace(&defect, view)})
+	return append(leads, versionLead{defect, reread || rulesOutRace(s, &defect, view)})
 }
 
 // maxOperatorRace is the longest time between two reads in which an operator is assumed to change
@@ -354,13 +340,13 @@ const maxOperatorRace = 10 * time.Second
 
 // rulesOutRace reports whether a capture that did not read the versions again still shows that the
 // nodes' lead is not a change between the two reads.
-func (s *Snapshot) rulesOutRace(defect *StoreDefect, view nodeView) bool {
-	read, query := s.Manifest.answeredRequest(defect.Key), s.Manifest.successfulRequest(string(view.table))
-	if read == nil || query == nil || read.start.IsZero() || query.latestEnd.IsZero() {
+func rulesOutRace(s *snapshots.Snapshot, defect *StoreDefect, view nodeView) bool {
+	read, query := answeredRequest(s.Manifest, defect.Key), successfulRequest(s.Manifest, string(view.table))
+	if read == nil || query == nil || read.Start.IsZero() || query.LatestEnd.IsZero() {
 		return false
 	}
 	// the longest time after the read at which the node may have adopted its version
-	window := query.latestEnd.Add(-view.age).Sub(read.start)
+	window := query.LatestEnd.Add(-view.age).Sub(read.Start)
 	switch {
 	case window <= 0:
 		return true
@@ -369,7 +355,7 @@ func (s *Snapshot) rulesOutRace(defect *StoreDefect, view nodeView) bool {
 		return defect.Kind == StoreLacksDocument && window <= maxOperatorRace && defect.Used > fewVersions
 	case defect.Document == documents.NodesConfig:
 		// The script probes all nodes before it reads the nodes configuration.
-		return slices.ContainsFunc(s.Live.observations, func(o Observation) bool {
+		return slices.ContainsFunc(s.Live.NodeObservations(), func(o snapshots.Observation) bool {
 			node := s.Nodes.Get(o.Target.ID)
 			return o.Observer != 0 && node != nil && node.Generation.Generation > 0 && o.Target.Generation > node.Generation.Generation
 		})
@@ -377,32 +363,22 @@ func (s *Snapshot) rulesOutRace(defect *StoreDefect, view nodeView) bool {
 	return isChangedByOperators(defect.Document) && window <= maxOperatorRace && defect.Used-defect.Stored > 1
 }
 
-// finalVersion returns the version of a document that the store held after all SQL queries had
-// ended, or 0 if it lacked the key. reread is false if the capture did not read the version again.
-// The receiver may be nil.
-func (m *Manifest) finalVersion(key string) (version cluster.Version, reread bool) {
-	if m != nil {
-		version, reread = m.finalVersions[key]
-	}
-	return version, reread
-}
-
 // answeredRequest returns the request for key if it succeeded or found that the key does not exist,
-// and otherwise nil. The receiver may be nil.
-func (m *Manifest) answeredRequest(key string) *Request {
+// and otherwise nil. m may be nil.
+func answeredRequest(m *snapshots.Manifest, key string) *snapshots.Request {
 	if m == nil {
 		return nil
 	}
-	if i := slices.IndexFunc(m.Requests, func(r Request) bool { return r.Key == key && (!r.Failed || r.NotFound) }); i >= 0 {
+	if i := slices.IndexFunc(m.Requests, func(r snapshots.Request) bool { return r.Key == key && (!r.Failed || r.NotFound) }); i >= 0 {
 		return &m.Requests[i]
 	}
 	return nil
 }
 
-// successfulRequest returns the request for key if it succeeded, and otherwise nil. The receiver
+// successfulRequest returns the request for key if it succeeded, and otherwise nil. m
 // may be nil.
-func (m *Manifest) successfulRequest(key string) *Request {
-	if request := m.answeredRequest(key); request != nil && !request.Failed {
+func successfulRequest(m *snapshots.Manifest, key string) *snapshots.Request {
+	if request := answeredRequest(m, key); request != nil && !request.Failed {
 		return request
 	}
 	return nil

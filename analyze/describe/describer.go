@@ -1,14 +1,13 @@
-package analyze
+package describe
 
 import (
-	"fmt"
 	"slices"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
 // A describer builds the descriptions of logs, partitions and nodes, and resolves their node ids
@@ -17,12 +16,12 @@ type describer struct {
 	snapshot *snapshots.Snapshot
 	evidence *sim.Evidence
 	// nodesetCache holds the described nodeset of each placement, since many segments share one.
-	nodesetCache map[*snapshots.Placement][]MemberDescription
+	nodesetCache map[*snapshots.Placement][]Member
 }
 
 // describeLog describes a log and its tail segment, without the rest of the chain.
-func (w *describer) describeLog(log *snapshots.Log) LogDescription {
-	described := LogDescription{Log: log.ID, Segments: len(log.Segments)}
+func (w *describer) describeLog(log *snapshots.Log) Log {
+	described := Log{Log: log.ID, Segments: len(log.Segments)}
 	if head := log.Head(); head != nil {
 		described.HeadLSN, described.Tail = new(head.BaseLSN), new(w.describeSegment(log, len(log.Segments)-1))
 	}
@@ -30,18 +29,18 @@ func (w *describer) describeLog(log *snapshots.Log) LogDescription {
 }
 
 // describeChain describes a log with all its segments.
-func (w *describer) describeChain(log *snapshots.Log) *LogDescription {
+func (w *describer) describeChain(log *snapshots.Log) *Log {
 	described := w.describeLog(log)
-	described.Chain = make([]SegmentDescription, len(log.Segments))
+	described.Chain = make([]Segment, len(log.Segments))
 	for i := range log.Segments {
 		described.Chain[i] = w.describeSegment(log, i)
 	}
 	return &described
 }
 
-func (w *describer) describeSegment(log *snapshots.Log, i int) SegmentDescription {
+func (w *describer) describeSegment(log *snapshots.Log, i int) Segment {
 	segment := &log.Segments[i]
-	described := SegmentDescription{
+	described := Segment{
 		Segment: segment.Index,
 		FromLSN: segment.BaseLSN,
 		State:   SealedSegment,
@@ -60,7 +59,7 @@ func (w *describer) describeSegment(log *snapshots.Log, i int) SegmentDescriptio
 		described.Loglet = new(segment.Loglet)
 	}
 	if segment.Placement != nil {
-		described.Replication = formatReplication(segment.Placement)
+		described.Replication = segment.Placement.FormatReplication()
 		described.Sequencer = w.describeGeneration(segment.Sequencer)
 		described.Nodeset = w.describeNodeset(segment.Placement)
 	}
@@ -76,46 +75,27 @@ func hasLogletID(log *snapshots.Log, i int) bool {
 	return (kind == snapshots.Local || kind == snapshots.InMemory) && log.DefectReason(i) == ""
 }
 
-// formatReplication returns the replication property of placement as text, or the reason why the
-// property is invalid.
-func formatReplication(placement *snapshots.Placement) string {
-	if placement.ReplicationErr != nil {
-		return "invalid: " + placement.ReplicationErr.Error()
-	}
-	return placement.Replication.String()
-}
-
 // describeGeneration compares a node generation, as named by a segment or an epoch, with the
 // generation in the nodes configuration.
-func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *GenerationDescription {
-	if class := w.lookupMember(id.ID).Class; class != cluster.Registered {
-		return &GenerationDescription{Node: id, Relation: GenerationRelation(class.String())}
+func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *Generation {
+	if class := analyze.LookupMember(w.snapshot, id.ID).Class; class != cluster.Registered {
+		return &Generation{Node: id, Relation: GenerationRelation(class.String())}
 	}
 	switch configured := w.snapshot.Nodes.Get(id.ID).Generation; {
 	case id.Generation < configured.Generation:
-		return &GenerationDescription{id, OlderGeneration, configured}
+		return &Generation{id, OlderGeneration, configured}
 	case id.Generation > configured.Generation:
-		return &GenerationDescription{id, NewerGeneration, configured}
+		return &Generation{id, NewerGeneration, configured}
 	}
-	return &GenerationDescription{Node: id, Relation: CurrentGeneration}
+	return &Generation{Node: id, Relation: CurrentGeneration}
 }
 
-// lookupMember returns the nodeset member with the given id. Its class is undetermined if the node
-// has no entry and the nodes configuration is missing or incomplete.
-func (w *describer) lookupMember(id cluster.NodeID) cluster.Member {
-	nodes := w.snapshot.Nodes
-	if nodes == nil || nodes.Get(id) == nil && !w.snapshot.IsFullyCaptured(documents.NodesConfig) {
-		return cluster.Member{Node: id}
-	}
-	return nodes.Member(id)
-}
-
-func (w *describer) describeNodeset(placement *snapshots.Placement) []MemberDescription {
+func (w *describer) describeNodeset(placement *snapshots.Placement) []Member {
 	if w.nodesetCache[placement] == nil {
-		described := make([]MemberDescription, len(placement.Nodeset))
+		described := make([]Member, len(placement.Nodeset))
 		for i, id := range placement.Nodeset {
-			member := w.lookupMember(id)
-			described[i] = MemberDescription{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
+			member := analyze.LookupMember(w.snapshot, id)
+			described[i] = Member{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
 		}
 		w.nodesetCache[placement] = described
 	}
@@ -124,11 +104,11 @@ func (w *describer) describeNodeset(placement *snapshots.Placement) []MemberDesc
 
 // describeReplicas describes the members of a replica set. Their labels show the worker state
 // instead of the storage state.
-func (w *describer) describeReplicas(ids []cluster.NodeID) []MemberDescription {
-	described := make([]MemberDescription, len(ids))
+func (w *describer) describeReplicas(ids []cluster.NodeID) []Member {
+	described := make([]Member, len(ids))
 	for i, id := range ids {
-		class, node := w.lookupMember(id).Class, w.snapshot.Nodes.Get(id)
-		described[i] = MemberDescription{Node: id, Class: class, Label: class.String()}
+		class, node := analyze.LookupMember(w.snapshot, id).Class, w.snapshot.Nodes.Get(id)
+		described[i] = Member{Node: id, Class: class, Label: class.String()}
 		if class == cluster.Registered && !node.WorkerState.IsActive() {
 			described[i].Label = "worker " + string(node.WorkerState)
 		}
@@ -138,7 +118,7 @@ func (w *describer) describeReplicas(ids []cluster.NodeID) []MemberDescription {
 
 // findLoglet describes the loglet id and the segments that use it, or returns nil if no segment
 // does. An undecodable replicated segment matches if its log id and index imply the loglet id.
-func (w *describer) findLoglet(id cluster.LogletID) (described *LogletDescription) {
+func (w *describer) findLoglet(id cluster.LogletID) (described *Loglet) {
 	for log := range w.snapshot.Logs.All() {
 		for i := range log.Segments {
 			found := log.Segments[i].Kind == snapshots.Replicated && cluster.NewLogletID(log.ID, log.Segments[i].Index) == id
@@ -158,9 +138,9 @@ func (w *describer) findLoglet(id cluster.LogletID) (described *LogletDescriptio
 	return described
 }
 
-func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *LogletDescription {
+func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *Loglet {
 	segment := w.describeSegment(log, i)
-	described := &LogletDescription{
+	described := &Loglet{
 		Loglet:      id,
 		RawID:       uint64(id),
 		Kind:        segment.Kind,
@@ -177,7 +157,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	writes := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
 	effective, known := cluster.IDs(checker.Effective()), true
 	for k, id := range placement.Nodeset {
-		member, m := w.lookupMember(id), &described.Nodeset[k]
+		member, m := analyze.LookupMember(w.snapshot, id), &described.Nodeset[k]
 		if member.Class == cluster.Undetermined {
 			known = false
 			continue
@@ -189,8 +169,8 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 		}
 	}
 	if known && placement.ReplicationErr == nil {
-		described.Quorums = &QuorumDescription{
-			Effective: effective, Shortfalls: FormatShortfalls(checker.Shortfalls()), WriteQuorum: checker.WriteQuorum(writes),
+		described.Quorums = &Quorum{
+			Effective: effective, Shortfalls: cluster.FormatShortfalls(checker.Shortfalls()), WriteQuorum: checker.WriteQuorum(writes),
 			FMajority: checker.FMajority(cluster.Member.CanRespond),
 		}
 		described.Quorums.Observed = w.observedQuorums(log, i)
@@ -206,17 +186,8 @@ func (w *describer) observedQuorums(log *snapshots.Log, i int) *ObservedQuorums 
 	stopped := log.IsOpen(i) && scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }) == sim.No
 	writes := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.HasWriteQuorum(placement) })
 	seals := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanSeal(placement) })
-	if !w.evidence.HasLivenessData || w.snapshot.ClusterMismatch() != nil || writes == sim.Unknown || seals == sim.Unknown {
+	if !w.evidence.HasLivenessData || integrity.ClusterMismatch(w.snapshot) != nil || writes == sim.Unknown || seals == sim.Unknown {
 		return nil
 	}
-	return &ObservedQuorums{OrEmpty(scenarios[0].WritableMembers(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
-}
-
-// FormatShortfalls formats each shortfall as a phrase such as "1 of 2 zones".
-func FormatShortfalls(shortfalls []cluster.Shortfall) []string {
-	phrases := make([]string, len(shortfalls))
-	for i, shortfall := range shortfalls {
-		phrases[i] = fmt.Sprintf("%d of %s", shortfall.Have, wording.Count(shortfall.Want, shortfall.Scope.String()))
-	}
-	return phrases
+	return &ObservedQuorums{analyze.OrEmpty(scenarios[0].WritableMembers(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
 }

@@ -1,0 +1,153 @@
+// Package describe lists the content of a capture: its documents, nodes, logs, partitions and
+// services. It runs no rules.
+package describe
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// HashSources fills in the SHA-256 hash of every document's source file, and returns the joined
+// errors of the sources that could not be read.
+func (d *Description) HashSources() error {
+	return (&analyze.Result{Documents: d.Documents, Snapshot: d.snapshot}).HashSources()
+}
+
+// Capture returns the parts of the capture s that options selects. version is that of
+// restate-lint. If the requested log or loglet is not in the capture, Capture returns an error
+// along with the description built so far.
+func Capture(version string, s *snapshots.Snapshot, options Options) (*Description, error) {
+	d := &Description{Header: analyze.NewHeader(version, s), Documents: analyze.ListDocuments(s), Gaps: analyze.ListGaps(s), snapshot: s}
+	w := &describer{snapshot: s, evidence: sim.NewEvidence(s), nodesetCache: make(map[*snapshots.Placement][]Member)}
+	if options.Logs && s.Logs != nil {
+		d.Provider, d.Logs = DefaultProvider(s.Logs.DefaultProvider), []Log{}
+		for log := range s.Logs.All() {
+			d.Logs = append(d.Logs, w.describeLog(log))
+		}
+	}
+	if options.Documents {
+		d.Sources, d.Stores = describeSources(s), describeStores(s)
+	}
+	if options.Nodes && s.Nodes != nil {
+		d.Nodes = analyze.LayoutNodes(s, remediation.DiagnoseEvidence(w.evidence))
+	}
+	if options.Nodes {
+		d.Options = describeOptions(w.evidence)
+	}
+	if options.Partitions && (s.Partitions != nil || len(s.Epochs) > 0) {
+		d.Partitions = w.describePartitions()
+	}
+	if options.Services {
+		d.Services = Services(s)
+	}
+	if options.Log != nil {
+		log := s.Logs.Get(*options.Log)
+		if log == nil {
+			return d, notFoundError(s, fmt.Sprintf("log %d", *options.Log))
+		}
+		d.Log = w.describeChain(log)
+	}
+	if options.Loglet != nil {
+		if d.Loglet = w.findLoglet(*options.Loglet); d.Loglet == nil {
+			d.Loglet = w.findPastedLoglet(*options.Loglet)
+		}
+		if d.Loglet == nil {
+			return d, notFoundError(s, fmt.Sprintf("loglet %v", *options.Loglet))
+		}
+		w.markAbsentMembers(d.Loglet)
+	}
+	return d, nil
+}
+
+// notFoundError returns the error for a requested log or loglet that the capture does not contain.
+// missing names it, as in "log 3".
+func notFoundError(s *snapshots.Snapshot, missing string) error {
+	switch {
+	case s.Logs == nil && s.Pasted != nil:
+		return fmt.Errorf("%s: not in the pasted output, and no %s was captured", missing, documents.BifrostConfig)
+	case s.Logs == nil:
+		return fmt.Errorf("%s: no %s was captured", missing, documents.BifrostConfig)
+	case !s.IsFullyCaptured(documents.BifrostConfig):
+		return fmt.Errorf("%s is not in the part of %s that could be read", missing, documents.BifrostConfig)
+	}
+	return fmt.Errorf("%s is not in the capture, which has %s", missing, wording.Count(s.Logs.Len(), "log"))
+}
+
+// DefaultProvider describes the default loglet provider p. It returns nil if p is nil.
+func DefaultProvider(p *snapshots.Provider) *Provider {
+	if p == nil {
+		return nil
+	}
+	described := &Provider{Kind: p.Kind, TargetNodesetSize: p.TargetNodesetSize}
+	if p.Kind == snapshots.Replicated {
+		described.Replication = p.Replication.String()
+	}
+	return described
+}
+
+func (w *describer) describePartitions() []Partition {
+	described := []Partition{}
+	if table := w.snapshot.Partitions; table != nil {
+		for p := range table.All() {
+			described = append(described, Partition{
+				Partition: p.ID,
+				FirstKey:  fmt.Sprint(p.Start),
+				LastKey:   fmt.Sprint(p.End),
+				Log:       &p.Log,
+			})
+		}
+	}
+	for _, epoch := range w.snapshot.Epochs {
+		i, ok := slices.BinarySearchFunc(described, epoch.Partition, func(p Partition, id cluster.PartitionID) int {
+			return cmp.Compare(p.Partition, id)
+		})
+		if !ok {
+			described = slices.Insert(described, i, Partition{Partition: epoch.Partition})
+		}
+		w.addEpoch(epoch, &described[i])
+	}
+	return described
+}
+
+func (w *describer) addEpoch(epoch *snapshots.Epoch, described *Partition) {
+	described.Epoch = epoch.Epoch
+	if epoch.Leader != nil {
+		described.Leader = w.describeGeneration(epoch.Leader.Node)
+	}
+	if epoch.Current != nil {
+		described.ReplicaSet = w.describeReplicas(epoch.Current.ReplicaSet)
+		if epoch.Current.Replication != (cluster.Replication{}) {
+			described.Replication = epoch.Current.Replication.String()
+		}
+	}
+	if epoch.Next != nil {
+		described.Next = w.describeReplicas(epoch.Next.ReplicaSet)
+	}
+	described.Policies = describePolicies(epoch)
+}
+
+func describePolicies(epoch *snapshots.Epoch) *Policy {
+	var described Policy
+	if freeze := epoch.PlacementFreeze; freeze != nil {
+		described.PlacementFrozen = &freeze.Reason
+	}
+	if freeze := epoch.LeadershipFreeze; freeze != nil {
+		described.LeadershipFrozen = &freeze.Reason
+	}
+	if epoch.Affinity != nil {
+		described.LeaderPinnedTo = epoch.Affinity.String()
+	}
+	if described == (Policy{}) {
+		return nil
+	}
+	return &described
+}
