@@ -155,15 +155,15 @@ func TestStoreReadRedactions(t *testing.T) {
 	}
 }
 
-func TestDecodeRedactions_AcceptsReadmeExample(t *testing.T) {
-	readme, err := os.ReadFile("README.md")
+func TestDecodeRedactions_AcceptsDocumentedExample(t *testing.T) {
+	guide, err := os.ReadFile("../docs/ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, block, _ := strings.Cut(string(readme), "```yaml\nredactions:")
+	_, block, _ := strings.Cut(string(guide), "```yaml\nredactions:")
 	block, _, ok := strings.Cut(block, "```")
 	if !ok {
-		t.Fatal("the README shows no redactions")
+		t.Fatal("docs/ci.md shows no redactions")
 	}
 	r, err := golden.DecodeRedactions([]byte("redactions:" + block))
 	if err != nil {

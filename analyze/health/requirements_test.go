@@ -9,7 +9,7 @@ import (
 	"restate-lint/analyze/health"
 )
 
-func TestRequirements_MatchTheREADME(t *testing.T) {
+func TestRequirements_MatchTheGuide(t *testing.T) {
 	table := "| evidence | requests |"
 	for _, claim := range health.Claims {
 		table += " " + string(claim) + " |"
@@ -29,11 +29,11 @@ func TestRequirements_MatchTheREADME(t *testing.T) {
 		}
 		table += "\n"
 	}
-	readme, err := os.ReadFile("README.md")
+	guide, err := os.ReadFile("../../docs/evidence.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(readme), "\n"+table+"\n") {
-		t.Errorf("README.md lacks this table:\n%s", table)
+	if !strings.Contains(string(guide), "\n"+table+"\n") {
+		t.Errorf("docs/evidence.md lacks this table:\n%s", table)
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 const (
 	readyCapture  = "testdata/restarts/gate-ready/capture.tar.gz"
-	monitoringDir = "../../analyze/format/monitoring"
+	monitoringDir = "../../docs/monitoring"
 )
 
 // readmeRestartLoop returns the lines of the README's script for a rolling restart.

@@ -3,6 +3,7 @@ package commands_test
 import (
 	"bytes"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,12 +22,11 @@ type codeBlock struct {
 	pos      string // "file:line"
 }
 
-// readmeCodeBlocks returns the code blocks of the top-level README and of the READMEs that it links
-// to.
+// readmeCodeBlocks returns the code blocks of the README, followed by those of all guides.
 func readmeCodeBlocks(t *testing.T) (blocks []codeBlock) {
 	t.Helper()
-	for _, path := range []string{"README.md", "snapshots/README.md", "golden/README.md", "golden/config/README.md",
-		"analyze/format/README.md", "rules/README.md", ".github/CONTRIBUTING.md", "analyze/health/outages.md"} {
+	guides, _ := fs.Glob(os.DirFS("../.."), "docs/*.md") // the pattern is valid
+	for _, path := range append([]string{"README.md", ".github/CONTRIBUTING.md"}, guides...) {
 		text, err := os.ReadFile("../../" + path)
 		if err != nil {
 			t.Fatal(err)
@@ -48,19 +48,14 @@ func readmeCodeBlocks(t *testing.T) (blocks []codeBlock) {
 	return blocks
 }
 
-// The top-level README must stay short enough to read in full, and its relative links must resolve.
-func TestReadme_IsShortAndLinksResolve(t *testing.T) {
+// The top-level README must stay short enough to read in full.
+func TestReadme_IsShort(t *testing.T) {
 	text, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if lines := bytes.Count(text, []byte{'\n'}); lines > 200 {
-		t.Errorf("it has %d lines, and may have 200: move reference material to a package's README", lines)
-	}
-	for _, link := range regexp.MustCompile(`\]\(([^):#]+)[)#]`).FindAllSubmatch(text, -1) {
-		if _, err := os.Stat("../../" + string(link[1])); err != nil {
-			t.Errorf("broken link: %v", err)
-		}
+		t.Errorf("it has %d lines, and may have 200: move reference material to docs/", lines)
 	}
 }
 
@@ -79,7 +74,7 @@ func TestReadme_OpensWithNodesetCheckAndTests(t *testing.T) {
 
 var durationPattern = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
 
-// Every console session in the READMEs is run and must print the output shown, except for
+// Every console session in the guides is run and must print the output shown, except for
 // durations. A line with only "…" matches any number of lines, and "…" within a line matches any
 // text.
 func TestReadme_SessionsMatchOutput(t *testing.T) {
@@ -116,7 +111,7 @@ func TestReadme_SessionsMatchOutput(t *testing.T) {
 	}
 }
 
-// The shell commands in the READMEs must work with a fake restatectl and a kubectl that runs its
+// The shell commands in the guides must work with a fake restatectl and a kubectl that runs its
 // command locally.
 func TestReadme_ShellCommandsWork(t *testing.T) {
 	if testing.Short() {
@@ -196,7 +191,7 @@ func runInRepository(t *testing.T, line, scratch string) string {
 	return text
 }
 
-// getenvWithFixedDate is a Getenv that pins the current date, so that suppressions in the READMEs
+// getenvWithFixedDate is a Getenv that pins the current date, so that suppressions in the guides
 // never expire.
 func getenvWithFixedDate(name string) string {
 	if name == "SOURCE_DATE_EPOCH" {
@@ -239,7 +234,7 @@ func matchesTranscript(got, want []string) bool {
 	return len(got) > 0 && regexp.MustCompile("^"+line+"$").MatchString(normal(got[0])) && matchesTranscript(got[1:], want[1:])
 }
 
-// Go code in the READMEs must be copied from an example or a rule, so that it is compiled and
+// Go code in the guides must be copied from an example or a rule, so that it is compiled and
 // tested.
 func TestReadme_GoCodeComesFromExamples(t *testing.T) {
 	examples := ""

@@ -138,7 +138,7 @@ func TestCronJob_PushesGauges(t *testing.T) {
 		pushed <- r.Method + " " + string(body)
 	}))
 	script := fmt.Sprintf("export TMPDIR=%q NODE_ADDRESS=%s PUSH_URL=%s\n", t.TempDir(), op.node(1).address(), gateway.URL) +
-		extract(t, "analyze/format/monitoring/cronjob.yaml", `(?s)- \|\n(.*?exit \$status)`)
+		extract(t, "docs/monitoring/cronjob.yaml", `(?s)- \|\n(.*?exit \$status)`)
 	for _, state := range []string{"available", "outage"} {
 		stdout, stderr, err := op.run(script)
 		if (err == nil) != (state == "available") || len(pushed) == 0 {

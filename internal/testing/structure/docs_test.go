@@ -1,10 +1,12 @@
 package structure
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -69,5 +71,41 @@ func TestSupportedPackages_HaveRunnableExamples(t *testing.T) {
 	}
 	if checked == 0 {
 		t.Error("CONTRIBUTING.md marks no package as supported")
+	}
+}
+
+var (
+	relativeLink = regexp.MustCompile(`\]\(([^):#\s]*)(?:#([^)]+))?\)`)
+	heading      = regexp.MustCompile(`(?m)^#+ (.*)`)
+	punctuation  = regexp.MustCompile(`[^\w -]`)
+)
+
+// hasAnchor reports whether GitHub gives a heading of the Markdown page the given anchor.
+func hasAnchor(page []byte, anchor string) bool {
+	return slices.ContainsFunc(heading.FindAllStringSubmatch(string(page), -1), func(match []string) bool {
+		return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(match[1]), ""), " ", "-") == anchor
+	})
+}
+
+func TestDocumentation_LinksResolve(t *testing.T) {
+	tree, checked := os.DirFS(root), 0
+	err := fs.WalkDir(tree, ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".md" || strings.Contains(name, "/testdata/golden/") {
+			return err
+		}
+		page, err := fs.ReadFile(tree, name)
+		for _, link := range relativeLink.FindAllStringSubmatch(string(page), -1) {
+			checked++
+			target, anchor := path.Join(path.Dir(name), cmp.Or(link[1], path.Base(name))), link[2]
+			if _, err := fs.Stat(tree, target); err != nil {
+				t.Errorf("%s: %v", name, err)
+			} else if linked, _ := fs.ReadFile(tree, target); anchor != "" && !hasAnchor(linked, anchor) {
+				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
+			}
+		}
+		return err
+	})
+	if err != nil || checked == 0 {
+		t.Fatalf("checked %d links: %v", checked, err)
 	}
 }

@@ -1,5 +1,5 @@
 # The image of cronjob.yaml. Build it in the root of the repository:
-#   docker build -f analyze/format/monitoring/Dockerfile -t restate-lint-job .
+#   docker build -f docs/monitoring/Dockerfile -t restate-lint-job .
 ARG RESTATE_VERSION=1.8.1
 
 FROM golang:1.26 AS build

@@ -1,4 +1,4 @@
-# Apply this in the namespace of the Restate cluster. See README.md for network policies.
+# Apply this in the namespace of the Restate cluster. See docs/monitoring.md for network policies.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
