@@ -1,9 +1,4 @@
-# Example workflow for a repository that stores captures with their golden files. Once this project
-# is published (see CONTRIBUTING.md), other repositories refer to the action as
-#
-#   uses: OWNER/restate-lint/.github/actions/check@v0.1.0
-#
-# Use a commit hash instead of the tag to pin the exact source that the action builds.
+# Runs the action on the test data. For other repositories, see docs/github-workflow.yml.
 name: captures
 on:
   push:

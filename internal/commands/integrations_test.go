@@ -325,20 +325,26 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 			}
 		}
 	}
-	text, err := os.ReadFile("../../.github/workflows/captures.yml")
+	text, err := os.ReadFile("../../docs/github-workflow.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := yaml.Unmarshal(text, &workflow); err != nil {
 		t.Fatal(err)
 	}
-	used := 0
+	workspace, used := t.TempDir(), 0 // another repository
+	for dir, capture := range map[string]string{"captures/prod": "healthy-3node-1.7.12", "broken": "removed-node-1.7.12/4-tombstone"} {
+		if err := os.CopyFS(filepath.Join(workspace, dir), os.DirFS(exampleCaptures+capture)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expectRun(t, []string{"golden", "accept", "--dir", workspace + "/goldens", workspace + "/captures/..."}, 0)
 	for _, step := range workflow.Jobs["check"].Steps {
-		if step.Uses != "./.github/actions/check" {
+		if step.Uses != "./.restate-lint/.github/actions/check" {
 			continue
 		}
 		used++
-		if code, log, summary := runAction(t, step.With); code != "0" || strings.Contains(log, "::error") ||
+		if code, log, summary := runAction(t, workspace, step.With); code != "0" || strings.Contains(log, "::error") ||
 			strings.Contains(summary, "error") {
 			t.Errorf("%v exits with %s: %s\n%s", step.With, code, log, summary)
 		}
@@ -346,9 +352,8 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 	if used != 2 {
 		t.Errorf("it uses the action %d times", used)
 	}
-	code, log, summary := runAction(t, map[string]string{"captures": "snapshots/testdata/captures/removed-node-1.7.12/4-tombstone"})
-	if code != "1" || !strings.Contains(log,
-		"::error file=snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/nodes_config.json,line=138,") {
+	code, log, summary := runAction(t, workspace, map[string]string{"captures": "broken"})
+	if code != "1" || !strings.Contains(log, "::error file=broken/metadata/nodes_config.json,line=138,") {
 		t.Errorf("exit code %s: %s", code, log)
 	}
 	if !strings.HasPrefix(summary, "# restate-lint: 1 error") || !strings.Contains(summary, "N4 was removed too early") {
@@ -356,9 +361,9 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 	}
 }
 
-// runAction runs the steps of the GitHub action in a temporary workspace, as a runner would. It
+// runAction runs the steps of the GitHub action in the directory workspace, as a runner would. It
 // returns the exit-code output, the log, and the job summary.
-func runAction(t *testing.T, with map[string]string) (code, log, summary string) {
+func runAction(t *testing.T, workspace string, with map[string]string) (code, log, summary string) {
 	t.Helper()
 	var action struct {
 		Inputs map[string]struct{ Default string }
@@ -385,13 +390,7 @@ func runAction(t *testing.T, with map[string]string) (code, log, summary string)
 	for name, input := range action.Inputs {
 		known = append(known, "${{ inputs."+name+" }}", cmp.Or(with[name], input.Default))
 	}
-	workspace, runner := t.TempDir(), t.TempDir()
-	for _, folder := range []string{"snapshots", "golden"} {
-		if err := os.Symlink(filepath.Join(repository, folder), filepath.Join(workspace, folder)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	tools := t.TempDir()
+	runner, tools := t.TempDir(), t.TempDir()
 	fakeGo := "#!/bin/sh\nwhile [ \"$1\" != -o ]; do shift; done\nln -s '" + programPath(t) + "' \"$2\"\n"
 	if err := os.WriteFile(filepath.Join(tools, "go"), []byte(fakeGo), 0o700); err != nil { //nolint:gosec // scripts are executable
 		t.Fatal(err)
@@ -416,7 +415,7 @@ func runAction(t *testing.T, with map[string]string) (code, log, summary string)
 	return code, log, string(written)
 }
 
-// The READMEs must refer only to action inputs, action outputs and pre-commit hooks that exist.
+// The guides must refer only to action inputs, action outputs and pre-commit hooks that exist.
 func TestReadme_NamesExistingActionInputsAndHooks(t *testing.T) {
 	var action struct{ Inputs, Outputs map[string]any }
 	metadata, err := os.ReadFile("../../.github/actions/check/action.yml")

@@ -11,15 +11,15 @@ import (
 	"testing"
 )
 
-// treeEntry matches a directory in the package tree of CONTRIBUTING.md: its indentation, its name,
+// treeEntry matches a directory in the package tree of architecture.md: its indentation, its name,
 // and the mark of a supported package.
 var treeEntry = regexp.MustCompile(`(?m)^( *)([a-z]+)/ *(\*?)`)
 
-// documentedPackages returns the directories in the package tree of CONTRIBUTING.md, and whether
+// documentedPackages returns the directories in the package tree of architecture.md, and whether
 // each is part of the supported API.
 func documentedPackages(t *testing.T) map[string]bool {
 	t.Helper()
-	guide, err := os.ReadFile(root + "/.github/CONTRIBUTING.md")
+	guide, err := os.ReadFile(root + "/docs/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func documentedPackages(t *testing.T) map[string]bool {
 	return supported
 }
 
-func TestContributing_ListsEveryPackage(t *testing.T) {
+func TestArchitecture_ListsEveryPackage(t *testing.T) {
 	documented := documentedPackages(t)
 	for dir := range documented {
 		if _, err := os.Stat(path.Join(root, dir)); err != nil {
@@ -45,7 +45,7 @@ func TestContributing_ListsEveryPackage(t *testing.T) {
 		parts := strings.Split(path.Dir(name), "/")
 		dir := path.Join(parts[:min(len(parts), 2)]...)
 		if _, ok := documented[dir]; !ok && dir != "." {
-			t.Errorf("CONTRIBUTING.md does not list %s", dir)
+			t.Errorf("architecture.md does not list %s", dir)
 			documented[dir] = false
 		}
 	})
@@ -70,7 +70,7 @@ func TestSupportedPackages_HaveRunnableExamples(t *testing.T) {
 		}
 	}
 	if checked == 0 {
-		t.Error("CONTRIBUTING.md marks no package as supported")
+		t.Error("architecture.md marks no package as supported")
 	}
 }
 
