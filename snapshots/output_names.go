@@ -17,7 +17,7 @@ func (r *Reader) AddInputFile(file string) {
 // "nodes_config-2.json". Case is ignored, as on macOS and Windows.
 //
 // Every command that redirects its output must get its file from this method, because the capture
-// may be the only evidence of an incident. The receiver may be nil, as for a saved report.
+// may be the only evidence of an incident. The receiver may be nil.
 func (s *Snapshot) OutputFileName(name string) string {
 	extension := path.Ext(name)
 	stem := strings.TrimSuffix(name, extension)

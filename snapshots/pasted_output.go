@@ -10,7 +10,7 @@ import (
 
 // HasPastedEvidence reports whether pasted restatectl output gives the rules something to check.
 func (s *Snapshot) HasPastedEvidence() bool {
-	return s.HasPastedNodesets() || len(s.Pasted.NodesWithLostData()) > 0
+	return s.hasPastedNodesets() || len(s.Pasted.NodesWithLostData()) > 0
 }
 
 // ReportedDown returns one observation for each node that some observation shows as offline or
@@ -27,9 +27,9 @@ func (s *Snapshot) ReportedDown() (down Observations) {
 	return down
 }
 
-// HasPastedNodesets reports whether nodesets can be checked or described with the help of pasted
+// hasPastedNodesets reports whether nodesets can be checked or described with the help of pasted
 // restatectl output.
-func (s *Snapshot) HasPastedNodesets() bool {
+func (s *Snapshot) hasPastedNodesets() bool {
 	return s.Pasted != nil && (s.Logs != nil || len(s.Pasted.Loglets()) > 0)
 }
 

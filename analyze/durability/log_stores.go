@@ -25,8 +25,8 @@ type LogStores struct {
 	Foreign map[cluster.NodeID]*snapshots.LogletWorker
 }
 
-// IsEmpty reports whether no log server is known to lack records.
-func (stores *LogStores) IsEmpty() bool {
+// isEmpty reports whether no log server is known to lack records.
+func (stores *LogStores) isEmpty() bool {
 	return len(stores.Damaged)+len(stores.PossiblyEmptied)+len(stores.Foreign) == 0
 }
 

@@ -18,7 +18,7 @@ func (m *Model) Members(segment *snapshots.Segment) []cluster.Member {
 // all segments.
 func (m *Model) MembersInto(buffer []cluster.Member, segment *snapshots.Segment) []cluster.Member {
 	members := m.nodes.MembersInto(buffer, segment.Placement.Nodeset)
-	for i := 0; i < len(members) && !m.LogStores.IsEmpty(); i++ {
+	for i := 0; i < len(members) && !m.LogStores.isEmpty(); i++ {
 		if defect := m.LogStores.defectOf(members[i].Node, segment.Loglet); defect != 0 {
 			members[i].Defect = defect
 		}
@@ -29,7 +29,7 @@ func (m *Model) MembersInto(buffer []cluster.Member, segment *snapshots.Segment)
 // MayLackCopies is a fast check for segments whose Members need not be examined. If it returns
 // false, MayHaveCopies is true for all of them.
 func (m *Model) MayLackCopies(segment *snapshots.Segment) bool {
-	return segment.Placement.MemberCounts.Lost > 0 || !m.LogStores.IsEmpty()
+	return segment.Placement.MemberCounts.Lost > 0 || !m.LogStores.isEmpty()
 }
 
 // NeededSegments yields the index of each replicated or local segment of the partition's log that a

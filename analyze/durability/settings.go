@@ -32,10 +32,6 @@ var modes = []Mode{ReplicaSetOnly, SnapshotOnly, Balanced, SnapshotAndReplicaSet
 // Destinations summarizes worker.snapshots.destination over the workers that reported it.
 type Destinations int8
 
-// AreShared reports whether the workers have one snapshot repository, or are assumed to because
-// their settings were not captured.
-func (d Destinations) AreShared() bool { return d == UnknownDestinations || d == SharedDestination }
-
 // The values of Destinations.
 const (
 	// UnknownDestinations means that no worker reported its settings.

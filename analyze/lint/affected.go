@@ -114,7 +114,7 @@ func (f *Finding) SetAffected(set Set) {
 	case active.Len() == 1 && len(f.Examples) > 0:
 		f.Title = f.Examples[0].Title
 	case active.Len() == 1:
-		f.Title = wording.Capitalize(f.Affected.Unit.Plural()) + " " + f.PluralPhrase + ": " + active.String()
+		f.Title = wording.Capitalize(f.Affected.Unit.plural()) + " " + f.PluralPhrase + ": " + active.String()
 	default:
 		f.Title = wording.Capitalize(active.String()) + " " + f.PluralPhrase
 	}

@@ -82,7 +82,7 @@ type Finding struct {
 // "partitions".
 func (f *Finding) Entity() string {
 	if f.Subject == (Subject{}) && !f.Affected.IsZero() {
-		return f.Affected.Unit.Plural()
+		return f.Affected.Unit.plural()
 	}
 	return f.Subject.Key()
 }

@@ -22,8 +22,8 @@ const (
 	PartitionUnit Unit = "partition"
 )
 
-// Plural returns "segments", "logs" or "partitions".
-func (u Unit) Plural() string { return string(u) + "s" }
+// plural returns "segments", "logs" or "partitions".
+func (u Unit) plural() string { return string(u) + "s" }
 
 // A Range is a run of consecutive elements that a finding affects equally: segments of one log,
 // logs or partitions.
@@ -281,7 +281,7 @@ func (s Set) String() string {
 	if len(runs) > maxNamedRanges {
 		return wording.Count(count, string(s.Unit))
 	}
-	text := []byte(wording.Plural(count, string(s.Unit), s.Unit.Plural()))
+	text := []byte(wording.Plural(count, string(s.Unit), s.Unit.plural()))
 	for i, r := range runs {
 		if i > 0 && i == len(runs)-1 {
 			text = append(text, " and"...)

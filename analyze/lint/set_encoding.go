@@ -100,7 +100,7 @@ func (s Set) Lines() (lines []string) {
 			if s.Unit == SegmentUnit {
 				line = strconv.AppendUint(append(line, "log "...), uint64(r.Log), 10)
 			} else {
-				line = append(line, s.Unit.Plural()...)
+				line = append(line, s.Unit.plural()...)
 			}
 			if line = append(append(line, ' '), r.Severity.String()...); r.Suppressed != nil {
 				line = append(line, suppressedMark...)

@@ -180,7 +180,7 @@ func (a action) instantiate(m *model, need *Need) Step {
 func (a *action) downtime(m *model, nodes []cluster.NodeID) Downtime {
 	switch a.takesDown {
 	case restartsNodes:
-		return Restart(nodes...)
+		return restartOf(nodes...)
 	case stopsNodes:
 		return Downtime{Nodes: nodes, Permanent: true}
 	case stopsWorkers:

@@ -34,13 +34,17 @@ type Diagnosis struct {
 // Diagnose assesses a capture as health.Assess does, with the nodes assumedDown treated as failed,
 // and plans the remediation.
 func Diagnose(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Diagnosis {
-	return DiagnoseEvidence(sim.NewEvidence(s), assumedDown...)
+	return newDiagnosis(health.Assess(s, assumedDown...))
 }
 
 // DiagnoseEvidence is like Diagnose, but reuses the evidence that was already derived from a
 // capture.
 func DiagnoseEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Diagnosis {
-	d := &Diagnosis{Status: *health.AssessEvidence(e, assumedDown...)}
+	return newDiagnosis(health.AssessEvidence(e, assumedDown...))
+}
+
+func newDiagnosis(status *health.Status) *Diagnosis {
+	d := &Diagnosis{Status: *status}
 	d.Steps = d.Plan(d.Requests()...).Steps
 	return d
 }

@@ -22,8 +22,8 @@ type Downtime struct {
 	Together bool
 }
 
-// Restart returns the Downtime of restarting the given nodes, or any node if none is given.
-func Restart(ids ...cluster.NodeID) Downtime { return Downtime{Nodes: ids, AnyNode: len(ids) == 0} }
+// restartOf returns the Downtime of restarting the given nodes, or any node if none is given.
+func restartOf(ids ...cluster.NodeID) Downtime { return Downtime{Nodes: ids, AnyNode: len(ids) == 0} }
 
 // IsZero reports whether no node is taken down.
 func (d Downtime) IsZero() bool { return !d.AnyNode && len(d.Nodes) == 0 }

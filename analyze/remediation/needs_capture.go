@@ -74,13 +74,13 @@ func failedCaptureNeeds(s *snapshots.Snapshot, reason snapshots.FailureReason) N
 	return needsFor(actions...)
 }
 
-// maxRepeatSteps limits the steps for RepeatNeeds. If more requests failed, they have a common
+// maxRepeatSteps limits the steps for repeatNeeds. If more requests failed, they have a common
 // cause.
 const maxRepeatSteps = 3
 
-// RepeatNeeds returns the needs that repeat failed requests. Requests that failed in the same way,
+// repeatNeeds returns the needs that repeat failed requests. Requests that failed in the same way,
 // or because of a known fault of the cluster, get one step, because they share their cause.
-func RepeatNeeds(lost []health.LostEvidence) (needs Needs) {
+func repeatNeeds(lost []health.LostEvidence) (needs Needs) {
 	for i, request := range lost {
 		if len(needs) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
 			return earlier.IsExplainedByFault() && request.IsExplainedByFault() ||

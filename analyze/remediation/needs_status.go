@@ -74,7 +74,7 @@ func statusRequests(status *health.Status) []Request {
 		}
 	}
 	if !status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains the failed requests
-		add(health.TopicUnknown, RepeatNeeds(status.LostEvidence))
+		add(health.TopicUnknown, repeatNeeds(status.LostEvidence))
 	}
 	return requests
 }

@@ -147,7 +147,7 @@ var restartIsAllowed = &precondition{
 // They come from the cluster's conditions, and from the start of nodeset members, which the
 // precondition of a later step may ask for. An empty list of nodes means any node.
 func (m *model) restartHazards(nodes []cluster.NodeID) Needs {
-	needs := StartNeeds(m.status.Evidence(), m.downMembers()...)
+	needs := startNeeds(m.status.Evidence(), m.downMembers()...)
 	for _, request := range m.requests() {
 		needs = append(needs, request.Needs...)
 	}
@@ -179,7 +179,7 @@ var peersAreStarted = &precondition{
 		if !m.isAssessed() || len(m.starts) == 0 {
 			return sim.Yes
 		}
-		started, restart := *m, Restart(args.Nodes...)
+		started, restart := *m, restartOf(args.Nodes...)
 		for i := range m.starts {
 			started = started.after(&m.starts[i])
 		}
@@ -492,7 +492,7 @@ func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
 var otherCopiesAreReadable = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.downLogServers(args.Nodes)) == 0) },
 	establish: func(m *model, args message.Args) Needs {
-		return append(StartNeeds(m.status.Evidence(), m.downLogServers(args.Nodes)...), Need{Action: VerifyNodesOnline})
+		return append(startNeeds(m.status.Evidence(), m.downLogServers(args.Nodes)...), Need{Action: VerifyNodesOnline})
 	},
 	obstacle: says("{nodes} must not start with an empty disk while other log servers are down."),
 }
@@ -625,7 +625,7 @@ func (m *model) restoreNeeds(ids []cluster.NodeID) (needs Needs) {
 		}
 	}
 	if down := with(startNode); len(down) > 0 {
-		needs = append(append(needs, StartNeeds(m.status.Evidence(), down...)...), recreateNeed(down))
+		needs = append(append(needs, startNeeds(m.status.Evidence(), down...)...), recreateNeed(down))
 	}
 	if lost := with(emptyNode); len(lost) > 0 {
 		needs = slices.Concat(needs, Needs{StartEmpty.For(message.Nodes(lost...))}, rejoinNeeds(m, message.Nodes(lost...)))

@@ -14,9 +14,9 @@ import (
 
 // This file has the needs that conditions, rules and preconditions share.
 
-// StartNeeds returns the needs that start unresponsive nodes. A node that may be running behind a
+// startNeeds returns the needs that start unresponsive nodes. A node that may be running behind a
 // network partition is probed first, and a hung process is killed. ids must be in ascending order.
-func StartNeeds(e *sim.Evidence, ids ...cluster.NodeID) Needs {
+func startNeeds(e *sim.Evidence, ids ...cluster.NodeID) Needs {
 	exited, needs := prepareStart(e, ids)
 	return append(needs, StartNodes.IfAny(message.Nodes(exited...))...)
 }

@@ -429,7 +429,7 @@ func stayOn(oldest cluster.Release) remediation.Needs {
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending
 // order.
 func FeatureNames() (names []string) {
-	names = []string{compat.RuleBookLimit().ID, RulesTrimmed}
+	names = []string{compat.RuleBookLimit().ID, rulesTrimmed}
 	for _, g := range rollbackGates {
 		names = append(names, g.id)
 	}

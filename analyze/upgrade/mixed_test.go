@@ -67,9 +67,9 @@ func TestRollback_RuleBookNeedsTrim(t *testing.T) {
 		"no rule":                {0, 0, nil, VerdictGo},
 		"declared":               {0, 0, []string{"concurrency-rules"}, VerdictNoGo},
 		"never trimmed":          {1, 0, []string{NoFeature}, VerdictNoGo},
-		"refuted declaration":    {1, 0, []string{RulesTrimmed}, VerdictNoGo},
+		"refuted declaration":    {1, 0, []string{rulesTrimmed}, VerdictNoGo},
 		"partly trimmed":         {1, 99, []string{NoFeature}, VerdictUnknown},
-		"declared as trimmed":    {1, 99, []string{RulesTrimmed}, VerdictGo},
+		"declared as trimmed":    {1, 99, []string{rulesTrimmed}, VerdictGo},
 		"trimmed up to the rule": {1, 100, nil, VerdictGo},
 	} {
 		files := singleNodeFiles("1.7.12")

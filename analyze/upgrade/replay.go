@@ -38,10 +38,10 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		never, partly := e.logsWithRuleBook(version)
 		if len(never) > 0 {
 			untrimmed.add(at, "%s; never trimmed: %s", source, wording.NounWithIDs("log", never))
-		} else if (len(partly) > 0 || e.Partitions == nil) && !e.declares(RulesTrimmed) {
+		} else if (len(partly) > 0 || e.Partitions == nil) && !e.declares(rulesTrimmed) {
 			undecided.add(at, "%s; the capture does not show whether the logs were trimmed past its last change", source)
 		}
-	} else if !reportsFeatures(e.Snapshot) && !e.declares(NoFeature) && !e.declares(RulesTrimmed) {
+	} else if !reportsFeatures(e.Snapshot) && !e.declares(NoFeature) && !e.declares(rulesTrimmed) {
 		needed := fmt.Sprintf("%s from a node on 1.7 or newer; or --uses %s if a rule was ever set, otherwise --uses %s",
 			documents.LiveProcessors, limit.ID, NoFeature)
 		if e.Live != nil && len(e.Live.Processors) > 0 { // the capture asked, but a node on 1.6 responded
@@ -60,7 +60,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		}, {
 			Action:  remediation.CaptureAgain,
 			Do:      message.New("Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
-			Command: message.New("restate-lint upgrade --rollback-to {} --uses {} CAPTURE", target, RulesTrimmed),
+			Command: message.New("restate-lint upgrade --rollback-to {} --uses {} CAPTURE", target, rulesTrimmed),
 		}},
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.

@@ -28,9 +28,9 @@ import (
 // than those listed or detected.
 const NoFeature = "none"
 
-// RulesTrimmed is the entry of Request.UsedFeatures that declares that all logs were trimmed past
+// rulesTrimmed is the entry of Request.UsedFeatures that declares that all logs were trimmed past
 // the last change of the concurrency rules.
-const RulesTrimmed = "rules-trimmed"
+const rulesTrimmed = "rules-trimmed"
 
 // A Request describes an upgrade or a rollback to evaluate. At least one of To and RollbackTo must
 // be non-zero.
@@ -43,7 +43,7 @@ type Request struct {
 	// inferred.
 	From cluster.Release
 	// UsedFeatures declares features that are in use although the capture may not show them. See
-	// FeatureNames, NoFeature and RulesTrimmed.
+	// FeatureNames, NoFeature and rulesTrimmed.
 	UsedFeatures []string
 	// RequireComplete makes the verdict unknown if anything could not be checked.
 	RequireComplete bool

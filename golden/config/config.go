@@ -37,9 +37,9 @@ import (
 //go:embed starter.yaml
 var StarterFile []byte
 
-// FormatVersion is the required value of the "version" key. It increases whenever older releases
+// formatVersion is the required value of the "version" key. It increases whenever older releases
 // could not read the new file format.
-const FormatVersion = 1
+const formatVersion = 1
 
 // A File is a parsed configuration file. The zero value leaves all defaults unchanged.
 type File struct {
@@ -124,8 +124,8 @@ func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
 		return nil, c.err()
 	}
 	f.customRules = customRules
-	if f.Version != FormatVersion {
-		c.addProblem(Position{}, "the file must contain \"version: %d\"", FormatVersion)
+	if f.Version != formatVersion {
+		c.addProblem(Position{}, "the file must contain \"version: %d\"", formatVersion)
 	}
 	for id, rule := range f.Rules {
 		c.checkRule(id, rule)

@@ -130,9 +130,6 @@ func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 // it.
 func (checker *Checker) Effective() []Member { return checker.effective }
 
-// Domains returns the number of distinct domains of the effective nodeset at a scope, constrained
-// or not. Members without a label at the scope belong to none.
-func (checker *Checker) Domains(scope Scope) int { return len(DomainsAt(scope, checker.effective)) }
 
 // WriteQuorum reports whether the effective members selected by in span as many failure domains as
 // the replication property requires, at every scope that it constrains. It ignores storage states,

@@ -166,7 +166,7 @@ func TestChecker_TreatsUnknownMembersAsProvisioning(t *testing.T) {
 		cluster.RegionScope: 1,
 		cluster.Scope(9):    0,
 	} {
-		if got := checker.Domains(scope); got != want {
+		if got := len(cluster.DomainsAt(scope, checker.Effective())); got != want {
 			t.Errorf("%s: %d domains, want %d", scope, got, want)
 		}
 	}

@@ -25,8 +25,8 @@ const (
 // Errors for JSON that is truncated or exceeds a limit.
 var (
 	ErrTruncated = errors.New("truncated in the middle of a value")
-	ErrTooDeep   = errors.New("nested deeper than " + strconv.Itoa(maxDepth) + " levels")
-	ErrTooLarge  = Unsupportedf("a single value is larger than 64 MiB")
+	errTooDeep   = errors.New("nested deeper than " + strconv.Itoa(maxDepth) + " levels")
+	errTooLarge  = Unsupportedf("a single value is larger than 64 MiB")
 	ErrTooMany   = Unsupportedf("a list or an object has more than %d elements", MaxElements)
 )
 
@@ -100,7 +100,7 @@ func (s *Scanner) fill() (shift int, more bool) {
 		s.buf, s.ownBuf = grown, grown
 	}
 	if s.end == len(s.buf) {
-		s.err = ErrTooLarge
+		s.err = errTooLarge
 		return shift, false
 	}
 	for tries := 0; ; tries++ {
@@ -305,7 +305,7 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 		switch byteClasses[c] {
 		case classOpenBracket:
 			if depth == maxDepth {
-				return 0, ErrTooDeep
+				return 0, errTooDeep
 			}
 			// in ASCII, each closing bracket is two after its opening bracket
 			closers[depth] = c + 2

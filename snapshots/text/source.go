@@ -200,7 +200,7 @@ func (p Position) WithinField(field, inner string) Position {
 
 // A Position is a location in a source. The zero value means no position.
 type Position struct {
-	// Source is nil if the position was loaded from a saved report.
+	// Source is nil if the position is known only by its file name.
 	Source *Source `json:"-"`
 	// File is the name of the source.
 	File Untrusted `json:"source"`

@@ -432,7 +432,7 @@ func (v Value) Pair() (first, second Value, ok bool) {
 func (v Value) EmbeddedObject() (*Object, error) {
 	// gjson validates recursively
 	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth {
-		return nil, ErrTooDeep
+		return nil, errTooDeep
 	}
 	var anomalies []Anomaly
 	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &anomalies)

@@ -69,22 +69,22 @@ func isManifestName(name string) bool {
 	return strings.HasPrefix(name, "MANIFEST-") && IsDBFileName(name)
 }
 
-// ErrNoDatabase is returned by Open for a directory without a manifest, SST file or WAL.
-var ErrNoDatabase = errors.New("not a RocksDB database: no manifest, table or write-ahead log")
+// errNoDatabase is returned by Open for a directory without a manifest, SST file or WAL.
+var errNoDatabase = errors.New("not a RocksDB database: no manifest, table or write-ahead log")
 
 // Open reads CURRENT and the manifest of the database in dir. Errors in these files are reported by
 // Problems. Without a readable manifest, every SST file and WAL in dir is treated as live.
 // defaultFamilies supplies the names of column families that neither the manifest nor an SST file
 // names.
 //
-// Open fails only if dir cannot be listed or holds no database (ErrNoDatabase).
+// Open fails only if dir cannot be listed or holds no database (errNoDatabase).
 func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) {
 	files, err := listFiles(fsys, dir)
 	if err != nil {
 		return nil, err
 	}
 	if files.newestManifest == "" && len(files.tables)+len(files.wals) == 0 {
-		return nil, ErrNoDatabase
+		return nil, errNoDatabase
 	}
 	db := &DB{
 		fsys: fsys, dir: path.Clean(dir), size: files.size, walNumbers: files.wals, tableNumbers: files.tables,
