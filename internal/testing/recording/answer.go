@@ -1,0 +1,144 @@
+package recording
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/internal/commands"
+	"restate-lint/snapshots/cluster"
+)
+
+// An Answer is the part of a JSON report that an operator acts on.
+type Answer struct {
+	// IsClear is true if a gate exits with 0, or if check reports an available cluster with no
+	// error, no warning, and no doubt about its data.
+	IsClear bool
+	// Health describes the cluster as captured. It is zero for upgrade.
+	Health Health
+	// Predicted describes the cluster after the failures that whatif assumes.
+	Predicted Health
+	// Findings are those of check.
+	Findings []Finding
+	// Steps are the numbered steps of check or removable, with all branches.
+	Steps []Step
+	// JSON is the whole report.
+	JSON []byte
+}
+
+// A Finding is a finding of check.
+type Finding struct {
+	Rule, Severity string
+	Steps          []Step
+}
+
+// Health has some fields of [health.Status], and the plan.
+type Health struct {
+	Headline         string
+	Service          health.Service
+	Data             health.Data
+	FaultTolerance   health.FaultTolerance `json:"fault_tolerance"`
+	Metadata         struct{ State health.State }
+	Partitions       health.Group[cluster.PartitionID]
+	Unresponsive     []cluster.NodeID                `json:"unresponsive_nodes"`
+	PossiblyRunning  []cluster.NodeID                `json:"possibly_running_nodes"`
+	Impaired         []struct{ Node cluster.NodeID } `json:"impaired_nodes"`
+	SnapshotCoverage health.SnapshotCoverage         `json:"snapshot_coverage"`
+	Ingresses        []struct{ Node cluster.NodeID }
+	Observed         *struct{ Partitions []json.RawMessage }
+	Steps            []Step
+	LaterSteps       []Step `json:"later_steps"`
+}
+
+// Ask runs restate-lint with the arguments question on the archive capture. It returns an error if
+// the program prints no report, or if a rule crashes.
+func Ask(capture []byte, question ...string) (*Answer, error) {
+	var stdout, stderr bytes.Buffer
+	code := commands.Run(slices.Concat(question, []string{"--format", "json", "-"}), commands.Environment{
+		Stdin: bytes.NewReader(capture), Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" },
+	})
+	var report struct {
+		Captures []struct {
+			Health   Health
+			Findings []Finding
+		}
+		Health, Before, After Health
+		Nodes                 []struct{ Steps []Step }
+		JointRemoval          *struct{ Steps []Step } `json:"joint_removal"`
+	}
+	if err := json.Unmarshal(stdout.Bytes(), &report); err != nil {
+		return nil, fmt.Errorf("%v printed no report: %w: %s", question, err, &stderr)
+	}
+	const ruleCrashed = 4
+	a := &Answer{IsClear: code == 0, JSON: stdout.Bytes()}
+	switch command := question[0]; {
+	case code == ruleCrashed:
+		return nil, fmt.Errorf("%v: a rule crashed: %s", question, &stderr)
+	case command == "check" && len(report.Captures) == 1:
+		a.Health, a.Findings = report.Captures[0].Health, report.Captures[0].Findings
+		a.Steps = slices.Concat(a.Health.Steps, a.Health.LaterSteps)
+		a.IsClear = a.IsClear && a.Health.isSound() && len(a.Rules("error", "warning")) == 0
+	case command == "removable" && report.JointRemoval != nil:
+		a.Health, a.Steps = report.Health, report.JointRemoval.Steps
+	case command == "removable" && len(report.Nodes) == 1:
+		a.Health, a.Steps = report.Health, report.Nodes[0].Steps
+	case command == "whatif":
+		a.Health, a.Predicted = report.Before, report.After
+	case command != "upgrade":
+		return nil, fmt.Errorf("%v printed a report of an unknown shape: %s", question, &stderr)
+	}
+	return a, nil
+}
+
+// Rules returns the sorted ids of the rules that have a finding with one of the severities.
+func (a *Answer) Rules(severities ...string) (rules []string) {
+	for _, f := range a.Findings {
+		if slices.Contains(severities, f.Severity) {
+			rules = append(rules, f.Rule)
+		}
+	}
+	slices.Sort(rules)
+	return slices.Compact(rules)
+}
+
+// String summarizes the answer for a test log.
+func (a *Answer) String() string {
+	return fmt.Sprintf("clear: %t. %s %v", a.IsClear, a.Health.Headline, a.Rules("error", "warning", "note"))
+}
+
+// isSound reports whether the cluster is available and its data is safe. It accepts unknown
+// snapshots, because a new leader does not know those of its predecessor.
+func (h *Health) isSound() bool {
+	return h.Service == health.ServiceAvailable &&
+		(h.Data == health.Safe || h.Data == health.DataUnknown && len(h.SnapshotCoverage.Unknown) > 0)
+}
+
+// State returns the reported state of a partition: available, unavailable or unknown.
+func (h *Health) State(id cluster.PartitionID) health.State {
+	switch state := h.Partitions.State(id); {
+	case h.Partitions.Total == 0:
+		return health.Unknown
+	case state == health.NoRedundancy:
+		return health.Available
+	default:
+		return state
+	}
+}
+
+// RefutedBy returns the partitions whose reported state is the opposite of what client saw.
+func (h *Health) RefutedBy(client ClientView) (wrong []cluster.PartitionID) {
+	for _, id := range slices.Concat(client.Available, client.Unavailable) {
+		if state := h.State(id); state != health.Unknown && (state == health.Available) != slices.Contains(client.Available, id) {
+			wrong = append(wrong, id)
+		}
+	}
+	return wrong
+}
+
+// MustWait reports whether the answer is provisional: the cluster is recovering from a restart, or
+// the capture does not show its state.
+func (a *Answer) MustWait() bool {
+	return a.Health.FaultTolerance == health.TolerancePending || a.Health.Service == health.ServiceUnknown
+}

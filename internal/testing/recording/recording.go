@@ -1,0 +1,160 @@
+// Package recording saves what happened in a scenario on a live cluster, and replays it without
+// servers. A recording has the captures, what a client saw during each, and the steps that the
+// operator then took. Package livecluster judges its runs with the same code as the replay.
+package recording
+
+import (
+	"archive/tar"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/klauspost/compress/zstd"
+
+	"restate-lint/snapshots/cluster"
+)
+
+// A Recording lists the questions of one scenario, in the order in which they were asked.
+type Recording []*Entry
+
+// An Entry is one question about one capture.
+type Entry struct {
+	// Question has the arguments of restate-lint, without the format and the capture.
+	Question []string `json:"question"`
+	// Capture is the archive that the capture script printed.
+	Capture   []byte      `json:"-"`
+	Client    ClientView  `json:"client"`
+	Expected  Expectation `json:"expected,omitzero"`
+	Situation Situation   `json:"situation,omitzero"`
+	// Taken are the steps that the operator carried out. It is empty if no plan was followed.
+	Taken []Step `json:"taken,omitempty"`
+}
+
+// A ClientView is what a client saw while it wrote to every partition throughout a capture. A
+// partition that was slow, or whose state changed, is in neither list.
+type ClientView struct {
+	Available   []cluster.PartitionID `json:"available,omitempty"`
+	Unavailable []cluster.PartitionID `json:"unavailable,omitempty"`
+}
+
+// An Expectation is what the scenario knows about the right answer. The zero value accepts any.
+type Expectation struct {
+	Verdict Verdict `json:"verdict,omitempty"`
+	// Finding is a rule that must have a finding.
+	Finding string `json:"finding,omitempty"`
+}
+
+// A Verdict is a class of answers.
+type Verdict string
+
+// The verdicts. See [Answer.IsClear].
+const (
+	Clear    Verdict = "clear"
+	NotClear Verdict = "not-clear"
+	NoError  Verdict = "no-error" // no finding is an error
+)
+
+// The ways in which an answer can differ from its entry.
+var (
+	ErrRefuted     = errors.New("the client refutes the report")
+	ErrUnexpected  = errors.New("the answer does not fit the scenario")
+	ErrPlanChanged = errors.New("the plan is not the one that was proved")
+)
+
+// Judge returns the differences between a and the entry, or nil. Each wraps one of the errors
+// above. The client refutes no state that is reported as unknown.
+func (e *Entry) Judge(a *Answer) error {
+	var errs []error
+	if wrong := a.Health.RefutedBy(e.Client); len(wrong) > 0 {
+		errs = append(errs, fmt.Errorf("%w on partitions %v: it saw %+v", ErrRefuted, wrong, e.Client))
+	} else if e.Question[0] == "check" && a.IsClear && len(e.Client.Unavailable) > 0 {
+		errs = append(errs, fmt.Errorf("%w, an all-clear: it saw %+v", ErrRefuted, e.Client))
+	}
+	if want := e.Expected.Verdict; want == Clear && !a.IsClear || want == NotClear && a.IsClear ||
+		want == NoError && len(a.Rules("error")) > 0 {
+		errs = append(errs, fmt.Errorf("%w: want %s", ErrUnexpected, want))
+	}
+	if rule := e.Expected.Finding; rule != "" && !slices.Contains(a.Rules("error", "warning", "note"), rule) {
+		errs = append(errs, fmt.Errorf("%w: want a finding of %s", ErrUnexpected, rule))
+	}
+	if got, want := Changes(e.Situation.Plan(a)), Changes(e.Taken); len(e.Taken) > 0 && !slices.Equal(got, want) {
+		errs = append(errs, fmt.Errorf("%w:\n   now: %q\nproved: %q", ErrPlanChanged, got, want))
+	}
+	return errors.Join(errs...)
+}
+
+// Replay asks every question again, and returns the differences that [Entry.Judge] finds.
+func (r Recording) Replay() error {
+	var errs []error
+	for i, entry := range r {
+		answer, err := Ask(entry.Capture, entry.Question...)
+		if err == nil {
+			err = entry.Judge(answer)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%v on %s: %v\n%w", entry.Question, captureName(i), answer, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func captureName(index int) string { return fmt.Sprintf("%02d.tar", index+1) }
+
+// Write saves the entries as base.ndjson, one on each line, and their captures in base.tar.zst as
+// 01.tar, 02.tar, and so on.
+func (r Recording) Write(base string) error {
+	var entries, captures bytes.Buffer
+	compressor, err := zstd.NewWriter(&captures, zstd.WithEncoderLevel(zstd.SpeedBestCompression))
+	if err != nil {
+		return err
+	}
+	archive := tar.NewWriter(compressor)
+	for i, entry := range r {
+		if err := archive.WriteHeader(&tar.Header{Name: captureName(i), Mode: 0o644, Size: int64(len(entry.Capture))}); err != nil {
+			return err
+		}
+		if _, err := archive.Write(entry.Capture); err != nil {
+			return err
+		}
+		if err := json.NewEncoder(&entries).Encode(entry); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(archive.Close(), compressor.Close()); err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(base+".ndjson", entries.Bytes(), 0o600), os.WriteFile(base+".tar.zst", captures.Bytes(), 0o600))
+}
+
+// Read returns the recording that [Recording.Write] saved under base.
+func Read(base string) (r Recording, err error) {
+	entries, err := os.ReadFile(base + ".ndjson")
+	if err != nil {
+		return nil, err
+	}
+	captures, err := os.ReadFile(base + ".tar.zst")
+	if err != nil {
+		return nil, err
+	}
+	decompressor, err := zstd.NewReader(bytes.NewReader(captures))
+	if err != nil {
+		return nil, err
+	}
+	defer decompressor.Close()
+	archive := tar.NewReader(decompressor)
+	for line := range bytes.Lines(entries) {
+		entry := new(Entry)
+		if _, err = archive.Next(); err == nil {
+			entry.Capture, err = io.ReadAll(archive)
+		}
+		if err := errors.Join(err, json.Unmarshal(line, entry)); err != nil {
+			return nil, fmt.Errorf("%s, entry %d: %w", base, len(r)+1, err)
+		}
+		r = append(r, entry)
+	}
+	return r, nil
+}

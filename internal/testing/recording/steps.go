@@ -1,0 +1,135 @@
+package recording
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Step is a step of a JSON report, without its wording.
+type Step struct {
+	Action  remediation.ActionID `json:"action"`
+	Command string               `json:"command,omitempty"`
+	Args    StepArgs             `json:"args,omitzero"`
+	Branch  remediation.Branch   `json:"branch,omitempty"`
+	// WasNeedless is true in a recording if the condition of a manual step did not hold, so that the
+	// operator did nothing. Such a step does not prove its action.
+	WasNeedless bool `json:"needless,omitempty"`
+}
+
+// StepArgs are the arguments that the operator needs for the manual part of a step.
+type StepArgs struct {
+	Nodes       []cluster.NodeID `json:"nodes,omitempty"`
+	OtherNodes  []cluster.NodeID `json:"other_nodes,omitempty"`
+	Replication string           `json:"replication,omitempty"`
+}
+
+// Nodes returns the numbers of all nodes that the step applies to.
+func (s Step) Nodes() (ids []int) {
+	for _, id := range slices.Concat(s.Args.Nodes, s.Args.OtherNodes) {
+		ids = append(ids, int(id))
+	}
+	return ids
+}
+
+var questionPattern = regexp.MustCompile(`\| restate-lint (removable \S+) -$`)
+
+// Question returns the arguments of the restate-lint command with which the step asks for further
+// steps, or nil.
+func (s Step) Question() []string {
+	if match := questionPattern.FindStringSubmatch(s.Command); match != nil {
+		return strings.Fields(match[1])
+	}
+	return nil
+}
+
+// checks are the actions in which the operator only looks, waits, or redirects clients. Any other
+// action counts as a change. An id stays here for as long as a recording has it.
+var checks = strings.Fields(`
+	await-active-replicas await-new-leaders await-partitions-moved await-startup await-writable
+	capture-again capture-at-other-address capture-on-node recapture recapture-nodes repeat-request
+	check-nodes-online check-snapshot-repository inspect locate-records probe-nodes read-capture-error
+	diagnose-crash-loop diagnose-dead-verdict diagnose-hanging-node diagnose-partition-start diagnose-unready-replicas
+	verify-logs-trimmed verify-nodes-online verify-partitions-active
+	continue-removal recheck-removable
+	copy-data-dirs preserve-partition-stores preserve-remaining-data no-known-repair
+	expect-timeouts redirect-requests stop-requests use-working-ingresses`)
+
+// readOnlyPattern matches the commands that change nothing. Any other command counts as a change.
+var readOnlyPattern = regexp.MustCompile(
+	`^(restate-lint |restatectl ((--address|--single-address) \S+ )?(status|sql|[\w-]+ (list|describe|get|digest|info))\b)`)
+
+// HasChangingCommand reports whether the step has a command that changes the cluster.
+func (s Step) HasChangingCommand() bool {
+	return s.Command != "" && !readOnlyPattern.MatchString(s.Command)
+}
+
+// IsCheck reports whether the step leaves the cluster as it is.
+func (s Step) IsCheck() bool {
+	return !s.HasChangingCommand() && slices.Contains(checks, string(s.Action))
+}
+
+// IsManual reports whether the step changes the cluster only through work that has no command.
+func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() && s.Question() == nil }
+
+// Changes returns what steps do to the cluster, in order: the command of each, or for a manual step
+// its action and nodes. It omits checks and immediate repeats.
+func Changes(steps []Step) (changes []string) {
+	for _, step := range steps {
+		if step.HasChangingCommand() {
+			changes = append(changes, step.Command)
+		} else if !step.IsCheck() {
+			changes = append(changes, fmt.Sprintf("%s %v", step.Action, step.Nodes()))
+		}
+	}
+	return slices.Compact(changes)
+}
+
+// A Situation is what the operator knows and a capture does not show. It decides which of the
+// conditional steps apply.
+type Situation struct {
+	// Lost are the nodes that can never start again with their data.
+	Lost []int `json:"lost,omitempty"`
+	// IsDiskLost is true if the old disk of some node is gone.
+	IsDiskLost bool `json:"disk_lost,omitempty"`
+	// Note is a rule whose findings the operator resolves even if they are only notes.
+	Note string `json:"note,omitempty"`
+}
+
+// Plan returns the steps of a that the operator takes. A step that asks for further steps is the
+// last one, because its answer replaces the rest.
+func (s Situation) Plan(a *Answer) (plan []Step) {
+	steps := a.Steps
+	if i := slices.IndexFunc(a.Findings, func(f Finding) bool { return f.Rule == s.Note }); a.IsClear && i >= 0 {
+		steps = a.Findings[i].Steps
+	}
+	for _, step := range steps {
+		if !s.applies(step) {
+			continue
+		}
+		if plan = append(plan, step); step.Question() != nil {
+			break
+		}
+	}
+	return plan
+}
+
+func (s Situation) applies(step Step) bool {
+	if step.Branch != "" && (step.Branch == remediation.DiskLost) != s.IsDiskLost {
+		return false
+	}
+	isLost := slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(s.Lost, int(id)) })
+	switch step.Action {
+	case remediation.ReplaceLostNode, remediation.RecreateLostNode, remediation.AddMetadataAddresses:
+		return isLost
+	case remediation.EnableLogServerReads:
+		return !isLost
+	case remediation.ReplaceRestoredNode:
+		return false // no scenario restores a single node from a backup
+	}
+	return true
+}
