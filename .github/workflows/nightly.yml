@@ -9,7 +9,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
@@ -18,14 +18,12 @@ jobs:
           cache-dependency-path: | # the script pins the linters
             go.sum
             .ci/nightly
-      - run: sudo apt-get update && sudo apt-get install --yes busybox iproute2 nftables prometheus python3-venv
-      - name: Run as root, for network namespaces and mounts
-        run: sudo --preserve-env env "PATH=$PATH" REQUIRE_TOOLS=1 .ci/nightly
-      - name: Keep the counterexamples of properties and fuzz targets
-        if: failure()
-        run: sudo git ls-files -z --others --exclude-standard | sudo tar --null --files-from=- -cf "$RUNNER_TEMP/counterexamples.tar"
-      - if: failure()
+      - run: sudo apt-get update && sudo apt-get install --yes prometheus python3-venv
+      - run: REQUIRE_TOOLS=1 EVIDENCE="$RUNNER_TEMP/evidence" .ci/nightly
+      - name: Keep the captures and server logs of scenarios that failed or were not run
+        if: always()
         uses: actions/upload-artifact@v6
         with:
-          name: counterexamples
-          path: ${{ runner.temp }}/counterexamples.tar
+          name: evidence
+          path: ${{ runner.temp }}/evidence
+          if-no-files-found: ignore

@@ -10,15 +10,10 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-
-	"golang.org/x/tools/txtar"
 )
 
 // A bucket is an in-memory object store that implements the part of the S3 API that Restate uses.
@@ -30,7 +25,7 @@ type bucket struct {
 	down      bool
 }
 
-func newBucket(t *testing.T, host string) *bucket {
+func newBucket(t testing.TB, host string) *bucket {
 	b := &bucket{objects: make(map[string][]byte), encodings: make(map[string]string)}
 	b.Server = listen(t, host, b)
 	return b
@@ -51,39 +46,6 @@ worker.snapshots.aws-secret-access-key = "y"
 worker.snapshots.aws-endpoint-url = %q
 worker.snapshots.aws-allow-http = true
 `, b.URL)
-}
-
-// save copies the objects under prefix into dir.
-func (b *bucket) save(prefix, dir string) {
-	b.lock.Lock()
-	defer b.lock.Unlock()
-	for name, object := range b.objects {
-		if below, ok := strings.CutPrefix(name, "/bucket/"+prefix+"/"); ok {
-			to := filepath.Join(dir, below)
-			_ = os.MkdirAll(filepath.Dir(to), 0o700)
-			_ = os.WriteFile(to, object, 0o600)
-		}
-	}
-}
-
-// clear removes all snapshots except those of partition 0. An empty bucket would leave nothing to
-// capture.
-func (b *bucket) clear() {
-	b.lock.Lock()
-	defer b.lock.Unlock()
-	maps.DeleteFunc(b.objects, func(name string, _ []byte) bool { return !strings.HasPrefix(name, "/bucket/snapshots/0/") })
-}
-
-// documents returns the latest.json of every partition, or nothing while the bucket is down.
-func (b *bucket) documents() (files []txtar.File) {
-	b.lock.Lock()
-	defer b.lock.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(b.objects)) {
-		if path.Base(name) == "latest.json" && !b.down {
-			files = append(files, txtar.File{Name: strings.TrimPrefix(name, "/bucket/"), Data: b.objects[name]})
-		}
-	}
-	return files
 }
 
 func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {

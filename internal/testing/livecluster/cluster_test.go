@@ -5,7 +5,6 @@ package livecluster
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,82 +30,6 @@ func assertAvailable(t *testing.T, c *Cluster, when string) {
 	if failed := c.Load(100); len(failed) > 0 {
 		t.Errorf("%s, no response for %v", when, failed)
 	}
-}
-
-// assertFinding captures the cluster and fails the test unless rule has a finding exactly if found
-// is true.
-func assertFinding(t *testing.T, c *Cluster, when, rule string, found bool) {
-	t.Helper()
-	if report := runLint(c.Capture("sh"), "check", "--all", "-"); strings.Contains(report, "["+rule+"]") != found {
-		t.Errorf("%s, the report is\n%s\nbut %s there: %v", when, report, rule, found)
-	}
-}
-
-// This is the smoke test that .ci/run uses.
-func TestOneNode(t *testing.T) {
-	cluster := Start(t, "1.8.1", 1, "")
-	cluster.Serve()
-	assertAvailable(t, cluster, "with one node")
-	if report := runLint(cluster.Capture("sh"), "check", "-"); !strings.Contains(report, "\nAVAILABLE") {
-		t.Errorf("a healthy node is judged as\n%s", report)
-	}
-}
-
-func TestNodeDiesAndReturns(t *testing.T) {
-	cluster := Start(t, "1.8.1", 3, "")
-	cluster.Serve()
-	assertAvailable(t, cluster, "with three nodes")
-	assertFinding(t, cluster, "with three nodes", "node-dead", false)
-
-	load := make(chan []string)
-	go func() { load <- cluster.Load(300) }()
-	cluster.Kill(2)
-	if failed := len(<-load); failed == 300 {
-		t.Error("no key was answered while N2 died")
-	}
-	cluster.WaitHealthy()
-	assertAvailable(t, cluster, "without N2")
-	assertFinding(t, cluster, "without N2", "node-dead", true)
-
-	cluster.Restart(2)
-	cluster.WaitHealthy()
-	assertAvailable(t, cluster, "with N2 back")
-	assertFinding(t, cluster, "with N2 back", "node-dead", false)
-}
-
-func TestNodeLosesItsDisk(t *testing.T) {
-	cluster := Start(t, "1.8.1", 3, "")
-	cluster.Serve()
-	assertAvailable(t, cluster, "with three nodes")
-
-	cluster.Kill(3)
-	disk := t.TempDir()
-	if err := os.CopyFS(disk, os.DirFS(cluster.Dir(3))); err != nil {
-		t.Fatal(err)
-	}
-	cluster.Wipe(3)
-	cluster.Restart(3)
-	cluster.Eventually("see N3 end by itself, as its log store is gone", func() error {
-		if nodes := len(cluster.running()); nodes != 2 {
-			return fmt.Errorf("%d nodes run", nodes)
-		}
-		return nil
-	})
-	cluster.WaitHealthy()
-	assertAvailable(t, cluster, "without the disk of N3")
-	assertFinding(t, cluster, "without the disk of N3", "log-server-data-loss", true)
-
-	// Follow the report's first step: restore the old disk, and let the node use it.
-	if err := errors.Join(os.RemoveAll(cluster.Dir(3)), os.CopyFS(cluster.Dir(3), os.DirFS(disk))); err != nil {
-		t.Fatal(err)
-	}
-	if output, err := cluster.try("nodes", "set-storage-state", "--nodes", "N3", "--storage-state", "read-write", "--force"); err != nil {
-		t.Fatalf("%v: %s", err, output)
-	}
-	cluster.Restart(3)
-	cluster.WaitHealthy()
-	assertAvailable(t, cluster, "with the old disk of N3")
-	assertFinding(t, cluster, "with the old disk of N3", "log-server-data-loss", false)
 }
 
 // Two captures of a healthy cluster under load differ only in their server logs.
@@ -148,20 +71,6 @@ func TestDiff_IsEmptyUnderLoad(t *testing.T) {
 	accepted := runLint(nil, "golden", "accept", "--force", "2026-12-20.tar")
 	if checked := runLint(nil, "golden", "check", "2026-12-21.tar"); checked != "1 capture matches its golden file\n" {
 		t.Errorf("%s\nand then\n%s", accepted, checked)
-	}
-}
-
-func TestTwoClustersAtOnce(t *testing.T) {
-	clusters := map[string]*Cluster{"1.7.12": nil, "1.8.1": nil}
-	for version := range clusters {
-		clusters[version] = Start(t, version, 1, "")
-	}
-	for version, cluster := range clusters {
-		cluster.Serve()
-		assertAvailable(t, cluster, "with Restate "+version)
-		if status, err := cluster.try("nodes", "list"); err != nil || strings.Count(status, "http://") != 1 {
-			t.Errorf("the nodes of two clusters know each other: %v\n%s", err, status)
-		}
 	}
 }
 

@@ -10,17 +10,18 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"restate-lint/snapshots/cluster"
+	"restate-lint/internal/testing/recording"
 )
 
 // extract returns the first group of pattern in a file of the repository.
-func extract(t *testing.T, file, pattern string) string {
+func extract(t testing.TB, file, pattern string) string {
 	t.Helper()
 	text, err := os.ReadFile("../../../" + file)
 	match := regexp.MustCompile(pattern).FindSubmatch(text)
@@ -30,66 +31,19 @@ func extract(t *testing.T, file, pattern string) string {
 	return string(match[1])
 }
 
-// The README's loop restarts every node of a cluster under load, beginning just after N3 has
-// returned from missing a burst of requests. No request may fail, and no write may be lost.
-func TestReadme_RollingRestart(t *testing.T) {
-	op := &operator{Cluster: Start(t, "1.8.1", 3, "")}
-	op.installRestateLint()
-	op.Serve()
-	l := newLedger(t, op.Cluster)
-	op.Stop(3)
-	l.send(1)
-	if failed := op.Load(4000); len(failed) > 0 {
-		t.Fatalf("no response for %d requests of the burst", len(failed))
-	}
-	op.Restart(3)
-
-	stopClient := l.sendContinuously()
-	restarted, err := op.runRestartLoop(extract(t, "README.md", "(?s)```shell\n(.*?)```"))
-	slowest := stopClient()
-	if err != nil || len(restarted) != 3 {
-		t.Errorf("the loop restarted %v, and ended with the error %v", restarted, err)
-	}
-	t.Logf("%d requests for each partition; the slowest took %v", l.sent, slowest)
-	for id := range l.keys {
-		if lost := l.lost(cluster.PartitionID(id)); lost > 0 {
-			t.Errorf("partition %d lost %d writes", id, lost)
+// restartByReadme restarts every node under load, with the loop of the README.
+func (op *operator) restartByReadme() {
+	op.withoutFailedWrite(func() {
+		began := time.Now()
+		restarted, err := op.runRestartLoop(extract(op.t, "README.md", "(?s)```shell\n(.*?)```"))
+		if err != nil {
+			op.timedOut(began, fmt.Errorf("the loop failed after it restarted %v: %w", restarted, err))
 		}
-	}
-}
-
-// sendContinuously sends a request to each partition four times a second, until stop is called. A
-// request fails the test if it gets no response within 10 s from two ingresses in turn. stop returns
-// the longest time that a request took.
-func (l *ledger) sendContinuously() (stop func() time.Duration) {
-	var client sync.WaitGroup
-	var slowest time.Duration
-	ctx, cancel := context.WithCancel(l.Context())
-	client.Go(func() {
-		for ; ctx.Err() == nil; l.sent++ {
-			var round sync.WaitGroup
-			began := time.Now()
-			for id, keys := range l.keys {
-				round.Go(func() {
-					first, err := l.sent+int(id), error(nil)
-					for _, n := range []*node{l.nodes[first%len(l.nodes)], l.nodes[(first+1)%len(l.nodes)]} {
-						if _, err = l.invoke(n, keys[0], "idempotency-key", fmt.Sprint(l.sent)); err == nil {
-							return
-						}
-					}
-					l.Errorf("request %d for partition %d failed: %v", l.sent, id, err)
-				})
-			}
-			round.Wait()
-			slowest = max(slowest, time.Since(began))
-			time.Sleep(250 * time.Millisecond)
+		if !slices.Equal(restarted, op.nodeIDs()) {
+			productFault("the loop restarted %v", restarted)
 		}
 	})
-	return func() time.Duration {
-		cancel()
-		client.Wait()
-		return slowest
-	}
+	staysHealthy(op)
 }
 
 // runRestartLoop runs the README's script on the three nodes, and returns those that it restarted.
@@ -98,7 +52,8 @@ func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 	const restart = `restart() { echo "restart $1"; read -r _; }` + "\n"
 	ctx, cancel := context.WithTimeout(op.t.Context(), 10*time.Minute)
 	defer cancel()
-	shell := exec.CommandContext(ctx, "sh", "-c", restart+strings.Replace(script, "restate-0 restate-1 restate-2", "n1 n2 n3", 1))
+	script = strings.NewReplacer("restate-0 restate-1 restate-2", "n1 n2 n3", "| sh |", "| sh | tee gate.tar |").Replace(script)
+	shell := exec.CommandContext(ctx, "sh", "-c", restart+script)
 	shell.Dir, shell.Env = op.dir, op.environment()
 	replies, err := shell.StdinPipe()
 	if err != nil {
@@ -116,7 +71,16 @@ func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 		op.t.Log(lines.Text())
 		var id int
 		if _, err := fmt.Sscanf(lines.Text(), "restart n%d", &id); err == nil {
+			capture, err := os.ReadFile(filepath.Join(op.dir, "gate.tar"))
+			if err != nil {
+				op.t.Fatal(err)
+			}
+			op.judge(&recording.Entry{
+				Question: []string{"whatif", "--without", fmt.Sprint("n", id)}, Capture: capture,
+				Expected: recording.Expectation{Verdict: recording.Clear},
+			})
 			op.Stop(id)
+			op.sendControlRequest()
 			op.Restart(id)
 			restarted = append(restarted, id)
 			_, _ = fmt.Fprintln(replies) // Wait reports a shell that has exited

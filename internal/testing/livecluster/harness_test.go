@@ -18,7 +18,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -50,13 +49,18 @@ type Cluster struct {
 	padding         int      // extra bytes in each request
 	// node on whose host captures are made; 0 is the test's host, which reaches every node
 	captureNode int
-	timeout     time.Duration // of Eventually; 0 means four minutes
+	captures    int // number of captures so far
+	// isSetUp is true once a scenario has caused its fault. From then on, a timeout is blamed on
+	// restate-lint's steps.
+	isSetUp bool
+	slowAt  time.Time // when a control request was last slow
 }
 
 type node struct {
 	host                 string // IP address to listen on
 	port, admin, ingress int
 	settings             string   // additional TOML
+	fixedSettings        string   // additional TOML that no step replaces
 	advertised           string   // advertised address; empty means the bind address
 	renamed              string   // node-name that replaces the original one, if any
 	isStandIn            bool     // the server has a new name, and the id of a removed node
@@ -89,6 +93,15 @@ func launch(t testing.TB, version string, metadata int, settings []string, provi
 // launchOn is like launch, but gives each node its own address in network.
 func launchOn(network *network, t testing.TB, version string, metadata int, settings []string, provision ...string) *Cluster {
 	t.Helper()
+	c := newCluster(network, t, version, metadata)
+	c.Add(settings...)
+	c.provision(provision...)
+	return c
+}
+
+// newCluster returns a cluster without nodes.
+func newCluster(network *network, t testing.TB, version string, metadata int) *Cluster {
+	t.Helper()
 	skipIfShort(t)
 	c := &Cluster{
 		t:               t,
@@ -98,18 +111,8 @@ func launchOn(network *network, t testing.TB, version string, metadata int, sett
 		server:          installBinary(t, "restate-server", version),
 		restatectl:      installBinary(t, "restatectl", restatectlVersion),
 	}
-	t.Cleanup(c.logOutputIfFailed)
-	c.Add(settings...)
-	c.provision(provision...)
+	t.Cleanup(c.keepEvidenceIfFailed)
 	return c
-}
-
-// logOutputIfFailed adds the end of each server log to the output of a test that has failed.
-func (c *Cluster) logOutputIfFailed() {
-	for id := 1; id <= len(c.nodes) && c.t.Failed(); id++ {
-		log, _ := os.ReadFile(c.Log(id))
-		c.t.Logf("N%d wrote last:\n%s", id, log[max(len(log)-5000, 0):])
-	}
 }
 
 // provision runs restatectl provision with extra arguments until the cluster exists.
@@ -131,17 +134,22 @@ func (c *Cluster) provision(more ...string) {
 // Add starts one more node for each element of settings.
 func (c *Cluster) Add(settings ...string) {
 	c.t.Helper()
-	first := len(c.nodes) + 1
+	var nodes []*node
 	for _, more := range settings {
-		c.nodes = append(c.nodes, &node{
-			host:     c.network.host(len(c.nodes) + 1),
-			port:     freePort(c.t),
-			admin:    freePort(c.t),
-			ingress:  freePort(c.t),
-			settings: more,
-		})
+		nodes = append(nodes, &node{settings: more})
+	}
+	c.addNodes(nodes)
+}
+
+// addNodes gives addresses to nodes, and starts them.
+func (c *Cluster) addNodes(nodes []*node) {
+	c.t.Helper()
+	first := len(c.nodes) + 1
+	for _, n := range nodes {
+		c.nodes = append(c.nodes, n)
+		n.host, n.port, n.admin, n.ingress = c.network.host(len(c.nodes)), freePort(c.t), freePort(c.t), freePort(c.t)
 		if c.network != nil {
-			c.nodes[len(c.nodes)-1].ingress = namespaceIngressPort
+			n.ingress = namespaceIngressPort
 		}
 	}
 	for id := first; id <= len(c.nodes); id++ {
@@ -151,6 +159,8 @@ func (c *Cluster) Add(settings ...string) {
 }
 
 func (n *node) address() string { return fmt.Sprintf("http://%s:%d/", n.host, n.port) }
+
+func (n *node) hasRole(role string) bool { return n.roles == nil || slices.Contains(n.roles, role) }
 
 func addresses(nodes []*node) string {
 	var addresses []string
@@ -239,7 +249,7 @@ bind-address = "%[9]s:%[6]d"
 type = "replicated"
 addresses = ["%[7]s"]
 `, identity, c.Dir(id), n.port, cmp.Or(n.advertised, n.address()), n.admin, n.ingress,
-		strings.ReplaceAll(addresses(metadataServers), ",", `", "`), n.settings, n.host)
+		strings.ReplaceAll(addresses(metadataServers), ",", `", "`), n.fixedSettings+n.settings, n.host)
 	if err := os.WriteFile(c.Config(id), []byte(settings), 0o600); err != nil {
 		c.t.Fatal(err)
 	}
@@ -404,7 +414,12 @@ func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 // try runs restatectl against all running nodes and returns its standard output.
 func (c *Cluster) try(arguments ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+	return c.tryWithin(time.Minute, arguments...)
+}
+
+// tryWithin is like try, with a timeout other than a minute.
+func (c *Cluster) tryWithin(timeout time.Duration, arguments ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
 	defer cancel()
 	command := exec.CommandContext(ctx, c.restatectl, append([]string{"--yes", "--address", addresses(c.running())}, arguments...)...)
 	var failure bytes.Buffer
@@ -412,12 +427,52 @@ func (c *Cluster) try(arguments ...string) (string, error) {
 	output, err := command.Output()
 	// lost a race with a concurrent metadata update
 	if strings.Contains(failure.String(), "expected version") {
-		return c.try(arguments...)
+		return c.tryWithin(timeout, arguments...)
 	}
 	if err != nil {
 		return "", fmt.Errorf("restatectl %s: %w\n%s%s", strings.Join(arguments, " "), err, output, &failure)
 	}
 	return string(output), nil
+}
+
+// must repeats a restatectl command until it succeeds, and returns its standard output.
+func (c *Cluster) must(arguments ...string) (output string) {
+	c.t.Helper()
+	c.Eventually("run restatectl", func() (err error) {
+		output, err = c.try(arguments...)
+		return err
+	})
+	return output
+}
+
+// mustRun is like must, for arguments that are separated by spaces.
+func (c *Cluster) mustRun(command string) string {
+	c.t.Helper()
+	return c.must(strings.Fields(command)...)
+}
+
+// await repeats a restatectl command until holds is true for its output.
+func (c *Cluster) await(what string, holds func(output string) bool, arguments ...string) {
+	c.t.Helper()
+	c.Eventually("see "+what, func() error {
+		output, err := c.try(arguments...)
+		if err == nil && !holds(output) {
+			err = fmt.Errorf("restatectl %s shows:\n%s", strings.Join(arguments, " "), output)
+		}
+		return err
+	})
+}
+
+// awaitRow waits until the SQL query "SELECT … FROM from" has a row.
+func (c *Cluster) awaitRow(from string) {
+	c.t.Helper()
+	c.await("a row of "+from, showsCount("true", 1), "sql", "--json", "SELECT count(*) > 0 AS found FROM "+from)
+}
+
+// awaitAlive waits until the cluster considers a node alive.
+func (c *Cluster) awaitAlive(id int) {
+	c.t.Helper()
+	c.awaitRow(fmt.Sprintf("nodes WHERE state = 'alive' AND plain_node_id = 'N%d'", id))
 }
 
 // running returns the nodes whose process is running and not frozen.
@@ -476,7 +531,8 @@ func (c *Cluster) runScript(shell, path string, script []byte) ([]byte, error) {
 	if err != nil {
 		err = fmt.Errorf("capture with %s: %w: %s", shell, err, &failure)
 	}
-	return archive, err
+	c.captures++
+	return archive, errors.Join(err, os.WriteFile(fmt.Sprintf("%s/capture-%02d.tar", c.dir, c.captures), archive, 0o600))
 }
 
 // hasProcess reports whether a node's process exists, frozen or not.
@@ -500,25 +556,9 @@ func (c *Cluster) WaitExited(id int) {
 	})
 }
 
-// failOnPanic turns a panic into a test failure, so that parallel tests go on. Defer it.
-func failOnPanic(t *testing.T) {
-	if problem := recover(); problem != nil {
-		t.Errorf("panic: %v\n%s", problem, debug.Stack())
-	}
-}
-
-// Eventually retries try until it succeeds. It fails the test after the cluster's timeout, by
-// default four minutes, which is enough on a busy machine.
-func (c *Cluster) Eventually(what string, try func() error) {
-	c.t.Helper()
-	if err := retry(cmp.Or(c.timeout, 4*time.Minute), try); err != nil {
-		c.t.Fatalf("cannot %s: %v", what, err)
-	}
-}
-
 // retry calls try until it succeeds or timeout has passed, and returns its last error.
 func retry(timeout time.Duration, try func() error) error {
-	for end := time.Now().Add(timeout); ; time.Sleep(200 * time.Millisecond) {
+	for end := time.Now().Add(timeout); ; time.Sleep(500 * time.Millisecond) {
 		if err := try(); err == nil || time.Now().After(end) {
 			return err
 		}
@@ -543,4 +583,27 @@ func (c *Cluster) WaitHealthy() {
 		}
 		return err
 	})
+}
+
+// stateQuery counts live nodes, partitions with a leader, and replicas that are not active. The
+// last column changes when a replica starts or stops.
+const stateQuery = `SELECT (SELECT count(*) FROM nodes WHERE state = 'alive') AS alive,
+	(SELECT count(DISTINCT partition_id) FROM partition_state WHERE lower(effective_mode) = 'leader') AS leaders,
+	(SELECT count(*) FROM partition_state WHERE replay_status <> 'active') AS late,
+	(SELECT count(*) FROM partition_state) AS replicas`
+
+// settle gives the cluster up to a minute to react to a change. It returns when restatectl has
+// shown a complete failover for 3 s, or any other state for 15 s.
+func (c *Cluster) settle() {
+	previous, since := "", time.Now()
+	for end := since.Add(time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
+		state, _ := c.tryWithin(5*time.Second, "sql", "--json", stateQuery) // no response is a state too
+		if state != previous {
+			previous, since = state, time.Now()
+		}
+		isComplete := strings.Contains(state, fmt.Sprintf(`{"alive":%d,"leaders":%d,"late":0,`, len(c.running()), partitions))
+		if steady := time.Since(since); steady > 15*time.Second || isComplete && steady > 3*time.Second {
+			return
+		}
+	}
 }

@@ -3,125 +3,245 @@
 package livecluster
 
 import (
-	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"math/big"
+	"math/bits"
 	"net/http"
+	"slices"
+	"strings"
 	"sync"
-	"testing"
+	"sync/atomic"
 	"time"
 
+	"restate-lint/internal/testing/recording"
 	"restate-lint/snapshots/cluster"
 )
 
-// A ledger tracks acknowledged requests. Their idempotency keys count from 0 in each partition.
-type ledger struct {
-	*trial
-	sent int // requests per partition
-	// acknowledged lists, by partition, the requests of offer that got a response.
-	acknowledged [partitions][]int
-}
-
-func newLedger(t *testing.T, c *Cluster) *ledger {
-	l := &ledger{trial: &trial{T: t, Cluster: c, partitions: partitions, keys: make(map[uint64][]string)}}
-	l.findKeys()
-	return l
-}
-
-// send sends more idempotent requests to each partition. The cluster retains their results.
-func (l *ledger) send(more int) {
-	for range more {
-		for _, keys := range l.keys {
-			key := keys[0]
-			l.Eventually("get an answer for "+key, func() error {
-				_, err := l.invoke(l.running()[0], key, "idempotency-key", fmt.Sprint(l.sent))
-				return err
-			})
-		}
-		l.sent++
-	}
-}
-
-// lost counts the trailing requests whose results partition id no longer has. A missing result
-// before a retained one fails the test.
-func (l *ledger) lost(id cluster.PartitionID) (lost int) {
-	for i := range l.sent {
-		var found bool
-		l.Eventually("ask for an earlier answer", func() (err error) {
-			found, err = l.hasResult(l.running()[0], uint64(id), i)
-			return err
-		})
-		if !found {
-			lost++
-		} else if lost > 0 {
-			l.Errorf("partition %d knows request %d, and not all before it", id, i)
-		}
-	}
-	return lost
-}
+// The timing of the client.
+const (
+	// promptResponse is the longest time in which an available partition acknowledges a write.
+	promptResponse = 2 * time.Second
+	// clientPatience is the time after which a write has failed.
+	clientPatience = 10 * time.Second
+	// writeInterval is the time between two writes to a partition, while the client watches.
+	writeInterval = 250 * time.Millisecond
+)
 
 // errLostWrite means that a partition responds, and lacks a write that it has acknowledged.
 var errLostWrite = errors.New("an acknowledged write is lost")
 
-// offer sends one more request to each partition, like send, but gives up after a few seconds. It
-// returns an error if a partition did not acknowledge its request.
-func (l *ledger) offer() error {
-	request := l.sent
-	l.sent++
-	return l.eachPartition(func(partition uint64, n *node) error {
-		_, err := l.invoke(n, l.keys[partition][0], "idempotency-key", fmt.Sprint(request))
-		if err == nil {
-			l.acknowledged[partition] = append(l.acknowledged[partition], request)
-		}
-		return err
-	})
+// A ledger is a client that remembers its acknowledged writes. A write is an invocation with an
+// idempotency key, whose result the cluster retains.
+type ledger struct {
+	cluster *Cluster
+	// keys has several object keys of each partition, because requests with one key queue behind
+	// each other, even behind those that timed out.
+	keys         [partitions][]string
+	sent         atomic.Int64
+	lock         sync.Mutex
+	acknowledged [partitions][]write // in the order of acknowledgement
 }
 
-// verify asks for the result of every request that offer got acknowledged. The error wraps
-// errLostWrite if a result is missing. Any other error means that a partition did not respond.
+type write struct {
+	key, idempotencyKey, invocation string
+	acknowledgedAt                  time.Time
+}
+
+// newLedger registers the service with c, and writes to every partition.
+func newLedger(c *Cluster) *ledger {
+	c.Serve()
+	l := &ledger{cluster: c}
+	for i := 0; slices.ContainsFunc(l.keys[:], func(keys []string) bool { return len(keys) < 8 }); i++ {
+		key := fmt.Sprint("ledger-", i)
+		c.Eventually("find the partition of a key", func() error {
+			id, err := invoke(c.ingresses()[0], key, "first", clientPatience)
+			if err == nil {
+				l.keys[partitionOf(id)] = append(l.keys[partitionOf(id)], key)
+			}
+			return err
+		})
+	}
+	c.Eventually("write to all partitions", l.offer)
+	return l
+}
+
+// partitionOf returns the partition of an invocation id, which begins with the hash of its key,
+// little-endian and in base 62.
+func partitionOf(invocation string) uint64 {
+	hash, _ := new(big.Int).SetString(strings.TrimPrefix(invocation, "inv_1")[:11], 62)
+	partition, _ := bits.Mul64(bits.ReverseBytes64(hash.Uint64()), partitions)
+	return partition
+}
+
+// ingresses returns the URLs of the ingresses of the running nodes.
+func (c *Cluster) ingresses() (urls []string) {
+	for _, n := range c.running() {
+		if n.hasRole("http-ingress") {
+			urls = append(urls, fmt.Sprintf("http://%s:%d", n.host, n.ingress))
+		}
+	}
+	return urls
+}
+
+// invoke sends one request, and returns the invocation id.
+func invoke(ingress, key, idempotencyKey string, timeout time.Duration) (string, error) {
+	request, err := http.NewRequest(http.MethodPost, ingress+"/Greeter/"+key+"/greet", strings.NewReader(`"hello"`))
+	if err != nil {
+		return "", err
+	}
+	request.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {idempotencyKey}}
+	response, err := (&http.Client{Timeout: timeout}).Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", response.Status, text)
+	}
+	return response.Header.Get("X-Restate-Id"), err
+}
+
+// write sends one write to a partition. Until it is acknowledged or patience has passed, it repeats
+// the request through one ingress after the other, at growing intervals.
+func (l *ledger) write(partition int, ingresses []string, patience time.Duration) error {
+	if len(ingresses) == 0 {
+		return errors.New("no ingress is running")
+	}
+	number, keys := int(l.sent.Add(1)), l.keys[partition]
+	w := write{key: keys[number/partitions%len(keys)], idempotencyKey: fmt.Sprint(number)}
+	invocation, deadline := make(chan string), time.After(patience)
+	done := make(chan struct{})
+	defer close(done)
+	for turn := 1; ; turn++ {
+		go func() {
+			if id, err := invoke(ingresses[(number+turn)%len(ingresses)], w.key, w.idempotencyKey, patience); err == nil {
+				select {
+				case invocation <- id:
+				case <-done:
+				}
+			}
+		}()
+		select {
+		case w.invocation = <-invocation:
+			l.lock.Lock()
+			defer l.lock.Unlock()
+			w.acknowledgedAt = time.Now()
+			l.acknowledged[partition] = append(l.acknowledged[partition], w)
+			return nil
+		case <-deadline:
+			return fmt.Errorf("no acknowledgement within %v through %v", patience, ingresses)
+		case <-time.After(time.Duration(turn) * writeInterval):
+		}
+	}
+}
+
+// offer sends one write to each partition, and returns an error unless all are acknowledged promptly.
+func (l *ledger) offer() error { return l.offerThrough(l.cluster.ingresses()...) }
+
+func (l *ledger) offerThrough(ingresses ...string) error {
+	return eachPartition(func(partition int) error { return l.write(partition, ingresses, promptResponse) })
+}
+
+// watch writes to every partition from a second before during until a second after it. It returns
+// what the client saw, and the number of writes that failed.
+func (l *ledger) watch(during func()) (view recording.ClientView, failed int) {
+	var (
+		ingresses          = l.cluster.ingresses()
+		writing            sync.WaitGroup
+		rounds             int64
+		prompt, unanswered [partitions]atomic.Int64
+	)
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop() // if during ends the attempt
+	writing.Go(func() {
+		for ; ctx.Err() == nil; time.Sleep(writeInterval) {
+			rounds++
+			for partition := range partitions {
+				writing.Go(func() {
+					if began := time.Now(); l.write(partition, ingresses, clientPatience) != nil {
+						unanswered[partition].Add(1)
+					} else if time.Since(began) < promptResponse {
+						prompt[partition].Add(1)
+					}
+				})
+			}
+		}
+	})
+	time.Sleep(time.Second)
+	during()
+	l.cluster.sendControlRequest()
+	time.Sleep(time.Second)
+	stop()
+	writing.Wait()
+	for id := range cluster.PartitionID(partitions) {
+		failed += int(unanswered[id].Load())
+		switch rounds {
+		case prompt[id].Load():
+			view.Available = append(view.Available, id)
+		case unanswered[id].Load():
+			view.Unavailable = append(view.Unavailable, id)
+		}
+	}
+	return view, failed
+}
+
+// verify asks for the result of every acknowledged write. A missing result is a product fault. It
+// returns an error if a partition did not respond.
 func (l *ledger) verify() error {
-	return l.eachPartition(func(partition uint64, n *node) error {
-		for _, request := range l.acknowledged[partition] {
-			if found, err := l.hasResult(n, partition, request); err != nil {
-				return err
-			} else if !found {
-				return fmt.Errorf("%w: request %d of %v", errLostWrite, request, l.acknowledged[partition])
+	ingresses := l.cluster.ingresses()
+	if len(ingresses) == 0 {
+		return errors.New("no ingress is running")
+	}
+	l.lock.Lock()
+	acknowledged := l.acknowledged
+	l.lock.Unlock()
+	err := eachPartition(func(partition int) error {
+		for i, w := range acknowledged[partition] {
+			if err := w.lookUp(ingresses[0]); err != nil {
+				return fmt.Errorf("write %d of %d: %w", i+1, len(acknowledged[partition]), err)
 			}
 		}
 		return nil
 	})
+	if errors.Is(err, errLostWrite) {
+		productFault("%w", err)
+	}
+	return err
 }
 
-// eachPartition calls do concurrently for all partitions, with a running node, and joins the errors.
-func (l *ledger) eachPartition(do func(partition uint64, n *node) error) error {
-	nodes := l.running()
-	if len(nodes) == 0 {
-		return errors.New("no node is running")
+// lookUp asks for the result of the write. It uses the invocation id, because an ingress that has
+// just started may not know the service yet.
+func (w write) lookUp(ingress string) error {
+	response, err := (&http.Client{Timeout: promptResponse}).Get(ingress + "/restate/invocation/" + w.invocation + "/output")
+	if err != nil {
+		return err
 	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	switch response.StatusCode {
+	case http.StatusOK:
+		return err
+	case http.StatusNotFound:
+		return fmt.Errorf("%w: %s: %s", errLostWrite, w.invocation, text)
+	}
+	return fmt.Errorf("%s: %s", response.Status, text)
+}
+
+// eachPartition calls do concurrently for all partitions, and joins the errors.
+func eachPartition(do func(partition int) error) error {
 	var calls sync.WaitGroup
 	errs := make([]error, partitions)
-	for partition := range uint64(partitions) {
+	for partition := range partitions {
 		calls.Go(func() {
-			if err := do(partition, nodes[0]); err != nil {
+			if err := do(partition); err != nil {
 				errs[partition] = fmt.Errorf("partition %d: %w", partition, err)
 			}
 		})
 	}
 	calls.Wait()
 	return errors.Join(errs...)
-}
-
-// hasResult asks node n whether a partition has the result of a request.
-func (l *ledger) hasResult(n *node, partition uint64, request int) (bool, error) {
-	client := &http.Client{Timeout: cmp.Or(l.patience, 10*time.Second)}
-	response, err := client.Get(fmt.Sprintf("http://%s:%d/restate/invocation/Greeter/%s/greet/%d/output", n.host,
-		n.ingress, l.keys[partition][0], request))
-	if err != nil {
-		return false, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusNotFound {
-		return false, fmt.Errorf("status %s", response.Status)
-	}
-	return response.StatusCode == http.StatusOK, nil
 }

@@ -70,14 +70,6 @@ func (n *network) execPrefix(id int) []string {
 	return []string{"ip", "netns", "exec", n.name(id)}
 }
 
-// disconnect drops all packets between two nodes, and reports whether that was possible.
-func (n *network) disconnect(a, b int) bool {
-	return n.drop(allPackets, a, b) && n.drop(allPackets, b, a)
-}
-
-// reconnect removes the packet filters between two nodes.
-func (n *network) reconnect(a, b int) bool { return n.drop(noPackets, a, b) && n.drop(noPackets, b, a) }
-
 // Packet filters, as nftables match expressions.
 const (
 	noPackets      = "ip length 0"

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/recording"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -107,11 +108,10 @@ func TestCapture_ObservesWithoutWriting(t *testing.T) {
 				t.Errorf("the capture changed the cluster from\n%s\nto\n%s", before, after)
 			}
 
-			c.Serve()
-			loaded := &availabilityTrial{networkTrial: networkTrial{trial: newLedger(t, c).trial}}
-			defer loaded.startLoad()()
-			check("under load", os.Getenv("PATH"), 3, partitions)
-			check("under load, without curl", withoutCurl(t), 0, partitions)
+			newLedger(c).watch(func() {
+				check("under load", os.Getenv("PATH"), 3, partitions)
+				check("under load, without curl", withoutCurl(t), 0, partitions)
+			})
 			if c.persistentState(version) == before {
 				t.Error("requests do not change the state that the test compares")
 			}
@@ -124,7 +124,7 @@ func TestCapture_ObservesWithoutWriting(t *testing.T) {
 func TestCapture_CostOfObservations(t *testing.T) {
 	const count = 128
 	c := launch(t, "1.8.1", 3, make([]string, 3), "--num-partitions", fmt.Sprint(count), "--log-replication", "2", "--partition-replication", "2")
-	c.Eventually("see all leaders", (&trial{Cluster: c, partitions: count}).checkStable)
+	c.await("all leaders", showsCount(fmt.Sprintf(`"leaders":%d,"late":0,`, count), 1), "sql", "--json", stateQuery)
 	c.waitIdle("1.8.1")
 
 	baseline := bytes.Replace(c.captureScript("--no-ingress-reads"), []byte("\tchoose_observers\n"), []byte("\t: >\"$work/observers\"\n"), 1)
@@ -157,4 +157,14 @@ func TestCapture_CostOfObservations(t *testing.T) {
 		!slices.Equal(nodes, []cluster.NodeID{1, 2, 3}) || responded != 3*count {
 		t.Errorf("%s (%s): %d reads responded, through %v", st.Service, st.Headline, responded, nodes)
 	}
+}
+
+// checkStatus returns the health that `restate-lint check` reports for a capture.
+func checkStatus(t *testing.T, capture []byte) *recording.Health {
+	t.Helper()
+	answer, err := recording.Ask(capture, check...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &answer.Health
 }

@@ -46,7 +46,8 @@ func installBinary(t testing.TB, name, version string) string {
 func skipMissing(t testing.TB, format string, arguments ...any) {
 	t.Helper()
 	if os.Getenv("REQUIRE_TOOLS") != "" {
-		t.Fatalf(format, arguments...)
+		t.Errorf(format, arguments...) // in an attempt, Fatalf would only mean "not run"
+		t.FailNow()
 	}
 	t.Skipf(format, arguments...)
 }

@@ -3,188 +3,85 @@
 package livecluster
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/recording"
 )
 
-var (
-	nodeIDPattern         = regexp.MustCompile(`\bN(\d+)\b`)
-	snapshotFailedPattern = regexp.MustCompile(`Failed to create snapshot for partition \d+`)
-	// printsPattern matches the output that a verification expects from the step's own command.
-	printsPattern = regexp.MustCompile(`^The command prints "(.*?)"`)
-	// showsPattern matches the command of a verification, and what the command must show.
-	showsPattern = regexp.MustCompile("^`?(restatectl .+?)`? shows (.*)\\.$")
-)
+// errRefused means that a printed command that changes the cluster has failed.
+var errRefused = errors.New("the command was refused")
 
-// planOf returns the numbered steps of a report: those for errors, then those for warnings.
-func planOf(result *analyze.Result) []remediation.Step {
-	return slices.Concat(result.Health.Steps, result.Health.LaterSteps)
-}
+// commandPatience is how long the operator repeats a command that changes the cluster. It can lose
+// a race with the cluster controller, or reach a node whose metadata is a few seconds old.
+const commandPatience = 15 * time.Second
 
-// stepNodes returns the ids of the nodes that a step applies to.
-func stepNodes(step remediation.Step) (ids []int) {
-	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes) {
-		ids = append(ids, int(id))
+// execute carries out a step, and waits until restatectl shows its effect.
+func (op *operator) execute(step recording.Step) {
+	isKnown := op.workBeforeCommand(step)
+	if step.HasChangingCommand() {
+		op.runChange(step.Command)
 	}
-	return ids
-}
-
-// nodesIn returns the ids of the nodes that a text names.
-func nodesIn(text string) (ids []int) {
-	for _, match := range nodeIDPattern.FindAllStringSubmatch(text, -1) {
-		id, _ := strconv.Atoi(match[1])
-		ids = append(ids, id)
+	isKnown = op.workAfterCommand(step) || isKnown
+	if !isKnown && step.IsManual() {
+		op.t.Fatalf("the harness cannot carry out the action %s", step.Action)
 	}
-	return ids
+	op.awaitEffect(step)
 }
 
-// follow executes and verifies steps in order. A step that runs restate-lint is the last one,
-// because the steps of the new report replace the rest.
-func (op *operator) follow(steps []remediation.Step) {
-	op.t.Helper()
-	op.branch = ""
-	for i, step := range steps {
-		if !op.applies(step) {
-			continue
-		}
-		op.execute(step)
-		if asksRemovable(step) {
-			op.removeNode(step.Command.String())
-			return
-		}
-		if op.afterStep != nil {
-			op.afterStep(steps, i+1)
-		}
+// runChange runs a command that changes the cluster.
+func (op *operator) runChange(command string) {
+	patience := commandPatience
+	if strings.Contains(command, "snapshots create") { // its steps say to retry
+		patience = waitTimeout
 	}
-}
-
-// asksRemovable reports whether the command of step prints the steps to remove nodes.
-func asksRemovable(step remediation.Step) bool {
-	return strings.Contains(step.Command.String(), "restate-lint removable ")
-}
-
-// execute carries out a step and waits until its verification holds. The caller runs a command
-// that asks for further steps.
-func (op *operator) execute(step remediation.Step) {
-	op.t.Helper()
-	op.t.Logf("%s %s: %s  %s", time.Now().Format(time.TimeOnly), step.Action, step.Do, step.Command)
-	nodes, command := stepNodes(step), step.Command.String()
 	if strings.Contains(command, "--trim-log") {
 		op.trim = command
 	}
-	op.prepareCommand(step, nodes)
-	if !asksRemovable(step) {
-		began := time.Now()
-		op.Eventually("do this: "+step.Do.String(), func() error {
-			output, err := op.runCommand(step)
-			if err != nil && op.wiped > 1 && snapshotFailedPattern.MatchString(err.Error()) && time.Since(began) > time.Minute {
-				op.t.Skipf("a partition waits for a record that only the lost nodes had: %v", err)
-			}
-			if err == nil && !op.doManualPart(step, nodes, output) {
-				err = fmt.Errorf("not yet:\n%s", output)
-			}
-			return err
-		})
-		op.Eventually("see this: "+step.Verification.String(), func() error { return op.verifyStep(step, nodes) })
-	}
-	op.reached = append(op.reached, step.Action)
+	op.within(patience, "change the cluster", func() error {
+		if _, err := op.runChecked(strings.Replace(command, "COUNT", fmt.Sprint(partitions), 1)); err != nil {
+			op.logf("      %.300q", err)
+			time.Sleep(2 * time.Second)
+			return fmt.Errorf("%w: %w", errRefused, err)
+		}
+		return nil
+	})
 }
 
-// prepareCommand carries out the part of a step that precedes its command.
-func (op *operator) prepareCommand(step remediation.Step, nodes []int) {
+// workBeforeCommand does the manual work that precedes the command of a step, and reports whether
+// the action has any.
+func (op *operator) workBeforeCommand(step recording.Step) bool {
 	switch step.Action {
-	case remediation.ReplaceLostNode:
+	case remediation.ReplaceLostNode, remediation.AddNode, remediation.AddLogServer, remediation.AddWorker, remediation.AddMetadataServer:
 		op.addNode()
-	case remediation.AbandonSnapshots:
+	case remediation.AbandonSnapshots, remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
 	case remediation.StartStandIn:
-		for _, id := range nodes {
+		for _, id := range step.Nodes() {
 			op.startStandIn(id)
 		}
-	}
-}
-
-// startStandIn starts an empty log server with a new name and a new address, under the id of a node
-// that is permanently lost.
-func (op *operator) startStandIn(id int) {
-	if !op.lost[id] {
-		op.t.Fatalf("N%d needs no stand-in: it is not lost", id)
-	}
-	delete(op.lost, id)
-	op.Wipe(id)
-	n := op.node(id)
-	n.isStandIn, n.diskLost, n.roles, n.port = true, false, []string{"log-server"}, freePort(op.t)
-	op.reconfigure(id)
-}
-
-// addNode starts a node with all roles, and waits until it has joined the cluster.
-func (op *operator) addNode() {
-	op.Add(op.nodes[0].settings)
-	op.Eventually("see the new node", func() error { return op.checkAlive(len(op.nodes)) })
-}
-
-// applies reports whether the condition of a conditional step holds in this story.
-func (op *operator) applies(step remediation.Step) bool {
-	isGone := func(id int) bool { return op.lost[id] || id <= len(op.nodes) && op.node(id).diskLost }
-	if step.Branch != "" && op.branch == "" {
-		if op.branch = remediation.DiskKept; slices.ContainsFunc(nodesIn(step.When.String()), isGone) {
-			op.branch = remediation.DiskLost
-		}
-	}
-	if step.Branch != "" && step.Branch != op.branch {
+	default:
 		return false
-	}
-	switch nodes := stepNodes(step); step.Action {
-	case remediation.DiagnosePartitionStart, remediation.ProbeNodes, remediation.PreserveRemainingData,
-		remediation.CopyDataDirs, remediation.StopRequests, remediation.UseWorkingIngresses, remediation.RedirectRequests,
-		remediation.ExpectTimeouts:
-		return false // no story needs these
-	case remediation.ReplaceLostNode:
-		return slices.ContainsFunc(nodes, func(id int) bool { return op.lost[id] })
-	case remediation.RecreateLostNode:
-		return op.lost[nodes[0]]
-	case remediation.EnableLogServerReads:
-		return !op.lost[nodes[0]]
 	}
 	return true
 }
 
-// runCommand runs the command of a step, if there is one, and returns its output. It returns an
-// error if the output lacks the text that the verification quotes.
-func (op *operator) runCommand(step remediation.Step) (string, error) {
-	// a hung node would fail the query
-	if step.Command == nil || step.Action == remediation.KillHungProcess {
-		return "", nil
-	}
-	output, err := op.runChecked(strings.Replace(step.Command.String(), "COUNT", fmt.Sprint(partitions), 1))
-	if want := printsPattern.FindStringSubmatch(step.Verification.String()); err == nil && want != nil &&
-		!strings.Contains(output, want[1]) {
-		err = fmt.Errorf("the command does not print %q:\n%s", want[1], output)
-	}
-	return output, err
-}
-
-// doManualPart carries out the part of a step that its command does not, which includes
-// interpreting the command's output. It reports whether the step is complete.
-func (op *operator) doManualPart(step remediation.Step, nodes []int, output string) (done bool) {
-	switch step.Action {
-	case remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.EnableLogServerReads:
+// workAfterCommand is like workBeforeCommand, for the work that follows the command.
+func (op *operator) workAfterCommand(step recording.Step) bool {
+	switch nodes := step.Nodes(); step.Action {
+	case remediation.StartNodes, remediation.StartIfExited, remediation.EnableLogServerReads:
 		op.startIfDown(nodes...)
-	case remediation.StartOtherNodes:
-		for i := range op.nodes {
-			op.startIfDown(i + 1)
-		}
+	case remediation.StartAnyNode:
+		op.startIfDown(nodes[0])
+	case remediation.StartOtherNodes, remediation.FindOfflineNodes, "start-all-servers", "start-remaining-nodes":
+		op.startIfDown(op.nodeIDs()...)
 	case remediation.StartEmpty, remediation.RecreateLostNode:
 		for _, id := range nodes[:len(step.Args.Nodes)] { // the other nodes follow after the next capture
 			delete(op.lost, id)
@@ -195,7 +92,7 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 		}
 	case remediation.StopNodes, remediation.KillHungProcess:
 		for _, id := range nodes {
-			if id <= len(op.nodes) { // otherwise its server runs under its old id again
+			if op.hasServer(id) && (step.Action == remediation.StopNodes || op.node(id).frozen) {
 				op.Kill(id)
 			}
 		}
@@ -212,21 +109,10 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 		if slices.ContainsFunc(op.running(), func(n *node) bool { return !n.isStandIn && n.settings != op.repository }) {
 			op.restartAllGracefully(op.repository)
 		}
-	case remediation.CaptureAgain, remediation.Recapture: // the caller captures after the last step
-	case remediation.FixNodeReachability: // an earlier step has corrected the address, or else the verification fails
-	case remediation.NoKnownRepair: // the caller stops
-	case remediation.UndoDowngrade:
+	case remediation.UndoDowngrade, remediation.StartNewerRelease:
 		if op.previousServer != "" {
 			op.server, op.previousServer = op.previousServer, ""
-			op.restartAllGracefully(op.repository)
-		}
-	case remediation.PreservePartitionStores: // no test deletes a partition store afterwards
-	case remediation.DiagnoseUnreadyReplicas: // on a busy machine they are only late, or else the verification fails
-	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination:
-		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
-		for i, n := range op.nodes {
-			n.settings = op.repository
-			op.reconfigure(i + 1)
+			op.restartTogether(func(int) {})
 		}
 	case remediation.RestartNodes:
 		op.restartWhileStalled(nodes)
@@ -240,43 +126,145 @@ func (op *operator) doManualPart(step remediation.Step, nodes []int, output stri
 	case remediation.EnableScheduler, remediation.AddLogServerRole, remediation.FixAddressPlaceholder, remediation.EndMetadataMigration,
 		remediation.RenewGeneration, remediation.RestartWithChange:
 		op.restartWithDefaults(nodes)
-	case remediation.AddNode, remediation.AddLogServer, remediation.AddWorker, remediation.AddMetadataServer:
-		op.addNode()
-	case remediation.AwaitStartup, remediation.DiagnoseCrashLoop: // the story has just restarted the node, or else the verification fails
-		time.Sleep(20 * time.Second) // a node counts as starting for 15 s
-	case remediation.VerifyNodesOnline:
-		op.diagnoseExits()
-		return op.showsNoneOffline(output)
-	case remediation.AwaitWritable, remediation.StartStandIn:
-		return !slices.ContainsFunc(nodes, func(id int) bool { return !showsNode(id, ` .* read-write .* Alive `)(output) })
-	case remediation.AwaitPartitionsMoved:
-		return !slices.ContainsFunc(nodes, func(id int) bool { return showsNode(id, `:`)(output) })
-	case remediation.VerifyLogsTrimmed:
-		if strings.Count(output, "\n1/1 segments") != strings.Count(output, " segments shown") {
-			op.Load(10 * partitions)
-			_, _ = op.runChecked(op.trim)
-			return false
-		}
+	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.DiagnoseFlakyNode, remediation.ProbeNodes,
+		remediation.ConnectLogServers, remediation.ConnectMetadataStore, remediation.ConnectRemainingNodes, remediation.ConnectIngresses:
+		op.restoreConnectivity()
+	case remediation.FixClock, remediation.DiagnoseDeadVerdict:
+		op.synchronizeClocks()
+	case remediation.AddMetadataAddresses: // every node has them already
 	default:
-		if step.Command == nil {
-			op.t.Fatalf("the test cannot execute this step (action %q): %s", step.Action, step.Do)
-		}
+		return false
 	}
 	return true
+}
+
+// awaitEffect waits for what a step tells the operator to wait for or to verify. The next report
+// shows the effect of any other step.
+func (op *operator) awaitEffect(step recording.Step) {
+	await := func(command string, holds func(output string) bool) {
+		op.Eventually("see the effect of "+string(step.Action), func() error { return op.expect(command, holds) })
+	}
+	switch nodes := step.Nodes(); step.Action {
+	case remediation.VerifyNodesOnline:
+		await(step.Command, func(output string) bool {
+			op.restartOnFullDisks()
+			return op.showsNoneOffline(output)
+		})
+	case remediation.AwaitWritable, remediation.StartStandIn, remediation.RecreateLostNode:
+		for _, id := range nodes[:len(step.Args.Nodes)] {
+			await("restatectl nodes list --extra", showsNode(id, ` .* read-write .* Alive `))
+		}
+	case remediation.AwaitPartitionsMoved:
+		for _, id := range nodes {
+			await(step.Command, func(output string) bool { return !showsNode(id, `:`)(output) })
+		}
+	case remediation.AwaitActiveReplicas:
+		await(step.Command, showsAllActive)
+	case remediation.RaiseReplication: // one line for each log, and the default
+		await("restatectl logs list", showsCount(regexp.QuoteMeta(step.Args.Replication), partitions+1))
+	case remediation.RejoinMetadataStore:
+		await("restatectl status", showsNode(nodes[0], `:.* Member `))
+	case remediation.VerifyLogsTrimmed:
+		await(step.Command, func(output string) bool {
+			if strings.Count(output, "\n1/1 segments") == strings.Count(output, " segments shown") {
+				return true
+			}
+			op.Load(10 * partitions)
+			_, _ = op.runChecked(op.trim) // the next round shows whether it worked
+			return false
+		})
+	}
+}
+
+// nodeIDs returns the ids under which the servers were first started.
+func (c *Cluster) nodeIDs() (ids []int) {
+	for i := range c.nodes {
+		ids = append(ids, i+1)
+	}
+	return ids
+}
+
+// hasServer reports whether id belongs to a server. A renamed server runs under another id.
+func (c *Cluster) hasServer(id int) bool { return id <= len(c.nodes) && c.node(id).renamed == "" }
+
+// restartWhileStalled waits up to a minute for new leaders, as the preceding step says. It then
+// restarts the nodes one at a time, for as long as a partition is unavailable.
+func (op *operator) restartWhileStalled(nodes []int) {
+	patience := time.Minute
+	for _, id := range nodes {
+		if op.ledger != nil && retry(patience, op.ledger.offer) == nil {
+			return
+		}
+		op.reconfigure(id)
+		op.awaitAlive(id)
+		patience = clientPatience
+	}
+}
+
+// restartOnFullDisks frees space for the nodes that have exited on a full disk, and starts them.
+func (op *operator) restartOnFullDisks() {
+	for _, id := range op.nodeIDs() {
+		if !op.hasProcess(id) && os.Remove(op.filler(id)) == nil {
+			op.Restart(id)
+		}
+	}
+}
+
+// restoreConnectivity removes all packet filters, and corrects all advertised addresses.
+func (op *operator) restoreConnectivity() {
+	if op.network != nil {
+		for link := range op.network.filters {
+			op.drop(noPackets, link[0], link[1])
+		}
+	}
+	for i, n := range op.nodes {
+		if n.advertised != "" {
+			n.advertised = ""
+			op.reconfigure(i + 1)
+		}
+	}
+}
+
+// synchronizeClocks ends the clock skew of all nodes.
+func (op *operator) synchronizeClocks() {
+	for i, n := range op.nodes {
+		if n.clockSkew != 0 && op.hasProcess(i+1) {
+			op.skewClock(i+1, 0)
+		}
+	}
+}
+
+// startStandIn starts an empty log server with a new name and a new address, under the id of a node
+// that is permanently lost.
+func (op *operator) startStandIn(id int) {
+	if !op.lost[id] {
+		productFault("N%d needs no stand-in: it is not lost", id)
+	}
+	delete(op.lost, id)
+	op.Wipe(id)
+	n := op.node(id)
+	n.isStandIn, n.diskLost, n.roles, n.port = true, false, []string{"log-server"}, freePort(op.t)
+	op.reconfigure(id)
+}
+
+// addNode starts a node with all roles, and waits until it has joined the cluster.
+func (op *operator) addNode() {
+	op.Add(op.nodes[0].settings)
+	op.awaitAlive(len(op.nodes))
 }
 
 // startIfDown starts those of the nodes that have no process and are not permanently lost.
 func (op *operator) startIfDown(nodes ...int) {
 	for _, id := range nodes {
-		if !op.hasProcess(id) && !op.lost[id] {
+		if op.hasServer(id) && !op.hasProcess(id) && !op.lost[id] {
 			op.Restart(id)
 		}
 	}
 }
 
 // restartAllGracefully gives all nodes the settings, and restarts the running ones one at a time,
-// so that they flush their partition stores. Unlike restartAll it does not wait for a healthy
-// cluster, because a replica may be unable to start until a later step has created snapshots.
+// so that they flush their partition stores. It does not wait for a healthy cluster,
+// because a replica may be unable to start until a later step has created snapshots.
 func (op *operator) restartAllGracefully(settings string) {
 	for i, n := range op.nodes {
 		n.settings = settings
@@ -290,7 +278,7 @@ func (op *operator) restartAllGracefully(settings string) {
 }
 
 // restartWithDefaults restarts nodes one at a time, with the configuration and the flags that they
-// had before the story. No nodes means all.
+// had before the fault. No nodes means all.
 func (op *operator) restartWithDefaults(nodes []int) {
 	for i, n := range op.nodes {
 		if id := i + 1; len(nodes) == 0 || slices.Contains(nodes, id) {
@@ -298,23 +286,7 @@ func (op *operator) restartWithDefaults(nodes []int) {
 			op.Stop(id)
 			op.configure(id)
 			op.Restart(id)
-			op.Eventually("see the node back", func() error { return op.checkAlive(id) })
-		}
-	}
-}
-
-// restartWhileStalled waits up to a minute for new leaders, as the preceding step says. It then
-// restarts the nodes one at a time, for as long as a partition is unavailable.
-func (op *operator) restartWhileStalled(nodes []int) {
-	isStalled := func() bool { return len(op.check().Health.Partitions.Unavailable) > 0 }
-	for end := time.Now().Add(time.Minute); time.Now().Before(end) && isStalled(); {
-		time.Sleep(time.Second)
-	}
-	for _, id := range nodes {
-		if isStalled() {
-			op.Kill(id)
-			op.Restart(id)
-			op.Eventually("see the node back", func() error { return op.checkAlive(id) })
+			op.awaitAlive(id)
 		}
 	}
 }
@@ -325,100 +297,9 @@ func (op *operator) restoreNodeNames() {
 		if n.renamed != "" {
 			n.renamed = ""
 			op.reconfigure(i + 1)
-			op.Eventually("see the old node", func() error { return op.checkAlive(i + 1) })
+			op.awaitAlive(i + 1)
 		}
 	}
-}
-
-// diagnoseExits reads the log of each node that has exited. A node with corrupt data counts as
-// permanently lost, and a node with a full disk gets space and is started again.
-func (op *operator) diagnoseExits() {
-	for id := 1; id <= len(op.nodes); id++ {
-		log, err := os.ReadFile(op.Log(id))
-		switch {
-		case err != nil || op.hasProcess(id):
-		case bytes.Contains(log, []byte("Corruption")):
-			op.lost[id] = true
-		case bytes.Contains(log, []byte("No space left")) && os.Remove(op.filler(id)) == nil:
-			op.Restart(id)
-		}
-	}
-}
-
-// verifyStep runs the command that the verification of a step quotes, and returns an error until
-// the output shows the effect of the step's action.
-func (op *operator) verifyStep(step remediation.Step, nodes []int) error {
-	verification := step.Verification.String()
-	if verification == "" || printsPattern.MatchString(verification) {
-		return nil // runCommand has checked the output
-	}
-	var holds func(output string) bool
-	switch step.Action {
-	case remediation.StartStandIn:
-		return nil // doManualPart has checked the output
-	case remediation.RaiseReplication: // one line for each log, and the default
-		holds = showsCount(regexp.QuoteMeta(step.Args.Replication.String()), partitions+1)
-	case remediation.AwaitActiveReplicas:
-		return op.expect(step.Command.String(), showsAllActive)
-	case remediation.RepeatRequest:
-		return op.expect(step.Command.String(), func(output string) bool { return !strings.Contains(output, "WARNING (partial results)") })
-	case remediation.DiagnoseUnreadyReplicas:
-		holds = showsAllActive
-	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.FixAddressPlaceholder, remediation.RenewGeneration:
-		holds = op.showsNoneOffline
-	case remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination, remediation.RestartNodes,
-		remediation.KillInvocation, remediation.ConnectLogServers, remediation.RecallDrainedWorker, remediation.SetPartitionCount:
-		holds = showsAllLeaders
-	case remediation.EnableScheduler:
-		if failed := op.Load(2 * partitions); len(failed) > 0 {
-			return fmt.Errorf("no response for %v", failed)
-		}
-		return nil
-	case remediation.DiagnoseCrashLoop:
-		return op.checkAlive(nodes[0])
-	case remediation.AddLogServerRole:
-		holds = showsNode(nodes[0], `:.*log-server`)
-	case remediation.RejoinMetadataStore:
-		holds = showsNode(nodes[0], `:.* Member `)
-	case remediation.RecreateLostNode:
-		holds = showsNode(nodes[0], ` .* read-write .* Alive `)
-	case remediation.FreeDiskSpace:
-		holds = showsNode(nodes[0], ` +true\b`)
-	case remediation.RestoreNodeName:
-		holds = func(output string) bool { return strings.Count(output, " offline ") == 1 }
-	}
-	quoted := strings.Split(verification, "`")
-	if holds == nil || len(quoted) < 3 {
-		op.t.Fatalf("the test cannot verify action %q: %s", step.Action, verification)
-	}
-	return op.expect(quoted[1], holds)
-}
-
-// verify is like verifyStep for a step without an action, which only its text identifies. It
-// returns nil for a verification that runs no restatectl command.
-func (op *operator) verify(verification string) error {
-	match := showsPattern.FindStringSubmatch(verification)
-	if match == nil {
-		return nil
-	}
-	command, claim := match[1], match[2]
-	var holds func(output string) bool
-	switch {
-	case strings.Contains(claim, "offline"):
-		holds = op.showsNoneOffline
-	case strings.Contains(claim, "leader"):
-		holds = showsAllLeaders
-	case strings.Contains(claim, "read-write"):
-		holds = showsCount(` read-write .* Alive `, len(op.nodes))
-	case strings.Contains(claim, "Member"):
-		holds = showsCount(` Member `, len(op.nodes))
-	case strings.Contains(claim, "{node: 2}"):
-		// and the default
-		holds = func(output string) bool { return strings.Count(output, "{node: 2}") > partitions }
-	default:
-		op.t.Fatalf("the test cannot verify this: %s", verification)
-	}
-	return op.expect(command, holds)
 }
 
 // expect runs command, and returns an error unless holds is true for its output.
@@ -435,10 +316,6 @@ func (op *operator) expect(command string, holds func(output string) bool) error
 func (op *operator) showsNoneOffline(output string) bool {
 	return strings.Count(output, " offline ") <= len(op.lost)
 }
-
-// showsAllLeaders reports whether the output of restatectl partitions list has a leader for each
-// partition.
-func showsAllLeaders(output string) bool { return strings.Count(output, " Leader ") == partitions }
 
 // showsAllActive reports whether the output of restatectl partitions list has only active replicas.
 func showsAllActive(output string) bool {

@@ -1,0 +1,276 @@
+//go:build live && unix
+
+package livecluster
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/recording"
+)
+
+// check is the question about the health of a cluster.
+var check = []string{"check"}
+
+// maxReports is the number of reports after which the operator gives up.
+const maxReports = 12
+
+// An operator asks restate-lint about a cluster, and carries out the printed steps and nothing else.
+type operator struct {
+	*Cluster
+	// ledger is nil while the cluster cannot have a service.
+	ledger     *ledger
+	recording  recording.Recording
+	lost       map[int]bool // nodes that are permanently lost
+	note       string       // see recording.Situation
+	repository string       // TOML for the snapshot repository
+	trim       string       // the last command that trimmed logs
+	// captureFlags are passed to restate-lint capture.
+	captureFlags []string
+	// previousServer is the server binary from before a downgrade.
+	previousServer string
+	// killEach makes verifyAllClear kill each node in turn, instead of only one, because a follower
+	// may have a state that differs from its leader's.
+	killEach bool
+}
+
+// rareSnapshots is the TOML for a snapshot interval that no test reaches. Without an interval, a
+// healthy cluster gets a warning.
+const rareSnapshots = "worker.snapshots.snapshot-interval-num-records = 1000000\n"
+
+// newOperator returns the operator of c, after a write to each partition.
+func newOperator(c *Cluster, repository string) *operator {
+	op := &operator{Cluster: c, ledger: newLedger(c), repository: repository, lost: make(map[int]bool)}
+	op.installRestateLint()
+	c.t.Cleanup(func() {
+		if c.t.Failed() {
+			if err := op.recording.Write(filepath.Join(c.dir, "recording")); err != nil {
+				c.t.Error(err)
+			}
+		}
+	})
+	return op
+}
+
+// capture returns an archive of the cluster. If no node responds, the archive records that.
+func (op *operator) capture() []byte {
+	archive, err := op.runScript("sh", os.Getenv("PATH"), op.captureScript(op.captureFlags...))
+	if len(archive) == 0 {
+		productFault("the capture is empty: %w", err)
+	}
+	return archive
+}
+
+// ask captures the cluster while the client watches, and judges the answer to question.
+func (op *operator) ask(question []string, expected recording.Expectation) (*recording.Entry, *recording.Answer) {
+	entry := &recording.Entry{Question: question, Expected: expected, Situation: recording.Situation{
+		Lost:       slices.Sorted(maps.Keys(op.lost)),
+		IsDiskLost: len(op.lost) > 0 || slices.ContainsFunc(op.nodes, func(n *node) bool { return n.diskLost }),
+		Note:       op.note,
+	}}
+	began := time.Now()
+	if op.ledger == nil {
+		entry.Capture = op.capture()
+	} else {
+		entry.Client, _ = op.ledger.watch(func() { entry.Capture = op.capture() })
+	}
+	if op.slowAt.After(began) && len(entry.Client.Unavailable) > 0 {
+		op.t.Fatalf("the client timed out, and a control request was slow too")
+	}
+	return entry, op.judge(entry)
+}
+
+// judge adds entry to the recording, and returns the answer to its question. A wrong answer is a
+// product fault.
+func (op *operator) judge(entry *recording.Entry) *recording.Answer {
+	op.recording = append(op.recording, entry)
+	answer, err := recording.Ask(entry.Capture, entry.Question...)
+	if err == nil {
+		op.logf("%d. %v: %v; the client saw %+v", len(op.recording), entry.Question, answer, entry.Client)
+		err = entry.Judge(answer)
+	}
+	if err != nil {
+		productFault("%w", err)
+	}
+	return answer
+}
+
+func (op *operator) logf(format string, arguments ...any) {
+	op.t.Helper()
+	op.t.Log(time.Now().UTC().Format(time.TimeOnly), fmt.Sprintf(format, arguments...))
+}
+
+// follow asks question, takes the steps of the answer, and asks again, until check gives an
+// all-clear, which it then verifies. The first answer must meet expected. It returns false if it
+// ends with a report that knows no repair.
+func (op *operator) follow(question []string, expected recording.Expectation) (isRepaired bool) {
+	for range maxReports {
+		op.settle()
+		entry, answer := op.ask(question, expected)
+		if expected.Verdict != recording.NoError { // which holds for the whole procedure
+			expected = recording.Expectation{}
+		}
+		plan, isCheck := entry.Situation.Plan(answer), slices.Equal(question, check)
+		switch {
+		case isCheck && answer.IsClear && !answer.MustWait() && !slices.Contains(answer.Rules("note"), op.note):
+			entry.Expected.Verdict = recording.Clear
+			op.verifyAllClear(answer)
+			return true
+		case len(plan) == 0 && !answer.MustWait():
+			productFault("a problem is left, and no step: %v", answer)
+		case !isCheck && answer.IsClear:
+			entry.Expected.Verdict, question = recording.Clear, check
+		}
+		for _, step := range plan {
+			before := op.processes()
+			entry.Taken = append(entry.Taken, step)
+			op.take(step)
+			entry.Taken[len(entry.Taken)-1].WasNeedless = step.IsManual() && slices.Equal(before, op.processes())
+			if next := step.Question(); next != nil {
+				question = next
+			}
+		}
+		if len(recording.Changes(plan)) == 0 && slices.ContainsFunc(plan, func(s recording.Step) bool {
+			return s.Action == remediation.NoKnownRepair
+		}) {
+			return false
+		}
+	}
+	op.timedOut(time.Now().Add(-waitTimeout), fmt.Errorf("no all-clear after %d reports", maxReports))
+	return false
+}
+
+// processes returns the process ids of the servers.
+func (op *operator) processes() (pids []int) {
+	for i, n := range op.nodes {
+		if op.hasProcess(i + 1) {
+			pids = append(pids, n.server.Process.Pid)
+		}
+	}
+	return pids
+}
+
+// repair is like follow, for a cluster that is known to be repairable.
+func (op *operator) repair(question []string, expected recording.Expectation) {
+	if !op.follow(question, expected) {
+		productFault("the report knows no repair")
+	}
+}
+
+// take carries out a step. After a change, the partitions that respond must have all their writes.
+func (op *operator) take(step recording.Step) {
+	op.logf("   %s %v %s", step.Action, step.Nodes(), step.Command)
+	op.execute(step)
+	if !step.IsCheck() && op.ledger != nil {
+		_, _ = op.ledger.offer(), op.ledger.verify() // the outage may not be over
+	}
+}
+
+// verifyAllClear checks an all-clear against the cluster. Every partition must accept writes through
+// every ingress and have all acknowledged ones, also without a node if the report promises that.
+func (op *operator) verifyAllClear(answer *recording.Answer) {
+	if op.ledger == nil {
+		op.ledger = newLedger(op.Cluster)
+	}
+	verify := func(timeout time.Duration, when string) {
+		for _, ingress := range op.ingresses() {
+			op.within(timeout, "write "+when, func() error { return op.ledger.offerThrough(ingress) })
+		}
+		op.within(timeout, "read "+when, op.ledger.verify)
+		op.logf("all partitions respond and have all writes %s", when)
+	}
+	verify(2*clientPatience, "after the all-clear")
+	if answer.Health.FaultTolerance != health.ToleratesAnyNode {
+		return
+	}
+	for _, n := range op.running() {
+		id := 1 + slices.Index(op.nodes, n)
+		op.Kill(id)
+		verify(waitTimeout, fmt.Sprint("without N", id))
+		if !op.killEach {
+			return
+		}
+		op.Restart(id)
+		op.WaitHealthy()
+	}
+}
+
+// withoutFailedWrite runs procedure under load. A write that fails meanwhile counts as a timeout.
+func (op *operator) withoutFailedWrite(procedure func()) {
+	began := time.Now()
+	if _, failed := op.ledger.watch(procedure); failed > 0 {
+		op.timedOut(began, fmt.Errorf("%d writes were not acknowledged within %v", failed, clientPatience))
+	}
+}
+
+// TestMain lets the test binary act as restate-lint when a printed command invokes it by that name.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "restate-lint" {
+		os.Exit(commands.Run(os.Args[1:], commands.Environment{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}))
+	}
+	os.Exit(m.Run())
+}
+
+// installRestateLint links the test binary as restate-lint into the PATH of run.
+func (op *operator) installRestateLint() {
+	program, err := os.Executable()
+	if err == nil {
+		err = os.Symlink(program, filepath.Join(op.dir, "restate-lint"))
+	}
+	if err != nil {
+		op.t.Fatal(err)
+	}
+}
+
+// run executes command in a shell that can reach restate-lint, restatectl and the cluster.
+func (op *operator) run(command string) (output, failure []byte, err error) {
+	ctx, cancel := context.WithTimeout(op.t.Context(), time.Minute)
+	defer cancel()
+	shell := exec.CommandContext(ctx, "sh", "-c", command)
+	shell.Env = op.environment()
+	var printed, stderr bytes.Buffer
+	shell.Dir, shell.Stdout, shell.Stderr = op.dir, &printed, &stderr
+	err = shell.Run()
+	return printed.Bytes(), stderr.Bytes(), err
+}
+
+// runChecked is like run, but joins both outputs, and also fails if they contain an error.
+func (op *operator) runChecked(command string) (string, error) {
+	printed, stderr, err := op.run(command)
+	output := string(printed) + string(stderr)
+	if err == nil && strings.Contains(output, "ERROR") {
+		err = errors.New("printed an error") // restatectl exits with 0 anyway
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s: %w\n%s", command, err, output)
+	}
+	return output, nil
+}
+
+// environment returns the variables of a shell that can reach restate-lint, restatectl and the
+// nodes that are running.
+func (op *operator) environment() []string {
+	return append(os.Environ(), "CI=true", "RESTATECTL_ADDRESS="+addresses(op.running()), "RESTATE_ADMIN_URL="+op.adminURL(),
+		"PATH="+strings.Join([]string{op.dir, filepath.Dir(op.restatectl), os.Getenv("PATH")}, string(os.PathListSeparator)))
+}
+
+// adminURL returns the admin API of a running node, or "" if there is none.
+func (op *operator) adminURL() string {
+	for _, n := range op.running() {
+		return fmt.Sprintf("http://%s:%d", n.host, n.admin)
+	}
+	return ""
+}

@@ -1,0 +1,294 @@
+//go:build live && unix
+
+package livecluster
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/recording"
+)
+
+// recordingsDir holds the recordings that package recording replays.
+const recordingsDir = "../testdata/recordings"
+
+// A scenario brings a healthy cluster into some state, from which the operator has to reach a true
+// all-clear. It never prescribes the steps, because Restate repairs some things by itself.
+type scenario struct {
+	name     string
+	nodes    int
+	release  string // empty means 1.8.1
+	settings string // additional TOML of all nodes
+	// setUp causes the fault, if there is one. It never asks restate-lint.
+	setUp func(*operator)
+	run   func(*operator)
+}
+
+// TestScenarios runs one cluster at a time. A product fault fails its subtest, and a scenario that
+// was not run skips it. With -update, each scenario that passes replaces its recording.
+func TestScenarios(t *testing.T) {
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			recorded, err := s.play(t)
+			if err == nil && flag.Lookup("update").Value.String() == "true" {
+				err = recorded.Write(filepath.Join(recordingsDir, s.name))
+			}
+			if errors.Is(err, errNotRun) {
+				t.Skip(err)
+			} else if err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+}
+
+func TestRecordings_HaveScenarios(t *testing.T) {
+	files, err := os.ReadDir(recordingsDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		name, isRecording := strings.CutSuffix(file.Name(), ".ndjson")
+		if isRecording && !slices.ContainsFunc(scenarios, func(s scenario) bool { return s.name == name }) {
+			t.Errorf("no scenario can record %s again", name)
+		}
+	}
+}
+
+// play runs the scenario, and returns its outcome. If it passed, play also returns its recording.
+func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
+	err = outcomeOf(t, func(t testing.TB) {
+		repository := newBucket(t, "127.0.0.1").settings() + rareSnapshots + s.settings
+		op := newOperator(Start(t, cmp.Or(s.release, "1.8.1"), s.nodes, repository), repository)
+		if s.setUp != nil {
+			s.setUp(op)
+		}
+		op.isSetUp = true
+		s.run(op)
+		recorded = op.recording
+	})
+	return recorded, err
+}
+
+// repairs returns a run whose first report must be no all-clear, and must have a finding of rule,
+// unless that is empty.
+func repairs(rule string) func(*operator) {
+	return func(op *operator) {
+		op.repair(check, recording.Expectation{Verdict: recording.NotClear, Finding: rule})
+	}
+}
+
+// resolves returns a run that must get rid of a finding of rule, even if that is only a note.
+func resolves(rule string) func(*operator) {
+	return func(op *operator) {
+		op.note = rule
+		op.repair(check, recording.Expectation{Finding: rule})
+	}
+}
+
+// removes returns a run that takes nodes, such as "N4,N5", out of the cluster.
+func removes(nodes string) func(*operator) {
+	return func(op *operator) {
+		op.repair([]string{"removable", nodes}, recording.Expectation{Verdict: recording.NotClear})
+		op.await("the tombstones", showsCount(`"Tombstone"`, strings.Count(nodes, "N")), "metadata", "get", "--key", "nodes_config")
+	}
+}
+
+// staysHealthy is the run of a cluster that no report may find an error in.
+func staysHealthy(op *operator) { op.repair(check, recording.Expectation{Verdict: recording.NoError}) }
+
+// runs returns a set-up that consists of restatectl commands.
+func runs(commands ...string) func(*operator) {
+	return func(op *operator) {
+		for _, command := range commands {
+			op.mustRun(command)
+		}
+	}
+}
+
+var scenarios = []scenario{
+	// .ci/nightly runs these eight.
+	{name: "one-node", nodes: 1, run: func(op *operator) { op.repair(check, recording.Expectation{Verdict: recording.Clear}) }},
+	{name: "two-killed", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
+		op.Kill(2)
+		op.Kill(3)
+	}},
+	{name: "removed-too-early", nodes: 4, run: repairs("nodeset-removed-node"), setUp: (*operator).removeTooEarly},
+	{name: "unknown-node", nodes: 3, run: repairs("nodeset-unknown-node"), setUp: (*operator).patchInUnknownNode},
+	{name: "wiped-disk", nodes: 3, run: repairs("log-server-data-loss"), setUp: func(op *operator) { op.restartWiped(3) }},
+	{name: "scale-down", nodes: 4, run: func(op *operator) { op.withoutFailedWrite(func() { removes("N4")(op) }) }},
+	{name: "rolling-restart", nodes: 3, run: (*operator).restartByReadme, setUp: func(op *operator) {
+		op.Stop(3) // so that the loop begins while its replicas catch up
+		op.Load(2000)
+		op.Restart(3)
+	}},
+	{name: "upgrade-and-back", nodes: 3, release: "1.7.12", run: (*operator).upgradeAndRollBack, setUp: (*operator).trimLogs},
+
+	// Absent nodes.
+	{name: "erased-without-tombstone", nodes: 4, run: repairs("nodeset-unknown-node"), setUp: (*operator).eraseNode},
+	{name: "removed-without-repository", nodes: 4, run: repairs("nodeset-removed-node"), setUp: func(op *operator) {
+		op.dropRepository()
+		op.removeTooEarly()
+	}},
+	{name: "removed-with-separate-repositories", nodes: 4, run: repairs("nodeset-removed-node"), setUp: func(op *operator) {
+		op.restartWith(func(id int) string { return strings.Replace(op.repository, "/snapshots", fmt.Sprint("/own-", id), 1) })
+		op.removeTooEarly()
+	}},
+	{name: "removed-from-write-quorum", nodes: 3, run: repairs("nodeset-removed-node"), setUp: func(op *operator) {
+		op.setLogReplication(3)
+		op.forceOut(3)
+	}},
+	{name: "removed-one-of-two-workers", nodes: 3, run: repairs("nodeset-removed-node"), setUp: (*operator).removeOneOfTwoWorkers},
+	{name: "removed-node-returns", nodes: 4, run: repairs(""), setUp: func(op *operator) {
+		op.Stop(4) // its peers record the shutdown
+		op.forceOut(4)
+		delete(op.lost, 4)
+		op.Restart(4)
+		op.awaitRow("nodes WHERE name = 'n4'")
+	}},
+
+	// Failed nodes and disks.
+	{name: "two-hung", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
+		op.Freeze(2)
+		op.Freeze(3)
+	}},
+	{name: "lost-node", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) { op.loseNode(3) }},
+	{name: "two-members-lost", nodes: 5, run: repairs("node-dead"), setUp: func(op *operator) {
+		op.loseNode(4)
+		op.forceOut(2)
+	}},
+	{name: "corrupt-log-store", nodes: 3, run: repairs("node-dead"), setUp: (*operator).corruptLogStore},
+	{name: "wiped-disk-in-write-quorum", nodes: 3, run: repairs("log-server-data-loss"), setUp: func(op *operator) {
+		op.setLogReplication(3)
+		op.restartWiped(3)
+	}},
+	{name: "detached-disk", nodes: 3, run: repairs("log-server-data-loss"), setUp: func(op *operator) {
+		op.Kill(3)
+		if err := os.Rename(op.Dir(3), op.detachedDir(3)); err != nil {
+			op.t.Fatal(err)
+		}
+		op.Restart(3)
+		op.WaitExited(3)
+	}},
+	{name: "full-disk", nodes: 3, run: repairs(""), setUp: func(op *operator) { op.exhaustDisk(3) }},
+	{name: "lost-vote", nodes: 3, run: repairs(""), setUp: (*operator).loseVote},
+	{name: "renamed-node", nodes: 3, run: repairs("duplicate-address"), setUp: (*operator).rename},
+	{name: "replaced-under-new-name", nodes: 3, run: repairs("duplicate-address"), setUp: func(op *operator) {
+		op.loseNode(3)
+		op.rename()
+	}},
+
+	// Snapshots and trims.
+	{name: "trimmed-beyond-snapshot", nodes: 3, run: repairs("trim-gap"), setUp: (*operator).trimBeyondSnapshot},
+	{name: "backup-older-than-snapshots", nodes: 3, run: repairs("snapshot-ahead-of-log"), setUp: (*operator).restoreOldBackup},
+	{name: "long-chains", nodes: 3, run: repairs("log-not-trimmed"), setUp: (*operator).growChains},
+	{name: "foreign-snapshots", nodes: 1, run: repairs(""), setUp: func(op *operator) {
+		op.mustRun("snapshots create")
+		op.replaceCluster("--num-partitions", fmt.Sprint(partitions))
+		op.captureFlags = []string{"--server-log", op.Log(1)}
+	}},
+	// Admin nodes cache the status of processors, so replicas can seem to be behind the trim point.
+	{name: "right-after-trim", nodes: 3, run: func(op *operator) {
+		for range 4 {
+			op.Load(2 * partitions)
+			op.mustRun("snapshots create --trim-log")
+			op.judge(&recording.Entry{Question: check, Capture: op.capture(), Expected: recording.Expectation{Verdict: recording.NoError}})
+		}
+		staysHealthy(op)
+	}},
+
+	// Wrong states and settings.
+	{name: "log-replication-too-high", nodes: 3, run: repairs("replication-unsatisfiable"), setUp: func(op *operator) {
+		op.mustRun("config set --log-replication 5")
+		op.awaitOutage()
+	}},
+	{
+		name: "partition-replication-too-high", nodes: 3, run: repairs("replication-unsatisfiable"),
+		setUp: runs("config set --partition-replication 5"),
+	},
+	{name: "one-replica", nodes: 3, run: resolves("single-point-of-failure"), setUp: runs("config set --partition-replication 1")},
+	{name: "two-read-only", nodes: 3, run: repairs(""), setUp: runs("nodes set-storage-state --nodes N2,N3 --storage-state read-only --force")},
+	{name: "two-drained", nodes: 3, run: repairs(""), setUp: runs("nodes set-worker-state --nodes N2,N3 --worker-state draining --force")},
+	{name: "killed-beside-read-only", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
+		op.mustRun("nodes set-storage-state --nodes N3 --storage-state read-only")
+		op.mustRun("logs reconfigure --log-id 0-3")
+		op.Kill(2)
+	}},
+	{name: "disabled-log-server", nodes: 4, run: repairs(""), setUp: func(op *operator) {
+		op.writeTo(4)
+		op.Stop(4)
+		op.mustRun("nodes set-storage-state --nodes N4 --storage-state disabled --force")
+	}},
+	{name: "frozen-elections", nodes: 3, run: repairs("policy-frozen"), setUp: func(op *operator) {
+		for partition := range partitions {
+			op.must("partitions", "leadership", "freeze", fmt.Sprint(partition), "--reason", "maintenance")
+		}
+		for id := range op.nodes {
+			op.Kill(id + 1)
+			op.Restart(id + 1)
+			op.awaitAlive(id + 1)
+		}
+	}},
+	{name: "scheduler-disabled", nodes: 3, run: repairs("scheduler-disabled"), setUp: func(op *operator) {
+		op.restartTogether(func(id int) { op.node(id).settings += "worker.disable-scheduler = true\n" })
+	}},
+	{name: "no-partitions", nodes: 1, run: repairs("no-partitions"), setUp: func(op *operator) { op.replaceCluster("--num-partitions", "0") }},
+	{name: "migration-not-ended", nodes: 1, run: repairs(""), setUp: func(op *operator) {
+		op.Stop(1)
+		op.Restart(1, "--metadata-migration-mode")
+	}},
+	{name: "log-server-without-role", nodes: 3, run: repairs(""), setUp: func(op *operator) { op.dropRole(3, "log-server") }},
+	{name: "log-server-without-zone", nodes: 4, run: repairs(""), setUp: func(op *operator) {
+		for i, n := range op.nodes[:3] {
+			n.fixedSettings = fmt.Sprintf("location = \"region.zone%d\"\n", i+1)
+		}
+		op.restartWith(func(int) string { return op.repository })
+		op.must("config", "set", "--log-replication", "{zone: 2}")
+		_, _ = op.try("logs", "reconfigure", "--log-id", "0-3") // seals the logs, and then fails
+		op.awaitOutage()
+	}},
+	{name: "address-with-placeholder", nodes: 3, run: repairs(""), setUp: func(op *operator) {
+		op.node(3).advertised = fmt.Sprintf("http://$(POD_IP):%d/", op.node(3).port)
+		op.reconfigure(3)
+		op.await("the new address", showsCount("POD_IP", 1), "metadata", "get", "--key", "nodes_config")
+	}},
+
+	// Changes of membership.
+	{name: "grown-from-one-node", nodes: 1, run: repairs(""), setUp: func(op *operator) {
+		op.addNode()
+		op.addNode()
+	}},
+	{name: "scale-down-by-two", nodes: 5, run: removes("N4,N5"), setUp: (*operator).dropRepository},
+	{name: "scale-down-old-release", nodes: 4, release: "1.6.2", run: removes("N4")},
+	{name: "scale-down-three-snapshots", nodes: 4, settings: "worker.snapshots.num-retained = 3\n", run: removes("N4")},
+	{name: "scale-down-with-standby", nodes: 4, run: removes("N3"), setUp: runs("metadata-server remove-node N4")},
+	{name: "scale-down-without-role", nodes: 4, run: removes("N4"), setUp: func(op *operator) { op.dropRole(4, "log-server") }},
+	{
+		name: "scale-down-pinned", nodes: 4, run: removes("N4"),
+		setUp: runs("partitions placement set 0 --replicas N4,N1 --freeze maintenance", "partitions leadership pin 0 --node 4"),
+	},
+	{name: "only-node-replaced", nodes: 1, run: removes("N1")},
+
+	// Changes of release.
+	{name: "rollback-after-rule", nodes: 3, release: "1.6.2", run: (*operator).rollBackAfterRule, setUp: (*operator).trimLogs},
+	{name: "downgraded-too-far", nodes: 1, release: "1.7.12", run: repairs(""), setUp: func(op *operator) {
+		op.SetRule()
+		op.downgrade("1.6.2")
+	}},
+	{
+		name: "unreadable-schema", nodes: 1,
+		settings: "experimental-enable-schema-bilrost-encoding = true\n" + vqueuesOption + " = true\n",
+		run: func(op *operator) {
+			op.askUpgrade(recording.NotClear, "--rollback-to", "1.7.12")
+			op.downgrade("1.7.12")
+			repairs("")(op)
+		},
+	},
+}

@@ -1,0 +1,331 @@
+//go:build live && unix
+
+package livecluster
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/tidwall/gjson"
+)
+
+// This file has the set-ups of scenarios. They ask restatectl and the client, never restate-lint.
+
+// dropRole restarts a node with all roles but one.
+func (op *operator) dropRole(id int, role string) {
+	roles := []string{"admin", "http-ingress", "log-server", "metadata-server", "worker"}
+	op.node(id).roles = slices.DeleteFunc(roles, func(other string) bool { return other == role })
+	op.reconfigure(id)
+	op.awaitAlive(id)
+}
+
+// replaceCluster discards all data, and provisions a new cluster with the given arguments.
+func (op *operator) replaceCluster(provision ...string) {
+	for id := 1; id <= len(op.nodes); id++ {
+		op.Kill(id)
+		op.Wipe(id)
+	}
+	for id := 1; id <= len(op.nodes); id++ {
+		op.node(id).diskLost = false
+		op.Restart(id)
+	}
+	op.provision(provision...)
+	op.ledger = nil
+}
+
+// detachedDir returns the path of a node's data while its disk is not attached.
+func (op *operator) detachedDir(id int) string { return op.Dir(id) + ".detached" }
+
+// loseNode kills a node and loses its disk permanently.
+func (op *operator) loseNode(id int) {
+	op.Kill(id)
+	op.Wipe(id)
+	op.lost[id] = true
+}
+
+// forceOut kills a node and removes it from the cluster, although logs and partitions still need it.
+func (op *operator) forceOut(id int) {
+	name := fmt.Sprint("N", id)
+	op.mustRun("metadata-server remove-node " + name)
+	op.Kill(id)
+	op.lost[id] = true
+	op.mustRun("nodes set-storage-state --storage-state disabled --force --nodes " + name)
+	op.mustRun("nodes set-worker-state --worker-state disabled --force --nodes " + name)
+	op.mustRun("nodes remove --nodes " + name)
+}
+
+// restartTogether stops all running nodes gracefully, calls change for each of them, and starts
+// them again.
+func (op *operator) restartTogether(change func(id int)) {
+	var stopped []int
+	for id := 1; id <= len(op.nodes); id++ {
+		if op.hasProcess(id) {
+			stopped = append(stopped, id)
+			_ = op.node(id).server.Process.Signal(syscall.SIGTERM)
+		}
+	}
+	for _, id := range stopped {
+		op.WaitExited(id)
+	}
+	for _, id := range stopped {
+		change(id)
+		op.configure(id)
+		op.Restart(id)
+	}
+}
+
+// growChains gives each log more segments than log-not-trimmed allows.
+func (op *operator) growChains() {
+	for range 52 {
+		op.mustRun("logs reconfigure --log-id 0-3")
+		op.Eventually("write to the new segments", op.ledger.offer) // an empty segment would be replaced
+	}
+}
+
+// restartWiped restarts a node with an empty disk. Its log server detects the data loss and exits.
+func (op *operator) restartWiped(id int) {
+	op.Kill(id)
+	op.Wipe(id)
+	op.Restart(id)
+	op.WaitExited(id)
+}
+
+// setLogReplication changes the log replication, and writes to the new segments.
+func (op *operator) setLogReplication(copies int) {
+	op.mustRun(fmt.Sprint("config set --log-replication ", copies))
+	op.Eventually("see the new segments", func() error { // one line for each log, and the default
+		return op.expect("restatectl logs list", showsCount(fmt.Sprintf(`\{node: %d\}`, copies), partitions+1))
+	})
+	op.Eventually("write to the new segments", op.ledger.offer)
+}
+
+// restoreOldBackup restores all nodes from a backup that is older than the newest snapshots. The
+// writes after the backup bypass the ledger, because the restore discards them.
+func (op *operator) restoreOldBackup() {
+	backup := func(id int) string { return op.Dir(id) + ".backup" }
+	op.restartTogether(func(id int) {
+		if err := os.CopyFS(backup(id), os.DirFS(op.Dir(id))); err != nil {
+			op.t.Fatal(err)
+		}
+	})
+	op.WaitHealthy()
+	op.Load(1000)
+	op.mustRun("snapshots create")
+	op.restartTogether(func(id int) {
+		if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(backup(id), op.Dir(id))); err != nil {
+			op.t.Fatal(err)
+		}
+	})
+	op.WaitHealthy()
+	_, _ = op.try("snapshots", "create") // the workers learn of the newer snapshots
+	op.killEach = true
+}
+
+// patchInUnknownNode adds N9 to the nodeset of an open segment.
+func (op *operator) patchInUnknownNode() {
+	var config struct {
+		Logs [][2]json.RawMessage
+	}
+	if err := json.Unmarshal([]byte(op.must("metadata", "get", "--key", "bifrost_config")), &config); err != nil {
+		op.t.Fatal(err)
+	}
+	var log struct {
+		Chain [][2]json.RawMessage
+	}
+	var segment struct{ Params string }
+	if err := errors.Join(json.Unmarshal(config.Logs[0][1], &log), json.Unmarshal(log.Chain[len(log.Chain)-1][1], &segment)); err != nil {
+		op.t.Fatal(err)
+	}
+	patch, _ := json.Marshal([]any{map[string]any{
+		"op": "replace", "path": fmt.Sprintf("/logs/0/1/chain/%d/1/params", len(log.Chain)-1),
+		"value": regexp.MustCompile(`"nodeset":\[`).ReplaceAllString(segment.Params, `"nodeset":[9,`),
+	}})
+	op.must("metadata", "patch", "--key", "bifrost_config", "--patch", string(patch))
+}
+
+// eraseNode kills N4, and deletes it from the nodes configuration without a tombstone.
+func (op *operator) eraseNode() {
+	op.writeTo(4)
+	op.mustRun("metadata-server remove-node N4")
+	op.Kill(4)
+	op.lost[4] = true
+	entries := gjson.Get(op.must("metadata", "get", "--key", "nodes_config"), "nodes.#.0").Array()
+	index := slices.IndexFunc(entries, func(id gjson.Result) bool { return id.Int() == 4 })
+	patch, _ := json.Marshal([]map[string]string{
+		{"op": "remove", "path": fmt.Sprint("/nodes/", index)}, {"op": "remove", "path": "/name_lookup/n4"},
+	})
+	op.must("metadata", "patch", "--key", "nodes_config", "--patch", string(patch))
+}
+
+// trimBeyondSnapshot trims records of log 1 that its snapshot lacks.
+func (op *operator) trimBeyondSnapshot() {
+	var state []struct{ LSN, Archived uint64 }
+	look := func(done func() bool) error {
+		rows := op.must("sql", "--json",
+			`SELECT min(applied_log_lsn) AS "LSN", max(archived_log_lsn) AS "Archived" FROM partition_state WHERE partition_id = 1`)
+		if err := json.Unmarshal([]byte(rows), &state); err != nil || !done() {
+			return errors.Join(err, errors.New(rows))
+		}
+		return nil
+	}
+	op.Eventually("know the snapshot", func() error { // a new leader must take its own snapshot
+		op.must("snapshots", "create", "1")
+		return look(func() bool { return state[0].Archived > 0 })
+	})
+	snapshot := state[0].Archived
+	op.Load(100)
+	op.Eventually("apply more than the snapshot has", func() error { return look(func() bool { return state[0].LSN > snapshot }) })
+	op.must("logs", "trim", "1", "--trim-point", strconv.FormatUint(state[0].LSN, 10))
+}
+
+// removeOneOfTwoWorkers takes the worker role from N3, and then removes N2.
+func (op *operator) removeOneOfTwoWorkers() {
+	op.mustRun("nodes set-worker-state --nodes N3 --worker-state draining")
+	op.Eventually("see N3 drained", func() error {
+		return op.expect("restatectl partitions list", func(output string) bool {
+			return !showsNode(3, ":")(output) && showsAllActive(output)
+		})
+	})
+	op.dropRole(3, "worker")
+	op.WaitHealthy()
+	op.forceOut(2)
+}
+
+// corruptLogStore damages the files of N3, so that it exits at every start.
+func (op *operator) corruptLogStore() {
+	op.Kill(3)
+	manifests, _ := filepath.Glob(filepath.Join(op.Dir(3), "*", "log-store", "MANIFEST-*"))
+	if len(manifests) == 0 {
+		op.t.Fatal("the log store of N3 is elsewhere")
+	}
+	for _, name := range manifests {
+		if err := os.WriteFile(name, []byte("damaged"), 0o600); err != nil {
+			op.t.Fatal(err)
+		}
+	}
+	op.Restart(3)
+	op.WaitExited(3)
+	op.lost[3] = true
+}
+
+// writeTo makes sure that a log server holds records. One that joined late is in no nodeset yet.
+func (op *operator) writeTo(id int) {
+	op.Eventually("see the node in a nodeset", func() error {
+		err := op.expect("restatectl logs list", showsNode(id, `[,\]]`))
+		if err != nil {
+			_, _ = op.try("logs", "reconfigure", "--log-id", "0-3") // the next round shows whether it worked
+		}
+		return err
+	})
+	op.Eventually("write to all partitions", op.ledger.offer)
+}
+
+// removeTooEarly removes N4 while log segments need it.
+func (op *operator) removeTooEarly() {
+	op.writeTo(4)
+	op.forceOut(4)
+}
+
+// deleteStore kills a node, and deletes one store from its data directory.
+func (op *operator) deleteStore(id int, name string) {
+	op.Kill(id)
+	stores, _ := filepath.Glob(filepath.Join(op.Dir(id), "*", name))
+	if len(stores) != 1 || os.RemoveAll(stores[0]) != nil {
+		op.t.Fatalf("cannot remove %s of N%d: %v", name, id, stores)
+	}
+}
+
+// loseVote restarts N3 without its copy of the metadata store.
+func (op *operator) loseVote() {
+	op.deleteStore(3, "replicated-metadata-server")
+	op.Restart(3)
+	op.awaitAlive(3)
+}
+
+// rename restarts N3 under another name, so that it registers as N4.
+func (op *operator) rename() {
+	op.node(3).renamed = "n3-new"
+	op.reconfigure(3)
+	op.awaitAlive(4)
+}
+
+// restartWith restarts all nodes together with the settings that a function returns for each.
+func (op *operator) restartWith(settings func(id int) string) {
+	op.restartTogether(func(id int) { op.node(id).settings = settings(id) })
+	op.WaitHealthy()
+}
+
+// dropRepository restarts all nodes without a snapshot repository.
+func (op *operator) dropRepository() { op.restartWith(func(int) string { return "" }) }
+
+// downgrade restarts all nodes on release, and adds a server log to the captures.
+func (op *operator) downgrade(release string) {
+	op.previousServer, op.server = op.server, installBinary(op.t, "restate-server", release)
+	for _, id := range op.nodeIDs() {
+		op.reconfigure(id)
+	}
+	op.captureFlags = []string{"--server-log", op.Log(1)}
+}
+
+// awaitOutage waits until a partition no longer acknowledges writes.
+func (op *operator) awaitOutage() {
+	op.Eventually("see an outage", func() error {
+		if op.ledger.offer() == nil {
+			return errors.New("all partitions respond")
+		}
+		return nil
+	})
+}
+
+// exhaustDisk fills the disk of a node, until its log server rejects writes or the node exits.
+func (op *operator) exhaustDisk(id int) {
+	if !op.MoveToSmallDisk(id) {
+		skipMissing(op.t, "only root can make a small disk, on Linux")
+	}
+	op.awaitAlive(id)
+	op.settle()
+	op.padding = 500_000 // the write-ahead log has preallocated space
+	op.Eventually("see the effect of the full disk", func() error {
+		op.FillDisk(id) // repeatedly, because RocksDB frees space
+		rows, _ := op.try("sql", "--json", "SELECT accepting_writes FROM loglet_workers")
+		if op.hasProcess(id) && !strings.Contains(rows, "false") {
+			return errors.New("all log servers accept writes")
+		}
+		return nil
+	})
+	op.padding = 0
+}
+
+// drop discards the packets from one node to another that match the filter packets.
+func (op *operator) drop(packets string, from, to int) {
+	if !op.network.drop(packets, from, to) {
+		skipMissing(op.t, "breaking links needs root on Linux, with ip and nft")
+	}
+}
+
+// separate discards the matching packets between two groups of nodes, in both directions.
+func (op *operator) separate(packets string, some, others []int) {
+	for _, one := range some {
+		for _, other := range others {
+			op.drop(packets, one, other)
+			op.drop(packets, other, one)
+		}
+	}
+}
+
+// skewClock shifts the wall clock of a node until it restarts.
+func (op *operator) skewClock(id int, skew time.Duration) {
+	op.node(id).clockSkew = skew
+	if err := op.SetClockSkew(id, skew); err != nil {
+		skipMissing(op.t, "%v", err)
+	}
+}
