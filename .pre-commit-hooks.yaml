@@ -1,13 +1,14 @@
 # Hooks for pre-commit. The first two check the captures under captures/; for another directory, set
-# "args: [DIR/...]" and "files: ^DIR/". The third checks server configuration files; override
-# "files:" to add others, such as Kubernetes manifests.
+# "args: [DIR/...]". They always run, because pre-commit matches no pattern against deleted files.
+# The third checks server configuration files; override "files:" to add others, such as Kubernetes
+# manifests.
 - id: restate-lint
   name: restate-lint check
   description: check captures of Restate cluster metadata
   language: golang
   entry: restate-lint check
   args: [captures/...]
-  files: &captures '^(captures|goldens)/|(^|/)\.restate-lint\.yaml$'
+  always_run: true
   pass_filenames: false
 - id: restate-lint-golden
   name: restate-lint golden check
@@ -15,7 +16,7 @@
   language: golang
   entry: restate-lint golden check
   args: [captures/...]
-  files: *captures
+  always_run: true
   pass_filenames: false
 - id: restate-lint-config
   name: restate-lint check of configurations

@@ -37,6 +37,7 @@ func TestPreCommitHooks_RunAtRepositoryRoot(t *testing.T) {
 		ID, Name, Description, Language, Entry, Files string
 		Args                                          []string
 		PassFilenames                                 *bool `yaml:"pass_filenames"`
+		AlwaysRun                                     bool  `yaml:"always_run"`
 	}
 	readStrictYAML(t, ".pre-commit-hooks.yaml", &hooks)
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
@@ -68,15 +69,8 @@ func TestPreCommitHooks_RunAtRepositoryRoot(t *testing.T) {
 			words[0] != commands.Name || hook.PassFilenames == nil || *hook.PassFilenames {
 			t.Errorf("the hook %+v is incomplete, or is given the files one by one", hook)
 		}
-		files := regexp.MustCompile(hook.Files)
-		for name, want := range map[string]bool{
-			"captures/a/metadata/nodes_config.json": true, "captures/a.tar.zst": true, ".restate-lint.yaml": true,
-			"x/.restate-lint.yaml":  true,
-			"goldens/a.golden.json": true, "goldens/redactions.yaml": true, "main.go": false, "values.yaml": false, "ajson": false,
-		} {
-			if files.MatchString(name) != want {
-				t.Errorf("%s: a change of %s starts it: %v", hook.ID, name, !want)
-			}
+		if !hook.AlwaysRun {
+			t.Errorf("%s does not run for a commit that only deletes files", hook.ID)
 		}
 		call := slices.Concat(words[1:], hook.Args)
 		if hook.ID == "restate-lint-golden" {
