@@ -2,12 +2,14 @@ package analyze
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
+	"restate-lint/snapshots/text"
 )
 
 // A Coverage says what was read from loose files, and what the nodeset check lacks.
@@ -20,11 +22,101 @@ type Coverage struct {
 	// Missing lists the documents to export next. It is empty for a capture that was taken by the
 	// script or copied from a store, because its gaps explain why a document is missing.
 	Missing []MissingExport `json:"missing,omitempty"`
-	// Inconclusive is set if the absence of findings means nothing: no nodeset was checked, a pasted
-	// table is incomplete, or nodes are down and the effect is unknown.
-	Inconclusive bool `json:"inconclusive,omitempty"`
+	// Unchecked is the result of WhyUnchecked.
+	Unchecked *Unchecked `json:"unchecked,omitempty"`
 	// NextCaptureFile is set if an input has the default name of a capture. See Result.CaptureFile.
 	NextCaptureFile string `json:"next_capture_file,omitempty"`
+}
+
+// Unchecked is the reason why the absence of findings in a capture proves nothing.
+type Unchecked struct {
+	Cause UncheckedCause `json:"cause"`
+	// Reason is a clause, such as "bifrost_config lists no log". It may quote the capture.
+	Reason string `json:"reason"`
+}
+
+// An UncheckedCause classifies why a capture was not checked.
+type UncheckedCause string
+
+const (
+	// UnreadableInput means that input was supplied, but could not be read or understood.
+	UnreadableInput UncheckedCause = "unreadable"
+	// FailedExport means that the nodes or the logs were requested, and not all were returned.
+	FailedExport UncheckedCause = "failed-export"
+	// PartialExport means that the nodes or the logs were not requested, as far as the input shows.
+	PartialExport UncheckedCause = "partial-export"
+)
+
+// WhyUnchecked decides whether the capture s can be checked, whichever rules run. It returns nil if
+// all its files were understood, and all its nodesets can be compared with the nodes. Other evidence
+// may be missing. Server configurations alone describe no cluster, and need no nodesets.
+//
+// If the result is not nil, no command may pass the capture. Only a comparison of two partial
+// exports still has an answer: see statediff.Difference.Unchecked.
+func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
+	if reason := whyUnreadable(s); reason != "" {
+		return &Unchecked{UnreadableInput, reason}
+	}
+	switch verified, unverified := verifyPastedMembers(s); {
+	case s.HasOnlySettings():
+	case s.Nodes != nil && s.Logs != nil:
+		if !s.IsFullyCaptured(documents.NodesConfig) || !s.IsFullyCaptured(documents.BifrostConfig) {
+			return &Unchecked{FailedExport, "the list of nodes or of logs is incomplete"}
+		}
+		// Restate creates a log for each partition, and never deletes a log.
+		if s.Logs.Len() == 0 && !s.HasNoPartitions() {
+			return &Unchecked{FailedExport, "bifrost_config lists no log"}
+		}
+	case !verified && hasFailedExport(s):
+		return &Unchecked{FailedExport, "the export of nodes_config or bifrost_config returned no document"}
+	case !verified:
+		return &Unchecked{PartialExport, "nodesets need both nodes_config and bifrost_config"}
+	case unverified || s.Logs == nil && s.Pasted.LacksNodesets || len(s.ReportedDown()) > 0:
+		return &Unchecked{PartialExport, "the pasted output is incomplete, or shows nodes that are down"}
+	}
+	return nil
+}
+
+// whyUnreadable returns the first reason why a file or a nodeset of s was not understood, or "".
+func whyUnreadable(s *snapshots.Snapshot) string {
+	if i := slices.IndexFunc(s.Gaps, documents.Gap.IsUnreadable); i >= 0 {
+		return s.Gaps[i].String()
+	}
+	// Only the first value of a duplicate key is read.
+	hidesValue := func(a snapshots.Anomaly) bool {
+		return a.Kind == text.DuplicateKey && (a.Document.Kind == documents.NodesConfig || a.Document.Kind == documents.BifrostConfig)
+	}
+	if i := slices.IndexFunc(s.Anomalies, hidesValue); i >= 0 {
+		return s.Anomalies[i].Document.Key() + " has a duplicate key"
+	}
+	for log := range s.Logs.All() {
+		if len(log.Segments) == 0 { // Restate never writes an empty chain
+			return fmt.Sprintf("the segments of log %d were not found", log.ID)
+		} else if slices.ContainsFunc(log.Anomalies, hidesValue) {
+			return fmt.Sprintf("log %d has a duplicate key", log.ID)
+		}
+	}
+	return ""
+}
+
+// hasFailedExport reports whether the capture s, which lacks the nodes configuration or the log
+// metadata, shows an attempt to get it.
+func hasFailedExport(s *snapshots.Snapshot) bool {
+	return s.Manifest != nil || s.NoResponseReason() != "" || slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
+		return gap.Source != "" && (gap.Kind == "" && gap.KeyNotFound || gap.Kind == documents.NodesConfig || gap.Kind == documents.BifrostConfig)
+	})
+}
+
+// verifyPastedMembers reports whether s shows the presence or absence of some nodeset members, and
+// whether it fails to do so for some, where pasted tables stand in for a document.
+func verifyPastedMembers(s *snapshots.Snapshot) (verified, unverified bool) {
+	for _, loglet := range s.PastedLoglets() {
+		for _, id := range loglet.Nodeset {
+			isKnown := s.Presence(id) != pasted.Unverified
+			verified, unverified = verified || isKnown, unverified || !isKnown
+		}
+	}
+	return verified, unverified
 }
 
 const defaultCaptureFile = "capture.tar"
@@ -54,30 +146,23 @@ type MissingExport struct {
 func (r *Result) IsPartialExport() bool { return len(r.Coverage.Missing) > 0 }
 
 func newCoverage(s *snapshots.Snapshot) Coverage {
-	c := Coverage{Inputs: s.Inputs}
+	c := Coverage{Inputs: s.Inputs, Unchecked: WhyUnchecked(s)}
 	if name := s.OutputFileName(defaultCaptureFile); name != defaultCaptureFile {
 		c.NextCaptureFile = name
 	}
 	if !isManualExport(s) || s.Nodes != nil && s.Logs != nil {
 		return c
 	}
-	loglets, verified, unverified := s.PastedLoglets(), false, false
-	for _, loglet := range loglets {
-		for _, id := range loglet.Nodeset {
-			isKnown := s.Presence(id) != pasted.Unverified
-			verified, unverified = verified || isKnown, unverified || !isKnown
-		}
-	}
+	verified, _ := verifyPastedMembers(s)
 	c.Nodesets = NoNodesets
 	if verified {
 		c.Nodesets = PastedNodesets
 	}
-	c.Inconclusive = !verified || unverified || s.Logs == nil && s.Pasted.LacksNodesets || len(s.ReportedDown()) > 0
 	addMissing := func(kind documents.Kind) {
 		c.Missing = append(c.Missing, MissingExport{kind, s.OutputFileName(string(kind) + ".json")})
 	}
 	// If nothing was checked, name only the document for which no table stands in.
-	if s.Logs == nil && (verified || len(loglets) == 0) {
+	if s.Logs == nil && (verified || len(s.PastedLoglets()) == 0) {
 		addMissing(documents.BifrostConfig)
 	}
 	if s.Nodes == nil && (verified || !s.Pasted.HasAllNodes()) || len(c.Missing) == 0 {
@@ -99,13 +184,12 @@ func isManualExport(s *snapshots.Snapshot) bool {
 	return s.Live == nil && (s.Pasted != nil || hasDocument)
 }
 
-// verdict returns the verdict on a partial export that shows no problem. It is never an all-clear.
+// verdict returns the verdict on a partial export or an unchecked capture that shows no problem. It
+// is never an all-clear.
 func (c Coverage) verdict() Verdict {
-	v := newVerdict(NotCheckedLabel, "nodesets need both nodes_config and bifrost_config")
-	if c.Nodesets == PastedNodesets && c.Inconclusive {
-		v = newVerdict(NotCheckedLabel, "the pasted output is incomplete, or shows nodes that are down")
-	} else if c.Nodesets == PastedNodesets {
-		v = newVerdict("PARTLY CHECKED", "the nodesets that were read reference only registered nodes")
+	v := newVerdict("PARTLY CHECKED", "the nodesets that were read reference only registered nodes")
+	if c.Unchecked != nil {
+		v = newVerdict(NotCheckedLabel, c.Unchecked.Reason)
 	}
 	v.Severity = lint.Note
 	return v

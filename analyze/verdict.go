@@ -146,7 +146,8 @@ func (r *Result) UpdateVerdict() {
 	switch {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(problems)
-	case status.Service == health.ServiceUnknown && r.IsPartialExport() && !incomplete:
+	case status.Service == health.ServiceUnknown && r.IsPartialExport() && !incomplete,
+		v.Severity == 0 && r.Coverage.Unchecked != nil && !incomplete:
 		v = r.Coverage.verdict()
 	case v.Severity > 0:
 	case incomplete:

@@ -26,6 +26,9 @@ type Difference struct {
 	// "entity: name" strings. The golden came from a less complete capture or an older version of
 	// restate-lint. Added facts do not count as changes.
 	AddedFacts []string `json:"added_facts,omitempty"`
+	// Outdated is the Summary of all changes if ApplyFilter has removed them all, and otherwise "".
+	// While the golden lists a finding that was resolved, that finding can return unnoticed.
+	Outdated string `json:"outdated,omitempty"`
 
 	filter ChangeFilter
 }
@@ -43,6 +46,9 @@ func Compare(accepted, current *Golden) *Difference {
 	}
 	d := &Difference{Accepted: accepted, Current: current, Difference: statediff.Compare(before, current.State)}
 	for name, facts := range current.Facts {
+		if name.Kind == "setting" { // a setting that the golden lacks had its default, and is compared
+			continue
+		}
 		for fact, value := range facts { // goldens omit facts with empty values
 			// a newly created entity is reported as an event instead
 			if _, known := before.Facts[name][fact]; !known && value.Text != "" && accepted != nil && !before.IsKnownAbsent(name) {
@@ -57,7 +63,7 @@ func Compare(accepted, current *Golden) *Difference {
 // HasChanges reports whether the current report differs from the golden, or there is no golden.
 // Data that is missing from the current capture counts as a change.
 func (d *Difference) HasChanges() bool {
-	return d.Accepted == nil || d.IdentityWarning != "" || len(d.Events)+len(d.Findings)+len(d.NoLongerCaptured) > 0
+	return d.Accepted == nil || d.IsDiscontinuous() || len(d.Events)+len(d.Findings)+len(d.NoLongerCaptured) > 0
 }
 
 // Summary returns a one-line description of the difference.
@@ -83,6 +89,8 @@ func (d *Difference) Summary() string {
 	text := ""
 	if d.IdentityWarning != "" {
 		text = "a different cluster"
+	} else if d.LogsVanished {
+		text = "logs have vanished"
 	} else if d.IsOutage() {
 		text = "OUTAGE"
 	} else if len(d.Events) > 0 {
@@ -125,23 +133,28 @@ var changeSelectors = map[ChangeFilter]func(statediff.FindingChange) bool{
 }
 
 // ApplyFilter removes the changes that filter does not select. An empty or unknown filter removes
-// nothing.
+// nothing. No filter hides that the report is of another cluster, or that logs have vanished.
 func (d *Difference) ApplyFilter(filter ChangeFilter) {
 	if selects := changeSelectors[filter]; selects != nil {
+		hadChanges, summary := d.HasChanges(), d.Summary()
 		d.filter = filter
 		if filter == OnlyGone || !d.clusterGotWorse() {
-			d.IdentityWarning = ""
 			d.Events = []statediff.Event{}
 			d.NoLongerCaptured = []string{}
 		}
-		d.Findings = slices.DeleteFunc(d.Findings, func(c statediff.FindingChange) bool { return !selects(c) })
+		d.Findings = slices.DeleteFunc(d.Findings, func(c statediff.FindingChange) bool {
+			return !selects(c) || filter == OnlyGone && d.IsDiscontinuous()
+		})
+		if hadChanges && !d.HasChanges() {
+			d.Outdated = summary
+		}
 	}
 }
 
-// clusterGotWorse reports whether availability or data safety deteriorated. A different cluster, or
-// a less complete capture, also counts as worse, because deterioration cannot be ruled out.
+// clusterGotWorse reports whether availability or data safety deteriorated. A different cluster,
+// vanished logs or a less complete capture also count, because deterioration cannot be ruled out.
 func (d *Difference) clusterGotWorse() bool {
-	return d.IdentityWarning != "" || len(d.NoLongerCaptured) > 0 || d.HealthGotWorse()
+	return d.IsDiscontinuous() || len(d.NoLongerCaptured) > 0 || d.HealthGotWorse()
 }
 
 // IsNewError reports whether c is an unsuppressed error finding that is new or was less severe in
@@ -158,6 +171,9 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	if d.Accepted == nil {
 		return d.Current
 	}
+	if d.filter == OnlyGone && d.IsDiscontinuous() {
+		return d.Unchanged()
+	}
 	next := &Golden{Capture: d.Current.Capture, Source: d.Current.Source, State: &statediff.State{Facts: d.Accepted.Facts}}
 	if clusterChanged := len(d.Events)+len(d.NoLongerCaptured) > 0; clusterChanged && isAccepted(ClusterKey) ||
 		!clusterChanged && d.filter == "" {
@@ -166,6 +182,11 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	accepted := slices.DeleteFunc(slices.Clone(d.Findings), func(c statediff.FindingChange) bool { return !isAccepted(c.Key()) })
 	next.Findings = append(d.acceptSingleFindings(accepted), d.acceptSets(accepted)...)
 	return next
+}
+
+// Unchanged returns the accepted golden, which must exist, under the name of the current capture.
+func (d *Difference) Unchanged() *Golden {
+	return &Golden{Capture: d.Current.Capture, Source: d.Current.Source, State: d.Accepted.State}
 }
 
 // acceptSingleFindings returns the golden's findings without a set, after the changes.
@@ -223,7 +244,7 @@ const (
 	Matching   VerdictState = "matching"   // the report matches the golden
 	Different  VerdictState = "different"  // the report differs from the golden
 	Missing    VerdictState = "missing"    // the capture has no golden
-	Unreadable VerdictState = "unreadable" // the capture or its golden cannot be read
+	Unreadable VerdictState = "unreadable" // the capture was not checked, or its golden cannot be read
 )
 
 // A Verdict is the result of comparing the report of one capture with its golden.
@@ -234,13 +255,19 @@ type Verdict struct {
 	State  VerdictState `json:"state"`
 	// Problem explains the states Missing and Unreadable.
 	Problem string `json:"problem,omitempty"`
-	// Difference is nil if no comparison was possible and the report must not replace the golden.
+	// Difference is nil if no comparison was possible.
 	*Difference
+	// Unchecked is that of the comparison. If it is not nil, State is Different or Unreadable, and
+	// the report must not replace the golden.
+	Unchecked *analyze.Unchecked `json:"unchecked,omitempty"`
 	// ReadErr is the error from reading the golden, or nil.
 	ReadErr error `json:"-"`
 
 	source string // Source of the golden that the report was compared with
 }
+
+// CanAccept reports whether the report may replace the golden.
+func (v *Verdict) CanAccept() bool { return v.Difference != nil && v.Unchecked == nil }
 
 // UnreadableVerdict returns the verdict for a capture whose report could not be produced. problem
 // is the reason.
@@ -248,29 +275,36 @@ func UnreadableVerdict(name, problem string) *Verdict {
 	return &Verdict{Capture: name, Golden: RelativePath(name), State: Unreadable, Problem: problem}
 }
 
-// CompareWithBaseline compares current with the golden that Baseline selects, keeping the changes
+// CompareWithBaseline compares current with the golden that BaselineName selects, keeping the changes
 // that filter selects. It does not modify the store. If the golden is missing or has merge conflict
-// markers, the verdict's Difference treats the whole report as new, unless filter is OnlyGone.
+// markers, the verdict's Difference treats the whole report as new, unless filter is OnlyGone. A
+// failed export can differ from its golden, but never matches it.
 func (s Store) CompareWithBaseline(current *Golden, filter ChangeFilter) *Verdict {
-	accepted, err := s.Baseline(current)
-	v := &Verdict{Capture: current.Capture, Golden: RelativePath(current.Capture), State: Matching, ReadErr: err}
-	switch {
-	case err == nil:
-		v.Golden, v.Difference = RelativePath(accepted.Capture), Compare(accepted, current)
-		v.source = accepted.Source
+	baseline := s.BaselineName(current.Capture)
+	accepted, err := s.Read(baseline)
+	d := Compare(accepted, current)
+	v := &Verdict{Capture: current.Capture, Golden: RelativePath(baseline), Unchecked: d.Unchecked}
+	if err == nil {
+		v.Difference, v.source = d, accepted.Source
 		v.ApplyFilter(filter)
-		if v.HasChanges() {
-			v.State = Different
-		}
+	}
+	switch {
+	case err == nil && v.HasChanges():
+		v.State = Different
+	case v.Unchecked != nil:
+		v.State, v.Problem, v.Difference = Unreadable, "not checked: "+v.Unchecked.Reason, nil
 		return v
+	case err == nil:
+		v.State = Matching
 	case errors.Is(err, fs.ErrNotExist):
 		v.State, v.Problem = Missing, "no golden file"
 	default:
 		// unwrap to omit the store's path
 		v.State, v.Problem = Unreadable, "the golden file cannot be read: "+errors.Unwrap(err).Error()
 	}
+	v.ReadErr = err
 	if (v.State == Missing || errors.Is(err, ErrConflict)) && filter != OnlyGone {
-		v.Difference = Compare(nil, current)
+		v.Difference = d
 	}
 	return v
 }

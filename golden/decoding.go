@@ -90,7 +90,7 @@ func (file fileJSON) toGolden() (*Golden, error) {
 		return nil, errors.New("it has no facts")
 	}
 	capture := file.Captures[0]
-	if err := expandPartitionGroups(capture.Facts); err != nil {
+	if err := expandGroups(capture.Facts); err != nil {
 		return nil, err
 	}
 	urgencies := make(map[string]lint.Urgency) // which the file does not store

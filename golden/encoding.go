@@ -29,13 +29,22 @@ func (g *Golden) Encode() []byte {
 		joinJSONLines(encodeFacts(g.Facts)), joinJSONLines(encodeFindings(g.Findings)))
 }
 
-// partitionGroup is the kind of the entity in a golden file that stands for several partitions with
-// equal facts. Its name lists their ids, as in "partitions 0-2 7".
-const partitionGroup = "partitions"
+// groupedKinds are the kinds of entities that a golden file stores in groups with equal facts. The
+// kind of a group is the plural, and its name lists the ids, as in "partitions 0-2 7".
+var groupedKinds = []string{"log", "partition"}
 
-// encodeFacts returns one JSON member for each entity, and for each group of equal partitions.
+// memberKind returns the kind of the members of e if e is a group, and otherwise the kind of e.
+func memberKind(e analyze.Entity) string {
+	if singular := strings.TrimSuffix(e.Kind, "s"); slices.Contains(groupedKinds, singular) {
+		return singular
+	}
+	return e.Kind
+}
+
+// encodeFacts returns one JSON member for each entity or group.
 func encodeFacts(all map[analyze.Entity]analyze.Facts) (members []string) {
-	values, partitions := make(map[analyze.Entity]string, len(all)), make(map[string][]uint32)
+	type group struct{ kind, value string }
+	values, groups := make(map[analyze.Entity]string), make(map[group][]uint32)
 	for entity, facts := range all {
 		var fields []string
 		for _, fact := range slices.Sorted(maps.Keys(facts)) {
@@ -44,21 +53,20 @@ func encodeFacts(all map[analyze.Entity]analyze.Facts) (members []string) {
 			}
 		}
 		value := "{" + strings.Join(fields, ", ") + "}"
-		if entity == analyze.NumberedEntity("partition", entity.ID) && entity.ID < maxPartitions {
-			partitions[value] = append(partitions[value], entity.ID)
+		if slices.Contains(groupedKinds, entity.Kind) && entity == analyze.NumberedEntity(entity.Kind, entity.ID) && entity.ID < maxGrouped {
+			g := group{entity.Kind, value}
+			groups[g] = append(groups[g], entity.ID)
 		} else {
 			values[entity] = value
 		}
 	}
-	for value, ids := range partitions {
+	for g, ids := range groups {
 		slices.Sort(ids)
-		kind := wording.Plural(len(ids), "partition", partitionGroup)
-		values[analyze.NamedEntity(kind, strings.Join(wording.FormatRanges(ids), " "))] = value
+		kind := wording.Plural(len(ids), g.kind, g.kind+"s")
+		values[analyze.NamedEntity(kind, strings.Join(wording.FormatRanges(ids), " "))] = g.value
 	}
 	sortKey := func(e analyze.Entity) string {
-		if e.Kind == partitionGroup {
-			e.Kind = "partition"
-		}
+		e.Kind = memberKind(e)
 		return e.String()
 	}
 	for _, entity := range slices.SortedFunc(maps.Keys(values), func(a, b analyze.Entity) int {
@@ -69,26 +77,27 @@ func encodeFacts(all map[analyze.Entity]analyze.Facts) (members []string) {
 	return members
 }
 
-// maxPartitions bounds the partitions of all groups, and their ids. Restate's partition ids have 16
-// bits.
-const maxPartitions = 1 << 16
+// maxGrouped bounds the members of all groups of one kind, and their ids. Restate's partition ids
+// have 16 bits, and each partition has one log.
+const maxGrouped = 1 << 16
 
-// expandPartitionGroups replaces each group of partitions in facts with its members.
-func expandPartitionGroups(facts map[analyze.Entity]analyze.Facts) error {
-	count := uint64(0)
+// expandGroups replaces each group in facts with its members.
+func expandGroups(facts map[analyze.Entity]analyze.Facts) error {
+	counts := make(map[string]uint64)
 	for _, group := range slices.Collect(maps.Keys(facts)) {
-		if group.Kind != partitionGroup {
+		kind := memberKind(group)
+		if kind == group.Kind {
 			continue
 		}
 		for word := range strings.FieldsSeq(group.Name) {
 			from, to, _ := strings.Cut(word, "-")
 			first, errFirst := strconv.ParseUint(from, 10, 16)
 			last, errLast := strconv.ParseUint(cmp.Or(to, from), 10, 16)
-			if count += last - first + 1; errFirst != nil || errLast != nil || first > last || count > maxPartitions {
-				return fmt.Errorf("%q is not a list of distinct partitions, such as \"partitions 0-2 7\"", group)
+			if counts[kind] += last - first + 1; errFirst != nil || errLast != nil || first > last || counts[kind] > maxGrouped {
+				return fmt.Errorf("%q is not a list of distinct %s, such as \"%[2]s 0-2 7\"", group, group.Kind)
 			}
 			for id := first; id <= last; id++ {
-				facts[analyze.NumberedEntity("partition", uint32(id))] = facts[group]
+				facts[analyze.NumberedEntity(kind, uint32(id))] = facts[group]
 			}
 		}
 		delete(facts, group)

@@ -1,6 +1,7 @@
 package golden
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,37 +29,39 @@ func SourceOf(capture load.Capture) string {
 // Orphans returns the names of the goldens whose captures have vanished from a directory that paths
 // name as DIR/.... captures are all captures found at paths, and verdicts are their verdicts.
 //
+// Old dated captures are expected to be deleted. Their goldens are returned as superseded instead,
+// if their series has a later capture, and not at all while they are the baseline of a capture.
+//
 // A golden with the Source of another directory is not an orphan, so several directories can share
-// a store. Neither is a golden that serves as the baseline of a dated capture. A golden without a
-// Source, or one that is unreadable, may be from any directory.
-func (s Store) Orphans(paths []string, captures []load.Capture, verdicts []*Verdict) []string {
+// a store. A golden without a Source, or one that is unreadable, may be from any directory.
+func (s Store) Orphans(paths []string, captures []load.Capture, verdicts []*Verdict) (orphans, superseded []string) {
 	searched := searchedSources(paths)
 	if len(searched) == 0 {
-		return nil
+		return nil, nil
 	}
 	isInSearchedDir := make(map[string]bool)
 	for _, capture := range captures {
 		isInSearchedDir[capture.Name] = searched[SourceOf(capture)]
 	}
-	var baselines []string
-	anyUnreadable := false
 	for _, v := range verdicts {
-		if name, ok := s.captureNameOf(v.Golden); ok {
-			baselines = append(baselines, name)
-		}
 		// the directory may have had another name when its goldens were written
 		if isInSearchedDir[v.Capture] {
 			searched[v.source] = true
 		}
-		anyUnreadable = anyUnreadable || v.State == Unreadable
 	}
-	if anyUnreadable { // the baseline of an unreadable capture is unknown
-		baselines = append(baselines, s.BaselineNames()...)
+	captured := groupBySeries(slices.Collect(maps.Keys(isInSearchedDir)))
+	for _, name := range s.unusedNames(captures) {
+		if g, err := s.Read(name); err == nil && g.Source != "" && !searched[g.Source] {
+			continue
+		}
+		d, _ := parseDatedName(name)
+		if series := captured[d.series]; len(series) > 0 && !d.time.After(series[len(series)-1].time) {
+			superseded = append(superseded, name)
+		} else {
+			orphans = append(orphans, name)
+		}
 	}
-	return slices.DeleteFunc(s.namesWithoutCapture(captures, baselines), func(name string) bool {
-		g, err := s.Read(name)
-		return err == nil && g.Source != "" && !searched[g.Source]
-	})
+	return orphans, superseded
 }
 
 // searchedSources returns the set of the base names of the directories that paths name as DIR/....
@@ -74,15 +77,11 @@ func searchedSources(paths []string) map[string]bool {
 	return sources
 }
 
-// namesWithoutCapture returns the names of the goldens that belong to none of captures and are not
-// among baselines.
-func (s Store) namesWithoutCapture(captures []load.Capture, baselines []string) []string {
-	inUse := make(map[string]bool)
+// unusedNames returns the names of the goldens that are the baseline of none of captures.
+func (s Store) unusedNames(captures []load.Capture) []string {
+	baselines, inUse := s.WithCachedBaselines(), make(map[string]bool)
 	for _, capture := range captures {
-		inUse[capture.Name] = true
-	}
-	for _, name := range baselines {
-		inUse[name] = true
+		inUse[baselines.BaselineName(capture.Name)] = true
 	}
 	names, _ := s.List() // an unreadable store is reported when its goldens are read
 	return slices.DeleteFunc(names, func(name string) bool { return inUse[name] })

@@ -117,7 +117,7 @@ func (s Store) CheckRedactionsUsed(r Redactions, captures []load.Capture) error 
 	for _, redaction := range r.Unused() {
 		errs = append(errs, fmt.Errorf("the pattern %q matches nothing in these reports; correct or remove the redaction", redaction.Match))
 	}
-	if len(errs) == 0 || len(s.namesWithoutCapture(captures, s.BaselineNames())) > 0 {
+	if len(errs) == 0 || len(s.unusedNames(captures)) > 0 {
 		return nil
 	}
 	return prefixErrors(s.fullPath(RedactionsFile), errs...)

@@ -12,9 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
-	"restate-lint/analyze"
 	"restate-lint/internal/safefile"
 	"restate-lint/internal/wording"
 )
@@ -27,15 +25,8 @@ type Store struct {
 	// file suffix, so both kinds can share a directory.
 	Pending bool
 
-	// baselines returns the result of readBaselines. It is nil unless that result is cached.
-	baselines func() []*Golden
-}
-
-// WithCachedBaselines returns a store that searches for the baselines of dated captures only once,
-// for comparing many captures. It does not notice goldens that are written later.
-func (s Store) WithCachedBaselines() Store {
-	s.baselines = sync.OnceValue(s.readBaselines)
-	return s
+	// cachedSeries returns the result of listSeries. It is nil unless that result is cached.
+	cachedSeries func() map[string][]datedName
 }
 
 // DefaultDir is the directory of the goldens, relative to the working directory, unless the user
@@ -118,72 +109,6 @@ func (s Store) Read(name string) (*Golden, error) {
 	}
 	g.Capture = name // the file name wins: the golden may have been renamed with its capture
 	return g, nil
-}
-
-// datePattern matches a date, with an optional time, in a capture name.
-var datePattern = regexp.MustCompile(`(19|20)\d\d([-_./]?)(0[1-9]|1[0-2])([-_./]?)(0[1-9]|[12]\d|3[01])([T_-]?[\d:.-]+Z?)?`)
-
-// Baseline returns the golden to compare current with, normally the one with the same capture name.
-// If that does not exist and the name contains a date, Baseline falls back to the newest dated
-// golden of the same cluster. The error wraps fs.ErrNotExist if there is no baseline.
-func (s Store) Baseline(current *Golden) (*Golden, error) {
-	own, missing := s.Read(current.Capture)
-	if errors.Is(missing, fs.ErrNotExist) && datePattern.MatchString(current.Capture) {
-		baselines := s.datedBaselines()
-		for _, earlier := range baselines {
-			// A capture taken while the metadata store is down may not identify its cluster. Assume
-			// that it is the same cluster if the store knows only one.
-			if earlier.isSameCluster(current) || current.clusterID() == "" && len(baselines) == 1 {
-				return earlier, nil
-			}
-		}
-	}
-	return own, missing
-}
-
-// BaselineNames returns the name of the newest golden of each cluster, judged by the date in the
-// name. Goldens without a date are ignored.
-func (s Store) BaselineNames() (names []string) {
-	for _, g := range s.datedBaselines() {
-		names = append(names, g.Capture)
-	}
-	return names
-}
-
-func (s Store) datedBaselines() []*Golden {
-	if s.baselines != nil {
-		return s.baselines()
-	}
-	return s.readBaselines()
-}
-
-// readBaselines returns the goldens that BaselineNames names.
-func (s Store) readBaselines() (baselines []*Golden) {
-	all, _ := s.List() // an unreadable store has no baselines
-	all = slices.DeleteFunc(all, func(name string) bool { return !datePattern.MatchString(name) })
-	slices.SortStableFunc(all, func(a, b string) int { return strings.Compare(datePattern.FindString(b), datePattern.FindString(a)) })
-	known := map[string]bool{"": true}
-	for _, name := range all {
-		if g, err := s.Read(name); err == nil && !known[g.clusterID()] {
-			known[g.clusterID()] = true
-			baselines = append(baselines, g)
-		}
-	}
-	return baselines
-}
-
-func (g *Golden) isSameCluster(other *Golden) bool {
-	if a, b := g.clusterFact("fingerprint"), other.clusterFact("fingerprint"); a != "" && b != "" {
-		return a == b
-	}
-	return g.clusterFact("name") != "" && g.clusterFact("name") == other.clusterFact("name")
-}
-
-func (g *Golden) clusterFact(name string) string { return g.Facts[analyze.WholeCluster][name].Text }
-
-// clusterID returns the cluster's fingerprint, or else its name, or "" if the report has neither.
-func (g *Golden) clusterID() string {
-	return cmp.Or(g.clusterFact("fingerprint"), g.clusterFact("name"))
 }
 
 func (s Store) readFile(file string, maxBytes int64) (text []byte, err error) {

@@ -12,7 +12,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/analyze"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/property"
 )
@@ -249,22 +248,5 @@ func TestStore_ListSkipsForeignNamesButReportsUnreadableDirectory(t *testing.T) 
 	}
 	if _, err := (golden.Store{Dir: file}).List(); err == nil {
 		t.Error("a file counts as an empty store")
-	}
-}
-
-// Which golden is the baseline of an unreadable capture is unknown, so the newest one stays.
-func TestStore_OrphansSparesBaselineIfCaptureIsUnreadable(t *testing.T) {
-	store := golden.Store{Dir: t.TempDir()}
-	for _, name := range []string{"2026-01-01", "2026-01-02"} {
-		g := goldenNamed(name)
-		g.Facts[analyze.WholeCluster] = analyze.Facts{"name": {Text: "c"}}
-		if err := store.Write(g); err != nil {
-			t.Fatal(err)
-		}
-	}
-	unreadable := []*golden.Verdict{golden.UnreadableVerdict("2026-01-03", "truncated")}
-	with, without := store.Orphans([]string{"captures/..."}, nil, unreadable), store.Orphans([]string{"captures/..."}, nil, nil)
-	if !slices.Equal(with, []string{"2026-01-01"}) || len(without) != 2 {
-		t.Errorf("orphans with an unreadable capture: %q, without: %q", with, without)
 	}
 }

@@ -79,7 +79,7 @@ func textResemblance(head []byte) string {
 
 // ExportHint tells the user how to obtain usable input. It ends the error for any input that is not
 // understood.
-const ExportHint = "check the output of `restatectl metadata get -k nodes_config` and `restatectl metadata get -k bifrost_config`, " +
+const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` and `restatectl metadata get -k nodes_config`, " +
 	"or take a full capture with `restate-lint capture`"
 
 // missingLogsHint replaces ExportHint for input that lists the nodes, but has no nodeset.

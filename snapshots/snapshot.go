@@ -167,6 +167,7 @@ func (s *Snapshot) finalize() {
 	if s.Live != nil {
 		s.fillFromCachedMetadata()
 	}
+	s.addUndecodableLogsGap()
 	if s.Nodes != nil {
 		s.release = s.Nodes.OldestRelease()
 	}
@@ -228,6 +229,23 @@ func (s *Snapshot) addMissingDocumentGaps() {
 		} else if s.Document(kind) == nil {
 			missing(string(kind), kind)
 		}
+	}
+}
+
+// addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded.
+func (s *Snapshot) addUndecodableLogsGap() {
+	var ids []cluster.LogID
+	for log := range s.Logs.All() {
+		if !log.isDecoded() {
+			ids = append(ids, log.ID)
+		}
+	}
+	if len(ids) > 0 {
+		d := s.Logs.Document
+		s.Gaps = append(s.Gaps, documents.Gap{
+			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable,
+			Reason: "segments of " + wording.NounWithIDs("log", slices.Compact(ids)) + " are malformed, or come from a later Restate release",
+		})
 	}
 }
 
@@ -339,9 +357,9 @@ func (s *Snapshot) IsUndecodable(kind documents.Kind) bool {
 }
 
 // HasDamagedFiles reports whether any captured file is partly or wholly unreadable. See
-// documents.Gap.IsUnreadable.
+// documents.Gap.IsUnreadable. Undecodable segments do not count, because the model has each of them.
 func (s *Snapshot) HasDamagedFiles() bool {
-	return slices.ContainsFunc(s.Gaps, documents.Gap.IsUnreadable)
+	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.IsUnreadable() && gap.Cause != documents.Undecodable })
 }
 
 // HasInexactNumbers reports whether document has rounded or invalid values, so that its numbers

@@ -63,7 +63,7 @@ func TestDescribe(t *testing.T) {
 		{"describe-removed-node.txt", "removed-node-1.7.12/4-tombstone", fullView},
 		{"describe-zones.txt", "zone-aware-1.7.12/4-impossible-replication", fullView},
 		{"describe-local.txt", "upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers", fullView},
-		{"describe-params-not-json.txt", "patched-faults-1.7.12/10-bifrost-params-not-json", viewLog(0)},
+		{"describe-params-not-json.txt", "../params-not-json", viewLog(0)},
 		{"describe-log-removed-node.txt", "removed-node-1.7.12/4-tombstone", viewLog(3)},
 		{"describe-log-sealed.txt", "zone-aware-1.7.12/4-impossible-replication", viewLog(2)},
 		{"describe-loglet-unknown-node.txt", "unknown-node-1.7.12/b-tail-segment", viewLoglet(1, 2)},

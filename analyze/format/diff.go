@@ -16,7 +16,7 @@ import (
 // Diff formats the changes to a cluster between two captures.
 func Diff(d *statediff.Diff) Answer {
 	a := newAnswer(d, (*page).addDiff)
-	a.skipComment = !d.HasChanges()
+	a.skipComment = !d.HasChanges() && d.Unchecked == nil
 	return a
 }
 
@@ -44,7 +44,9 @@ func (p *page) addDiff(d *statediff.Diff) {
 	p.addDifference(d.Difference)
 	if !different {
 		conclusion := "No difference."
-		if len(d.Events) > 0 {
+		if d.Unchecked != nil {
+			conclusion = "It is unknown whether the captures differ: they could not both be checked."
+		} else if len(d.Events) > 0 {
 			conclusion = "No significant difference: these changes are routine in a healthy cluster."
 		} else if len(d.NoLongerCaptured) > 0 {
 			conclusion = "No difference in the data that both captures contain."

@@ -48,19 +48,29 @@ func Removable(r *whatif.RemovalReport, brief bool) Answer {
 	})
 }
 
-// addManifestMatch states which registered nodes a manifest no longer starts.
+// addManifestMatch states which registered nodes a manifest no longer starts, and which lose roles.
 func (p *page) addManifestMatch(m *whatif.ManifestMatch) {
 	switch name := m.Name.String(); {
 	case m.Unknown != "":
 		p.addParagraph("It is unknown which nodes ", name, " no longer starts: ", m.Unknown, ".").IsHeadline = true
 	case len(m.Dropped) > 0:
 		p.addParagraph(name, " no longer starts ", wording.JoinAnd(m.Dropped), ".").IsHeadline = true
+	case len(m.LostRoles) > 0:
+		p.addParagraph(name, " takes roles from ", wording.Count(len(m.LostRoles), "node"), ".").IsHeadline = true
 	default:
 		p.addParagraph(name, " removes no node: it still starts ", wording.JoinAnd(m.Started), ".").IsHeadline = true
 	}
 	if len(m.Unrelated) > 0 {
 		p.addLine("Not checked: ", wording.JoinAnd(m.Unrelated),
 			", which no StatefulSet of the manifest would start with any number of replicas.")
+	}
+	if len(m.UnknownRoles) > 0 {
+		p.addLine("Not checked: the roles of ", wording.JoinAnd(m.UnknownRoles), ", which the manifest does not show. Set RESTATE_ROLES in it.")
+	}
+	for _, loss := range m.LostRoles {
+		p.addSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",
+			removalVerdictStyles[loss.Verdict].span(string(loss.Verdict))).IsHeadline = true
+		p.addBlockers("Blockers:", loss.Blockers)
 	}
 }
 

@@ -19,9 +19,15 @@ import (
 type Difference struct {
 	// IdentityWarning is a sentence that warns that the two states belong to different clusters. It
 	// is empty otherwise.
-	IdentityWarning string          `json:"identity_warning,omitempty"`
-	Events          []Event         `json:"events"`
-	Findings        []FindingChange `json:"findings"`
+	IdentityWarning string `json:"identity_warning,omitempty"`
+	// Unchecked is nil unless a state was not checked, so that the absence of changes proves nothing.
+	// Two partial exports are compared as far as they go.
+	Unchecked *analyze.Unchecked `json:"unchecked,omitempty"`
+	// LogsVanished is true if the later log metadata lacks a log of the earlier state. Restate never
+	// deletes a log, so that metadata is damaged, outdated or from another cluster.
+	LogsVanished bool            `json:"logs_vanished,omitempty"`
+	Events       []Event         `json:"events"`
+	Findings     []FindingChange `json:"findings"`
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
 	// earlier state has. It is unknown whether they changed.
 	NoLongerCaptured []string `json:"no_longer_captured"`
@@ -87,6 +93,11 @@ func Compare(before, after *State) *Difference {
 		return slices.Index(significanceOrder, a.Significance) - slices.Index(significanceOrder, b.Significance)
 	})
 	d.IdentityWarning = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
+	d.LogsVanished = slices.ContainsFunc(changes[[2]string{"log", ""}], func(c *FactChange) bool { return c.After.Text == "" })
+	d.Unchecked = whyIncomparable(before, after)
+	if !d.canShowRepair(after) {
+		d.Events = slices.DeleteFunc(d.Events, func(e Event) bool { return e.healthDecline() < 0 })
+	}
 	if d.IdentityWarning == "" {
 		d.addReusedIDs(before, after)
 	}
@@ -95,6 +106,30 @@ func Compare(before, after *State) *Difference {
 		d.addLostFeatures(before.storedNodes, after.storedNodes)
 	}
 	return d
+}
+
+// IsDiscontinuous reports whether the later state cannot have evolved from the earlier one: it is
+// that of another cluster, or logs have vanished.
+func (d *Difference) IsDiscontinuous() bool { return d.IdentityWarning != "" || d.LogsVanished }
+
+// canShowRepair reports whether the later state, after, can be evidence that anything got better.
+func (d *Difference) canShowRepair(after *State) bool {
+	return (d.Unchecked == nil || after.Unchecked == nil) && !d.IsDiscontinuous()
+}
+
+// whyIncomparable returns the value of Difference.Unchecked.
+func whyIncomparable(before, after *State) *analyze.Unchecked {
+	for _, cause := range []analyze.UncheckedCause{analyze.UnreadableInput, analyze.FailedExport} {
+		for _, unchecked := range []*analyze.Unchecked{after.Unchecked, before.Unchecked} {
+			if unchecked != nil && unchecked.Cause == cause {
+				return unchecked
+			}
+		}
+	}
+	if counts := before.Facts[analyze.WholeCluster]; counts["nodes"].Text != "" && counts["logs"].Text != "" {
+		return after.Unchecked // an export that used to be complete has lost a document
+	}
+	return nil
 }
 
 // addLostFeatures adds a finding if the cluster lost features. No rule can report that, because a
@@ -192,13 +227,22 @@ func (d *Difference) IsOutage() bool {
 // HealthGotWorse reports whether the availability of the cluster or the safety of its data
 // deteriorated.
 func (d *Difference) HealthGotWorse() bool {
-	badness := map[string]int{
-		string(health.Degraded): 1, string(health.Outage): 2,
-		string(health.AtRisk): 1, string(health.Lost): 2,
+	return slices.ContainsFunc(d.Events, func(e Event) bool { return e.healthDecline() > 0 })
+}
+
+// healthRanks orders the states of availability and of data safety. All others have the best rank, 0.
+var healthRanks = map[string]int{
+	string(health.Degraded): 1, string(health.Outage): 2,
+	string(health.AtRisk): 1, string(health.Lost): 2,
+}
+
+// healthDecline is positive if the event is a deterioration of availability or data safety,
+// negative if it is an improvement, and otherwise 0.
+func (e Event) healthDecline() int {
+	if e.Kind != healthEntity.Kind {
+		return 0
 	}
-	return slices.ContainsFunc(d.Events, func(e Event) bool {
-		return e.Kind == "health" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
-	})
+	return healthRanks[e.Entities[0].After.Text] - healthRanks[e.Entities[0].Before.Text]
 }
 
 // WithContents returns a state with the given facts and findings and the receiver's capture and
@@ -206,7 +250,7 @@ func (d *Difference) HealthGotWorse() bool {
 func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
 	return &State{
 		Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, diagnosis: state.diagnosis,
-		recentRestart: state.recentRestart,
+		recentRestart: state.recentRestart, Unchecked: state.Unchecked,
 	}
 }
 

@@ -76,7 +76,7 @@ var factSpecs = []factSpec{
 	{"cluster", "nodeset size", SignificanceDurable, describeTransition("nodeset size")},
 	{"cluster", "partition replication", SignificanceDurable, describeTransition("partition replication")},
 	{"cluster", "nodes", SignificanceDurable, nil},
-	{"cluster", "logs", SignificanceManual, nil},
+	{"cluster", "logs", SignificanceDurable, nil},
 	{"cluster", "partitions", SignificanceDurable, nil},
 	{"cluster", "settings", SignificanceDurable, nil},
 	{"cluster", "services", SignificanceDurable, nil},

@@ -151,7 +151,7 @@ func (d *Difference) addFindings(before, after *State) {
 		switch _, ran := after.outcomes[f.Rule]; {
 		case gone.IsZero():
 		case !ran && after.outcomes != nil: // a rule that did not run resolves nothing
-		case d.isUnchecked(f, after):
+		case !d.canShowRepair(after), d.isUnchecked(f, before, after):
 			d.addPart(FindingUndecided, f, gone)
 		default:
 			hidden := regressions.mayHide(f, gone)
@@ -168,10 +168,13 @@ func (d *Difference) addFindings(before, after *State) {
 // evidence. A rule knows if a document that it needs is incomplete. But most rules also use
 // optional evidence, so a capture that is less complete in any way resolves only findings about
 // segments, which rest on the nodes configuration and the log metadata alone.
-func (d *Difference) isUnchecked(f *lint.Finding, after *State) bool {
+func (d *Difference) isUnchecked(f *lint.Finding, before, after *State) bool {
+	isLessComplete := len(d.NoLongerCaptured) > 0
+	if after.lacksSubjectOf(f) { // its removal resolves f, unless f is about references to an absent node
+		return before.lacksSubjectOf(f) && isLessComplete
+	}
 	outcome := after.outcomes[f.Rule]
-	return !after.lacksSubjectOf(f) && (outcome.Incomplete || outcome.State == analyze.Undecided ||
-		len(d.NoLongerCaptured) > 0 && f.Affected.Unit != lint.SegmentUnit)
+	return outcome.Incomplete || outcome.State == analyze.Undecided || isLessComplete && f.Affected.Unit != lint.SegmentUnit
 }
 
 // lacksSubjectOf reports whether the state proves that the subject of f does not exist.

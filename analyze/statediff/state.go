@@ -33,6 +33,8 @@ type State struct {
 	Chains map[cluster.LogID]*snapshots.Log
 	// Findings without a set have unique fingerprints.
 	Findings []lint.Finding
+	// Unchecked is the result of analyze.WhyUnchecked. It is nil for a State from a golden file.
+	Unchecked *analyze.Unchecked
 
 	// outcomes maps rule ids to their outcomes. It is nil for a State read from a golden file.
 	outcomes map[string]analyze.Outcome
@@ -55,11 +57,12 @@ const restartSettleTime = 2 * time.Minute
 // but no facts.
 func StateOf(r *analyze.Result) *State {
 	state := &State{
-		Facts:    make(map[analyze.Entity]analyze.Facts),
-		Chains:   make(map[cluster.LogID]*snapshots.Log),
-		Findings: r.Findings,
-		snapshot: r.Snapshot,
-		outcomes: make(map[string]analyze.Outcome),
+		Facts:     make(map[analyze.Entity]analyze.Facts),
+		Chains:    make(map[cluster.LogID]*snapshots.Log),
+		Findings:  r.Findings,
+		Unchecked: r.Coverage.Unchecked,
+		snapshot:  r.Snapshot,
+		outcomes:  make(map[string]analyze.Outcome),
 	}
 	for _, o := range r.Outcomes {
 		state.outcomes[o.Rule] = o

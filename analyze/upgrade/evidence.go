@@ -21,13 +21,11 @@ var requiredDocuments = []documents.Kind{
 
 var captureAgain = remediation.Needs{remediation.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade.")}
 
-// isFailedEvidence reports whether gap is a damaged file, or a required document whose request
-// failed or returned only a part.
+// isFailedEvidence reports whether gap is a required document whose request failed or returned
+// only a part.
 func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 	switch {
-	case gap.IsUnreadable():
-		return true
-	case gap.KeyNotFound, gap.CompactEncoding, !slices.Contains(requiredDocuments, gap.Kind):
+	case gap.IsUnreadable(), gap.KeyNotFound, gap.CompactEncoding, !slices.Contains(requiredDocuments, gap.Kind):
 		return false
 	case gap.Kind == documents.LiveConfig && !e.newest.Has(cluster.NodeTables): // no node has the table
 		return false
@@ -36,9 +34,13 @@ func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 		gap.Cause != "" && e.IsFromCache(gap.Kind)
 }
 
-// checkEvidence reports as unknown that the capture tried to collect evidence and failed.
+// checkEvidence reports as unknown that the capture could not be checked, or that it tried to
+// collect evidence and failed.
 func (e *evaluator) checkEvidence() {
 	var failed detection
+	if unchecked := e.report.checked.Coverage.Unchecked; unchecked != nil {
+		failed.add(text.Position{}, "%s", unchecked.Reason)
+	}
 	for _, gap := range e.Gaps {
 		if e.isFailedEvidence(gap) {
 			failed.add(text.Position{}, "%s", gap)
@@ -56,7 +58,7 @@ func (e *evaluator) checkEvidence() {
 	}
 	e.reportUnknown(upgradeBlockedID, failed, &gate{
 		id: "failed-evidence", needs: captureAgain,
-		message: "A part of the capture failed or is damaged, so it may hide a blocker.",
+		message: "A part of the capture is missing or unreadable, so it may hide a blocker.",
 	})
 }
 

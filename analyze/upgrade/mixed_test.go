@@ -116,6 +116,7 @@ func TestUpgrade_BlocksOnlyWeaknessesThatRestartsWorsen(t *testing.T) {
 func TestEvaluate_OlderNodeLacksTablesWithoutFailing(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.10": true} {
 		files := clusterFiles("1.7.12 worker admin", release+" worker")
+		files["bifrost_config.json"] = oneLog
 		files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
 		files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","asked":[{"command":"restatectl sql --json SELECT * FROM config",
 "seconds":1,"exit":0,"error":"WARNING (partial results): N2: Internal error: Unable to open a remote scanner."}]}`

@@ -144,8 +144,13 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 func singleNodeFiles(release string) map[string]string {
 	return map[string]string{"nodes_config.json": strings.Replace(`{"version": 5, "cluster_name": "c", "cluster_fingerprint": 7, "name_lookup": {"n1": 1}, "nodes": [[1, {"Node": {"name": "n1",
 "address": "http://n1:5122/", "current_generation": [1, 1], "location": "", "roles": ["worker", "admin", "metadata-server", "log-server", "http-ingress"], "log_server_config": {"storage_state": "read-write"},
-"metadata_server_config": {"metadata_server_state": "member"}, "worker_config": {"worker_state": "active"}, "binary_version": "RELEASE"}}]]}`, "RELEASE", release, 1)}
+"metadata_server_config": {"metadata_server_state": "member"}, "worker_config": {"worker_state": "active"}, "binary_version": "RELEASE"}}]]}`, "RELEASE", release, 1),
+		"bifrost_config.json": oneLog}
 }
+
+// oneLog is log metadata with one segment, on N1.
+const oneLog = `{"version": 2, "logs": [[0, {"chain": [[1, {"index": 0, "kind": "replicated",
+"params": "{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}]]}]]}`
 
 // One node was rolled back to a release that cannot read the schema registry. The other nodes still
 // work.
@@ -465,7 +470,7 @@ func TestEvaluate_RequiresKnownRunningRelease(t *testing.T) {
 	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{
 		To:   compat.Release(7, 12),
 		From: compat.Release(6, 2),
-	}); err != nil || !strings.HasPrefix(stepsText(report), "Restart all nodes with Restate 1.7.12") {
+	}); err != nil || report.From != compat.Release(6, 2) || report.Verdict != VerdictUnknown {
 		t.Errorf("%v, %+v", err, report)
 	}
 	files[".cluster-marker"] = `{"cluster_name":"c","max_version":"1.6.2","current_version":"1.6.2"}`
@@ -583,6 +588,7 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 
 func TestUpgrade_MergesSimilarProblemsIntoOneBlocker(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
+	delete(files, "bifrost_config.json") // it has a log for only one of the partitions
 	files["partition_table.json"] = `{"version":1,"num_partitions":3,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":9}}],
 [1,{"log_id":1,"key_range":{"start":8,"end":20}}],[2,{"log_id":2,"key_range":{"start":19,"end":18446744073709551615}}]]}`
 	report := mustEvaluate(t, files, "1.8", "")

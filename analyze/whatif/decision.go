@@ -3,6 +3,7 @@ package whatif
 import (
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
@@ -48,7 +49,7 @@ const (
 	RestartForbidden Obstacle = "restart-forbidden" // a finding or a step forbids the restart
 	// UnknownAvailability means that the capture does not show whether the cluster stays available.
 	UnknownAvailability Obstacle = "unknown-availability"
-	// LostEvidence means that a request of the capture failed, or that a file is damaged.
+	// LostEvidence means that a request of the capture failed, or that analyze.WhyUnchecked objects.
 	LostEvidence Obstacle = "lost-evidence"
 )
 
@@ -75,7 +76,7 @@ func Decide(before, after *health.Status, forbidden bool) Decision {
 		return Decision{No, RestartForbidden}
 	case after.Service == health.ServiceUnknown || before.PartitionsUnobserved && before.Inconclusive:
 		return Decision{Unknown, UnknownAvailability}
-	case lacksEvidence(before) || lacksEvidence(after) || before.Evidence().Snapshot.HasDamagedFiles():
+	case lacksEvidence(before) || lacksEvidence(after) || analyze.WhyUnchecked(before.Evidence().Snapshot) != nil:
 		return Decision{Unknown, LostEvidence}
 	}
 	return Decision{Answer: Yes}

@@ -10,7 +10,6 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -95,12 +94,11 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 		}))
 		slices.Sort(ids)
 	}
-	return evaluateRemovals(version, s, ids, all), nil
+	return newRemovalChecker(s, ids).evaluateRemovals(version, ids, all), nil
 }
 
-// evaluateRemovals returns the report on the nodes ids. If all is set, they are all nodes, and are
-// not meant to be removed together.
-func evaluateRemovals(version string, s *snapshots.Snapshot, ids []cluster.NodeID, all bool) *RemovalReport {
+// newRemovalChecker returns a checker for the nodes ids of the capture s.
+func newRemovalChecker(s *snapshots.Snapshot, ids []cluster.NodeID) *removalChecker {
 	r := &removalChecker{
 		snapshot:   s,
 		status:     remediation.Diagnose(s),
@@ -111,6 +109,13 @@ func evaluateRemovals(version string, s *snapshots.Snapshot, ids []cluster.NodeI
 	r.data = newPartitionData(&r.status.Status)
 	r.recordMissingEvidence()
 	r.recordMissingDataEvidence(ids)
+	return r
+}
+
+// evaluateRemovals returns the report on the nodes ids. If all is set, they are all nodes, and are
+// not meant to be removed together.
+func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, all bool) *RemovalReport {
+	s := r.snapshot
 	if all && len(ids) > maxSimulatedRemovals {
 		r.undecided.Add("capacity", fmt.Sprintf("the cluster has more than %d nodes. Name the nodes to remove, to check whether enough "+
 			"nodes would remain", maxSimulatedRemovals))
@@ -158,14 +163,10 @@ func (r *removalChecker) recordMissingEvidence() {
 		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
 	}
-	switch {
-	case s.Logs == nil:
+	if unchecked := analyze.WhyUnchecked(s); s.Logs == nil { // pasted tables do not suffice for a removal
 		r.undecided.Add("nodesets", "the capture does not show which nodesets reference a node", documents.BifrostConfig)
-	case !s.IsFullyCaptured(documents.BifrostConfig):
-		r.undecided.Add("nodesets", "some logs could not be read", documents.BifrostConfig)
-	case r.references.UndecodableSegments > 0:
-		r.undecided.Add("nodesets", "the nodeset of "+wording.Count(r.references.UndecodableSegments, "segment")+
-			" cannot be decoded", documents.BifrostConfig)
+	} else if unchecked != nil {
+		r.undecided.Add("input", unchecked.Reason)
 	}
 	if !s.IsFullyCaptured(documents.EpochMetadata) {
 		r.undecided.Add("replica sets",
@@ -197,12 +198,8 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 		removal.Verdict = RemovalUndecided // an unreadable entry may be a node or a tombstone
 	case !registered && r.isStillNeeded(id):
 		removal.Verdict = RemovedTooEarly
-	case len(blockers) > 0:
-		removal.Verdict = RemovalBlocked
-	case len(r.undecided) > 0:
-		removal.Verdict = RemovalUndecided
 	default:
-		removal.Verdict = RemovalSafe
+		removal.Verdict = r.verdictFor(blockers)
 	}
 	switch removal.Steps = []remediation.Step{}; {
 	case node != nil && node.Unreadable:
@@ -214,6 +211,17 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 		removal.Steps = r.planRemoval([]*NodeRemoval{&removal}, nil)
 	}
 	return removal
+}
+
+// verdictFor returns the verdict on a change that has the given blockers.
+func (r *removalChecker) verdictFor(blockers []Blocker) RemovalVerdict {
+	switch {
+	case len(blockers) > 0:
+		return RemovalBlocked
+	case len(r.undecided) > 0:
+		return RemovalUndecided
+	}
+	return RemovalSafe
 }
 
 // isStillNeeded reports whether the cluster depends on a node that is not registered. That includes

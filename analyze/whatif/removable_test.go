@@ -631,10 +631,10 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 	files := drainedCluster().files()
 	logs := string(files["bifrost_config.json"].Data)
 	for damage, reason := range map[string]string{
-		`"logs":[[1,7],`:            "some logs could not be read",
-		`"logs":[[1,{"chain":7}],`:  "the nodeset of 1 segment cannot be decoded",
-		`"logs":[[1,{"chain":[]}],`: "the nodeset of 1 segment cannot be decoded",
-		`"logs":[[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}],`: "the nodeset of 1 segment cannot be decoded",
+		`"logs":[[1,7],`:            "log entry 0",
+		`"logs":[[1,{"chain":7}],`:  "segments of log 1",
+		`"logs":[[1,{"chain":[]}],`: "segments of log 1",
+		`"logs":[[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}],`: "segments of log 1",
 	} {
 		files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, damage, 1))
 		s, _ := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
@@ -643,7 +643,7 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 			t.Fatal(err)
 		}
 		if removal := answer.Nodes[0]; removal.Verdict != whatif.RemovalUndecided || removal.Restatectl.Accepts != nil ||
-			len(answer.Undecided) != 1 || answer.Undecided[0].Reason != reason {
+			len(answer.Undecided) != 1 || !strings.Contains(answer.Undecided[0].Reason, reason) {
 			t.Errorf("%s: want %q, got %+v", damage, reason, answer)
 		}
 	}

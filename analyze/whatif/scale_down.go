@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
@@ -24,14 +23,43 @@ type ManifestMatch struct {
 	// Unrelated are named like none of the manifest's StatefulSets. They are deployed by other
 	// means, or their StatefulSet was deleted.
 	Unrelated []cluster.NodeID `json:"unrelated"`
+	// LostRoles lists the started nodes that have a role which the manifest does not give them.
+	LostRoles []RoleLoss `json:"lost_roles,omitempty"`
+	// UnknownRoles are the started nodes whose roles the manifest does not show.
+	UnknownRoles []cluster.NodeID `json:"unknown_roles,omitempty"`
 	// Unknown says why the manifest cannot be matched, and is empty if it can.
 	Unknown string `json:"unknown,omitempty"`
 }
 
+// A RoleLoss is the verdict on restarting a node without some of its roles.
+type RoleLoss struct {
+	Node  cluster.NodeID `json:"node"`
+	Roles []cluster.Role `json:"roles"`
+	// Verdict is RemovalSafe, RemovalBlocked or RemovalUndecided.
+	Verdict RemovalVerdict `json:"verdict"`
+	// Blockers are those blockers of the node's removal that concern Roles.
+	Blockers []Blocker `json:"blockers"`
+}
+
+// blockersByRole lists the blockers that show that the cluster depends on a role of a node. Measured
+// with Restate 1.8.1: a voter that restarts without the metadata-server role stays a voter, so the
+// store lost its quorum after two of three restarts.
+var blockersByRole = map[cluster.Role][]BlockerKind{
+	cluster.RoleMetadataServer: {BlockedByMetadataMembership},
+	cluster.RoleLogServer: {
+		BlockedByStorageState, BlockedByOpenNodeset, BlockedBySealedNodeset, BlockedByTrimmedNodeset, BlockedByLogCapacity,
+	},
+	cluster.RoleWorker: {
+		BlockedByMissingSnapshot, BlockedByInactiveReplica, BlockedByWorkerState, BlockedByReplicaSet, BlockedByNextReplicaSet,
+		BlockedByLeaderPin, BlockedByLeadershipFreeze, BlockedByLocalLoglet, BlockedByPartitionCapacity,
+	},
+}
+
 // NewScaleDownReport evaluates the removal of the registered nodes of s that a compose file, a
-// Kubernetes manifest or Helm values no longer start. manifest is that file, read as a capture. The
-// report has no nodes if none is dropped, or if that is unknown. It returns analyze.ErrNoNodes if
-// the nodes configuration is missing or incomplete.
+// Kubernetes manifest or Helm values no longer start, and the loss of the roles that the other nodes
+// no longer get. manifest is that file, read as a capture. The report has no nodes if none is
+// dropped, or if that is unknown. It returns analyze.ErrNoNodes if the nodes configuration is missing
+// or incomplete.
 func NewScaleDownReport(version string, s, manifest *snapshots.Snapshot) (*RemovalReport, error) {
 	if _, err := analyze.ResolveNodeSelectors(s, nil); err != nil {
 		return nil, err
@@ -48,16 +76,45 @@ func NewScaleDownReport(version string, s, manifest *snapshots.Snapshot) (*Remov
 	match.Name = manifest.Name
 	match.Started, match.Dropped = analyze.OrEmpty(match.Started), analyze.OrEmpty(match.Dropped)
 	match.Unrelated = analyze.OrEmpty(match.Unrelated)
-	report := &RemovalReport{
-		Header: analyze.NewHeader(version, s), Nodes: []NodeRemoval{}, Undecided: []analyze.UndecidedPart{}, Gaps: analyze.ListGaps(s),
+	affected := slices.Clone(match.Dropped)
+	for _, loss := range match.LostRoles {
+		affected = append(affected, loss.Node)
 	}
-	if len(match.Dropped) == 0 {
-		report.Status = remediation.Diagnose(s)
-	} else {
-		report = evaluateRemovals(version, s, match.Dropped, false)
+	slices.Sort(affected)
+	r := newRemovalChecker(s, affected)
+	r.evaluateRoleLosses(&match)
+	report := r.evaluateRemovals(version, match.Dropped, false)
+	if len(affected) == 0 && analyze.WhyUnchecked(s) == nil { // no verdict needs further evidence
+		report.Undecided = []analyze.UndecidedPart{}
 	}
 	report.Manifest = &match
 	return report, nil
+}
+
+// evaluateRoleLosses fills in the verdict and the blockers of each of match.LostRoles.
+func (r *removalChecker) evaluateRoleLosses(match *ManifestMatch) {
+	holders := make(map[cluster.Role]int) // after the change
+	for _, id := range slices.Concat(match.Started, match.Unrelated) {
+		for _, role := range r.snapshot.Nodes.Get(id).Roles {
+			holders[role]++
+		}
+	}
+	for _, loss := range match.LostRoles {
+		for _, role := range loss.Roles {
+			holders[role]--
+		}
+	}
+	for i := range match.LostRoles {
+		loss := &match.LostRoles[i]
+		b := slices.DeleteFunc(r.collectBlockers(r.snapshot.Nodes.Get(loss.Node), r.references.Lookup(loss.Node), true), func(b Blocker) bool {
+			return !slices.ContainsFunc(loss.Roles, func(role cluster.Role) bool { return slices.Contains(blockersByRole[role], b.Kind) })
+		})
+		for _, role := range loss.Roles {
+			// a cluster with an external metadata store needs no metadata server
+			b.addIf(holders[role] == 0 && role != cluster.RoleMetadataServer, BlockedByLastOfRole, "no registered node keeps the role "+string(role))
+		}
+		loss.Verdict, loss.Blockers = r.verdictFor(b), analyze.OrEmpty(b)
+	}
 }
 
 // A workload is a container definition, with the names of its nodes.
@@ -77,13 +134,14 @@ func matchManifest(s *snapshots.Snapshot, servers []*serverconfig.Server) (match
 	coversAll := slices.ContainsFunc(workloads, func(w workload) bool { return !w.names.IsNumbered })
 	matchesAny := false
 	for _, node := range s.Nodes.Registered(func(*snapshots.Node) bool { return true }) {
-		isOwned, isStarted, err := matchNode(node, workloads)
-		switch matchesAny = matchesAny || isOwned; {
+		owner, isStarted, err := matchNode(node, workloads)
+		switch matchesAny = matchesAny || owner != nil; {
 		case err != nil:
 			return match, err
 		case isStarted:
 			match.Started = append(match.Started, node.ID)
-		case isOwned || coversAll:
+			match.compareRoles(node, owner)
+		case owner != nil || coversAll:
 			match.Dropped = append(match.Dropped, node.ID)
 		default:
 			match.Unrelated = append(match.Unrelated, node.ID)
@@ -93,6 +151,19 @@ func matchManifest(s *snapshots.Snapshot, servers []*serverconfig.Server) (match
 		return match, errors.New("no registered node has a name that the manifest would give it")
 	}
 	return match, nil
+}
+
+// compareRoles records the roles of node that server, which starts the node, does not give it.
+func (m *ManifestMatch) compareRoles(node *snapshots.Node, server *serverconfig.Server) {
+	roles, ok := server.Roles()
+	lost := slices.DeleteFunc(slices.Clone(cluster.Roles), func(role cluster.Role) bool {
+		return !node.HasRole(role) || slices.Contains(roles, role)
+	})
+	if !ok {
+		m.UnknownRoles = append(m.UnknownRoles, node.ID)
+	} else if len(lost) > 0 {
+		m.LostRoles = append(m.LostRoles, RoleLoss{Node: node.ID, Roles: lost})
+	}
 }
 
 // workloadsOf returns the workloads among servers that do not belong to a cluster with another name.
@@ -113,21 +184,21 @@ func workloadsOf(clusterName text.Untrusted, servers []*serverconfig.Server) (wo
 	return workloads, nil
 }
 
-// matchNode reports whether node is named like the nodes of a workload, and whether that workload
-// starts it. It returns an error if the manifest is ambiguous, or describes another cluster.
-func matchNode(node *snapshots.Node, workloads []workload) (isOwned, isStarted bool, err error) {
+// matchNode returns the server of the workload whose nodes are named like node, or nil, and whether
+// it starts node. It returns an error if the manifest is ambiguous, or describes another cluster.
+func matchNode(node *snapshots.Node, workloads []workload) (owner *serverconfig.Server, isStarted bool, err error) {
 	for _, w := range workloads {
 		owns, starts := w.names.Match(string(node.Name))
 		forcedID, _ := w.Get("force-node-id").(int64)
 		switch {
 		case !owns:
-		case isOwned && starts != isStarted:
-			return false, false, fmt.Errorf("several workloads have a node named %s, and only some start it", node.Name)
+		case owner != nil && starts != isStarted:
+			return nil, false, fmt.Errorf("several workloads have a node named %s, and only some start it", node.Name)
 		case forcedID != 0 && forcedID != int64(node.ID):
-			return false, false, fmt.Errorf("%s is registered as %v, but has force-node-id %d", node.Name, node.ID, forcedID)
+			return nil, false, fmt.Errorf("%s is registered as %v, but has force-node-id %d", node.Name, node.ID, forcedID)
 		default:
-			isOwned, isStarted = true, starts
+			owner, isStarted = w.Server, starts
 		}
 	}
-	return isOwned, isStarted, nil
+	return owner, isStarted, nil
 }

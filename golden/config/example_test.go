@@ -23,7 +23,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	rule := []*lint.Rule{rules.Find("nodeset-removed-node")}
-	for _, today := range []string{"2027-01-31", "2027-02-01"} {
+	for _, today := range []string{"2099-01-31", "2099-02-01"} {
 		result := analyze.Check(snapshot, rule, analyze.Options{Settings: file.RuleSettings()})
 		account := config.NewSuppressor(file, today)
 		account.Apply(result)
@@ -35,7 +35,7 @@ func Example() {
 		}
 	}
 	// Output:
-	// 2027-01-31 1 suppressed
-	// 2027-02-01 0 suppressed
-	// example.yaml:8: the suppression of * for N4 expired on 2027-01-31, so 1 finding is no longer suppressed
+	// 2099-01-31 1 suppressed
+	// 2099-02-01 0 suppressed
+	// example.yaml:8: the suppression of * for N4 expired on 2099-01-31, so 1 finding is no longer suppressed
 }

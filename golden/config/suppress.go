@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -17,7 +16,6 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/text"
 )
 
 // Matches reports whether the suppression covers a finding with this rule id and entity in the
@@ -79,20 +77,9 @@ type trackedSuppression struct {
 	captureChecked, inconclusive bool
 }
 
-// Today returns the current UTC date, as YYYY-MM-DD, for NewSuppressor. As in reproducible builds,
-// the environment variable SOURCE_DATE_EPOCH, as returned by getenv, overrides the system clock. It
-// is an error if the variable is set to anything but a number of seconds.
-func Today(getenv func(string) string) (string, error) {
-	now := time.Now()
-	content := strings.TrimSpace(getenv("SOURCE_DATE_EPOCH"))
-	// 37 bits keep the year at four digits
-	if seconds, err := strconv.ParseUint(content, 10, 37); err == nil {
-		now = time.Unix(int64(seconds), 0)
-	} else if content != "" {
-		return "", fmt.Errorf("SOURCE_DATE_EPOCH: %q is not a number of seconds since 1970", text.Untrusted(content))
-	}
-	return now.UTC().Format(time.DateOnly), nil
-}
+// Today returns the current UTC date, as YYYY-MM-DD, for NewSuppressor. It ignores
+// SOURCE_DATE_EPOCH: a Nix shell sets that variable to 1980, which would revive expired suppressions.
+func Today() string { return time.Now().UTC().Format(time.DateOnly) }
 
 // NewSuppressor returns a Suppressor for file. Entries whose expiry date is before today
 // (YYYY-MM-DD) suppress nothing.

@@ -9,7 +9,6 @@ package goldentest
 
 import (
 	"cmp"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -54,7 +53,7 @@ func Run(t *testing.T, paths ...string) {
 // Run checks the captures at paths and compares each report with its golden file, in a subtest
 // named after the capture. paths are as on the command line: "captures/..." means every capture
 // below that directory. The test also fails for a golden file whose capture has vanished from such
-// a directory.
+// a directory, and for a capture that is unreadable or a failed export.
 //
 // With -update, Run instead writes the golden files, new errors included, and deletes those whose
 // captures have vanished. It refuses to do so in CI (see golden.IsCI).
@@ -89,18 +88,22 @@ func (o Options) Run(t *testing.T, paths ...string) {
 			switch current := c.reports[i]; {
 			case current == nil:
 				t.Fatal(format.Sanitize(verdict.Problem))
+			case verdict.Unchecked != nil:
+				t.Fatal("not checked: " + format.Sanitize(verdict.Unchecked.Reason))
 			case update:
 				if err := c.store.Write(current); err != nil {
 					t.Fatal(err)
 				}
-				// an older dated golden is no longer the baseline
-				verdict.Golden = golden.RelativePath(current.Capture)
 			default:
 				c.assertMatches(t, verdict)
 			}
 		})
 	}
-	for _, name := range c.store.Orphans(paths, captures, verdicts) {
+	orphans, superseded := c.store.Orphans(paths, captures, verdicts)
+	if update {
+		orphans = append(orphans, superseded...)
+	}
+	for _, name := range orphans {
 		if !update {
 			t.Errorf("%s: the capture of this golden file no longer exists; to delete the file, run: go test -update", c.store.Path(name))
 		} else if err := c.store.Remove(name); err != nil {
@@ -116,7 +119,6 @@ type comparer struct {
 	Options
 	store      golden.Store
 	redactions golden.Redactions
-	today      string
 	plans      map[string]*plan // keyed by the path of the configuration file; "" for none
 	// reports holds the redacted report of each capture passed to compareAll, or nil for a capture
 	// that could not be checked.
@@ -134,10 +136,9 @@ func newComparer(o Options) (*comparer, error) {
 		return nil, err
 	}
 	c := &comparer{Options: o, store: golden.Store{Dir: cmp.Or(o.Dir, golden.DefaultDir)}, plans: make(map[string]*plan)}
-	var errRedactions, errToday error
-	c.redactions, errRedactions = c.store.ReadRedactions()
-	c.today, errToday = config.Today(os.Getenv)
-	return c, errors.Join(errRedactions, errToday)
+	var err error
+	c.redactions, err = c.store.ReadRedactions()
+	return c, err
 }
 
 var customRuleIDPattern = regexp.MustCompile(`^` + config.CustomRulePrefix + `[a-z0-9]+(-[a-z0-9]+)*$`)
@@ -175,7 +176,7 @@ func (c *comparer) planFor(capture load.Capture) (_ *plan, err error) {
 				return nil, err
 			}
 		}
-		c.plans[path] = &plan{file, config.NewSuppressor(file, c.today)}
+		c.plans[path] = &plan{file, config.NewSuppressor(file, config.Today())}
 	}
 	return c.plans[path], nil
 }

@@ -59,7 +59,7 @@ func runConfigShow(c *invocation) error {
 	} else if _, err := c.findArgumentCaptures(); err != nil {
 		return err
 	}
-	configurations, today, err := c.resolveConfigs(c.inputs)
+	configurations, err := c.resolveConfigs(c.inputs)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func runConfigShow(c *invocation) error {
 	}
 	all := []*config.EffectiveConfig{}
 	for i, cfg := range configurations {
-		e := config.NewEffectiveConfig(cfg.file, cfg.profile, from, today, c.Bool("all"))
+		e := config.NewEffectiveConfig(cfg.file, cfg.profile, from, config.Today(), c.Bool("all"))
 		e.Origin = cfg.origin
 		if k := slices.IndexFunc(all, func(other *config.EffectiveConfig) bool {
 			return other.File == e.File && other.Origin == e.Origin

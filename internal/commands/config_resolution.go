@@ -34,14 +34,14 @@ type resolvedConfig struct {
 	bundledWithCapture bool
 }
 
-// resolveConfigs returns the configuration of each capture, in order, and the current date for
-// expiring suppressions. Captures that use the same file share one *config.File.
-func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedConfig, today string, err error) {
+// resolveConfigs returns the configuration of each capture, in order. Captures that use the same
+// file share one *config.File.
+func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedConfig, err error) {
 	explicitPath := c.String("config")
 	if c.IsSet("config") && c.Bool("no-config") {
-		return nil, "", usageErrorf("--config and --no-config cannot be combined")
+		return nil, usageErrorf("--config and --no-config cannot be combined")
 	} else if c.IsSet("config") && explicitPath == "" {
-		return nil, "", usageErrorf("--config: the file name is empty")
+		return nil, usageErrorf("--config: the file name is empty")
 	}
 	var errs *multierror.Error
 	files := map[string]*config.File{"": {}} // nil for an invalid file
@@ -66,10 +66,7 @@ func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedCon
 			path == filepath.Join(capture.Path, config.FileName)
 		all = append(all, &resolvedConfig{files[path], profile, origin, bundled})
 	}
-	if today, err = config.Today(c.Getenv); err != nil {
-		errs = multierror.Append(errs, usageErrorf("%v", err))
-	}
-	return all, today, errs.ErrorOrNil()
+	return all, errs.ErrorOrNil()
 }
 
 // findConfigFile returns the path of the configuration file for a capture, or "" if there is none,

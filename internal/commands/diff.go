@@ -1,6 +1,9 @@
 package commands
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze"
@@ -29,6 +32,7 @@ func runDiff(c *invocation) error {
 	d := statediff.NewDiff(Version, before, after)
 	c.reportIOError(d.ResolvePositions())
 	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
+	c.raiseExitCode(uncheckedExitCode(d.Unchecked))
 	return c.writeAnswer(format.Diff(d))
 }
 
@@ -39,9 +43,15 @@ func checkDiffInput(c *invocation, argument string) (*analyze.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.HasOnlySettings() {
+		return nil, fmt.Errorf("%s: diff compares captures of a cluster, and cannot judge a change of configuration files", s.Name)
+	}
 	checker, err := c.newCaptureChecker(c.inputs[len(c.inputs)-1:], cluster.Release{})
 	if err != nil {
 		return nil, err
 	}
-	return checker.check(s), nil
+	result := checker.check(s)
+	c.reportUnchecked(string(s.Name), result.Coverage.Unchecked)
+	c.raiseExitCodeIf(slices.ContainsFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }), exitCrashed)
+	return result, nil
 }

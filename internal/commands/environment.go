@@ -107,6 +107,17 @@ func worstExitCode(codes ...exitCode) exitCode {
 	return exitOK
 }
 
+// uncheckedExitCode returns the exit code that a result of analyze.WhyUnchecked demands.
+func uncheckedExitCode(unchecked *analyze.Unchecked) exitCode {
+	switch {
+	case unchecked == nil:
+		return exitOK
+	case unchecked.Cause == analyze.UnreadableInput:
+		return exitUnreadable
+	}
+	return exitUnknown
+}
+
 // An exitError ends a command with an exit code and a message for standard error. The message is
 // empty if the error has already been printed.
 type exitError struct {

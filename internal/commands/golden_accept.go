@@ -44,8 +44,8 @@ func runGoldenAccept(run *goldenRun) error {
 	}
 	var unaccepted []*golden.Verdict
 	for _, verdict := range run.verdicts {
-		if verdict.Difference == nil {
-			run.reportVerdict(verdict)
+		if !verdict.CanAccept() {
+			run.reportRefusal(verdict)
 		} else if rest := acceptReport(run, verdict, keys); rest != nil {
 			unaccepted = append(unaccepted, rest)
 		}
@@ -54,6 +54,7 @@ func runGoldenAccept(run *goldenRun) error {
 		command := suggestedGoldenCommand(run, acceptCommandFor(unaccepted...), "pending")
 		run.printError("to accept all remaining differences, run: %s", command)
 	}
+	run.pinBaselines()
 	pruneOrphans(run)
 	return nil
 }
@@ -81,7 +82,7 @@ func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golde
 	if !rest.HasChanges() {
 		return nil
 	}
-	run.raiseExitCodeIf(slices.ContainsFunc(verdict.Findings, func(c statediff.FindingChange) bool {
+	run.raiseExitCodeIf(len(keys) == 0 && rest.IsDiscontinuous() || slices.ContainsFunc(verdict.Findings, func(c statediff.FindingChange) bool {
 		return verdict.IsNewError(c) && !isAccepted(c.Key())
 	}), exitFindings)
 	run.printError("%s: left unaccepted: %s", name, describeUnaccepted(rest.Difference))
@@ -92,7 +93,7 @@ func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golde
 // cluster changes (--key cluster), 2 changed findings (--key node-dead)".
 func describeUnaccepted(d *golden.Difference) string {
 	var parts []string
-	if d.IdentityWarning != "" || len(d.Events)+len(d.NoLongerCaptured) > 0 {
+	if len(d.Events)+len(d.NoLongerCaptured) > 0 {
 		parts = append(parts, "the cluster changes (--key "+golden.ClusterKey+")")
 	}
 	countByRule := make(map[string]int)
@@ -105,14 +106,15 @@ func describeUnaccepted(d *golden.Difference) string {
 	return strings.Join(parts, ", ")
 }
 
-// pruneOrphans deletes the orphaned goldens if --prune is set, and reports them otherwise.
+// pruneOrphans deletes the orphaned and superseded goldens if --prune is set. Otherwise it reports
+// the orphaned ones.
 func pruneOrphans(run *goldenRun) {
-	orphaned := run.orphanedGoldens()
+	orphaned, superseded := run.orphanedGoldens()
 	if !run.Bool("prune") {
 		run.reportOrphans(orphaned)
 		return
 	}
-	for _, name := range orphaned {
+	for _, name := range slices.Concat(orphaned, superseded) {
 		_, err := run.store.Read(name) // a file that is not a golden is kept
 		if err == nil {
 			err = run.store.Remove(name)

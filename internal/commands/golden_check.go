@@ -34,19 +34,18 @@ func runGoldenCheck(run *goldenRun) error {
 		} else if v.State != golden.Matching && v.Difference != nil {
 			entry.Problem, entry.Difference = v.Summary(), v.Difference.Difference
 			differing = append(differing, v)
-			if run.pending != nil {
+			if run.pending != nil && v.CanAccept() {
 				run.reportIOError(run.pending.Write(v.Current))
 			}
 		}
 		listed = append(listed, entry)
 	}
-	orphaned := run.orphanedGoldens()
+	orphaned, _ := run.orphanedGoldens()
 	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
 	for _, name := range orphaned {
 		listed = append(listed, format.GoldenResult{Capture: name, Problem: orphanProblem})
 	}
-	counts := golden.CountVerdicts(run.verdicts)
-	summary := counts.String()
+	summary := golden.CountVerdicts(run.verdicts).String()
 	if len(orphaned) > 0 {
 		summary += "; " + wording.CountWithVerb(len(orphaned), "golden file", "has no capture", "have no capture")
 	}
@@ -64,32 +63,45 @@ func runGoldenCheck(run *goldenRun) error {
 	}
 	// no hints if the only output is JSON
 	if len(run.outputs) > 1 || run.outputs[0].format.Name != "json" {
-		printNextSteps(run, counts, differing, orphaned)
+		printNextSteps(run, differing, orphaned)
 	}
 	return nil
 }
 
 // printNextSteps lists orphaned goldens on standard error, and suggests the command that resolves
 // the remaining mismatches.
-func printNextSteps(run *goldenRun, counts golden.VerdictCounts, differing []*golden.Verdict, orphaned []string) {
+func printNextSteps(run *goldenRun, differing []*golden.Verdict, orphaned []string) {
 	run.reportOrphans(orphaned)
-	outdated := slices.DeleteFunc(slices.Clone(run.verdicts), func(v *golden.Verdict) bool {
-		return v.Difference == nil || len(v.AddedFacts) == 0
-	})
+	differing = slices.DeleteFunc(differing, func(v *golden.Verdict) bool { return !v.CanAccept() })
+	var incomplete []*golden.Verdict
+	for _, v := range run.verdicts {
+		switch {
+		case v.State != golden.Matching:
+		case v.Outdated != "":
+			run.printError("%s: the golden file is out of date (%s). To update it, run: %s",
+				displayName(v.Capture), v.Outdated, suggestedGoldenCommand(run, "accept"))
+		case len(v.AddedFacts) > 0:
+			incomplete = append(incomplete, v)
+		}
+	}
 	switch {
-	case counts[golden.Different] > 0:
+	case golden.CountVerdicts(differing)[golden.Different] > 0:
+		flags := []string{"pending", "only"}
+		if slices.ContainsFunc(differing, (*golden.Verdict).IsDiscontinuous) {
+			flags = []string{"pending"} // --only would accept a part of another cluster
+		}
 		// golden review needs standard input for its prompts
 		if run.pending != nil || countStdinArguments(run.Args().Slice()) == 0 {
-			run.printError("to review the differences, run: %s", suggestedGoldenCommand(run, "review", "pending", "only"))
+			run.printError("to review the differences, run: %s", suggestedGoldenCommand(run, "review", flags...))
 		}
-		run.printError("to accept all differences, run: %s", suggestedGoldenCommand(run, acceptCommandFor(differing...), "pending", "only"))
+		run.printError("to accept all differences, run: %s", suggestedGoldenCommand(run, acceptCommandFor(differing...), flags...))
 	// also covers goldens with merge conflict markers
-	case counts[golden.Missing]+len(differing) > 0:
+	case golden.CountVerdicts(run.verdicts)[golden.Missing]+len(differing) > 0:
 		run.printError("to accept the current reports, run: %s", suggestedGoldenCommand(run, "accept", "pending"))
-	case len(outdated) > 0:
+	case len(incomplete) > 0:
 		run.printError("%s facts that are now reported, such as %q. To add the facts, run: %s",
-			wording.CountWithVerb(len(outdated), "golden file", "lacks", "lack"),
-			format.Sanitize(outdated[len(outdated)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
+			wording.CountWithVerb(len(incomplete), "golden file", "lacks", "lack"),
+			format.Sanitize(incomplete[len(incomplete)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
 	}
 }
 

@@ -33,8 +33,8 @@ func runGoldenReview(run *goldenRun) error {
 		acceptedRules: make(map[string]bool),
 	}
 	for _, verdict := range run.verdicts {
-		if verdict.Difference == nil {
-			run.reportVerdict(verdict)
+		if !verdict.CanAccept() {
+			run.reportRefusal(verdict)
 			continue
 		}
 		questions := reviewQuestions(verdict)
@@ -48,12 +48,13 @@ func runGoldenReview(run *goldenRun) error {
 		if len(questions) == 0 {
 			text = displayName(verdict.Capture) + ": no differences to review\n"
 		}
-		run.raiseExitCodeIf(len(accepted) < len(questions), exitFindings)
+		run.raiseExitCodeIf(len(accepted) < len(questions) || verdict.IsDiscontinuous() && !accepted[golden.ClusterKey], exitFindings)
 		if len(accepted) > 0 {
 			text += run.updateGolden(verdict, verdict.Accept(func(key string) bool { return accepted[key] }))
 		}
 		run.print(text)
 	}
+	run.pinBaselines()
 	return nil
 }
 

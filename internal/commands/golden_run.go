@@ -148,8 +148,9 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		return err
 	}
 	type comparison struct {
-		verdict *golden.Verdict
-		crash   *analyze.Outcome // set instead of verdict if a rule panicked
+		verdict   *golden.Verdict
+		unchecked *analyze.Unchecked
+		crash     *analyze.Outcome // set instead of verdict if a rule panicked
 	}
 	var errs *multierror.Error
 	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *snapshots.Snapshot) (comparison, error) {
@@ -161,9 +162,9 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		current.Source = golden.SourceOf(capture)
 		verdict := run.compareWithGolden(current)
 		if verdict.Difference == nil {
-			return comparison{verdict: verdict}, nil
+			return comparison{verdict: verdict, unchecked: current.Unchecked}, nil
 		}
-		return comparison{verdict: verdict}, verdict.ResolvePositions()
+		return comparison{verdict: verdict, unchecked: current.Unchecked}, verdict.ResolvePositions()
 	}) {
 		verdict, crash := outcome.value.verdict, outcome.value.crash
 		switch {
@@ -180,6 +181,8 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 			// nothing to write; release the memory for large fleets
 			verdict.Accepted, verdict.Current = nil, nil
 		}
+		run.reportUnchecked(capture.Name, outcome.value.unchecked)
+		run.raiseExitCode(uncheckedExitCode(verdict.Unchecked))
 		run.verdicts = append(run.verdicts, verdict)
 	}
 	if err := errs.ErrorOrNil(); err != nil {
@@ -196,11 +199,11 @@ func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Verdict 
 	return run.baselines.CompareRedacted(current, run.redactions, golden.ChangeFilter(run.String("only")))
 }
 
-// orphanedGoldens returns the names of the goldens whose captures have vanished from a directory
-// that was given as DIR/.... It returns nil unless every argument was searched without errors.
-func (run *goldenRun) orphanedGoldens() []string {
+// orphanedGoldens returns the result of golden.Store.Orphans, or nothing unless every argument was
+// searched without errors.
+func (run *goldenRun) orphanedGoldens() (orphans, superseded []string) {
 	if !run.allCapturesFound {
-		return nil
+		return nil, nil
 	}
 	return run.store.Orphans(run.Args().Slice(), run.inputs, run.verdicts)
 }
@@ -221,11 +224,20 @@ const orphanProblem = "the capture of this golden file no longer exists"
 // reportVerdict raises the exit code if a checked capture does not match its golden, and prints an
 // error if the golden is missing or unreadable.
 func (run *goldenRun) reportVerdict(verdict *golden.Verdict) {
-	run.raiseExitCodeIf(!run.fromPending && verdict.State != golden.Matching, exitFindings)
+	run.raiseExitCodeIf(!run.fromPending && (verdict.State == golden.Different || verdict.State == golden.Missing), exitFindings)
 	if !run.fromPending && verdict.State == golden.Missing {
 		run.printError("%s: no golden file %s", displayName(verdict.Capture), displayName(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {
 		run.reportIOError(verdict.ReadErr)
+	}
+}
+
+// reportRefusal reports a verdict whose report cannot be accepted.
+func (run *goldenRun) reportRefusal(verdict *golden.Verdict) {
+	if verdict.Unchecked == nil {
+		run.reportVerdict(verdict)
+	} else {
+		run.printError("%s: not accepted; no golden file was written", displayName(verdict.Capture))
 	}
 }
 
@@ -251,12 +263,26 @@ func (run *goldenRun) updateGolden(verdict *golden.Verdict, next *golden.Golden)
 			run.reportIOError(err)
 			return ""
 		}
-		// an older dated golden is no longer the baseline
-		verdict.Golden = golden.RelativePath(next.Capture)
 		text = "wrote " + displayName(run.store.Path(next.Capture)) + "\n"
 	}
 	if run.fromPending && !golden.Compare(next, verdict.Current).HasChanges() {
 		run.reportIOError(run.pending.Remove(verdict.Capture))
 	}
 	return text
+}
+
+// pinBaselines gives a dated capture a golden of its own if the command has changed the baseline that
+// it was compared with, by accepting an earlier capture. Otherwise it would no longer match.
+func (run *goldenRun) pinBaselines() {
+	written := run.store.WithCachedBaselines()
+	for _, v := range run.verdicts {
+		name := written.BaselineName(v.Capture)
+		if v.State != golden.Matching || name == v.Capture {
+			continue
+		}
+		baseline, err := written.Read(name)
+		if run.reportIOError(err); err == nil {
+			run.print(run.updateGolden(&golden.Verdict{Capture: v.Capture, Difference: golden.Compare(baseline, v.Current)}, v.Unchanged()))
+		}
+	}
 }

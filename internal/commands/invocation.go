@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/load"
@@ -87,6 +88,13 @@ func (c *invocation) raiseExitCode(code exitCode) { c.exitCode = worstExitCode(c
 func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
 	if condition {
 		c.raiseExitCode(code)
+	}
+}
+
+// reportUnchecked prints why the named capture was not checked. It does nothing if unchecked is nil.
+func (c *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) {
+	if unchecked != nil {
+		c.printError("%s: not checked: %s", displayName(name), format.Sanitize(unchecked.Reason))
 	}
 }
 

@@ -182,22 +182,13 @@ func runInRepository(t *testing.T, line, scratch string) string {
 	}
 	var out bytes.Buffer
 	code := commands.Run(arguments, commands.Environment{
-		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: getenvWithFixedDate,
+		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
 	})
 	text := strings.ReplaceAll(out.String(), scratch+"/", "/tmp/")
 	if echo {
 		text += string(rune('0'+code)) + "\n"
 	}
 	return text
-}
-
-// getenvWithFixedDate is a Getenv that pins the current date, so that suppressions in the guides
-// never expire.
-func getenvWithFixedDate(name string) string {
-	if name == "SOURCE_DATE_EPOCH" {
-		return "1795500000"
-	}
-	return ""
 }
 
 // The configuration file shown in the README must be the one that its console sessions use.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
@@ -96,12 +97,16 @@ func runScaleDown(c *invocation, manifestPath string, others []string) error {
 		return analysisError(s, "", err)
 	}
 	// a node that no StatefulSet names may belong to one that the change deletes
-	c.raiseExitCodeIf(answer.Manifest.Unknown != "" || len(answer.Manifest.Unrelated) > 0, exitUnknown)
+	c.raiseExitCodeIf(answer.Manifest.Unknown != "" || len(answer.Manifest.Unrelated)+len(answer.Manifest.UnknownRoles) > 0, exitUnknown)
+	for _, loss := range answer.Manifest.LostRoles {
+		c.raiseExitCodeIf(loss.Verdict == whatif.RemovalBlocked, exitFindings)
+		c.raiseExitCodeIf(loss.Verdict == whatif.RemovalUndecided, exitUnknown)
+	}
 	if len(answer.Nodes) > 0 {
 		return c.writeRemovalReport(s, answer, true)
 	}
 	// A change that removes no node may be the one that repairs the cluster, so its health is no obstacle.
-	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
+	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
 	return c.writeAnswer(format.Removable(answer, false))
 }
 
@@ -115,6 +120,6 @@ func (c *invocation) writeRemovalReport(s *snapshots.Snapshot, answer *whatif.Re
 	c.raiseExitCodeIf(answer.Status.Service == health.Outage ||
 		answer.JointRemoval != nil && len(answer.JointRemoval.Blockers) > 0, exitFindings)
 	c.raiseExitCodeIf(answer.Status.Inconclusive, exitUnknown)
-	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
+	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
 	return c.writeAnswer(format.Removable(answer, !named))
 }

@@ -20,7 +20,7 @@ func rulesCommand() commandSpec {
 func runRules(c *invocation) error {
 	profile := analyze.FindProfile(c.String("profile"))
 	if profile == nil && c.IsSet("profile") {
-		configurations, _, err := c.resolveConfigs([]load.Capture{{}})
+		configurations, err := c.resolveConfigs([]load.Capture{{}})
 		if err != nil {
 			return err
 		}

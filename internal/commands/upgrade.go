@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-multierror"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
@@ -74,7 +75,7 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	}
 	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictNoGo, exitFindings)
 	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, exitUnreadable)
-	c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
+	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
 	for _, crash := range report.CrashedRules {
 		c.raiseExitCode(exitCrashed)
 		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Sanitize(crash))

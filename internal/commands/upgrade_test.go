@@ -36,7 +36,7 @@ var upgradeChecks = []struct {
 	// 1.8.1 refused the data directory of 1.6.2.
 	{
 		command: "upgrade --to 1.8 go-from-marker/cluster-marker.json",
-		exit:    1, says: []string{`^no-go`, `cannot start on data`, `with Restate 1\.7\.14`},
+		exit:    1, says: []string{`^no-go`, `cannot start on data`, `1\.7\.3 or newer`},
 	},
 	// restate.toml sets the old default, which then applied to the node instead of each partition.
 	{command: "upgrade --to 1.8.1 limit-set-to-old-default/before", says: []string{`concurrent-invocations-limit applies`}},

@@ -3,6 +3,7 @@ package commands
 import (
 	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
@@ -44,7 +45,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	}
 	answer := func(a format.Answer, stops, undecided bool) error {
 		c.raiseExitCodeIf(stops, exitFindings)
-		c.raiseExitCodeIf(s.HasDamagedFiles(), exitUnreadable)
+		c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
 		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), exitUnknown)
 		return c.writeAnswer(a)
 	}

@@ -26,7 +26,7 @@ var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name",
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
 // only known phrases.
-var errorTextPaths = []string{"gaps/reason", "health/lost_evidence/error"}
+var errorTextPaths = []string{"gaps/reason", "coverage/unchecked/reason", "health/lost_evidence/error"}
 
 // verifySameReport returns an error unless the redacted files produce the same report as original,
 // apart from pseudonyms and positions.

@@ -78,7 +78,7 @@ func SkippedInput(source text.Untrusted, reason string) Gap {
 }
 
 // IsUnreadable reports whether input was supplied but could not be read: it is damaged, or it is
-// unsupported or incompletely copied.
+// unsupported, undecodable or incompletely copied.
 func (g Gap) IsUnreadable() bool { return g.Damaged || g.Cause.PreventsReading() }
 
 // A GapCause classifies a gap that results from a failed request, from skipped input, or from input
@@ -94,11 +94,16 @@ const (
 	Unsupported GapCause = "unsupported"
 	// NotCopied means that a store keeps some of its files in a directory that is not in the input.
 	NotCopied GapCause = "not-copied"
+	// Undecodable means that a file was read completely, but some of its log segments were not
+	// understood.
+	Undecodable GapCause = "undecodable"
 )
 
 // PreventsReading reports whether the cause keeps restate-lint from reading input that may well be
 // intact. Such input must never be treated as lost.
-func (c GapCause) PreventsReading() bool { return c == Unsupported || c == NotCopied }
+func (c GapCause) PreventsReading() bool {
+	return c == Unsupported || c == NotCopied || c == Undecodable
+}
 
 // CauseOf returns Unsupported for an error that matches errors.ErrUnsupported, and otherwise "".
 func CauseOf(err error) GapCause {

@@ -76,7 +76,7 @@ func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 				if len(log.Anomalies) > 0 {
 					t.Errorf("log %d: oddities %v", log.ID, log.Anomalies)
 				}
-				if len(log.Defects) > 0 != (strings.Contains(c.Name, "params-not-json") && log.ID == 0) {
+				if len(log.Defects) > 0 {
 					t.Errorf("log %d: defects %v", log.ID, log.Defects)
 				}
 			}

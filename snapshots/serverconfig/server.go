@@ -166,6 +166,18 @@ func (s *Server) Strings(setting string) (texts []string) {
 	return texts
 }
 
+// Roles returns the roles with which the server starts: all, unless the setting roles lists some.
+// ok is false if the setting is invalid, or may come from a source that was not read.
+func (s *Server) Roles() (roles []cluster.Role, ok bool) {
+	if !s.Has("roles") {
+		return slices.Clone(cluster.Roles), s.Container != nil && !s.Container.HasExternalSettings
+	}
+	for _, name := range s.Strings("roles") {
+		roles = append(roles, cluster.Role(name).Canonical())
+	}
+	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles")
+}
+
 // IsDisabled reports whether setting is explicitly set to false.
 func (s *Server) IsDisabled(setting string) bool { return s.Get(setting) == false }
 

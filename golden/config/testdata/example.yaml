@@ -9,4 +9,4 @@ suppressions:
     entity: N4
     reason: N4 was drained before it was removed, and its segments are being trimmed
     owner: storage team
-    expires: 2027-01-31
+    expires: 2099-01-31

@@ -17,7 +17,7 @@ type Set struct {
 
 // RealSets covers every capture of a real cluster in the repository.
 var RealSets = []Set{
-	{"metadata", []string{"snapshots/examples", "snapshots/testdata/captures", "snapshots/testdata/series/*.txtar"}},
+	{"metadata", []string{"snapshots/examples", "snapshots/testdata/captures", "snapshots/testdata/series/*.txtar", "snapshots/testdata/params-not-json"}},
 	{"live", []string{"analyze/health/testdata/captures/*.txtar", "snapshots/testdata/outage.tar.gz", "internal/commands/testdata/captures.txtar"}},
 	{"gray", []string{"analyze/health/testdata/gray/*.txtar"}},
 	{"network", []string{"analyze/health/testdata/network/*.txtar"}},
