@@ -1,4 +1,4 @@
-package commands_test
+package commands
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
@@ -25,9 +26,10 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 		t.Run(set.Name, func(t *testing.T) {
 			var facts factSheet
 			for _, capture := range set.Find(t, "../..") {
-				exit, _, _ := runCLI(t, nil, "check", "--no-config", capture.Path)
-				fmt.Fprintf(&facts, "== %s\nexit %d\n", capture.Name, exit)
-				if snapshot, err := capture.Read(); err == nil {
+				fmt.Fprintf(&facts, "== %s\n", capture.Name)
+				if snapshot, err := capture.Read(); err != nil {
+					facts.WriteString("unreadable\n")
+				} else {
 					facts.addResult(invariant.Check(t, snapshot, rules.All(), analyze.Options{}))
 				}
 				facts.WriteString("\n")
@@ -37,11 +39,19 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 	}
 }
 
+// defaultExitCode returns the code with which check exits on r, without flags or configuration.
+func defaultExitCode(r *analyze.Result) exitCode {
+	if code := (thresholds{failOn: lint.Error}).exitCodeFor(r); code != exitUnknown {
+		return code
+	}
+	return exitUnreadable // the process has one code for both
+}
+
 // A factSheet has one line for each decision about a capture.
 type factSheet struct{ strings.Builder }
 
 func (s *factSheet) addResult(r *analyze.Result) {
-	fmt.Fprintf(s, "verdict %s\n", r.Verdict.Label)
+	fmt.Fprintf(s, "exit %d\nverdict %s\n", defaultExitCode(r), r.Verdict.Label)
 	s.addStatus(&r.Health.Status)
 	s.addSteps("step ", r.Health.Steps)
 	for i := range r.Findings {

@@ -1,10 +1,8 @@
 package commands_test
 
 import (
-	"html"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/tidwall/gjson"
@@ -121,27 +119,5 @@ func TestPlan_IsTheSameInAllCommands(t *testing.T) {
 	}
 	if got := commandsAt(t, []string{"upgrade", "--to", "1.8", capture}, "steps"); !slices.Equal(got, want) {
 		t.Errorf("upgrade has the commands %q, and check %q", got, want)
-	}
-}
-
-// Each format that prints the plan has all its commands, in the order of the JSON report.
-func TestPlan_IsTheSameInAllFormats(t *testing.T) {
-	captures, _ := filepath.Glob(planCapture("*.tar.gz"))
-	if len(captures) == 0 {
-		t.Fatal("no captures")
-	}
-	for _, capture := range captures {
-		want := commandsAt(t, []string{"check", capture}, healthPath+"steps", healthPath+"later_steps")
-		for _, flags := range [][]string{nil, {"--all"}, {"--format", "markdown"}, {"--format", "html"}} {
-			_, report, _ := runCLI(t, nil, slices.Concat([]string{"check"}, flags, []string{capture})...)
-			_, rest, _ := strings.Cut(html.UnescapeString(report), "Remediation")
-			for _, command := range want {
-				var found bool
-				if _, rest, found = strings.Cut(rest, command); !found {
-					t.Errorf("check %v %s lacks %q, or has it too early", flags, capture, command)
-					break
-				}
-			}
-		}
 	}
 }

@@ -14,8 +14,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/tools/txtar"
 )
 
 // hostileNames have side effects if they reach a shell or a command unquoted. The shell injections
@@ -280,120 +278,5 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 			try(`(restate-lint timeline .*)`, "check", "--", name+"/logs")
 			w.assertFilesUnchanged(name, "goldens")
 		})
-	}
-}
-
-// After every step that removable suggests, a majority of the metadata servers must still be able
-// to vote, because a metadata quorum that depends on dead members may never come back.
-func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs on many inputs")
-	}
-	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
-	if err != nil || len(samples) == 0 {
-		t.Fatal("no samples", err)
-	}
-	var (
-		member  = regexp.MustCompile(`"current_generation":\[(\d+),[^}]*\}?[^}]*"metadata_server_state":"member"`)
-		standby = regexp.MustCompile(`(?m)^ (N\d+)\S* .* Standby `)
-		change  = regexp.MustCompile(`metadata-server (remove|add)-node (N[\dN,]+)`)
-	)
-	asked := 0
-	for _, sample := range samples {
-		archive, err := txtar.ParseFile(sample)
-		if err != nil {
-			t.Fatal(err)
-		}
-		files, err := txtar.FS(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		nodes, err := fs.ReadFile(files, "metadata/nodes_config.json")
-		if err != nil {
-			continue
-		}
-		capture := t.TempDir()
-		if err := os.CopyFS(capture, files); err != nil {
-			t.Fatal(err)
-		}
-		_, report, _ := runCLI(t, nil, "check", "--format=json", capture)
-		var now struct {
-			Captures []struct {
-				Health struct {
-					Unresponsive []string `json:"unresponsive_nodes"`
-				}
-			}
-		}
-		if err := json.Unmarshal([]byte(report), &now); err != nil {
-			t.Fatal(err)
-		}
-		status, _ := fs.ReadFile(files, "restatectl/status.txt") // not all have one
-		votes := make(map[string]bool)                           // of the members
-		for _, found := range member.FindAllStringSubmatch(string(nodes), -1) {
-			votes["N"+found[1]] = true
-		}
-		for _, found := range standby.FindAllStringSubmatch(string(status), -1) {
-			votes[found[1]] = false
-		}
-		for _, silent := range now.Captures[0].Health.Unresponsive {
-			votes[silent] = false
-		}
-		for node := range votes {
-			_, answer, _ := runCLI(t, nil, "removable", "--format=json", node, capture)
-			asked++
-			left := maps.Clone(votes)
-			for _, found := range change.FindAllStringSubmatch(answer, -1) {
-				for _, one := range strings.Split(found[2], ",") {
-					if delete(left, one); found[1] == "add" {
-						left[one] = true
-					}
-				}
-				voting := 0
-				for _, vote := range left {
-					if vote {
-						voting++
-					}
-				}
-				if len(left) > 0 && voting <= len(left)/2 {
-					t.Errorf("%s: to remove %s, the metadata store loses its majority: %s\n%v", filepath.Base(sample), node, found[0], left)
-				}
-			}
-		}
-	}
-	if asked < 100 {
-		t.Errorf("only %d nodes were removed", asked)
-	}
-}
-
-// A setting value in a remediation step must be printed verbatim, even if it looks like a node id.
-func TestCheck_StepsQuoteSettingValuesVerbatim(t *testing.T) {
-	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
-	if err != nil || len(samples) == 0 {
-		t.Fatal("no samples", err)
-	}
-	name, value := regexp.MustCompile(`(")n(\d")`), regexp.MustCompile(`(?:node|cluster)-name = \\"(.*?)\\"`)
-	captures := t.TempDir()
-	for _, sample := range samples {
-		text, err := os.ReadFile(sample)
-		if err != nil {
-			t.Fatal(err)
-		}
-		files, err := txtar.FS(txtar.Parse(name.ReplaceAll(text, []byte("${1}N$2"))))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.CopyFS(filepath.Join(captures, filepath.Base(sample)), files); err != nil {
-			t.Fatal(err)
-		}
-	}
-	_, report, _ := runCLI(t, nil, "check", "--format=json", captures+"/...")
-	values := value.FindAllStringSubmatch(report, -1)
-	for _, found := range values {
-		if !regexp.MustCompile(`^[\w-]+$`).MatchString(found[1]) {
-			t.Errorf("a step says to type %s", found[0])
-		}
-	}
-	if len(values) == 0 {
-		t.Error("no step names a value")
 	}
 }

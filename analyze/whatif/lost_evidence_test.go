@@ -1,4 +1,4 @@
-package commands
+package whatif_test
 
 import (
 	"bytes"
@@ -32,11 +32,11 @@ import (
 // For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
 // answer may become unknown, but none may turn into its opposite.
 func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
-	paths, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
+	paths, err := filepath.Glob("../health/testdata/*/*.txtar")
 	if err != nil || len(paths) < 150 {
 		t.Fatalf("found %d captures: %v", len(paths), err)
 	}
-	paths = append(paths, testcapture.ExtractAsTxtar(t, "testdata/operations/captures.tar.zst")...)
+	paths = append(paths, testcapture.ExtractAsTxtar(t, "../../internal/commands/testdata/operations/captures.tar.zst")...)
 	for i, file := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
@@ -53,10 +53,9 @@ func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 func checkNoLossReverses(t *testing.T, capture recordedCapture) {
 	s := capture.load(t)
 	whole := answersFor(s)
-	whole.exitCode = checkExitCode(s)
 	for name, damaged := range capture.withEachLoss(t, whole.status) {
-		partial := damaged.load(t)
-		if whole.status.FaultTolerance == health.ToleratesAnyNode && health.Assess(partial).FaultTolerance == health.ToleratesNone {
+		partial := answersFor(damaged.load(t))
+		if whole.status.FaultTolerance == health.ToleratesAnyNode && partial.status.FaultTolerance == health.ToleratesNone {
 			t.Errorf("%s (manifest: %t): the cluster seems to tolerate no failure", name, capture.manifest != nil)
 		}
 		for _, reversal := range whole.reversalsIn(partial) {
@@ -68,7 +67,7 @@ func checkNoLossReverses(t *testing.T, capture recordedCapture) {
 // A loss that no error records must withhold the all-clear just as a failed request does.
 func TestLostEvidence_WithoutAnError(t *testing.T) {
 	for _, hasManifest := range []bool{true, false} {
-		capture := readRecordedCapture(t, "../../analyze/health/testdata/network/cut-one-node-1-whole.txtar")
+		capture := readRecordedCapture(t, "../health/testdata/network/cut-one-node-1-whole.txtar")
 		if !hasManifest {
 			capture.manifest = nil
 		}
@@ -94,7 +93,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 
 // Only admin nodes serve queries. If the only one is dead, the metadata alone looks healthy.
 func TestLostEvidence_EveryQueryFailed(t *testing.T) {
-	capture := readRecordedCapture(t, "../../analyze/health/testdata/network/roles-whole.txtar")
+	capture := readRecordedCapture(t, "../health/testdata/network/roles-whole.txtar")
 	for i, request := range capture.requests {
 		if command := request["command"].(string); !strings.Contains(command, "metadata get") {
 			capture = capture.withRequest(i, 1, "Error: Failed to run query: no node with the admin role responded")
@@ -104,9 +103,9 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 	s := capture.load(t)
 	result := invariant.Check(t, s, rules.All(), analyze.Options{})
 	repeats := func(step remediation.Step) bool { return step.Action == remediation.RepeatRequest }
-	if checkExitCode(s) != exitUnknown || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
+	if !result.Health.Inconclusive || hasErrorFinding(result) || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
 		!slices.ContainsFunc(result.Health.Steps, repeats) {
-		t.Errorf("exit code %d: %s\n%v", checkExitCode(s), result.Verdict.Text, result.Health.Steps)
+		t.Errorf("%s\n%v", result.Verdict.Text, result.Health.Steps)
 	}
 	for id, answer := range answersFor(s).restart {
 		if answer == whatif.Yes {
@@ -117,7 +116,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 
 // A drained node is safe to remove only if the capture has all the evidence that it asked for.
 func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
-	capture := readRecordedCapture(t, "../../analyze/health/testdata/captures/faults-1.8.1-3-n2-removed.txtar")
+	capture := readRecordedCapture(t, "../health/testdata/captures/faults-1.8.1-3-n2-removed.txtar")
 	whole := answersFor(capture.load(t))
 	damaged := capture.withEachLoss(t, whole.status)["restatectl sql --json SELECT * FROM partition_state timed out"]
 	for want, c := range map[whatif.RemovalVerdict]recordedCapture{whatif.RemovalSafe: capture, whatif.RemovalUndecided: damaged} {
@@ -130,7 +129,7 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 
 // The stored metadata is the evidence for a removal, so a defect in the store leaves it unknown.
 func TestStoreDefect_LeavesRemovalUnknown(t *testing.T) {
-	capture := readRecordedCapture(t, "../../analyze/health/testdata/captures/faults-1.8.1-3-n2-removed.txtar")
+	capture := readRecordedCapture(t, "../health/testdata/captures/faults-1.8.1-3-n2-removed.txtar")
 	capture.files["metadata/partition_table.json"] = &fstest.MapFile{Data: []byte("null\n")}
 	report, err := whatif.NewRemovalReport("", capture.load(t), []string{"N2"})
 	if err != nil || report.Nodes[0].Verdict != whatif.RemovalUndecided {
@@ -146,24 +145,24 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 		"captures/single-node-default-1.5.3-idle", "captures/healthy-3node-1.6.2", "captures/healthy-3node-1.7.12",
 		"captures/upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1",
 	} {
-		s := readRecordedCapture(t, "../../analyze/health/testdata/"+name+".txtar").load(t)
-		if st := health.Assess(s); st.Service != health.ServiceAvailable || st.LostEvidence != nil || checkExitCode(s) != exitOK {
-			t.Errorf("%s: exit code %d, %s, lost %v: %s", name, checkExitCode(s), st.Service, st.LostEvidence, st.Headline)
+		s := readRecordedCapture(t, "../health/testdata/"+name+".txtar").load(t)
+		if st := health.Assess(s); st.Service != health.ServiceAvailable || st.LostEvidence != nil || !passesCheck(s) {
+			t.Errorf("%s: %s, lost %v: %s", name, st.Service, st.LostEvidence, st.Headline)
 		}
 	}
 }
 
 // answers are what check, whatif and removable conclude from a capture.
 type answers struct {
+	capture   *snapshots.Snapshot
 	status    *health.Status
-	exitCode  exitCode
 	restart   map[cluster.NodeID]whatif.Answer
 	removable map[cluster.NodeID]whatif.RemovalVerdict
 }
 
 func answersFor(s *snapshots.Snapshot) answers {
 	a := answers{
-		status:  health.Assess(s),
+		capture: s, status: health.Assess(s),
 		restart: make(map[cluster.NodeID]whatif.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
 	}
 	for _, node := range a.status.Evidence().NodeStates {
@@ -178,13 +177,18 @@ func answersFor(s *snapshots.Snapshot) answers {
 	return a
 }
 
-func checkExitCode(s *snapshots.Snapshot) exitCode {
-	return thresholds{failOn: lint.Error}.exitCodeFor(analyze.Check(s, rules.All(), analyze.Options{}))
+// passesCheck reports whether check finds no reason to fail on s, and none to answer "unknown".
+func passesCheck(s *snapshots.Snapshot) bool {
+	r := analyze.Check(s, rules.All(), analyze.Options{})
+	return r.Coverage.Unchecked == nil && !r.Health.Inconclusive && r.Health.Service != health.Outage && !hasErrorFinding(r)
 }
 
-// reversalsIn describes the answers for damaged that contradict those for the whole capture.
-func (whole answers) reversalsIn(damaged *snapshots.Snapshot) (reversals []string) {
-	got := answersFor(damaged)
+func hasErrorFinding(r *analyze.Result) bool {
+	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Severity == lint.Error })
+}
+
+// reversalsIn describes the answers for a damaged capture that contradict those for the whole one.
+func (whole answers) reversalsIn(got answers) (reversals []string) {
 	before, after := whole.status, got.status
 	report := func(reversed bool, format string, args ...any) {
 		if reversed {
@@ -201,7 +205,7 @@ func (whole answers) reversalsIn(damaged *snapshots.Snapshot) (reversals []strin
 	report(!atRisk(before) && atRisk(after), "%s data became %s", before.Data, after.Data)
 	report(len(before.CriticalNodes()) > 0 && after.FaultTolerance == health.ToleratesAnyNode, "critical nodes became dispensable")
 	if (before.Service == health.Outage || atRisk(before)) && after.Service != health.Outage && !after.Inconclusive {
-		report(checkExitCode(damaged) == exitOK, "check exits with 0 instead of %d", whole.exitCode)
+		report(passesCheck(got.capture), "check passes")
 	}
 	for id, was := range whole.restart {
 		is := got.restart[id]
