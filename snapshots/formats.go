@@ -143,7 +143,7 @@ func detectServerConfig(f *inputFile) decoder {
 // detectTranscript detects text that has documents, query results or tables of restatectl.
 func detectTranscript(f *inputFile) decoder {
 	// A query result that came through a terminal starts like JSON, but has its summary inside.
-	if !f.mayBeText() && !(f.named && bytes.Contains(f.Head(documentSniffSize), []byte(pasted.QuerySummary))) {
+	if !f.mayBeText() && !(f.named && bytes.Contains(f.Head(SniffSize), []byte(pasted.QuerySummary))) {
 		return nil
 	}
 	t := searchText(f, 0)
@@ -207,7 +207,7 @@ func detectListing(f *inputFile) decoder {
 
 // detectDeployment detects a compose file, Kubernetes manifests or Helm values.
 func detectDeployment(f *inputFile) decoder {
-	if f.Size > maxAuxiliaryFileSize || !f.named && !HasConfigExtension(string(f.Name)) {
+	if f.Size > maxAuxiliaryFileSize || !f.named && !hasConfigExtension(string(f.Name)) {
 		return nil
 	}
 	whole, isJSON := f.content(maxAuxiliaryFileSize), f.isJSON()
@@ -258,8 +258,8 @@ func (r *Reader) reportUnrecognized(f *inputFile) {
 		r.AddGap(gap)
 	case f.rejection != nil:
 		r.AddGap(*f.rejection)
-	case !f.named && f.key == "" && (!f.expected || hasJSON) && Resemblance(f.Source) != "":
-		r.AddGap(documents.SkippedInput(f.Name, Resemblance(f.Source)))
+	case !f.named && f.key == "" && (!f.expected || hasJSON) && resemblance(f.Source) != "":
+		r.AddGap(documents.SkippedInput(f.Name, resemblance(f.Source)))
 	case !f.expected, f.Size == 0 && path.Ext(name) == ".toml":
 	case f.Size == 0:
 		gap := f.newGap("empty")

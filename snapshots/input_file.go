@@ -39,7 +39,7 @@ func explainUnrecognizedFile(f *inputFile) string {
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
 		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", start[:min(len(start), 8)])
 	case kind == "" && path.Ext(base) != ".json":
-		return cmp.Or(Resemblance(f.Source), "not Restate metadata, restatectl output or a server configuration")
+		return cmp.Or(resemblance(f.Source), "not Restate metadata, restatectl output or a server configuration")
 	}
 	return reasonNotJSON
 }
@@ -52,9 +52,9 @@ func isUTF16(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
 }
 
-// Resemblance returns the reason of a gap if source, an unrecognized file, looks like evidence in
+// resemblance returns the reason of a gap if source, an unrecognized file, looks like evidence in
 // an unsupported format, and otherwise "".
-func Resemblance(source *text.Source) string {
+func resemblance(source *text.Source) string {
 	head := repository.ListingHead(source.Head)
 	if !isUTF16(head) {
 		return textResemblance(head)
@@ -66,7 +66,7 @@ func Resemblance(source *text.Source) string {
 	return ""
 }
 
-// textResemblance is Resemblance for the start of a file in UTF-8.
+// textResemblance is resemblance for the start of a file in UTF-8.
 func textResemblance(head []byte) string {
 	switch {
 	case repository.MentionsSnapshotFiles(head):

@@ -1,12 +1,10 @@
 package snapshots
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"io/fs"
 	"math"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -126,74 +124,6 @@ func (r *Reader) AddRepositoryCopies(listing []byte) {
 	if listing != nil {
 		r.snapshot.ensureRepository().AddCopies(listing)
 	}
-}
-
-// documentSniffSize is the number of bytes that ContainsDocument inspects.
-const documentSniffSize = 64 << 10
-
-// ContainsDocument reports whether the start of source has content that identifies a capture: a
-// manifest with command results, a metadata document, or a table derived from one. Cluster markers
-// and snapshot repository files do not count. It discards everything that r has read.
-func (r *Reader) ContainsDocument(source *text.Source) bool {
-	r.reset("")
-	head := source.Head(documentSniffSize)
-	if isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
-		return true
-	}
-	r.scanner.Reset(bytes.NewReader(head))
-	r.readJSON(newInputFile(text.FromBytes(string(source.Name), head), "", false))
-	return slices.ContainsFunc(r.snapshot.Documents, func(d *documents.Document) bool {
-		return d.Kind.IsStored() || d.Kind == documents.LiveNodes || d.Kind == documents.LiveLogs || d.Kind == documents.LivePartitions
-	})
-}
-
-// LooseDocuments reports whether source holds a part of a capture, such as a metadata document, a
-// SQL table or other restatectl output, or is named like one. Status dumps, server configurations
-// and server logs are not such parts. keys identifies the documents at the start of source that a
-// capture can contain only once. It discards everything that r has read.
-func (r *Reader) LooseDocuments(source *text.Source) (keys []string, isLoose bool) {
-	if r.IsDump(source) {
-		return nil, false
-	}
-	r.reset("")
-	name, s := path.Base(string(source.Name)), r.snapshot
-	r.ReadFile(text.FromBytes(name, source.Head(documentSniffSize)), "", true)
-	for _, d := range s.Documents {
-		if d.Kind.IsStored() {
-			keys = append(keys, d.Key())
-		} else if d.Kind.IsLive() { // different queries may return rows of the same table
-			keys = append(keys, string(d.Kind)+" as "+name)
-		}
-	}
-	hasContent := len(s.Documents)+len(s.Observations) > 0 || s.Manifest != nil || s.Pasted != nil ||
-		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() })
-	if !hasContent && source.Size > documentSniffSize { // a long text, or a wrapper's long string
-		hasContent = searchText(newInputFile(source, "", true), 0).hasEvidence()
-	}
-	// A failed export leaves an empty file, and a table may have no rows.
-	hasExportName := documents.KindOf(documents.KeyFromFileName(name)) != "" || strings.HasPrefix(name, "sql-")
-	return keys, hasContent || hasExportName && len(s.Configs)+len(s.DeploymentFiles)+len(s.ServerLogs) == 0
-}
-
-// IsDump reports whether source was written by `restatectl status --dump`, and so is a capture by
-// itself.
-func (r *Reader) IsDump(source *text.Source) bool {
-	r.scanner.Reset(bytes.NewReader(source.Head(rowSniffSize)))
-	return nextIsDump(&r.scanner)
-}
-
-// HasConfigExtension reports whether name has the extension of a TOML or YAML file, and so may be a
-// server configuration.
-func HasConfigExtension(name string) bool {
-	return slices.Contains([]string{".toml", ".yml", ".yaml"}, path.Ext(name))
-}
-
-// ContainsServerConfig reports whether source contains Restate server settings. It discards
-// everything that r has read.
-func (r *Reader) ContainsServerConfig(source *text.Source) bool {
-	r.reset("")
-	r.ReadFile(source, "", false)
-	return len(r.snapshot.Configs) > 0
 }
 
 // ReadStores adds the values of the stores in found as documents, as if they had been exported from

@@ -533,7 +533,7 @@ func (s *Snapshot) NoDocumentsError(oneFile bool, livenessSummary string) error 
 	seen := make(map[string]bool)
 	needsHint := len(s.Stores) == 0 // the hint is no help with a store or a server configuration
 	for _, gap := range s.Gaps {
-		needsHint = needsHint && !HasConfigExtension(string(gap.Source))
+		needsHint = needsHint && !hasConfigExtension(string(gap.Source))
 		key := string(gap.Source) + gap.Reason
 		switch {
 		case gap.Source == "" || seen[key]:

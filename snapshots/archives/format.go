@@ -177,14 +177,14 @@ func trimCompressionExt(name string) string {
 // becomes "metadata".
 func TrimExtensions(name string) string {
 	name = trimCompressionExt(name)
-	if HasArchiveExtension(name) {
+	if hasArchiveExtension(name) {
 		return strings.TrimSuffix(name, path.Ext(name))
 	}
 	return name
 }
 
-// HasArchiveExtension reports whether name ends in .tar, .zip, .tgz or .tzst, optionally followed
+// hasArchiveExtension reports whether name ends in .tar, .zip, .tgz or .tzst, optionally followed
 // by a compression extension. Case is ignored.
-func HasArchiveExtension(name string) bool {
+func hasArchiveExtension(name string) bool {
 	return slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, strings.ToLower(path.Ext(trimCompressionExt(name))))
 }

@@ -330,6 +330,43 @@ func (t *FS) Problems() []Problem {
 	return problems
 }
 
+// Err returns the reason why name, which is an archive or a compressed file by its content or its
+// extension, cannot be read completely. It returns nil if name is intact or is an ordinary file.
+func (t *FS) Err(name string) error {
+	m, rest := t.resolve(name)
+	if m != nil && !m.isSingleFile() {
+		return t.openMount(m).Err(rest)
+	} else if m != nil {
+		if problems := t.openMount(m).Problems(); len(problems) > 0 {
+			return problems[0].Err
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if a, ok := t.base.(*archive); ok && name == "." {
+		return findProblem(a.problems, name)
+	} else if probed := t.probed[name]; probed != nil && probed.format.unsupported != "" {
+		return probed.unsupportedError()
+	} else if hasArchiveExtension(name) || m == nil && trimCompressionExt(name) != name {
+		return cmp.Or(findProblem(t.problems, name), errOnlyExtension)
+	}
+	return nil
+}
+
+var errOnlyExtension = errors.New("has the extension of an archive, but is empty or damaged")
+
+// findProblem returns the error of the first of problems that has the path name, or nil.
+func findProblem(problems []Problem, name string) error {
+	if i := slices.IndexFunc(problems, func(p Problem) bool { return p.Path == name }); i >= 0 {
+		return problems[i].Err
+	}
+	return nil
+}
+
+func (m *mount) unsupportedError() error {
+	return text.Unsupportedf("compressed with %s, which is not supported: extract the file first", m.format.unsupported)
+}
+
 // OpenArchive returns the contents of the archive name in the base file system, whatever its
 // extension. For a compressed file, contents has one file and single is true.
 //
@@ -341,7 +378,7 @@ func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
 	case err != nil:
 		return nil, false, err
 	case m.format.unsupported != "":
-		return nil, false, text.Unsupportedf("compressed with %s, which is not supported: extract the file first", m.format.unsupported)
+		return nil, false, m.unsupportedError()
 	case !m.isArchive():
 		return nil, false, ErrNotArchive
 	}

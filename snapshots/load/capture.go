@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -33,22 +34,20 @@ const scriptArchiveDir = "capture"
 var (
 	// exportDirs are all subdirectories that belong to a capture.
 	exportDirs = []string{metadataDir, "config", logsDir, "restatectl", repositoryDir, "sql"}
-	// tableDirs hold the output of restatectl and of SQL queries. It suffices to make a capture,
-	// because a cluster without metadata quorum returns no documents.
-	tableDirs = []string{"restatectl", "sql"}
+	// definingDirs are the subdirectories in which a document or a store makes their parent a capture.
+	// The output of restatectl and of SQL queries suffices, because a cluster without metadata quorum
+	// returns no documents.
+	definingDirs = append([]string{metadataDir, "restatectl", "sql", "etcd", "bucket", "object-store"}, nodeDatabaseDirs...)
 )
 
 // nodeDatabaseDirs are the databases in a node's data directory that the loader reads.
 var nodeDatabaseDirs = []string{"replicated-metadata-server", "log-store"}
 
-// storeCopyDirs are the subdirectories of a capture that hold copies of metadata stores.
-var storeCopyDirs = []string{"etcd", "bucket", "object-store"}
-
-// ignoredDatabaseDirs are the databases in a node's data directory that the loader does not read.
-var ignoredDatabaseDirs = []string{"db", "db-snapshots", "local-loglet", "local-metadata-store"}
-
-// etcdDatabasePath is the path of an etcd member's database, relative to its data directory.
-const etcdDatabasePath = "member/snap/db"
+// isUnreadDatabaseName reports whether name is that of a database in a node's data directory that
+// the loader does not read.
+func isUnreadDatabaseName(name string) bool {
+	return name == "db" || strings.HasPrefix(name, "db-") || name == "local-loglet" || name == "local-metadata-store"
+}
 
 // A Capture is the location of one capture that has not been read yet. Read parses it into a
 // snapshots.Snapshot.
@@ -71,6 +70,7 @@ type Capture struct {
 	loc     location        // where Find found the capture; zero otherwise
 	isLoose bool            // Files were named one by one, and not found in a directory
 	skipped []documents.Gap // folders with evidence that is not among Files
+	roles   map[string]role // of those Files that the search has classified
 }
 
 // Read parses the capture's files into a snapshot. Unreadable and unrecognized files are recorded
@@ -79,7 +79,10 @@ type Capture struct {
 // Read returns an error only if it finds no document, no server configuration, no pasted evidence
 // and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
 // the name of the capture, nor that of its only file if the two are equal.
-func (c Capture) Read() (*snapshots.Snapshot, error) {
+func (c Capture) Read() (*snapshots.Snapshot, error) { return c.read(func(*text.Source) {}) }
+
+// read is Read, and calls onText with each file that is neither part of a store nor snapshot data.
+func (c Capture) read(onText func(*text.Source)) (*snapshots.Snapshot, error) {
 	r := snapshots.NewReader(c.Name)
 	for _, name := range c.possibleOrigins() {
 		r.AddInputFile(name)
@@ -95,27 +98,27 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	bufferBudget := int64(16 << 20)
 	skipped := slices.Clone(c.skipped)
 	for _, name := range c.Files {
-		if repository.IsDataFilePath(name) {
-			continue // only its size counts
+		source, role := c.open(name, &bufferBudget)
+		if source != nil {
+			onText(source)
 		}
-		if path.Base(name) == minIOFileName {
+		switch {
+		case role == roleSnapshotData:
+		case role.isStored():
+			storeFiles = append(storeFiles, name)
+		case role == roleMinIO:
 			folder, _, _ := strings.Cut(name, "/")
 			skipped = append(skipped, documents.SkippedInput(text.Untrusted(folder), errMinIOFormat.Error()))
-			continue
-		}
-		source := text.NewSource(c.FS, name)
-		// the parser reports any error when it reads the file
-		buffered, _ := source.Load(min(bufferBudget, 1<<20))
-		bufferBudget -= int64(len(buffered))
-		source = decompressedSource(source, c.FS)
-		if head := source.Head(storescan.SniffSize); storescan.IsStoreCandidate(name, head, source.Size) {
-			storeFiles = append(storeFiles, name)
-		} else if databases := parseStoreSummary(source); databases != nil {
-			summarized = append(summarized, databases...)
-		} else if isOutdatedStoreSummary(head) {
-			r.AddGap(documents.Gap{Source: source.Name, Damaged: true,
-				Reason: "written by an older restate-lint: run `restate-lint redact` on the original capture again"})
-		} else {
+		case role == roleLFSPointer:
+			r.AddInputFile(name)
+			r.AddGap(snapshots.GapForFile(name, errLFSPointer.Error()))
+		case role == roleStoreSummary:
+			databases := parseStoreSummary(source)
+			if summarized = append(summarized, databases...); databases == nil {
+				r.AddGap(documents.Gap{Source: source.Name,
+					Reason: "damaged, or written by an older restate-lint: run `restate-lint redact` on the original capture again"})
+			}
+		default:
 			r.ReadFile(source, "", named)
 		}
 	}
@@ -148,6 +151,26 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	return s, nil
 }
 
+// open returns the role of the file name, and its content unless the file is part of a store or is
+// not read at all. It keeps a small file in memory, and subtracts its size from bufferBudget.
+func (c Capture) open(name string, bufferBudget *int64) (*text.Source, role) {
+	r := cmp.Or(c.roles[name], roleByPath(name))
+	if r.isStored() || r == roleSnapshotData || r == roleMinIO {
+		return nil, r
+	}
+	source := text.NewSource(c.FS, name)
+	buffered, _ := source.Load(min(*bufferBudget, 1<<20)) // the parser reports any error when it reads the file
+	*bufferBudget -= int64(len(buffered))
+	source, head := sniff(c.FS, source)
+	if r == unclassified {
+		r = roleBySignature(c.FS, source, head)
+	}
+	if r.isStored() {
+		return nil, r
+	}
+	return source, r
+}
+
 // possibleOrigins returns the names of the files from which the capture was or may have been read,
 // apart from c.Files. An extracted capture usually lies beside its archive, and an archive on
 // standard input has lost its name.
@@ -157,24 +180,6 @@ func (c Capture) possibleOrigins() []string {
 		names = append(names, scriptArchiveDir+".tar")
 	}
 	return names
-}
-
-// decompressedSource returns the decompressed content of source, under the same name, if the file
-// is compressed although its name does not say so. Otherwise it returns source.
-func decompressedSource(source *text.Source, fsys fs.FS) *text.Source {
-	if !archives.IsCompressed(source.Head(4)) {
-		return source
-	}
-	contents, _, err := archives.NewFS(fsys, new(archives.Cache)).OpenArchive(string(source.Name))
-	if err != nil {
-		return source
-	}
-	if entries, err := contents.ReadDir("."); err == nil && len(entries) == 1 {
-		name := source.Name
-		source = text.NewSource(contents, entries[0].Name())
-		source.Name = name
-	}
-	return source
 }
 
 // Read parses the given files of fsys as one capture called name. See Capture.Read for the error.
@@ -241,12 +246,6 @@ func hasIncompleteArchive(loc location, files []string) bool {
 // subdirectories.
 func belongsToCapture(files []string, name string) bool {
 	first, _, _ := strings.Cut(name, "/")
-	return slices.Contains(files, name) || isClaimedDir(files, first) ||
-		first != name && isClaimedDir(files, archives.TrimExtensions(first))
-}
-
-// isClaimedDir reports whether the subdirectory name belongs to the capture that consists of files,
-// or is an unread database of a node. Such a directory is not searched for further captures.
-func isClaimedDir(files []string, name string) bool {
-	return slices.Contains(exportDirs, name) || slices.Contains(ignoredDatabaseDirs, name) || hasFileIn(files, name)
+	return slices.Contains(exportDirs, archives.TrimExtensions(first)) ||
+		slices.ContainsFunc(files, func(file string) bool { return file == name || strings.HasPrefix(file, first+"/") })
 }

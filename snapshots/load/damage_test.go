@@ -9,7 +9,6 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/text"
 )
 
 // sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is
@@ -81,9 +80,9 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 		"nodes_config.json": {Data: []byte(smallNodes)},
 		"x":                 {Mode: fs.ModeDevice},
 	}, t}
-	r := snapshots.NewReader("")
-	if r.ContainsDocument(text.NewSource(fsys, "pp_epoch_0.json")) || r.ContainsDocument(text.NewSource(fsys, "x")) ||
-		!r.ContainsDocument(text.NewSource(fsys, "nodes_config.json")) {
+	f := Loader{}.newFinder()
+	if f.classify(fsys, "pp_epoch_0.json", false).err == nil || f.classify(fsys, "x", true).role != roleOther ||
+		f.classify(fsys, "nodes_config.json", false).role != roleDocument {
 		t.Error("a pipe looks like a document")
 	}
 	s, err := Read("", fsys, "nodes_config.json", "pp_epoch_0.json")

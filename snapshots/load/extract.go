@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
 )
@@ -31,7 +30,8 @@ var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files 
 //
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
 func (c Capture) Extract() (files []File, storeCount int, err error) {
-	s, err := c.Read()
+	var sources []*text.Source
+	s, err := c.read(func(source *text.Source) { sources = append(sources, source) })
 	if err != nil {
 		return nil, 0, err
 	}
@@ -45,11 +45,8 @@ func (c Capture) Extract() (files []File, storeCount int, err error) {
 			files = append(files, File{name, content})
 		}
 	}
-	for _, name := range c.Files {
-		source := decompressedSource(text.NewSource(c.FS, name), c.FS)
-		if head := source.Head(storescan.SniffSize); !storescan.IsStoreCandidate(name, head, source.Size) {
-			add(name, source)
-		}
+	for _, source := range sources {
+		add(string(source.Name), source)
 	}
 	if s.Repository != nil && s.Repository.IsCopy { // a listing replaces the data files
 		files = append(files, File{repositoryDir + "/copied-files.txt", repository.ListCopies(c.FS, c.Files)})

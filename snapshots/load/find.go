@@ -22,11 +22,6 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
-	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/internal/storescan"
-	"restate-lint/snapshots/repository"
-	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/text"
 )
 
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each
@@ -53,9 +48,11 @@ import (
 //   - In a directory with only server configuration files, each file is a capture.
 //   - In a directory with only partition snapshots, their files are one capture.
 //   - DIR/... stands for every capture in DIR and below, including those in archives. Hidden
-//     directories and the export subdirectories of a capture are not searched. A symbolic link to a
-//     directory is followed only if it lies directly in a directory that was given as a path, and
-//     leads to a node's data directory or to partition snapshots.
+//     directories and the export subdirectories of a capture are not searched. Anything else that
+//     may be a capture but cannot be read is an error: a Git LFS pointer, a broken link, or an archive
+//     that is damaged or in an unsupported format.
+//
+// Symbolic links on disk are followed, unless they lead to a directory that is searched anyway.
 //
 // Archives inside a directory appear as directories of the same name. Compressed files appear under
 // their name without the compression extension.
@@ -118,8 +115,7 @@ func Open(arg string) (*snapshots.Snapshot, error) {
 func (l Loader) newFinder() *finder {
 	return &finder{
 		stdin: l.Stdin, progress: l.Progress, cache: new(archives.Cache), errs: &multierror.Error{ErrorFormat: formatErrorLines},
-		captures: make(map[string]*namedCapture), reported: make(map[string]bool),
-		internedNames: make(map[string]string), surveys: make(map[string]*survey), reader: snapshots.NewReader(""),
+		captures: make(map[string]*namedCapture), reported: make(map[string]bool), reader: snapshots.NewReader(""),
 	}
 }
 
@@ -138,8 +134,9 @@ func (f *finder) addPath(arg string) error {
 		return f.searchDir(loc, recursive)
 	case recursive:
 		return errNotDirectory
-	case !f.collectIfLoose(loc):
-		f.addCapture(loc, newFileCapture(loc), 1)
+	}
+	if c := f.classify(loc.fsys, loc.dir, true); !f.collectIfLoose(loc, c) {
+		f.addCapture(loc, newFileCapture(loc, c.role), 1)
 	}
 	return nil
 }
@@ -180,110 +177,85 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 
 // searchDir adds the capture that the directory or archive at loc is. If recursive is set, it adds
 // every capture at or below loc.
-func (f *finder) searchDir(loc location, recursive bool) error {
-	var candidates []candidate
-	permissionErrors := f.permissionErrors
-	if !recursive {
-		files, _ := f.listCapture(loc)
-		candidates = f.splitDumps(loc, files, 0)
-	}
-	switch {
-	case len(candidates) > 0:
-	case loc.archivePath != "":
-		candidates = f.walkArchive(loc, 0)
-	default:
-		candidates = f.walk(loc, 0)
-		if files := mergeStoreFiles(loc, candidates); !recursive && files != nil {
-			_, subdirs := f.listDir(loc)
-			candidates = []candidate{{loc, f.addFolders(loc, files, subdirs), 0}}
-		} else if extracted := extractedCapture(loc, candidates); !recursive && extracted != nil {
-			candidates = extracted
-		} else if !recursive && len(candidates) > 0 {
-			return &PathError{
-				Err:  errors.New("is not a capture, but has captures below it"),
-				Hint: "try " + QuoteArg(recursivePattern(loc.displayPath)),
-			}
-		}
-	}
-	switch err := archiveError(loc); {
-	case len(candidates) == 0 && f.permissionErrors > permissionErrors:
-		return nil // unreadable directories have been reported, and may contain captures
-	case len(candidates) == 0 && f.hasMinIOFiles(loc):
+func (f *finder) searchDir(loc location, recursive bool) (err error) {
+	s, found := f.search(loc, recursive)
+	var only *candidate
+	if len(found) == 0 && len(s.withRole(s.freeFiles(s.root), roleMinIO)) > 0 {
 		return errMinIOFormat
-	case len(candidates) == 0 && (f.addConfigFiles(loc) || f.addRepository(loc)):
-		return nil
-	case len(candidates) == 0 && f.hasServerLogs(loc):
-		return &PathError{
-			Err:  errors.New("contains server logs but no capture"),
-			Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath),
+	} else if len(found) == 0 {
+		found = s.capturesWithoutMetadata()
+	} else if !recursive {
+		if only, err = s.onlyCapture(found); err != nil {
+			return err
 		}
-	case len(candidates) == 0 && err != nil:
+		found = []*candidate{only}
+	}
+	hasErrors := s.reportUnreadable(only)
+	for _, c := range found {
+		f.addCapture(c.loc, c.capture(), max(s.depth(c.loc), 1))
+	}
+	switch err := archiveError(loc.fsys, loc.dir); {
+	case len(found) > 0 || hasErrors:
+		return nil
+	case len(s.withRole(s.root.files, roleLog)) > 0:
+		return &PathError{Err: errors.New("contains server logs but no capture"), Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath)}
+	case err != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, err)
-	case len(candidates) == 0:
-		return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
-	case len(candidates) > 1 && !recursive:
-		return &PathError{
-			Err: fmt.Errorf("contains %d captures", len(candidates)),
-			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", QuoteArg(candidates[0].loc.displayPath),
-				QuoteArg(recursivePattern(loc.displayPath))),
-		}
 	}
-	for _, match := range candidates {
-		capture := newDirCapture(match.loc, match.files)
-		capture.skipped = f.skippedNear(match, loc, recursive)
-		f.addCapture(match.loc, capture, max(match.depth, 1))
-	}
-	return nil
+	return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
 }
 
-// extractedCapture recognizes a directory loc in which the archive of `restate-lint capture` was
-// extracted: apart from archives, its only candidate is the subdirectory scriptArchiveDir. It
-// returns that candidate, named after loc as it would be after an archive, and otherwise nil.
-func extractedCapture(loc location, candidates []candidate) []candidate {
-	onDisk := slices.DeleteFunc(slices.Clone(candidates), func(match candidate) bool { return match.loc.archivePath != "" })
-	if len(onDisk) != 1 || onDisk[0].loc.dir != path.Join(loc.dir, scriptArchiveDir) {
-		return nil
+// onlyCapture returns the capture among found that the root of the search stands for, with a gap for
+// the evidence that it leaves out. It returns a *PathError unless there is exactly one.
+func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
+	all := QuoteArg(recursivePattern(s.root.displayPath))
+	matches := filter(found, func(c *candidate) bool { return c.loc.dir == s.root.dir })
+	onDisk := filter(found, func(c *candidate) bool { return c.loc.archivePath == "" })
+	switch {
+	case len(matches) > 0:
+	case s.root.isArchive:
+		matches = found
+	case len(onDisk) == 1 && onDisk[0].loc.dir == scriptArchiveDir: // extracted, possibly beside its archive
+		matches = onDisk
+		found = filter(found, func(c *candidate) bool { return s.root.entryToward(c.loc.dir) == scriptArchiveDir })
+	default:
+		return nil, &PathError{Err: errors.New("is not a capture, but has captures below it"), Hint: "try " + all}
 	}
-	onDisk[0].loc.namePath = loc.namePath
-	return onDisk
+	only := matches[0]
+	if len(matches) > 1 {
+		return nil, &PathError{
+			Err:  fmt.Errorf("contains %d captures", len(matches)),
+			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", QuoteArg(only.loc.displayPath), all),
+		}
+	}
+	only.loc.namePath = s.root.namePath
+	for _, other := range filter(found, func(c *candidate) bool { return c != only }) {
+		only.skip(only.loc.entryToward(other.loc.dir), "may be a separate capture: pass it as an argument of its own")
+	}
+	for _, f := range s.freeFiles(s.root) {
+		switch name := only.loc.entryToward(f.path); {
+		case !strings.HasPrefix(name, "../"):
+		case s.role(f).isSnapshot():
+			only.skip(name, "contains partition snapshots: move them into the capture's directory snapshots to include them")
+		case f.role == roleLog, f.role == roleListing, f.role == roleConfig:
+			only.skip(name, "contains server logs, configurations or bucket listings: move them into the capture's directory to include them")
+		}
+	}
+	return only, nil
 }
 
-// addConfigFiles adds each server configuration file in the directory loc as a capture of its own,
-// and reports whether there was any.
-func (f *finder) addConfigFiles(loc location) (found bool) {
-	files, _ := f.listDir(loc)
-	for _, name := range files {
-		capture := Capture{FS: subFS(loc.fsys, loc.dir), Files: []string{name}}
-		if snapshots.HasConfigExtension(name) && f.reader.ContainsServerConfig(text.NewSource(capture.FS, name)) {
-			f.addCapture(loc.child(name), capture, 1)
-			found = true
-		}
+// capturesWithoutMetadata returns what can be checked if the search found no metadata: each server
+// configuration in its root, or else the partition snapshots, which may be all that remains of a
+// cluster that lost every disk.
+func (s *search) capturesWithoutMetadata() (found []*candidate) {
+	for _, f := range s.withRole(s.root.files, roleConfig) {
+		found = append(found, singleFileCandidate(s.root, f))
+	}
+	if files := s.freeFiles(s.root); len(found) == 0 && len(s.withRole(files, roleRepository)) > 0 {
+		found = []*candidate{{loc: s.root.location}}
+		found[0].take(s.withRole(files, roleRepository, roleSnapshotData, roleListing))
 	}
 	return found
-}
-
-// addRepository adds the directory loc as a capture if it is a repository of partition snapshots,
-// and reports whether it is. The repository may be all that remains of a cluster that lost every
-// disk.
-func (f *finder) addRepository(loc location) (found bool) {
-	files := f.listRecursive(loc, ".")
-	if !slices.ContainsFunc(files, repository.IsSnapshotMetadataPath) {
-		return false
-	}
-	files = slices.DeleteFunc(files, func(name string) bool {
-		return !repository.IsRepositoryPath(name) &&
-			!repository.IsListing(repository.ListingHead(text.NewSource(subFS(loc.fsys, loc.dir), name).Head))
-	})
-	f.addCapture(loc, newDirCapture(loc, files), 1)
-	return true
-}
-
-// hasServerLogs reports whether the directory loc has a .log file of a Restate server.
-func (f *finder) hasServerLogs(loc location) bool {
-	files, _ := f.listDir(loc)
-	return slices.ContainsFunc(files, func(name string) bool {
-		return path.Ext(name) == ".log" && serverlog.HasLog(text.NewSource(subFS(loc.fsys, loc.dir), name))
-	})
 }
 
 // recursivePattern returns the path argument DIR/... for dir.
@@ -360,149 +332,6 @@ func (f *finder) sortedCaptures() []Capture {
 	return captures
 }
 
-// A candidate is a capture that the search has found. depth is the number of directory levels
-// between the start of the search and the capture.
-type candidate struct {
-	loc   location
-	files []string
-	depth int
-}
-
-// walk returns every capture in and below the directory loc, which lies depth levels below the
-// start of the search.
-func (f *finder) walk(loc location, depth int) (candidates []candidate) {
-	files, subdirs := f.listCapture(loc)
-	candidates = f.splitDumps(loc, files, depth)
-	if len(files) == 0 && loc.archivePath == "" {
-		f.reportBrokenArchives(loc, depth)
-	}
-	for _, name := range subdirs {
-		sub := loc.child(name)
-		switch {
-		case len(files) > 0 && isClaimedDir(files, name):
-		case isArchive(sub):
-			contents := f.walkArchive(sub, depth+1)
-			if err := archiveError(sub); len(contents) == 0 && err != nil {
-				f.reportError(sub.displayPath, &PathError{Err: err, Depth: depth + 1})
-			}
-			candidates = append(candidates, contents...)
-		default:
-			candidates = append(candidates, f.walk(sub, depth+1)...)
-		}
-	}
-	return candidates
-}
-
-// reportBrokenArchives reports the files in loc that have an archive extension but are not
-// archives. Otherwise a capture whose archive was emptied would disappear silently.
-func (f *finder) reportBrokenArchives(loc location, depth int) {
-	files, _ := f.listDir(loc)
-	for _, name := range files {
-		if archives.HasArchiveExtension(name) {
-			f.reportError(loc.child(name).displayPath,
-				&PathError{Err: errors.New("has the extension of an archive, but is empty or damaged"), Depth: depth + 1})
-		}
-	}
-}
-
-// splitDumps groups the files of a directory into captures. They form one capture, unless several
-// of them are status dumps of a whole cluster. Then each dump is a capture, and so are the
-// remaining files if they include a document.
-func (f *finder) splitDumps(loc location, files []string, depth int) (candidates []candidate) {
-	if len(files) == 0 {
-		return nil
-	}
-	fsys := subFS(loc.fsys, loc.dir)
-	var rest []string
-	for _, name := range files {
-		if strings.Contains(name, "/") || documents.IsDocumentFileName(name) || !f.reader.IsDump(text.NewSource(fsys, name)) {
-			rest = append(rest, name)
-			continue
-		}
-		dump := loc.child(name)
-		dump.dir = loc.dir
-		candidates = append(candidates, candidate{dump, []string{name}, depth + 1})
-	}
-	switch {
-	case len(candidates) < 2:
-		return []candidate{{loc, files, depth}}
-	case f.hasDocument(fsys, rest):
-		candidates = append(candidates, candidate{loc, rest, depth})
-	}
-	return candidates
-}
-
-// listCapture returns the files of the capture in the directory loc, and the directory's
-// subdirectories. files is nil if the directory is not a capture.
-func (f *finder) listCapture(loc location) (files, subdirs []string) {
-	files, subdirs = f.listDir(loc)
-	addDir := func(dir string) {
-		for _, name := range subdirs {
-			if name == dir || archives.TrimExtensions(name) == dir && isArchive(loc.child(name)) {
-				files = append(files, f.listRecursive(loc, name)...)
-			}
-		}
-	}
-	addDir(metadataDir)
-	files = append(files, f.storeFiles(loc, subdirs)...)
-	documentCount := len(files)
-	for _, name := range tableDirs {
-		addDir(name)
-	}
-	if fsys := subFS(loc.fsys, loc.dir); !f.hasDocument(fsys, files[:documentCount]) && !f.hasDocument(fsys, files[documentCount:]) &&
-		!f.isCopiedBucket(loc, subdirs) {
-		return nil, subdirs
-	}
-	for _, name := range exportDirs {
-		if name != metadataDir && !slices.Contains(tableDirs, name) {
-			addDir(name)
-		}
-	}
-	files = f.addFolders(loc, files, subdirs)
-	for i, file := range files { // intern the names, which repeat in every capture of a fleet
-		files[i] = cmp.Or(f.internedNames[file], file)
-		f.internedNames[files[i]] = files[i]
-	}
-	return slices.Clone(files), subdirs
-}
-
-// hasDocument reports whether any of files is named like a metadata document, contains one, or is a
-// store. It checks the names first, because that needs no I/O.
-func (f *finder) hasDocument(fsys fs.FS, files []string) bool {
-	hasDocumentName := func(file string) bool {
-		return documents.IsDocumentFileName(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") ||
-			snapshots.TableForFile(file) == documents.LiveNodes
-	}
-	hasDocumentContent := func(file string) bool {
-		return storescan.IsStoreFile(fsys, file) || f.reader.ContainsDocument(text.NewSource(fsys, file))
-	}
-	return slices.ContainsFunc(files, hasDocumentName) || slices.ContainsFunc(files, hasDocumentContent)
-}
-
-// mergeStoreFiles returns the files of all candidates, relative to loc, if the candidates are a
-// single store or are all RocksDB databases. Otherwise it returns nil. This finds the copy of a
-// bucket under any prefix, and combines the metadata servers of a cluster into one capture whatever
-// their directories are called.
-func mergeStoreFiles(loc location, candidates []candidate) (files []string) {
-	databases := 0
-	for _, match := range candidates {
-		for _, file := range match.files {
-			switch {
-			case path.Ext(file) == ".json" && !repository.IsRepositoryPath(file):
-				return nil
-			case path.Base(file) == "CURRENT":
-				databases++
-			}
-			files = append(files, path.Join(strings.TrimPrefix(strings.TrimPrefix(match.loc.dir, loc.dir), "/"), file))
-		}
-	}
-	if len(candidates) > 1 && databases < len(candidates) {
-		return nil
-	}
-	slices.Sort(files)
-	return files
-}
-
 // splitArchivePath splits a path at its first element that is a regular file. rest is the path
 // inside that archive, or "." if the whole path exists on disk.
 func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err error) {
@@ -542,60 +371,10 @@ func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location,
 	return loc, err == nil && info.IsDir(), err
 }
 
-// newFileCapture returns the capture that consists of the single file at loc.
-func newFileCapture(loc location) Capture {
-	capture := newDirCapture(location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}, []string{path.Base(loc.dir)})
-	capture.Name, capture.isLoose = path.Base(loc.dir), true
-	return capture
+// newFileCapture returns the capture that consists of the single file at loc, which has the role r.
+func newFileCapture(loc location, r role) Capture {
+	name, dir := path.Base(loc.dir), location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}
+	return Capture{Name: name, FS: subFS(dir.fsys, dir.dir), Files: []string{name}, loc: dir, isLoose: true, roles: map[string]role{name: r}}
 }
 
 var errNotDirectory = errors.New("neither a directory nor an archive")
-
-// archiveError returns the reason why the archive at loc could not be read completely, or nil if it
-// is intact or not an archive.
-func archiveError(loc location) error {
-	if tree, ok := loc.fsys.(*archives.FS); ok {
-		for _, problem := range tree.Problems() {
-			if problem.Path == loc.dir {
-				return problem.Err
-			}
-		}
-	}
-	return nil
-}
-
-// walkArchive returns every capture in the archive at loc. If there is only one, it is named after
-// the archive wherever it lies inside, because most archives have a top-level directory.
-func (f *finder) walkArchive(loc location, depth int) []candidate {
-	loc.archivePath = cmp.Or(loc.archivePath, loc.absPath)
-	candidates := f.walk(loc, depth)
-	if len(candidates) != 1 {
-		return candidates
-	}
-	top := loc
-	for range strings.Count(candidates[0].loc.dir, "/") {
-		_, subdirs := f.listCapture(top)
-		subdirs = slices.DeleteFunc(subdirs, func(name string) bool { return name == "__MACOSX" })
-		if len(subdirs) != 1 {
-			break
-		}
-		top = top.child(subdirs[0])
-	}
-	if files := mergeStoreFiles(top, candidates); files != nil {
-		_, subdirs := f.listDir(top)
-		candidates[0].loc, candidates[0].files = top, f.addFolders(top, files, subdirs)
-	}
-	candidates[0].loc.namePath, candidates[0].depth = loc.namePath, depth
-	return candidates
-}
-
-func isArchive(loc location) bool {
-	tree, ok := loc.fsys.(*archives.FS)
-	return ok && tree.IsArchive(loc.dir)
-}
-
-// newDirCapture returns the capture that consists of files, which are relative to the directory
-// loc.
-func newDirCapture(loc location, files []string) Capture {
-	return Capture{FS: subFS(loc.fsys, loc.dir), Files: files, loc: loc}
-}

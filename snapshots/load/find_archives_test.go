@@ -191,8 +191,7 @@ e.tar/n/...: neither a directory nor an archive`,
 			},
 			"a.tar.gz c/...",
 			"", `a.tar.gz: contains no Restate metadata: the archive is truncated
-c/b.zip: the zip archive has no central directory: it is truncated or damaged
-c/...: contains no Restate metadata` + pathHint,
+c/b.zip: the zip archive has no central directory: it is truncated or damaged`,
 		},
 	}
 	for _, test := range tests {

@@ -177,7 +177,7 @@ func TestFind(t *testing.T) {
 
 func TestFind_OpensOnlyRegularFiles(t *testing.T) {
 	chdirToTempTree(t, map[string]string{"a/metadata/n": smallNodes, "b/n": smallNodes, "far": smallNodes})
-	for name, target := range map[string]string{"a/linked.json": "../far", "a/sub": "../b", "a/broken.json": "nowhere", "loop": "."} {
+	for name, target := range map[string]string{"a/linked.json": "../far", "a/sub": "../b", "loop": "."} {
 		if err := os.Symlink(target, name); err != nil {
 			t.Skip(err)
 		}

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 
 	"restate-lint/snapshots/archives"
@@ -119,6 +121,14 @@ func (o singleFileFS) Open(name string) (fs.File, error) {
 	return o.progress.open(name, o.path, os.O_RDONLY)
 }
 
+// Stat implements fs.StatFS.
+func (o singleFileFS) Stat(name string) (fs.FileInfo, error) {
+	if name != filepath.Base(o.path) {
+		return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
+	}
+	return os.Stat(o.path)
+}
+
 // ReadDir implements fs.ReadDirFS. The root directory has one entry.
 func (o singleFileFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name != "." {
@@ -159,10 +169,23 @@ func (loc location) child(name string) location {
 	return loc
 }
 
-// hasSubdir reports whether the location has a subdirectory called name.
-func (loc location) hasSubdir(name string) bool {
-	info, err := fs.Stat(loc.fsys, path.Join(loc.dir, name))
-	return err == nil && info.IsDir()
+// relative returns name, a path in the location's file system, relative to the location.
+func (loc location) relative(name string) string {
+	up := ""
+	for dir := loc.dir; dir != "."; dir, up = path.Dir(dir), up+"../" {
+		if name == dir {
+			return path.Clean(up)
+		} else if rest, ok := strings.CutPrefix(name, dir); ok && rest[0] == '/' {
+			return up + rest[1:]
+		}
+	}
+	return up + name
+}
+
+// entryToward is like relative, but ends after the first element that is not "..".
+func (loc location) entryToward(name string) string {
+	elements := strings.Split(loc.relative(name), "/")
+	return path.Join(elements[:slices.IndexFunc(elements, func(element string) bool { return element != ".." })+1]...)
 }
 
 // subFS returns the subtree of fsys at dir. Unlike with fs.Sub, its Stat never opens the file,

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/text"
 )
 
@@ -20,20 +19,17 @@ var ErrDuplicateDocument = errors.New("files on one command line form one captur
 
 // A looseFile is a path argument that holds a part of a capture, such as one metadata document.
 type looseFile struct {
-	loc  location
-	keys []string // the documents in the file, as returned by snapshots.Reader.LooseDocuments
+	loc location
+	classification
 }
 
-// collectIfLoose reports whether the file at loc is a part of a capture, and if so appends it to
-// f.looseFiles.
-func (f *finder) collectIfLoose(loc location) bool {
-	source := text.NewSource(loc.fsys, loc.dir)
-	if head := source.Head(storescan.SniffSize); storescan.IsStoreCandidate(path.Base(loc.dir), head, source.Size) {
-		return false
-	}
-	keys, isLoose := f.reader.LooseDocuments(source)
+// collectIfLoose reports whether the file at loc, which is classified as c, is a part of a capture,
+// and if so appends it to f.looseFiles.
+func (f *finder) collectIfLoose(loc location, c classification) bool {
+	isLoose := slices.Contains([]role{roleDocument, roleOutput, roleListing, roleRepository}, c.role) ||
+		c.role == roleLFSPointer && hasDocumentName(loc.dir)
 	if isLoose {
-		f.looseFiles = append(f.looseFiles, looseFile{loc, keys})
+		f.looseFiles = append(f.looseFiles, looseFile{loc, c})
 	}
 	return isLoose
 }
@@ -47,17 +43,19 @@ func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
 	}
 	loc = f.looseFiles[0].loc
 	if len(f.looseFiles) == 1 {
-		return loc, newFileCapture(loc), true
+		return loc, newFileCapture(loc, f.looseFiles[0].role), true
 	}
 	for _, file := range f.looseFiles {
-		part := newFileCapture(file.loc)
+		part := newFileCapture(file.loc, file.role)
 		part.Path = file.loc.diskPath()
 		capture.Parts = append(capture.Parts, part)
 	}
 	capture.Path = commonDir(capture.Parts)
 	dir, files := filepath.ToSlash(capture.Path), make(looseFS)
+	capture.roles = make(map[string]role)
 	for _, file := range f.looseFiles {
-		files[strings.TrimPrefix(file.loc.absPath, strings.TrimSuffix(dir, "/")+"/")] = file.loc
+		name := strings.TrimPrefix(file.loc.absPath, strings.TrimSuffix(dir, "/")+"/")
+		files[name], capture.roles[name] = file.loc, file.role
 	}
 	capture.FS, capture.Files = files, slices.Sorted(maps.Keys(files))
 	// Prefer the name of the directory, unless that directory is a capture in this search too.
@@ -111,4 +109,13 @@ func (files looseFS) Open(name string) (fs.File, error) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
 	return loc.fsys.Open(loc.dir)
+}
+
+// Stat implements fs.StatFS.
+func (files looseFS) Stat(name string) (fs.FileInfo, error) {
+	loc, ok := files[name]
+	if !ok {
+		return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
+	}
+	return fs.Stat(loc.fsys, loc.dir)
 }

@@ -6,21 +6,17 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"io/fs"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
 )
-
-// logSniffSize is the number of leading bytes that are examined to recognize a server log.
-const logSniffSize = 64 << 10
 
 // ReadAll reads all server logs and captures at or below paths, including those in archives. The
 // path "-" reads stdin: a log is streamed, and other input is buffered in memory up to 1 GiB.
@@ -71,8 +67,8 @@ func (c *collector) readLog(source *text.Source) error {
 func (c *collector) readPath(arg string) error {
 	dir, _ := cutEllipsis(arg)
 	if dir == stdinPath {
-		in := bufio.NewReaderSize(c.stdin, logSniffSize)
-		if head, _ := in.Peek(logSniffSize); serverlog.IsLog(head) {
+		in := bufio.NewReaderSize(c.stdin, snapshots.SniffSize)
+		if head, _ := in.Peek(snapshots.SniffSize); serverlog.IsLog(head) {
 			logs, err := serverlog.ReadFrom(in, text.FromBytes(stdinName, nil), nil)
 			c.logs = append(c.logs, logs...)
 			return err
@@ -117,12 +113,13 @@ func (c *collector) readFile(loc location) error {
 	if serverlog.HasLog(source) {
 		return c.readLog(source)
 	}
-	if isUTF16Log(source) {
+	if isUTF16Log(source.Head(snapshots.SniffSize)) {
 		return errUTF16
-	} else if c.collectIfLoose(loc) {
-		return nil
 	}
-	return c.readCapture(newFileCapture(loc))
+	if class := c.classify(loc.fsys, loc.dir, true); !c.collectIfLoose(loc, class) {
+		return c.readCapture(newFileCapture(loc, class.role))
+	}
+	return nil
 }
 
 // readCapture adds the snapshot of capture, or returns errNoLogOrCapture if it is unreadable.
@@ -143,62 +140,55 @@ var (
 	ErrSkipped = errors.New("skipped: contains no Restate server messages")
 )
 
-// isUTF16Log reports whether source is a server log encoded as UTF-16 with a byte order mark.
-func isUTF16Log(source *text.Source) bool {
-	head := source.Head(logSniffSize)
+// isUTF16Log reports whether head begins a server log in UTF-16 with a byte order mark.
+func isUTF16Log(head []byte) bool {
 	hasBOM := bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
 	return hasBOM && serverlog.IsLog(bytes.ReplaceAll(head[2:], []byte{0}, nil))
 }
 
-// rocksDBWALPattern matches the file names of RocksDB's write-ahead logs, which also end in .log.
-var rocksDBWALPattern = regexp.MustCompile(`^\d{6,}\.log$`)
-
 // readDir reads the captures and server logs in and below the directory loc.
 func (c *collector) readDir(loc location) error {
-	logsBefore := len(c.logs)
-	errsBefore := len(c.errs.Errors)
-	captures := c.walk(loc, 0)
-	for _, match := range captures {
-		// readLogs reads these
-		files := slices.DeleteFunc(match.files, func(file string) bool { return strings.HasPrefix(file, logsDir+"/") })
-		if s, err := newDirCapture(match.loc, files).Read(); err == nil {
-			c.snapshots = append(c.snapshots, s)
+	logsBefore, errsBefore := len(c.logs), len(c.errs.Errors)
+	s, found := c.search(loc, true)
+	s.reportUnreadable(nil)
+	for _, match := range found {
+		capture := match.capture()
+		// readIfLog reads these
+		capture.Files = slices.DeleteFunc(capture.Files, func(file string) bool { return strings.HasPrefix(file, logsDir+"/") })
+		if snapshot, err := capture.Read(); err == nil {
+			c.snapshots = append(c.snapshots, snapshot)
 		}
 	}
-	if err := c.readLogs(loc); err != nil {
-		return err
-	}
-	if len(c.logs) == logsBefore && len(captures) == 0 && len(c.errs.Errors) == errsBefore {
+	s.walk(s.root, func(d *folder) bool {
+		for _, f := range d.files {
+			if err := c.readIfLog(loc, f); err != nil {
+				c.reportError(loc.child(loc.relative(f.path)).displayPath, err)
+			}
+		}
+		return true
+	})
+	if len(c.logs) == logsBefore && len(found) == 0 && len(c.errs.Errors) == errsBefore {
 		return errNoLogOrCapture
 	}
 	return nil
 }
 
-// readLogs reads the server logs in and below the directory loc. It ignores other files, but
-// reports those with the extension .log as skipped.
-func (c *collector) readLogs(loc location) error {
-	return fs.WalkDir(loc.fsys, loc.dir, func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil || entry.IsDir() && strings.HasPrefix(entry.Name(), ".") && name != loc.dir:
-			return fs.SkipDir
-		case entry.IsDir():
-			return nil
-		}
-		source := decompressedSource(text.NewSource(loc.fsys, name), loc.fsys)
-		label := cmp.Or(strings.TrimPrefix(strings.TrimPrefix(name, loc.dir), "/"), path.Base(name))
-		displayPath := filepath.Join(loc.displayPath, filepath.FromSlash(label))
-		switch {
-		case serverlog.HasLog(source):
-			source.Name = text.Untrusted(label)
-			err = c.readLog(source)
-		case isUTF16Log(source):
-			err = errUTF16
-		case path.Ext(name) == ".log" && !rocksDBWALPattern.MatchString(path.Base(name)):
-			err = ErrSkipped
-		}
-		if err != nil {
-			c.reportError(displayPath, err)
-		}
+// readIfLog reads f, a file below the directory loc, if it is a server log. The first message may
+// lie far beyond the part of the file that decides its role. It returns ErrSkipped for any other
+// text file with the extension .log.
+func (c *collector) readIfLog(loc location, f *file) error {
+	if f.err != nil || f.role == roleStore || f.role == roleDatabase || f.role.isSnapshot() {
 		return nil
-	})
+	}
+	source, head := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
+	switch {
+	case f.role == roleLog || serverlog.HasLog(source):
+		source.Name = text.Untrusted(loc.relative(f.path))
+		return c.readLog(source)
+	case isUTF16Log(head):
+		return errUTF16
+	case path.Ext(f.path) == ".log" && !rocksdb.IsDBFileName(path.Base(f.path)):
+		return ErrSkipped
+	}
+	return nil
 }

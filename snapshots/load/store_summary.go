@@ -18,9 +18,13 @@ type storeSummary struct {
 // storeSummaryPrefix is the text with which every encoded storeSummary begins.
 const storeSummaryPrefix = `{"SchemaVersion":2,"Databases":[`
 
-// isOutdatedStoreSummary reports whether head, the start of a file, belongs to a store summary of
-// schema version 1, which had no version field.
-func isOutdatedStoreSummary(head []byte) bool { return bytes.HasPrefix(head, []byte(`{"Databases":[`)) }
+// outdatedSummaryPrefix begins a store summary of schema version 1, which had no version field.
+const outdatedSummaryPrefix = `{"Databases":[`
+
+// isStoreSummary reports whether head is the start of a store summary of any schema version.
+func isStoreSummary(head []byte) bool {
+	return bytes.HasPrefix(head, []byte(storeSummaryPrefix)) || bytes.HasPrefix(head, []byte(outdatedSummaryPrefix))
+}
 
 // encodeStoreSummary returns the JSON summary of databases. It omits the history and truncates each
 // value to its codec byte.

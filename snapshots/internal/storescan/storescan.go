@@ -23,7 +23,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// SniffSize is the number of leading bytes of a file that IsStoreCandidate needs.
+// SniffSize is the number of leading bytes of a file that IsStore needs.
 const SniffSize = max(etcd.SniffSize, objectstore.SniffSize)
 
 // A Result is the classification of the files passed to Read, with the stores read from them.
@@ -35,29 +35,18 @@ type Result struct {
 	OtherFiles []string
 }
 
-// IsStoreCandidate reports whether a file may belong to a store, judging by its name, its first
-// SniffSize bytes and its size in bytes. Read can still reject the file.
-func IsStoreCandidate(name string, head []byte, size int64) bool {
-	return rocksdb.IsDBFileName(path.Base(name)) || etcd.IsDatabase(head) || etcd.IsRangeResponse(head) ||
-		isDynamoDBExport(head) || objectstore.DetectEncoding(name, head, size) != objectstore.UnknownEncoding
-}
-
-// IsStoreFile reports whether the named file is a store, or identifies its directory as a RocksDB
-// database. Unlike IsStoreCandidate, it opens the file.
-func IsStoreFile(fsys fs.FS, name string) bool {
-	if rocksdb.IsDBFileName(path.Base(name)) {
-		return indicatesRocksDB(fsys, name)
-	}
-	source := text.NewSource(fsys, name)
-	head := source.Head(SniffSize)
-	return IsStoreCandidate(name, head, source.Size)
+// IsStore reports whether a file is a store other than RocksDB, or an object of one, judging by its
+// name, its first SniffSize bytes and its size in bytes. Read can still reject the file.
+func IsStore(name string, head []byte, size int64) bool {
+	return etcd.IsDatabase(head) || etcd.IsRangeResponse(head) || isDynamoDBExport(head) ||
+		objectstore.DetectEncoding(name, head, size) != objectstore.UnknownEncoding
 }
 
 // Read reads the stores among the named files. The RocksDB databases of all metadata servers are
 // combined into one store, and so are the objects in one directory.
 func Read(fsys fs.FS, files ...string) Result {
 	r := &reader{fsys: fsys, encodings: make(map[*stores.Store][]objectstore.Encoding)}
-	if len(files) == 1 && rocksdb.IsDBFileName(path.Base(files[0])) && path.Ext(files[0]) != ".log" && indicatesRocksDB(fsys, files[0]) {
+	if len(files) == 1 && path.Ext(files[0]) != ".log" && IndicatesRocksDB(fsys, files[0]) {
 		r.Unreadable = []stores.Problem{{
 			Source: files[0],
 			Reason: "a single file of a RocksDB database: pass the database directory instead",
@@ -66,7 +55,7 @@ func Read(fsys fs.FS, files ...string) Result {
 	}
 	databases := make(map[string]bool) // directories that hold a RocksDB database
 	for _, file := range files {
-		if rocksdb.IsDBFileName(path.Base(file)) && indicatesRocksDB(fsys, file) {
+		if !databases[path.Dir(file)] && IndicatesRocksDB(fsys, file) {
 			databases[path.Dir(file)] = true
 		}
 	}
@@ -131,19 +120,23 @@ func (r *reader) catchPanic(name string, read func()) {
 // files yet.
 const compressedWALPrefix = "\x04\x00\x09\x07\x00\x00\x00"
 
-// indicatesRocksDB reports whether file, which has a RocksDB file name, identifies its directory as
-// a RocksDB database. SST files next to a metadata.json, or in a snapshot repository, are a
-// partition snapshot instead.
-func indicatesRocksDB(fsys fs.FS, file string) bool {
+// IndicatesRocksDB reports whether file identifies its directory as a RocksDB database. SST files
+// next to a metadata.json, or in a snapshot repository, are a partition snapshot instead.
+func IndicatesRocksDB(fsys fs.FS, file string) bool {
 	name := path.Base(file)
-	if path.Ext(name) == ".sst" {
+	if !rocksdb.IsDBFileName(name) {
+		return false
+	} else if path.Ext(name) == ".sst" {
 		_, err := fs.Stat(fsys, path.Join(path.Dir(file), "metadata.json"))
 		return err != nil && !repository.IsDataFilePath(file)
 	}
-	head := text.NewSource(fsys, file).Head(128)
-	return name == "CURRENT" && bytes.HasPrefix(head, []byte("MANIFEST-")) ||
-		strings.HasPrefix(name, "MANIFEST-") && bytes.Contains(head, []byte("leveldb.BytewiseComparator")) ||
-		path.Ext(name) == ".log" && len(head) > 4 && bytes.HasPrefix(head[4:], []byte(compressedWALPrefix))
+	source := text.NewSource(fsys, file)
+	if path.Ext(name) == ".log" {
+		head := source.Head(128)
+		return len(head) > 4 && bytes.HasPrefix(head[4:], []byte(compressedWALPrefix))
+	}
+	return name == "CURRENT" && bytes.HasPrefix(source.Head(128), []byte("MANIFEST-")) ||
+		strings.HasPrefix(name, "MANIFEST-") && bytes.Contains(source.Head(128), []byte("leveldb.BytewiseComparator"))
 }
 
 // dynamoDBItemsPattern matches the start of DynamoDB items in an S3 export or in the output of `aws

@@ -128,7 +128,7 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 		t.Errorf("%q", value.File)
 	}
 	for name, file := range files {
-		if head := file.Data[:min(len(file.Data), SniffSize)]; !IsStoreCandidate(name, head, int64(len(file.Data))) != (slices.Contains(found.OtherFiles, name) && !strings.HasPrefix(name, "lsn_1/0") && name != "notes/LOG") {
+		if head := file.Data[:min(len(file.Data), SniffSize)]; IsStore(name, head, int64(len(file.Data))) != (name == "raw/value.bin" || name == "dynamo.json") {
 			t.Errorf("IsStore is wrong about %s", name)
 		}
 	}

@@ -1,0 +1,340 @@
+package load
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/rocksdb"
+	"restate-lint/snapshots/text"
+)
+
+// A search groups the files below one path argument into captures, by their paths and roles. A
+// document or a store makes its directory a capture, and other evidence belongs to the nearest
+// capture above it.
+type search struct {
+	*finder
+	root          *folder
+	isRecursive   bool // the argument ends in "/..."
+	linkedEntries int  // see maxLinkedEntries
+}
+
+// A candidate is a capture that a search has found.
+type candidate struct {
+	loc     location
+	kind    role // the role with the highest precedence among files
+	files   []*file
+	skipped []documents.Gap // evidence near the capture that is not among files
+}
+
+// search returns the captures at and below the directory or archive loc.
+func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) {
+	s := &search{finder: f, root: &folder{location: loc, isArchive: loc.archivePath != ""}, isRecursive: isRecursive}
+	return s, s.visit(s.root, false)
+}
+
+// role returns the role of f, which it classifies on the first call.
+func (s *search) role(f *file) role {
+	if f.role == unclassified {
+		f.classification = s.classify(s.root.fsys, f.path, false)
+	}
+	return f.role
+}
+
+// withRole returns those of files that have one of roles.
+func (s *search) withRole(files []*file, roles ...role) []*file {
+	return filter(files, func(f *file) bool { return slices.Contains(roles, s.role(f)) })
+}
+
+// visit returns the captures at and below d. isInCapture is set if a folder above d is a capture.
+func (s *search) visit(d *folder, isInCapture bool) []*candidate {
+	own := s.captureAt(d)
+	if own != nil || isInCapture {
+		d.folders = filter(d.folders, func(sub *folder) bool { return !s.isUnreadDatabase(d, sub) })
+	}
+	var below []*candidate
+	for _, sub := range d.folders {
+		if sub.isTaken {
+			continue
+		} else if own != nil && !isInCapture && !s.isRecursive {
+			s.dropIfTooLarge(sub)
+		}
+		below = append(below, s.visit(sub, own != nil || isInCapture)...)
+	}
+	switch {
+	case own != nil:
+		below = s.adoptOnlyStore(own, below)
+		s.attach(own, d, below)
+		below = append(s.splitDumps(own, d), below...)
+	case s.isCopiedBucket(d, below), d == s.root && !d.isArchive && !s.isRecursive && isOneClusterOnDisk(below):
+		below = s.merge(d, below)
+	case d.isArchive && len(below) == 1 && isOneClusterOnDisk(below):
+		below = s.merge(unwrap(d, below[0]), below)
+	}
+	if d.isArchive && len(below) == 1 { // most archives have a top-level directory, whose name says nothing
+		below[0].loc.namePath = d.namePath
+	}
+	return below
+}
+
+// captureAt returns the capture that d is, with the files that their paths assign to it, or nil.
+func (s *search) captureAt(d *folder) *candidate {
+	folders, files := s.subfolders(d, definingDirs...), s.etcdDatabase(d)
+	for _, sub := range d.folders {
+		databases, etcd := s.subfolders(sub, nodeDatabaseDirs...), s.etcdDatabase(sub)
+		if len(databases)+len(etcd) > 0 && !s.hasExports(sub) { // sub is the data directory of one node
+			folders, files = append(folders, databases...), slices.Concat(files, etcd, s.filesNamed(sub, documents.MarkerFile))
+		}
+	}
+	c := &candidate{loc: d.location, kind: s.kindOf(filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree))}
+	if c.kind < roleStore {
+		return nil
+	}
+	c.take(files)
+	s.takeFolders(c, append(folders, s.subfolders(d, exportDirs...)...)...)
+	for _, f := range c.files {
+		if path.Base(f.path) == "CURRENT" {
+			s.takeFolders(c, s.folderAt(d, rocksdb.WALDir(subFS(d.fsys, d.dir), path.Dir(d.relative(f.path)))))
+		}
+	}
+	s.takeFiles(c, d)
+	return c
+}
+
+// kindOf returns the role with the highest precedence among files. It checks the names first,
+// because that needs no I/O.
+func (s *search) kindOf(files []*file) (kind role) {
+	if slices.ContainsFunc(files, isExport) {
+		return roleDocument
+	}
+	for _, f := range files {
+		if kind = max(kind, s.role(f)); kind >= roleDocument {
+			break
+		}
+	}
+	if kind < roleStore && slices.ContainsFunc(files, func(f *file) bool { return hasDocumentName(f.path) }) {
+		return roleDocument
+	}
+	return kind
+}
+
+// isExport reports whether f is named like an exported document, and not like an object of a bucket.
+func isExport(f *file) bool { return path.Ext(f.path) == ".json" && hasDocumentName(f.path) }
+
+// hasExports reports whether the names in d show that it has exported documents of its own.
+func (s *search) hasExports(d *folder) bool {
+	return len(s.subfolders(d, metadataDir)) > 0 || slices.ContainsFunc(d.files, isExport)
+}
+
+// etcdDatabase returns the database of the etcd member whose data directory is d, or nothing.
+func (s *search) etcdDatabase(d *folder) []*file {
+	return s.filesNamed(s.folderAt(d, "member/snap"), "db")
+}
+
+// isUnreadDatabase reports whether sub, a folder in d, is a database of a node that is not read.
+func (s *search) isUnreadDatabase(d, sub *folder) bool {
+	return isUnreadDatabaseName(sub.name()) &&
+		len(s.filesNamed(sub, "CURRENT"))+len(s.filesNamed(d, documents.MarkerFile))+len(s.subfolders(d, nodeDatabaseDirs...)) > 0
+}
+
+// take adds those of files to c that belong to no capture yet.
+func (c *candidate) take(files []*file) {
+	for _, f := range files {
+		if !f.isTaken {
+			f.isTaken, c.files = true, append(c.files, f)
+		}
+	}
+}
+
+// takeFolders adds everything in and below folders to c, without opening any file.
+func (s *search) takeFolders(c *candidate, folders ...*folder) {
+	for _, top := range folders {
+		s.walk(top, func(d *folder) bool {
+			c.take(d.files)
+			d.isTaken = true
+			return true
+		})
+	}
+}
+
+// takeFiles adds the files directly in d to c. An unreadable file whose name does not tie it to c
+// may be another capture, and is left for reportUnreadable.
+func (s *search) takeFiles(c *candidate, d *folder) {
+	c.take(filter(d.files, func(f *file) bool {
+		if documents.IsDocumentFileName(f.path) || snapshots.TableForFile(f.path) != "" {
+			return true
+		}
+		return s.role(f) >= roleStore || f.err == nil || !s.isRecursive && path.Ext(f.path) == ".json"
+	}))
+}
+
+// attach adds the evidence in the subfolders of d to c, the capture at d. It leaves out subfolders
+// that lead to one of the captures others, to which their evidence may belong.
+func (s *search) attach(c *candidate, d *folder, others []*candidate) {
+	hasCapture := make(map[string]bool)
+	for _, other := range others {
+		hasCapture[d.entryToward(other.loc.dir)] = true
+	}
+	for _, sub := range d.folders {
+		if hasCapture[sub.name()] {
+			continue
+		}
+		files := s.freeFiles(sub)
+		c.take(filter(files, func(f *file) bool { return s.role(f).isAttachment() }))
+		if configs := s.withRole(files, roleConfig); len(configs) > 0 { // they may describe another cluster
+			c.skip(d.relative(configs[0].path), "a server configuration: move it into the directory config to include it")
+		}
+	}
+}
+
+// skip records that the evidence at the path name, which is relative to c, is not read.
+func (c *candidate) skip(name, reason string) {
+	if gap := documents.SkippedInput(text.Untrusted(name), reason); len(c.skipped) == 0 || c.skipped[len(c.skipped)-1] != gap {
+		c.skipped = append(c.skipped, gap)
+	}
+}
+
+// adoptOnlyStore moves a copy of a metadata store from the captures below c into c, if there is no
+// other copy, and no other capture in the same subfolder. It returns the remaining captures.
+func (s *search) adoptOnlyStore(c *candidate, below []*candidate) []*candidate {
+	copies := filter(below, func(other *candidate) bool { return other.kind == roleStore })
+	if len(copies) != 1 {
+		return below
+	}
+	rest := filter(below, func(other *candidate) bool {
+		return c.loc.entryToward(other.loc.dir) != c.loc.entryToward(copies[0].loc.dir)
+	})
+	if len(rest) != len(below)-1 || len(s.withRole(c.files, roleStore)) > 0 {
+		return below
+	}
+	c.absorb(copies[0])
+	return rest
+}
+
+// absorb adds other, a capture below c, to c.
+func (c *candidate) absorb(other *candidate) {
+	c.kind, c.files = max(c.kind, other.kind), append(c.files, other.files...)
+	for _, gap := range other.skipped {
+		c.skip(path.Join(c.loc.relative(other.loc.dir), string(gap.Source)), gap.Reason)
+	}
+}
+
+// isCopiedBucket reports whether d is the copy of one cluster's bucket: the only capture below it is
+// a metadata store, and there are partition snapshots beside that.
+func (s *search) isCopiedBucket(d *folder, below []*candidate) bool {
+	return len(below) == 1 && below[0].kind == roleStore && len(d.folders) > 1 &&
+		len(s.withRole(s.freeFiles(d.folders...), roleRepository, roleSnapshotData)) > 0
+}
+
+// isOneClusterOnDisk reports whether captures are a single store, or are all RocksDB databases.
+func isOneClusterOnDisk(captures []*candidate) bool {
+	return len(captures) == 1 && captures[0].kind == roleStore ||
+		len(captures) > 0 && !slices.ContainsFunc(captures, func(c *candidate) bool { return c.kind != roleDatabase })
+}
+
+// merge returns a single capture at d that consists of parts, which are all captures below d, and of
+// the evidence around them.
+func (s *search) merge(d *folder, parts []*candidate) []*candidate {
+	c := &candidate{loc: d.location}
+	for _, part := range parts {
+		c.absorb(part)
+	}
+	s.takeFolders(c, s.subfolders(d, exportDirs...)...)
+	s.takeFiles(c, d)
+	s.attach(c, d, nil)
+	return []*candidate{c}
+}
+
+// unwrap descends from d through folders that have only one subfolder, and stops above c.
+func unwrap(d *folder, c *candidate) *folder {
+	folders := filter(d.folders, func(sub *folder) bool { return sub.name() != "__MACOSX" })
+	if len(folders) != 1 || !strings.HasPrefix(c.loc.dir, folders[0].dir+"/") {
+		return d
+	}
+	return unwrap(folders[0], c)
+}
+
+// splitDumps returns c, the capture at d, unless several files in d are status dumps. Then each dump
+// is a capture, and so are the remaining files if they include a document or a store.
+func (s *search) splitDumps(c *candidate, d *folder) (captures []*candidate) {
+	isDump := func(f *file) bool { return f.role == roleDump && path.Dir(f.path) == d.dir }
+	for _, f := range filter(d.files, isDump) {
+		captures = append(captures, singleFileCandidate(d, f))
+	}
+	if len(captures) < 2 {
+		return []*candidate{c}
+	}
+	c.files = slices.DeleteFunc(c.files, isDump)
+	if c.kind = s.kindOf(c.files); c.kind >= roleStore {
+		captures = append(captures, c)
+	}
+	return captures
+}
+
+// singleFileCandidate returns a capture that consists of f, a file in d, and is named after it.
+func singleFileCandidate(d *folder, f *file) *candidate {
+	c := &candidate{loc: d.child(path.Base(f.path)), kind: f.role, files: []*file{f}}
+	c.loc.dir = d.dir
+	return c
+}
+
+// reportUnreadable reports every file and folder that may hold a capture but cannot be read. If the
+// argument stands for the single capture only, what lies outside that capture becomes a gap in it.
+// Everything else becomes an error.
+func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
+	report := func(name string, err error, isInCapture bool) {
+		if only != nil && !isInCapture {
+			only.skip(only.loc.relative(name), err.Error())
+			return
+		}
+		loc := s.root.child(s.root.relative(name))
+		s.reportError(loc.displayPath, &PathError{Err: err, Depth: s.depth(loc)})
+		hasErrors = true
+	}
+	s.walk(s.root, func(d *folder) bool {
+		if d.err != nil {
+			report(d.dir, d.err, d.isTaken)
+		} else if d.isArchive && d != s.root && !d.isTaken {
+			// a capture reports the damage of the archives from which it has files
+			if err := archiveError(d.fsys, d.dir); err != nil && !d.hasTakenFile() {
+				report(d.dir, err, false)
+				return false
+			}
+		}
+		for _, f := range filter(d.files, isFree) {
+			if s.role(f) == roleMinIO {
+				report(path.Join(s.root.dir, s.root.entryToward(f.path)), errMinIOFormat, false)
+			} else if f.err != nil {
+				report(f.path, f.err, false)
+			}
+		}
+		return true
+	})
+	return hasErrors
+}
+
+// hasTakenFile reports whether a file in or below d belongs to a capture.
+func (d *folder) hasTakenFile() bool {
+	return slices.ContainsFunc(d.files, func(f *file) bool { return f.isTaken }) || slices.ContainsFunc(d.folders, (*folder).hasTakenFile)
+}
+
+// depth returns the number of elements by which the name of loc extends that of the search's root.
+func (s *search) depth(loc location) int {
+	return strings.Count(strings.TrimPrefix(loc.namePath, strings.TrimSuffix(s.root.namePath, "/")), "/")
+}
+
+// capture returns c as a Capture, with its files in lexical order and the roles that are known.
+func (c *candidate) capture() Capture {
+	capture := Capture{FS: subFS(c.loc.fsys, c.loc.dir), loc: c.loc, skipped: c.skipped, roles: make(map[string]role)}
+	for _, f := range c.files {
+		name := c.loc.relative(f.path)
+		capture.Files = append(capture.Files, name)
+		if f.role != unclassified {
+			capture.roles[name] = f.role
+		}
+	}
+	slices.Sort(capture.Files)
+	return capture
+}

@@ -1,0 +1,212 @@
+package load
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/objectstore"
+	"restate-lint/snapshots/internal/rocksdb"
+	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/text"
+)
+
+// Limits on directory trees that may have nothing to do with Restate, in files and directories.
+const (
+	// maxUnrelatedEntries applies to each subdirectory of a capture that is named without "/...".
+	maxUnrelatedEntries = 1000
+	// maxLinkedEntries applies to all that one path argument reaches through symbolic links.
+	maxLinkedEntries = 20_000
+)
+
+var (
+	errTooLarge     = errors.New("too large to search: move any evidence in it into the capture's directory")
+	errLinkTooLarge = errors.New("a symbolic link to more files than are searched: pass it as an argument of its own")
+)
+
+// A file is a file that a search has listed.
+type file struct {
+	path string // in the file system of the search
+	classification
+	isTaken bool // the file belongs to a capture
+}
+
+// A folder is a directory or an archive. Its entries are set by search.list.
+type folder struct {
+	location
+	files     []*file
+	folders   []*folder
+	link      *folder // the outermost symbolic link on the way to the folder, or nil
+	err       error   // why entries are missing
+	isArchive bool
+	isListed  bool
+	isTaken   bool // all files in and below the folder belong to a capture
+}
+
+func (d *folder) name() string { return path.Base(d.dir) }
+
+// list reads the entries of d, unless it has done so before, and returns d. It omits hidden entries
+// other than the cluster marker. A special file, such as a named pipe, is listed only if it is named
+// like a document, so that it becomes a gap. It is never opened.
+func (s *search) list(d *folder) *folder {
+	if d.isListed {
+		return d
+	}
+	d.isListed = true
+	if d.link != nil && s.linkedEntries > maxLinkedEntries {
+		d.link.err = errLinkTooLarge
+		return d
+	}
+	entries, err := fs.ReadDir(d.fsys, d.dir)
+	d.err = text.UnwrapPathError(err)
+	if d.link != nil {
+		s.linkedEntries += len(entries)
+	}
+	for _, entry := range entries {
+		if name := entry.Name(); !strings.HasPrefix(name, ".") || name == documents.MarkerFile {
+			s.addEntry(d, name, entry.Type())
+		}
+	}
+	return d
+}
+
+// addEntry adds the directory entry with the given name and type to d.
+func (s *search) addEntry(d *folder, name string, mode fs.FileMode) {
+	entryPath, isLink := path.Join(d.dir, name), mode&fs.ModeSymlink != 0
+	if isLink {
+		mode = 0 // a broken link is a file that cannot be read
+		if info, err := fs.Stat(d.fsys, entryPath); err == nil {
+			mode = info.Mode()
+		}
+	}
+	if !mode.IsDir() {
+		if mode.IsRegular() || documents.IsDocumentFileName(name) {
+			d.files = append(d.files, &file{path: entryPath})
+		}
+		return
+	}
+	sub := &folder{location: d.child(name), link: d.link}
+	if isLink && s.isSearchedAnyway(sub) {
+		return
+	} else if isLink && sub.link == nil {
+		sub.link = sub
+	}
+	tree, ok := d.fsys.(*archives.FS)
+	if sub.isArchive = ok && tree.IsArchive(sub.dir); sub.isArchive && sub.archivePath == "" {
+		sub.archivePath = sub.absPath
+	}
+	d.folders = append(d.folders, sub)
+}
+
+// isSearchedAnyway reports whether link, a symbolic link to a directory, forms a cycle or is only a
+// second name for a directory of the search, as "latest" is for the newest of several captures.
+func (s *search) isSearchedAnyway(link *folder) bool {
+	target := realPath(link.absPath)
+	for above := link.absPath; len(above) > len(s.root.absPath); {
+		above = path.Dir(above)
+		if strings.HasPrefix(realPath(above), target) {
+			return true
+		}
+	}
+	below, isInside := strings.CutPrefix(target, realPath(s.root.absPath))
+	return isInside && !strings.Contains("/"+below, "/.") && !link.isNamed(exportDirs) && !link.isNamed(definingDirs)
+}
+
+// realPath returns the slash-separated path dir without symbolic links, and with a trailing slash.
+func realPath(dir string) string {
+	if resolved, err := filepath.EvalSymlinks(filepath.FromSlash(dir)); err == nil {
+		dir = filepath.ToSlash(resolved)
+	}
+	return strings.TrimSuffix(dir, "/") + "/"
+}
+
+// isNamed reports whether d has one of names. An archive also stands for the export directory after
+// which it is named.
+func (d *folder) isNamed(names []string) bool {
+	name := d.name()
+	if d.isArchive && slices.Contains(exportDirs, archives.TrimExtensions(name)) {
+		name = archives.TrimExtensions(name)
+	}
+	return slices.Contains(names, name)
+}
+
+// subfolders returns the folders in d that have one of names.
+func (s *search) subfolders(d *folder, names ...string) []*folder {
+	return filter(s.list(d).folders, func(sub *folder) bool { return sub.isNamed(names) })
+}
+
+// folderAt returns the folder at the path dir relative to d, or an empty folder if there is none.
+func (s *search) folderAt(d *folder, dir string) *folder {
+	for name := range strings.SplitSeq(dir, "/") {
+		found := s.subfolders(d, name)
+		if len(found) == 0 {
+			return &folder{isListed: true}
+		}
+		d = found[0]
+	}
+	return d
+}
+
+// filesNamed returns the file in d that has the given name, or nothing.
+func (s *search) filesNamed(d *folder, name string) []*file {
+	return filter(s.list(d).files, func(f *file) bool { return path.Base(f.path) == name })
+}
+
+// walk calls visit for d and each folder below it, apart from those below a folder for which visit
+// returns false.
+func (s *search) walk(d *folder, visit func(*folder) bool) {
+	if visit(s.list(d)) {
+		for _, sub := range d.folders {
+			s.walk(sub, visit)
+		}
+	}
+}
+
+// freeFiles returns the files in and below folders that belong to no capture yet.
+func (s *search) freeFiles(folders ...*folder) (files []*file) {
+	for _, top := range folders {
+		s.walk(top, func(d *folder) bool {
+			files = append(files, filter(d.files, isFree)...)
+			return !d.isTaken
+		})
+	}
+	return files
+}
+
+func isFree(f *file) bool { return !f.isTaken }
+
+// dropIfTooLarge empties d if it has more than maxUnrelatedEntries entries. Those of databases and
+// buckets do not count, because their number grows with the cluster.
+func (s *search) dropIfTooLarge(d *folder) {
+	count := 0
+	for queue := []*folder{d}; len(queue) > 0 && count <= maxUnrelatedEntries; queue = queue[1:] {
+		next := s.list(queue[0])
+		queue = append(queue, next.folders...)
+		if !repository.IsRepositoryPath(next.dir+"/latest.json") && !repository.IsRepositoryPath(next.dir) {
+			count++
+		}
+		for _, f := range next.files {
+			if !repository.IsRepositoryPath(f.path) && !rocksdb.IsDBFileName(path.Base(f.path)) && objectstore.KeyFromFileName(f.path) == "" {
+				count++
+			}
+		}
+	}
+	if count > maxUnrelatedEntries {
+		d.files, d.folders, d.err = nil, nil, errTooLarge
+	}
+}
+
+// filter returns a new slice with the elements of all for which keep returns true.
+func filter[T any](all []T, keep func(T) bool) (kept []T) {
+	for _, element := range all {
+		if keep(element) {
+			kept = append(kept, element)
+		}
+	}
+	return kept
+}
