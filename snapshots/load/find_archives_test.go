@@ -285,41 +285,39 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 // A source in an archive can be opened repeatedly and at any offset, and has the size and hash of
 // the uncompressed member.
 func TestSource_InArchive(t *testing.T) {
-	docs := capturedDocuments(t, "bifrost_config.json")
-	for name, document := range docs {
-		files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
-		plain, err := Read("c", fstest.MapFS{"f": {Data: document}}, "f")
-		if err != nil {
+	const name = "../testdata/captures/healthy-3node-1.7.12/metadata/bifrost_config.json"
+	document := readFixture(t, name)
+	files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
+	plain, err := Read("c", fstest.MapFS{"f": {Data: document}}, "f")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := slices.Collect(plain.Logs.All())
+	hash, _ := plain.Logs.Document.Source.SHA256()
+	for _, form := range []string{"x.tar", "x.tar.gz", "x.tar.zst", "x.zip", "y.tar"} {
+		content := makeArchive(t, form, files)
+		if form == "y.tar" {
+			content = makeArchive(t, form, map[string]string{"x.zip": makeArchive(t, ".zip", files)})
+		}
+		if err := os.WriteFile(filepath.Join(t.TempDir(), form), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		want := dumpLogs(t, plain)
-		hash, _ := plain.Logs.Document.Source.SHA256()
-		for _, form := range []string{"x.tar", "x.tar.gz", "x.tar.zst", "x.zip", "y.tar"} {
-			content := makeArchive(t, form, files)
-			if form == "y.tar" {
-				content = makeArchive(t, form, map[string]string{"x.zip": makeArchive(t, ".zip", files)})
-			}
-			if err := os.WriteFile(filepath.Join(t.TempDir(), form), []byte(content), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			captures, err := FindWithStdin(strings.NewReader(content), "-")
-			if err != nil || len(captures) != 1 {
-				t.Fatal(form, err)
-			}
-			s, err := captures[0].Read()
-			if err != nil {
-				t.Fatal(form, err)
-			}
-			source := s.Logs.Document.Source
-			if got := dumpLogs(t, s); len(got) != len(want) || !s.IsFullyCaptured(documents.BifrostConfig) {
-				t.Errorf("%s: %s: %d logs, want %d; gaps %v", name, form, len(got), len(want), s.Gaps)
-			}
-			if found, err := source.SHA256(); err != nil || found != hash || source.Size != int64(len(document)) ||
-				source.Name != "metadata/bifrost_config.json" {
-				t.Errorf("%s: %s: %s has %d bytes and the hash %s, %v", name, form, source.Name, source.Size, found, err)
-			}
+		captures, err := FindWithStdin(strings.NewReader(content), "-")
+		if err != nil || len(captures) != 1 {
+			t.Fatal(form, err)
 		}
-		break
+		s, err := captures[0].Read()
+		if err != nil {
+			t.Fatal(form, err)
+		}
+		source := s.Logs.Document.Source
+		if got := slices.Collect(s.Logs.All()); len(got) != len(want) || !s.IsFullyCaptured(documents.BifrostConfig) {
+			t.Errorf("%s: %s: %d logs, want %d; gaps %v", name, form, len(got), len(want), s.Gaps)
+		}
+		if found, err := source.SHA256(); err != nil || found != hash || source.Size != int64(len(document)) ||
+			source.Name != "metadata/bifrost_config.json" {
+			t.Errorf("%s: %s: %s has %d bytes and the hash %s, %v", name, form, source.Name, source.Size, found, err)
+		}
 	}
 }
 

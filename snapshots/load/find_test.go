@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"restate-lint/internal/testing/testdump"
 )
 
 const (
@@ -262,5 +264,55 @@ func TestFind_SetsAbsolutePath(t *testing.T) {
 	captures, err := Find("c/../c", "dump")
 	if err != nil || len(captures) != 2 || captures[0].Path != filepath.Join(dir, "c") || captures[1].Path != filepath.Join(dir, "dump") {
 		t.Errorf("got %+v, %v", captures, err)
+	}
+}
+
+func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
+	const markerText = `{"cluster_name":"c","max_version":"1.7.12","current_version":"1.7.12"}`
+	dir := t.TempDir()
+	write := func(name, text string) {
+		path := filepath.Join(dir, filepath.FromSlash(name))
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("data/.cluster-marker", markerText)
+	if _, err := Open(dir + "/data"); err == nil {
+		t.Error("a data directory was mistaken for a capture")
+	}
+	write("capture/.cluster-marker", markerText)
+	write("capture/.hidden", markerText)
+	write("capture/config/n1/.cluster-marker", markerText)
+	write("capture/metadata/partition_table.json", `{"version":1,"num_partitions":1,"partitions":[]}`)
+	s, err := Open(dir + "/capture")
+	if err != nil || len(s.Markers) != 2 {
+		t.Errorf("%v, %d markers", err, len(s.Markers))
+	}
+}
+
+// Two status dumps in one directory describe different moments, so they are never merged
+// into one capture.
+func TestFind_EachDumpIsOwnCapture(t *testing.T) {
+	dump := string(testdump.Dump{}.FromCapture(os.DirFS("../testdata/captures/faults-1.8.1/9-n3-n5-dead")))
+	chdirToTempTree(t, map[string]string{
+		"c/1.json":     dump,
+		"c/2.json":     dump,
+		"c/n1.toml":    "x",
+		"d/1.json":     dump,
+		"d/2.json":     dump,
+		"d/metadata/n": smallNodes,
+		"e/1.json":     dump,
+		"e/n":          smallNodes,
+	})
+	found, err := Find("c/...", "d/...", "e")
+	if got, want := formatCaptures(found), "c/1.json: 1.json\nc/2.json: 2.json\nd: metadata/n\nd/1.json: 1.json\nd/2.json: 2.json\ne: 1.json, n"; err != nil || got != want {
+		t.Errorf("%v\n%s", err, got)
+	}
+	if _, err := Find("c"); err == nil ||
+		!strings.Contains(err.Error(), "c: contains 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
+		t.Error(err)
 	}
 }

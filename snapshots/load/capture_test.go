@@ -8,7 +8,6 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/documents"
 )
 
 // sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is
@@ -21,42 +20,6 @@ func sourceGaps(s *snapshots.Snapshot) []string {
 		}
 	}
 	return list
-}
-
-func TestRead_TruncationIsOneGap(t *testing.T) {
-	const text = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
-	for end := strings.Index(text, "[["); end < len(text); end++ {
-		s, err := readFileMap(map[string]string{"b.json": text[:end]})
-		if got := sourceGaps(s); err != nil || len(got) != 1 || s.IsFullyCaptured(documents.BifrostConfig) {
-			t.Errorf("cut at %d: %v, gaps %q", end, err, got)
-		}
-	}
-}
-
-// A malformed chain element keeps its index, so that the segment before it is not mistaken for the
-// tail.
-func TestRead_InvalidChainElementKeepsItsIndex(t *testing.T) {
-	const good = `[1,{"kind":"local","index":0,"params":"0_0"}]`
-	for _, element := range []string{`"x"`, `7`, `null`, `{}`, `[]`, `[5]`, `[5,{},6]`, `[5,"x"]`} {
-		for _, chain := range []string{good + "," + element, element + "," + good} {
-			s, _ := readFileMap(map[string]string{"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + good +
-				`]}],[1,{"chain":[` + chain + `]}]]}`})
-			for log := range s.Logs.All() {
-				if log.ID == 0 {
-					continue
-				}
-				if len(log.Segments) != 2 || len(log.Defects) != 1 {
-					t.Fatalf("%s: got %v, %v", chain, log.Segments, log.Defects)
-				}
-				broken := log.Defects[0].Segment
-				sound := 1 - broken
-				if log.Segments[broken].Kind != snapshots.UnknownKind || log.Segments[sound].Kind != snapshots.Local ||
-					log.IsOpen(sound) != strings.HasSuffix(chain, good) {
-					t.Errorf("%s: got %v", chain, log.Segments)
-				}
-			}
-		}
-	}
 }
 
 // A noSpecialOpenFS fails the test if a file other than a regular file is opened.
@@ -117,4 +80,13 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 			t.Errorf("%s in a directory: got %v", name, err)
 		}
 	}
+}
+
+// newMapFS returns an in-memory file system with the given contents, keyed by path.
+func newMapFS(files map[string]string) fstest.MapFS {
+	fsys := make(fstest.MapFS)
+	for name, text := range files {
+		fsys[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	return fsys
 }

@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"os"
@@ -11,9 +11,10 @@ import (
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 )
 
-const capturedOutage = "../testdata/captures/faults-1.8.1/9-n3-n5-dead"
+const capturedOutage = "testdata/captures/faults-1.8.1/9-n3-n5-dead"
 
 func statusDump() []byte {
 	return testdump.Dump{RecordsWritten: 3}.FromCapture(os.DirFS(capturedOutage))
@@ -30,7 +31,7 @@ func TestStatusDump_OpensCompressedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, given := range []string{path, dir} {
-		s, err := Open(given)
+		s, err := load.Open(given)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,39 +108,6 @@ func TestStatusDump_FallsBackToSamples(t *testing.T) {
 	}
 }
 
-// Two status dumps in one directory or file describe different moments, so they are never merged
-// into one capture.
-func TestStatusDump_EachDumpIsOwnCapture(t *testing.T) {
-	dump := string(statusDump())
-	chdirToTempTree(t, map[string]string{
-		"c/1.json":     dump,
-		"c/2.json":     dump,
-		"c/n1.toml":    "x",
-		"d/1.json":     dump,
-		"d/2.json":     dump,
-		"d/metadata/n": smallNodes,
-		"e/1.json":     dump,
-		"e/n":          smallNodes,
-	})
-	found, err := Find("c/...", "d/...", "e")
-	if got, want := formatCaptures(found), "c/1.json: 1.json\nc/2.json: 2.json\nd: metadata/n\nd/1.json: 1.json\nd/2.json: 2.json\ne: 1.json, n"; err != nil || got != want {
-		t.Errorf("%v\n%s", err, got)
-	}
-	if _, err := Find("c"); err == nil ||
-		!strings.Contains(err.Error(), "c: contains 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
-		t.Error(err)
-	}
-	one, err := readFileMap(map[string]string{"a.json": dump})
-	if err != nil {
-		t.Fatal(err)
-	}
-	both, err := readFileMap(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
-	if err != nil || dumpLive(t, both, true) != dumpLive(t, one, true)+
-		"gap: a.json: a second status dump, from another time: check it separately\n" {
-		t.Errorf("%v\n%s", err, dumpLive(t, both, true))
-	}
-}
-
 func FuzzStatusDump(f *testing.F) {
 	whole := statusDump()
 	f.Add(whole[:4000])
@@ -152,4 +120,18 @@ func FuzzStatusDump(f *testing.F) {
 			t.Error("two reads of the same input differ")
 		}
 	})
+}
+
+// Two status dumps describe different moments, so they are never merged.
+func TestStatusDump_SecondDumpInFileIsGap(t *testing.T) {
+	dump := string(statusDump())
+	one, err := readFileMap(map[string]string{"a.json": dump})
+	if err != nil {
+		t.Fatal(err)
+	}
+	both, err := readFileMap(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
+	if err != nil || dumpLive(t, both, true) != dumpLive(t, one, true)+
+		"gap: a.json: a second status dump, from another time: check it separately\n" {
+		t.Errorf("%v\n%s", err, dumpLive(t, both, true))
+	}
 }

@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"bytes"
@@ -20,6 +20,8 @@ import (
 
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -31,7 +33,7 @@ const damageTargetCapture = "unknown-node-1.7.12/b-tail-segment"
 // testdata, keyed by capture name.
 func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	t.Helper()
-	found, err := Find("../testdata/captures/...")
+	found, err := load.Find("testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -307,7 +309,7 @@ func checkAllocations(t testing.TB, selected func(size int64) bool) {
 			var before, after runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&before)
-			_, _ = Read("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
+			_, _ = load.Read("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
 			runtime.ReadMemStats(&after)
 			if allocatedMB := int(after.TotalAlloc-before.TotalAlloc) >> 20; allocatedMB > maxMB {
 				t.Errorf("%s, %d bytes: %d MB were allocated", test.name, size, allocatedMB)
@@ -342,7 +344,7 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
 		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
 	}
-	captures, err := Find("../testdata/captures/...")
+	captures, err := load.Find("testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -367,7 +369,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 		fsys := wrappedFS{fstest.MapFS{"bifrost_config.json": {Data: document}}, func(r io.Reader) io.Reader {
 			return io.MultiReader(io.LimitReader(r, int64(at)), iotest.ErrReader(broken))
 		}}
-		s, _ := Read("test", fsys, "bifrost_config.json")
+		s, _ := load.Read("test", fsys, "bifrost_config.json")
 		if !strings.Contains(fmt.Sprint(s.Gaps), broken.Error()) {
 			t.Errorf("failing at %d: gaps %v", at, s.Gaps)
 		}
@@ -377,7 +379,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 // A missing file, a directory and a named pipe are each recorded as a gap.
 func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 	fsys := fstest.MapFS{"n.json": {Data: []byte(smallNodes)}, "pipe.json": {Mode: fs.ModeNamedPipe}, "dir/x": {}}
-	s, err := Read("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
+	s, err := load.Read("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -390,5 +392,41 @@ func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 	want := []string{"pipe.json: not a regular file", "dir: not a regular file", "gone.json: file does not exist"}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRead_TruncationIsOneGap(t *testing.T) {
+	const text = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
+	for end := strings.Index(text, "[["); end < len(text); end++ {
+		s, err := readFileMap(map[string]string{"b.json": text[:end]})
+		if got := sourceGaps(s); err != nil || len(got) != 1 || s.IsFullyCaptured(documents.BifrostConfig) {
+			t.Errorf("cut at %d: %v, gaps %q", end, err, got)
+		}
+	}
+}
+
+// A malformed chain element keeps its index, so that the segment before it is not mistaken for the
+// tail.
+func TestRead_InvalidChainElementKeepsItsIndex(t *testing.T) {
+	const good = `[1,{"kind":"local","index":0,"params":"0_0"}]`
+	for _, element := range []string{`"x"`, `7`, `null`, `{}`, `[]`, `[5]`, `[5,{},6]`, `[5,"x"]`} {
+		for _, chain := range []string{good + "," + element, element + "," + good} {
+			s, _ := readFileMap(map[string]string{"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + good +
+				`]}],[1,{"chain":[` + chain + `]}]]}`})
+			for log := range s.Logs.All() {
+				if log.ID == 0 {
+					continue
+				}
+				if len(log.Segments) != 2 || len(log.Defects) != 1 {
+					t.Fatalf("%s: got %v, %v", chain, log.Segments, log.Defects)
+				}
+				broken := log.Defects[0].Segment
+				sound := 1 - broken
+				if log.Segments[broken].Kind != snapshots.UnknownKind || log.Segments[sound].Kind != snapshots.Local ||
+					log.IsOpen(sound) != strings.HasSuffix(chain, good) {
+					t.Errorf("%s: got %v", chain, log.Segments)
+				}
+			}
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"fmt"
@@ -8,8 +8,11 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
+
+const smallNodes = `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{}}`
 
 // newMapFS returns an in-memory file system with the given contents, keyed by path.
 func newMapFS(files map[string]string) fstest.MapFS {
@@ -28,7 +31,7 @@ func readFileMap(files map[string]string) (*snapshots.Snapshot, error) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	return Read("test", fsys, names...)
+	return load.Read("test", fsys, names...)
 }
 
 // dumpSnapshot renders err and the metadata model of s, one fact per line.
@@ -200,4 +203,16 @@ func (d *dumper) writeLog(log *snapshots.Log) {
 		at := log.ParamsPos(defect.Segment)
 		d.writeLine("  defect in %d at %s %s: %s", defect.Segment, d.formatPos(at), at.Pointer, defect.Reason)
 	}
+}
+
+// sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is
+// simply absent.
+func sourceGaps(s *snapshots.Snapshot) []string {
+	var list []string
+	for _, gap := range s.Gaps {
+		if gap.Source != "" {
+			list = append(list, gap.String())
+		}
+	}
+	return list
 }

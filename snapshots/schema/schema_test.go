@@ -1,4 +1,4 @@
-package load
+package schema_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/schema"
 )
 
@@ -42,11 +43,11 @@ func formatRegistry(r *schema.Registry) string {
 
 func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 	const dir = "../stores/valuejson/testdata/compact"
-	want, err := Read("json", os.DirFS(dir), "schema_registry.json")
+	want, err := load.Read("json", os.DirFS(dir), "schema_registry.json")
 	if err != nil || want.CompactSchema {
 		t.Fatal(err, want.CompactSchema)
 	}
-	got, err := Read("compact", os.DirFS(dir), "schema_registry")
+	got, err := load.Read("compact", os.DirFS(dir), "schema_registry")
 	if err != nil || !got.CompactSchema || !got.IsFullyCaptured(documents.SchemaRegistry) {
 		t.Fatal(err, got.Gaps)
 	}
@@ -56,7 +57,7 @@ func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 }
 
 func TestRead_CompactRegistryFromObjectStore(t *testing.T) {
-	s, err := Read("bucket", os.DirFS("../stores/valuejson/testdata/compact"), "object")
+	s, err := load.Read("bucket", os.DirFS("../stores/valuejson/testdata/compact"), "object")
 	if err != nil || !s.CompactSchema || s.Registry == nil || len(s.Registry.Deployments) != 1 ||
 		len(s.Registry.Deployments[0].Services) == 0 {
 		t.Fatal(err, s.Gaps, s.Registry)
@@ -82,7 +83,7 @@ func TestRead_UnprintableRegistryIsOneGap(t *testing.T) {
 			names = append(names, name)
 		}
 		slices.Sort(names)
-		s, err := Read(name, files, names...)
+		s, err := load.Read(name, files, names...)
 		if err != nil || !s.CompactSchema {
 			t.Fatal(name, err, s.CompactSchema)
 		}
@@ -94,6 +95,34 @@ func TestRead_UnprintableRegistryIsOneGap(t *testing.T) {
 		}
 		if len(reasons) != 1 || !strings.Contains(reasons[0], "Restate 1.8") {
 			t.Errorf("%s: %q", name, reasons)
+		}
+	}
+}
+
+func TestRegistry_RetainsNoSecrets(t *testing.T) {
+	const v2 = `{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"https://u:hunter2@svc:9080/p?sig=hunter2"}},
+"delivery_options":{"additional_headers":{"Authorization":"hunter2"}},"supported_protocol_versions":{"start":5,"end":7},"sdk_version":"s/1",
+"services":[{"name":"A","revision":2,"public":false,"handlers":[{"name":"run"},{"name":"go"}]}]}],"subscriptions":[],
+"kafka_clusters":[{"name":"k","properties":{"sasl.password":"hunter2"}}]}`
+	const v1 = `{"version":2,"services":{"A":{"revision":2,"location":{"latest_deployment":"dp_1","public":false}}},
+"deployments":[["dp_1",{"metadata":{"ty":{"Http":{"address":"https://u:hunter2@svc:9080/p?sig=hunter2"}},"delivery_options":{"additional_headers":{"Authorization":"hunter2"}},
+"supported_protocol_versions":{"start":5,"end":7},"sdk_version":"s/1"},"services":[["A",{"name":"A","revision":2,"public":false,"handlers":[["run",{"name":"run"}],["go",{"name":"go"}]]}]]}]],"subscriptions":[]}`
+	for name, text := range map[string]string{"v1": v1, "v2": v2} {
+		s, err := load.Read("case", fstest.MapFS{"s.json": {Data: []byte(text)}}, "s.json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := s.Registry
+		if r.Legacy != (name == "v1") || len(r.Deployments) != 1 || !s.Schema.Source.HasSecrets {
+			t.Fatalf("%s: %+v", name, r)
+		}
+		d := r.Deployments[0]
+		if d.ID != "dp_1" || d.Endpoint != "https://svc:9080" || d.MinProtocol != 5 || d.MaxProtocol != 7 || d.SDK != "s/1" ||
+			fmt.Sprint(d.Services) != "[{A 2 false [run go] false}]" || len(d.Secrets) != 3 {
+			t.Errorf("%s: %+v", name, d)
+		}
+		if kept := fmt.Sprintf("%+v %+v", r.Deployments, r.Secrets); strings.Contains(kept, "hunter2") {
+			t.Errorf("%s: a secret is kept: %s", name, kept)
 		}
 	}
 }

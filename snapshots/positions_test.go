@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"bytes"
@@ -11,13 +11,14 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
 // The position of the unknown node N9 in the tail segment of log 1 is the exact line and column of
 // its digit.
 func TestPosition_UnknownNodesetMember(t *testing.T) {
-	s, err := Open("../testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	s, err := load.Open("testdata/captures/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,14 +195,18 @@ func FuzzRead(f *testing.F) {
 		f.Add(document[:len(document)/2], "x")
 		f.Add(append(bytes.Clone(document), document...), "x.json")
 	}
-	f.Add([]byte(latestPointerJSON), "snapshots/c/7/latest.json")
-	f.Add([]byte("601\tc/7/latest.json\n602\tc/7/"+newerSnapshotDir+"/metadata.json\n"), "listing.txt")
+	const snapshotDir = "lsn_00000000000000000921-snap_1"
+	const reference = `"snapshot_id":"snap_1","min_applied_lsn":921,"created_at":"2026-11-23T02:10:36.113Z","path":"` + snapshotDir + `"`
+	const pointer = `{"version":"V2","partition_id":7,"log_id":9,"cluster_name":"c","node_name":"n1",` + reference +
+		`,"retained_snapshots":[{` + reference + `}]}`
+	f.Add([]byte(pointer), "snapshots/c/7/latest.json")
+	f.Add([]byte("601\tc/7/latest.json\n602\tc/7/"+snapshotDir+"/metadata.json\n"), "listing.txt")
 	f.Add([]byte("\xef\xbb\xbf\x1b[0mINFO\nnull\n[]{}"), "nodes_config.json")
 	f.Fuzz(func(t *testing.T, content []byte, name string) {
 		if !fs.ValidPath(name) || name == "." {
 			name = "b.json"
 		}
-		s, err := Read("test", fstest.MapFS{name: {Data: content}}, name)
+		s, err := load.Read("test", fstest.MapFS{name: {Data: content}}, name)
 		if (err == nil) != (len(s.Documents) > 0 || s.HasOnlySettings()) {
 			t.Errorf("%d documents, error %v", len(s.Documents), err)
 		}

@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -80,7 +81,7 @@ func dumpLive(t testing.TB, s *snapshots.Snapshot, withPositions bool) string {
 // Each txtar file in testdata/live is one capture of query results, with a comment that describes
 // the case. Its file "want" is the expected output of dumpLive for the other files.
 func TestRead_QueryResults(t *testing.T) {
-	archives, err := filepath.Glob("../testdata/live/*.txtar")
+	archives, err := filepath.Glob("testdata/live/*.txtar")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no archives", err)
 	}
@@ -124,7 +125,7 @@ func TestRead_QueryResults(t *testing.T) {
 // capturedResults returns the SQL query results in the captures of testdata, keyed by path.
 func capturedResults(t testing.TB) map[string][]byte {
 	results := make(map[string][]byte)
-	err := filepath.WalkDir("../testdata/captures", func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir("testdata/captures", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.HasPrefix(entry.Name(), "sql-") {
 			return err
 		}
@@ -200,7 +201,7 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 // In each real capture, the nodes table agrees with the nodes configuration, and the live nodes are
 // those that capture.json records as running.
 func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
-	captures, err := Find("../testdata/captures/...")
+	captures, err := load.Find("testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,12 +277,12 @@ func TestRead_IsIndependentOfFileOrder(t *testing.T) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	forwards, err := Read("", fsys, names...)
+	forwards, err := load.Read("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	slices.Reverse(names)
-	backwards, err := Read("", fsys, names...)
+	backwards, err := load.Read("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -307,7 +308,7 @@ func FuzzReadLive(f *testing.F) {
 		}
 		f.Add(data[:min(len(data), 2000)])
 	}
-	archives, _ := filepath.Glob("../testdata/live/*.txtar")
+	archives, _ := filepath.Glob("testdata/live/*.txtar")
 	for _, name := range archives {
 		if archive, err := txtar.ParseFile(name); err == nil {
 			for _, file := range archive.Files {

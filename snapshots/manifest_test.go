@@ -1,4 +1,4 @@
-package load_test
+package snapshots_test
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"fmt"
@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
 )
 
 // The cached metadata that nodes expose through SQL tables equals the metadata store's, except for
 // removed nodes and fields that no table has.
 func TestRead_CachedMetadataMatchesStore(t *testing.T) {
-	captures, err := Find("../testdata/captures/...")
+	captures, err := load.Find("testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"encoding/json"
@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 )
 
 // The model of each real capture matches the counts in its capture.json, which were derived
 // independently when the capture was taken.
 func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
-	captures, err := Find("../testdata/captures/...")
+	captures, err := load.Find("testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}

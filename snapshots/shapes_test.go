@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ var updateShapes = flag.Bool("update-shapes", false, "write what is read into th
 // Each txtar file in testdata/shapes is one capture, with a comment that describes the case. Its
 // file "want" is the expected output of dumpSnapshot for the other files.
 func TestRead_DocumentShapes(t *testing.T) {
-	archives, err := filepath.Glob("../testdata/shapes/*.txtar")
+	archives, err := filepath.Glob("testdata/shapes/*.txtar")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no archives", err)
 	}

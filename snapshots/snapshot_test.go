@@ -1,4 +1,4 @@
-package load
+package snapshots_test
 
 import (
 	"bytes"

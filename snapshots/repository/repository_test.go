@@ -1,4 +1,4 @@
-package load
+package repository_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/repository"
 )
 
@@ -31,7 +32,7 @@ func readRepository(t *testing.T, files map[string]string) *repository.Repositor
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		names = append(names, name)
 	}
-	s, err := Read("case", fsys, names...)
+	s, err := load.Read("case", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +159,7 @@ func TestRepository_DamagedPointerIsGap(t *testing.T) {
 			"snapshots/7/listing.txt":   {Data: []byte("1 x/7/latest.json\n")},
 			"snapshots/7/metadata.json": {Data: []byte(strings.ReplaceAll(latestPointerJSON, "921", `"x"`)[:n])},
 		}
-		s, err := Read("case", fsys, "nodes_config.json", "snapshots/7/latest.json", "snapshots/7/listing.txt", "snapshots/7/metadata.json")
+		s, err := load.Read("case", fsys, "nodes_config.json", "snapshots/7/latest.json", "snapshots/7/listing.txt", "snapshots/7/metadata.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -168,40 +169,12 @@ func TestRepository_DamagedPointerIsGap(t *testing.T) {
 	}
 }
 
-func TestRegistry_RetainsNoSecrets(t *testing.T) {
-	const v2 = `{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"https://u:hunter2@svc:9080/p?sig=hunter2"}},
-"delivery_options":{"additional_headers":{"Authorization":"hunter2"}},"supported_protocol_versions":{"start":5,"end":7},"sdk_version":"s/1",
-"services":[{"name":"A","revision":2,"public":false,"handlers":[{"name":"run"},{"name":"go"}]}]}],"subscriptions":[],
-"kafka_clusters":[{"name":"k","properties":{"sasl.password":"hunter2"}}]}`
-	const v1 = `{"version":2,"services":{"A":{"revision":2,"location":{"latest_deployment":"dp_1","public":false}}},
-"deployments":[["dp_1",{"metadata":{"ty":{"Http":{"address":"https://u:hunter2@svc:9080/p?sig=hunter2"}},"delivery_options":{"additional_headers":{"Authorization":"hunter2"}},
-"supported_protocol_versions":{"start":5,"end":7},"sdk_version":"s/1"},"services":[["A",{"name":"A","revision":2,"public":false,"handlers":[["run",{"name":"run"}],["go",{"name":"go"}]]}]]}]],"subscriptions":[]}`
-	for name, text := range map[string]string{"v1": v1, "v2": v2} {
-		s, err := Read("case", fstest.MapFS{"s.json": {Data: []byte(text)}}, "s.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := s.Registry
-		if r.Legacy != (name == "v1") || len(r.Deployments) != 1 || !s.Schema.Source.HasSecrets {
-			t.Fatalf("%s: %+v", name, r)
-		}
-		d := r.Deployments[0]
-		if d.ID != "dp_1" || d.Endpoint != "https://svc:9080" || d.MinProtocol != 5 || d.MaxProtocol != 7 || d.SDK != "s/1" ||
-			fmt.Sprint(d.Services) != "[{A 2 false [run go] false}]" || len(d.Secrets) != 3 {
-			t.Errorf("%s: %+v", name, d)
-		}
-		if kept := fmt.Sprintf("%+v %+v", r.Deployments, r.Secrets); strings.Contains(kept, "hunter2") {
-			t.Errorf("%s: a secret is kept: %s", name, kept)
-		}
-	}
-}
-
 // A listing with a corrupted file name is damaged, because it no longer shows whether that
 // partition snapshot is complete.
 func TestRepository_GarbledListingIsDamaged(t *testing.T) {
 	const listing = "bucket/0/latest.json\nbucket/0/lsn_00000000000000000553-snap_13Cg2CREaA8IjUzlwezvzLr/000020.sst\n"
 	for text, damaged := range map[string]bool{listing: false, strings.Replace(listing, "snap_", "sn\x93p_", 1): true} {
-		s, err := Read("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")
+		s, err := load.Read("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")
 		if err != nil {
 			t.Fatal(err)
 		}

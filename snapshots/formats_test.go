@@ -1,15 +1,14 @@
-package load
+package snapshots_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -151,31 +150,6 @@ func TestRead_DetectsDirectoryListingByContent(t *testing.T) {
 	}
 }
 
-func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
-	dir := t.TempDir()
-	write := func(name, text string) {
-		path := filepath.Join(dir, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write("data/.cluster-marker", markerText)
-	if _, err := Open(dir + "/data"); err == nil {
-		t.Error("a data directory was mistaken for a capture")
-	}
-	write("capture/.cluster-marker", markerText)
-	write("capture/.hidden", markerText)
-	write("capture/config/n1/.cluster-marker", markerText)
-	write("capture/metadata/partition_table.json", `{"version":1,"num_partitions":1,"partitions":[]}`)
-	s, err := Open(dir + "/capture")
-	if err != nil || len(s.Markers) != 2 {
-		t.Errorf("%v, %d markers", err, len(s.Markers))
-	}
-}
-
 func FuzzReadAuxiliaryFile(f *testing.F) {
 	for _, seed := range []string{markerText, "node-name = \"n1\"\n[worker]\nx = 1\n", "db\nlog-store\n",
 		"total 1\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 log-store\n", "[[a]]\n", "a = [[1]]\n",
@@ -184,7 +158,7 @@ func FuzzReadAuxiliaryFile(f *testing.F) {
 		f.Add([]byte(seed[:len(seed)/2]))
 	}
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		s, _ := Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
+		s, _ := load.Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
 		for _, c := range s.Configs {
 			c.Has("worker")
 			c.Pos("worker")
