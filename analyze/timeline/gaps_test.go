@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testincident"
 )
@@ -80,6 +81,33 @@ func TestNew_RandomLogGaps(t *testing.T) {
 		expected := gapErrorRates[class] * float64(tally.gaps)
 		if limit := expected + 5*math.Sqrt(expected) + 4; float64(tally.wrong) > limit {
 			t.Errorf("%+v: %d of %d timelines are wrong, want at most %.0f", class, tally.wrong, tally.gaps, limit)
+		}
+	}
+}
+
+// A log that ends where the gap begins is no proof of a crash.
+func TestNew_InventsNoCrashFromGapInAllLogs(t *testing.T) {
+	for _, c := range []struct{ name, incident, since, until string }{
+		{"the isolated n1 has just declared both peers dead", "cut-off-1.8.1", "13:51:38.387", "13:52:12.579"},
+		{"n2 has just lost its connections to the stalled n1", "outages-1.7.12", "13:29:08.632", "13:29:54.882"},
+	} {
+		got := buildTimeline(t, slices.DeleteFunc(readMessages(t, c.incident), func(m rawMessage) bool {
+			return m.at[11:] > c.since && m.at[11:] < c.until
+		}), saveUnchanged)
+		if wrong := readGroundTruth(t, c.incident).Diff(got, false, minDetectableOutage(c.incident)).All(); len(wrong) > 0 {
+			t.Errorf("%s: %q\n%s", c.name, wrong, renderTimeline(got))
+		}
+	}
+}
+
+// The logs end while n1 and n3 are still down, so n2 is the only witness of their crash.
+func TestNew_FindsOngoingCrashOfMostNodes(t *testing.T) {
+	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "outages-1.7.12"), func(m rawMessage) bool {
+		return m.at[11:] > "13:30:45"
+	}), saveUnchanged)
+	for _, n := range got.Nodes {
+		if last := n.Downtimes[len(n.Downtimes)-1]; (last.To == 0 && last.Cause == timeline.Crashed) != (n.Name != "n2") {
+			t.Errorf("%s: %+v", n.Name, last)
 		}
 	}
 }

@@ -125,11 +125,20 @@ func (b *builder) recordStart(n *nodeHistory, at Time) {
 	downtime, p := Downtime{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}, n.processes[i-1].Process
 	// If all nodes crashed at nearly the same time, their last messages are about lost connections.
 	for _, m := range firstMessagesBetween(b.byKind[serverlog.PeerDisconnected], p.LastTime-second, at) {
-		if downtime.AtLeast && (m.Process == p || m.Peer.ID == n.ID) && m.Process.LastTime < m.Time+second {
+		if downtime.AtLeast && (m.Process == p || m.Peer.ID == n.ID) && m.Process.LastTime < m.Time+second && !b.hasSurvivor(m.Time) {
 			downtime.From, downtime.AtLeast = m.Time, false
 		}
 	}
 	n.Downtimes = append(n.Downtimes, downtime)
+}
+
+// hasSurvivor reports whether a process that ran at the given time kept running long enough to
+// detect a crash at that time.
+func (b *builder) hasSurvivor(at Time) bool {
+	return slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
+		p := n.processAt(at)
+		return p != nil && p.LastTime > at+timeTolerance && !n.isDown(at, 0)
+	})
 }
 
 // prolongDowntime keeps n down after a start at the given time that never led into the cluster.
@@ -162,6 +171,20 @@ func countNodePairs(messages []message) int {
 // that cannot reach each other, the isolated one has the higher count.
 func (n *nodeHistory) countPeersDeclaredDead(at Time) int {
 	return countNodePairs(firstMessagesBetween(n.ownMessages[serverlog.PeerDead], at-timeTolerance, at+timeTolerance))
+}
+
+// hasLostMostPeers reports whether n declared a majority of the nodes dead around the given time.
+func (b *builder) hasLostMostPeers(n *nodeHistory, at Time) bool {
+	return 2*n.countPeersDeclaredDead(at) > len(b.sortedNodes)
+}
+
+// isCrashWitness reports whether a peer whose log has ended can be taken as crashed because observer
+// declared it dead at the given time. An observer that lost most peers may be isolated itself, and
+// only the silence of their logs speaks against that. That silence counts if lines from that time
+// were kept at all, as the observer's broken connections show.
+func (b *builder) isCrashWitness(observer *nodeHistory, at Time) bool {
+	return !b.hasLostMostPeers(observer, at) ||
+		len(startingBetween(observer.ownMessages[serverlog.PeerDisconnected], at-timeTolerance, at+briefDowntime)) > 0
 }
 
 // countObservers returns how many nodes would have noticed the death of node dead at the given
@@ -207,7 +230,7 @@ func (b *builder) handlePeerDead(m message, observer, peer *nodeHistory) {
 	switch more := observer.countPeersDeclaredDead(m.Time) - peer.countPeersDeclaredDead(m.Time); {
 	case !peer.HasLog && !restarted:
 		cause = Unreachable
-	case !runs || crashed:
+	case crashed, !runs && (restarted || b.isCrashWitness(observer, m.Time)):
 	case !slices.ContainsFunc(firstMessagesBetween(peer.messages, m.Time-timeTolerance, endOfTime), coversTime):
 		peer.recordLogGap(m.Time) // the peer's log has nothing from that time
 		return
@@ -233,7 +256,7 @@ func (b *builder) handlePeerDead(m message, observer, peer *nodeHistory) {
 	}
 	// when the observer saw the peer alive again
 	back := slices.IndexFunc(returns, func(r message) bool { return r.Process == m.Process })
-	if 2*observer.countPeersDeclaredDead(m.Time) <= len(b.sortedNodes) || back < 0 || returns[back].Peer != m.Peer {
+	if !b.hasLostMostPeers(observer, m.Time) || back < 0 || returns[back].Peer != m.Peer {
 		peer.beginDowntime(at, cause)
 		// the observer lost most peers, which never restarted: it was the isolated one
 	} else if downtime := observer.beginDowntime(at, Isolated); downtime.To == 0 {
