@@ -88,8 +88,11 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Status)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot
-			// be sealed keeps working if no node attempts the seal.
-			stopped := now.Metadata.State == health.Unavailable || len(now.Logs.Unavailable) > 0
+			// be sealed keeps working if no node attempts the seal. So is a log whose next nodeset
+			// may change; see TestWhatIf_LossOfLeaderMayChangeNextNodeset.
+			stopped := now.Metadata.State == health.Unavailable || slices.ContainsFunc(now.Logs.Unavailable, func(id cluster.LogID) bool {
+				return !awaitsNodeset(loss.Status.UnknownReasons, id)
+			})
 			if stopped && loss.Status.Service != health.Outage {
 				t.Errorf("the loss of %v ends an outage", loss.Nodes)
 			}
@@ -111,6 +114,37 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 	})
 	if outages == 0 || fine == 0 {
 		t.Errorf("%d clusters with an outage, %d without", outages, fine)
+	}
+}
+
+// awaitsNodeset reports whether the state of a log is unknown because its next nodeset is.
+func awaitsNodeset(reasons []health.UnknownReason, id cluster.LogID) bool {
+	return slices.ContainsFunc(reasons, func(r health.UnknownReason) bool { return r.Rule == "next-segment" && slices.Contains(r.Logs, id) })
+}
+
+// The log needs a new segment. N3 and N4 are read-write without the log-server role, so Restate
+// selects them although they store nothing. While N4 leads, it comes first, and the nodeset is N4, N1
+// and N3. Under another leader it may include N2, so the loss of N4 can end the outage.
+func TestWhatIf_LossOfLeaderMayChangeNextNodeset(t *testing.T) {
+	m := &syntheticCluster{
+		nodes:    []syntheticNode{{id: 1}, {id: 2}, {id: 3}, {id: 4}, {id: 5}},
+		logs:     [][]syntheticSegment{{{nodeset: []uint32{1, 3, 5}}}},
+		replicas: [][]uint32{{4}}, logReplication: "{node: 2}", partitionReplication: "{node: 1}",
+	}
+	m.makeHealthy()
+	for _, n := range []*syntheticNode{&m.nodes[2], &m.nodes[3]} {
+		n.roles = []string{"worker", "metadata-server"}
+	}
+	m.nodes[4].storage = "provisioning"
+	for node, want := range map[string]health.State{"N3": health.Unavailable, "N4": health.Unknown} {
+		w, err := whatif.NewWhatIf("", m.snapshot(t), nil, []string{node})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if w.Before.Logs.State(0) != health.Unavailable || w.After.Logs.State(0) != want || w.Decision.Answer == whatif.Yes ||
+			awaitsNodeset(w.After.UnknownReasons, 0) != (want == health.Unknown) {
+			t.Errorf("without %s: %+v becomes %+v, %+v", node, w.Before.Logs, w.After.Logs, w.Decision)
+		}
 	}
 }
 
