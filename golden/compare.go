@@ -69,18 +69,24 @@ func (d *Difference) HasChanges() bool {
 // Summary returns a one-line description of the difference.
 func (d *Difference) Summary() string {
 	if d.Accepted == nil {
-		var s analyze.Summary
-		result := &analyze.Result{Findings: d.Current.Findings}
-		s.Add(result)
 		// counted as in the report of check: a cause with its effects is one problem
 		var problems [lint.Error + 1]int
-		for _, problem := range result.Problems() {
+		findings, _ := statediff.SplitRecords(d.Current.Findings)
+		for _, problem := range (&analyze.Result{Findings: findings}).Problems() {
 			problems[problem.Severity]++
+		}
+		suppressed := 0
+		for _, r := range d.Current.Findings {
+			if r.Suppressed {
+				suppressed++
+			} else if r.Finding == nil { // a pending report does not store causes
+				problems[r.Severity]++
+			}
 		}
 		text := "new report: " + wording.Count(problems[lint.Error], "error") + ", " +
 			wording.Count(problems[lint.Warning], "warning") + ", " + wording.Count(problems[lint.Note], "note")
-		if s.Suppressed > 0 {
-			text += fmt.Sprintf(" (%d suppressed)", s.Suppressed)
+		if suppressed > 0 {
+			text += fmt.Sprintf(" (%d suppressed)", suppressed)
 		}
 		return text
 	}
@@ -190,18 +196,11 @@ func (d *Difference) Unchanged() *Golden {
 }
 
 // acceptSingleFindings returns the golden's findings without a set, after the changes.
-func (d *Difference) acceptSingleFindings(changes []statediff.FindingChange) []lint.Finding {
-	findings := make(map[string]lint.Finding)
+func (d *Difference) acceptSingleFindings(changes []statediff.FindingChange) []statediff.Record {
+	findings := make(map[string]statediff.Record)
 	for _, f := range d.Accepted.Findings {
 		if f.Affected.IsZero() {
 			findings[f.Fingerprint] = f
-		}
-	}
-	for _, f := range d.Current.Findings {
-		// a reworded title is not a change, so always update it
-		if accepted, ok := findings[f.Fingerprint]; ok {
-			accepted.Title = f.Title
-			findings[f.Fingerprint] = accepted
 		}
 	}
 	for _, c := range changes {
@@ -210,27 +209,25 @@ func (d *Difference) acceptSingleFindings(changes []statediff.FindingChange) []l
 		case c.Kind.IsDisappearance():
 			delete(findings, c.Fingerprint)
 		default:
-			findings[c.Fingerprint] = *c.Finding
+			findings[c.Fingerprint] = c.Record
 		}
 	}
 	return slices.Collect(maps.Values(findings))
 }
 
-// acceptSets returns the golden's findings with a set, after the changes. An element that the
-// current report also has takes the wording of that report.
-func (d *Difference) acceptSets(changes []statediff.FindingChange) (findings []lint.Finding) {
+// acceptSets returns the golden's findings with a set, after the changes.
+func (d *Difference) acceptSets(changes []statediff.FindingChange) (findings []statediff.Record) {
 	sets := d.Accepted.AffectedSets()
 	for _, c := range changes {
-		identity := c.Finding.Identity()
+		identity := c.Identity()
 		if sets[identity] = sets[identity].Without(c.Affected); !c.Kind.IsDisappearance() {
 			sets[identity] = lint.Union(sets[identity], c.Affected)
 		}
 	}
 	for _, f := range slices.Concat(d.Current.Findings, d.Accepted.Findings) {
 		if part := sets[f.Identity()].Intersect(f.Affected); !part.IsZero() {
-			part.Unit = f.Affected.Unit
-			stored := lint.Finding{Rule: f.Rule, Fingerprint: f.Fingerprint, Subject: f.Subject, PluralPhrase: f.PluralPhrase}
-			findings, sets[f.Identity()] = append(findings, *stored.Part(part)), sets[f.Identity()].Without(part)
+			part.Unit, f.Finding = f.Affected.Unit, nil
+			findings, sets[f.Identity()] = append(findings, f.WithAffected(part)), sets[f.Identity()].Without(part)
 		}
 	}
 	return findings
@@ -357,7 +354,17 @@ func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []an
 // CompareRedacted applies the store's redactions r to current and calls CompareWithBaseline.
 func (s Store) CompareRedacted(current *Golden, r Redactions, filter ChangeFilter) *Verdict {
 	verdict := s.CompareWithBaseline(r.Apply(current), filter)
-	if verdict.Difference != nil && verdict.Accepted != nil {
+	if verdict.Difference == nil {
+		return verdict
+	}
+	for i, c := range verdict.Findings {
+		if c.Finding != nil { // titles are not stored, but they are in the output, which CI may publish
+			shown := *c.Finding
+			shown.Fingerprint, shown.Title = c.Fingerprint, r.replace(shown.Title)
+			verdict.Findings[i].Finding = &shown
+		}
+	}
+	if verdict.Accepted != nil {
 		// marks the redactions whose placeholders the golden contains as used
 		r.Apply(verdict.Accepted)
 	}

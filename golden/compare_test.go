@@ -28,16 +28,15 @@ func exampleGolden() *golden.Golden {
 			parseEntity("node N2"):  newFacts(factTexts{"name": "n2", "storage": "read-write"}),
 			parseEntity("node N10"): newFacts(factTexts{"name": "n10", "storage": "read-write"}),
 		},
-		Findings: []lint.Finding{
-			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/10", Title: "log 10: bad"},
-			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/2", Title: "log 2: bad",
+		Findings: []statediff.Record{
+			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/10"},
+			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/2",
 				Subject: lint.Subject{Log: new(cluster.LogID(2))}},
 		},
 	}}
 }
 
 func TestCompare_ClassifiesChanges(t *testing.T) {
-	suppressed := &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
 	for _, test := range []struct {
 		name      string
 		change    func(*golden.Golden)
@@ -45,27 +44,26 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		new, gone bool // whether the filters OnlyNew and OnlyGone keep the change
 	}{
 		{"nothing", func(*golden.Golden) {}, "no difference", false, false},
-		{"reworded title", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "no difference", false, false},
 		{"a finding new", func(g *golden.Golden) {
-			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
+			g.Findings = append(g.Findings, statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
 		}, "findings changed: 1 new", true, false},
 		{"a note new", func(g *golden.Golden) {
-			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Note})
+			g.Findings = append(g.Findings, statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Note})
 		}, "findings changed: 1 new", false, false},
 		{"a suppressed finding new", func(g *golden.Golden) {
-			g.Findings = append(g.Findings, lint.Finding{Rule: "r", Fingerprint: "r@cluster", Severity: lint.Error, Suppressed: suppressed})
+			g.Findings = append(g.Findings, statediff.Record{Rule: "r", Fingerprint: "r@cluster", Severity: lint.Error, Suppressed: true})
 		}, "findings changed: 1 new", false, false},
 		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] },
 			"findings changed: 1 resolved", false, true},
 		{"a finding replaced by an error", func(g *golden.Golden) {
-			g.Findings[1] = lint.Finding{Rule: "worse", Fingerprint: "worse@cluster", Severity: lint.Error}
+			g.Findings[1] = statediff.Record{Rule: "worse", Fingerprint: "worse@cluster", Severity: lint.Error}
 		}, "findings changed: 1 new, 1 superseded", true, false},
 		{"a finding replaced by another about the same entity", func(g *golden.Golden) {
-			g.Findings[1] = lint.Finding{Rule: "other", Fingerprint: "other@log/2", Severity: lint.Warning}
+			g.Findings[1] = statediff.Record{Rule: "other", Fingerprint: "other@log/2", Severity: lint.Warning}
 			g.Findings[1].Subject.Log = new(cluster.LogID(2))
 		}, "findings changed: 1 new, 1 superseded", true, false},
 		{"a finding gone, and an unrelated warning new", func(g *golden.Golden) {
-			g.Findings[1] = lint.Finding{Rule: "other", Fingerprint: "other@node/N2", Severity: lint.Warning}
+			g.Findings[1] = statediff.Record{Rule: "other", Fingerprint: "other@node/N2", Severity: lint.Warning}
 			g.Findings[1].Subject.Node = new(cluster.NodeID(2))
 		}, "findings changed: 1 new, 1 resolved", true, true},
 		{"a finding gone during an outage", func(g *golden.Golden) {
@@ -76,7 +74,7 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 			"findings changed: 1 more severe", true, false},
 		{"a finding less severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
 			"findings changed: 1 less severe", false, true},
-		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = suppressed },
+		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = true },
 			"findings changed: 1 less severe", false, true},
 		{"a node gone", func(g *golden.Golden) { delete(g.Facts, parseEntity("node N2")) }, "the cluster changed", false, false},
 		{"a node changed", func(g *golden.Golden) {
@@ -180,10 +178,10 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 	g.Facts[parseEntity("cluster")] = newFacts(factTexts{"name": one("cluster", "c", "d"), "nodes": fmt.Sprint(nodes)})
 	for i := range 6 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s finding %d", label, i)) {
-			g.Findings = append(g.Findings, lint.Finding{
+			g.Findings = append(g.Findings, statediff.Record{
 				Rule: "r", Fingerprint: fmt.Sprintf("r@log/%d", i*4),
-				Severity: lint.Severity(rapid.IntRange(1, 2).Draw(t, label+" severity")), Title: "t",
-				Suppressed: suppressions.Draw(t, label+" suppressed"),
+				Severity:   lint.Severity(rapid.IntRange(1, 2).Draw(t, label+" severity")),
+				Suppressed: suppressions.Draw(t, label+" suppressed") != nil,
 			})
 		}
 	}
@@ -202,8 +200,8 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 		if last := len(g.Findings) - 1; last >= 0 && g.Findings[last].Fingerprint+"#2" == fingerprint {
 			set = set.Without(g.Findings[last].Affected)
 		}
-		if f := (lint.Finding{Rule: "r", Fingerprint: fingerprint, PluralPhrase: one("phrase", "are bad", "are ill")}); !set.IsZero() {
-			g.Findings = append(g.Findings, *f.Part(set))
+		if f := (statediff.Record{Rule: "r", Fingerprint: fingerprint}); !set.IsZero() {
+			g.Findings = append(g.Findings, f.WithAffected(set))
 		}
 	}
 	return g
@@ -222,7 +220,7 @@ func changedElements(d *golden.Difference, skipped ...string) (list []string) {
 			list = append(list, c.Fingerprint)
 		}
 		for element := range c.Affected.Elements {
-			list = append(list, fmt.Sprint(c.Finding.Identity(), " ", element.Log, " ", element.First))
+			list = append(list, fmt.Sprint(c.Identity(), " ", element.Log, " ", element.First))
 		}
 	}
 	slices.Sort(list)
@@ -267,8 +265,8 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 func TestIsNewError(t *testing.T) {
 	current := exampleGolden()
 	current.Findings[0].Severity = lint.Error
-	current.Findings = append(current.Findings, lint.Finding{Rule: "r", Fingerprint: "r@x", Severity: lint.Error},
-		lint.Finding{Rule: "r", Fingerprint: "r@y", Severity: lint.Warning})
+	current.Findings = append(current.Findings, statediff.Record{Rule: "r", Fingerprint: "r@x", Severity: lint.Error},
+		statediff.Record{Rule: "r", Fingerprint: "r@y", Severity: lint.Warning})
 	// without a golden, no error counts as new
 	for accepted, want := range map[*golden.Golden]int{exampleGolden(): 2, nil: 0} {
 		errors := 0

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/safefile"
-	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -31,15 +31,12 @@ type fileJSON struct {
 	} `json:"captures"`
 }
 
-// findingJSON is a finding in a golden file. Beside its fingerprint, it has either a severity and a
-// title, or a phrase and a set.
+// findingJSON is a finding in a golden file. It has either a severity, or the lines of a set.
 type findingJSON struct {
-	Fingerprint  string            `json:"fingerprint"`
-	Severity     lint.Severity     `json:"severity"`
-	Suppressed   *lint.Suppression `json:"suppressed"`
-	Title        string            `json:"title"`
-	PluralPhrase string            `json:"plural_phrase"`
-	Affected     lint.Set          `json:"affected"`
+	Fingerprint string        `json:"fingerprint"`
+	Severity    lint.Severity `json:"severity"`
+	Suppressed  bool          `json:"suppressed"`
+	Affected    []string      `json:"affected"`
 }
 
 // Decode parses a golden file, regardless of whitespace and order, and ignores unknown fields. The
@@ -93,46 +90,88 @@ func (file fileJSON) toGolden() (*Golden, error) {
 	if err := expandGroups(capture.Facts); err != nil {
 		return nil, err
 	}
-	urgencies := make(map[string]lint.Urgency) // which the file does not store
-	for _, rule := range rules.All() {
-		urgencies[rule.ID] = rule.Urgency
-	}
-	state, seen := &statediff.State{Facts: capture.Facts}, make(map[string]bool)
+	state, seen := &statediff.State{Facts: capture.Facts}, make(map[recordKey]bool)
 	for _, stored := range capture.Findings {
-		f, err := stored.toFinding()
+		r, err := stored.toRecord()
 		if err != nil {
 			return nil, err
-		} else if seen[f.Fingerprint] {
-			return nil, fmt.Errorf("the finding %q is there twice", f.Fingerprint)
 		}
-		seen[f.Fingerprint], f.Urgency = true, urgencies[f.Rule]
-		state.Findings = append(state.Findings, f)
+		key := recordKey{r.Identity(), r.Affected.Unit}
+		if seen[key] {
+			return nil, fmt.Errorf("the finding %q is there twice", key.identity)
+		}
+		seen[key], state.Findings = true, append(state.Findings, r)
 	}
 	return &Golden{Capture: capture.Name, Source: capture.Source, State: state}, nil
 }
 
 var ruleIDPattern = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
-// toFinding validates the finding, and derives its rule and its subject from the fingerprint.
-func (stored findingJSON) toFinding() (lint.Finding, error) {
+// toRecord validates the finding, and derives its rule and its subject from the fingerprint.
+func (stored findingJSON) toRecord() (statediff.Record, error) {
 	rule, entity, ok := strings.Cut(stored.Fingerprint, "@")
-	if !ok || !ruleIDPattern().MatchString(rule) {
-		return lint.Finding{}, fmt.Errorf("%q is not the fingerprint of a finding", stored.Fingerprint)
+	r := statediff.Record{
+		Fingerprint: stored.Fingerprint, Rule: rule, Subject: parseOutermostEntity(entity),
+		Severity: stored.Severity, Suppressed: stored.Suppressed,
 	}
-	f := lint.Finding{
-		Rule: rule, Subject: parseOutermostEntity(entity), Fingerprint: stored.Fingerprint,
-		Severity: stored.Severity, Suppressed: stored.Suppressed, Title: stored.Title, PluralPhrase: stored.PluralPhrase,
+	switch set, err := parseSet(stored.Affected); {
+	case !ok || !ruleIDPattern().MatchString(rule):
+		return r, fmt.Errorf("%q is not the fingerprint of a finding", r.Fingerprint)
+	case err != nil:
+		return r, err
+	case !set.IsZero(): // the ranges decide, whatever the file claims for the whole finding
+		return r.WithAffected(set), nil
+	case r.Severity == 0:
+		return r, fmt.Errorf("the finding %q has no severity", r.Fingerprint)
 	}
-	if f.Suppressed != nil {
-		f.Suppressed.Reason = "see the configuration file for the reason"
+	return r, nil
+}
+
+// parseSet is the inverse of lint.Set.Lines. The ranges may be in any order.
+func parseSet(lines []string) (lint.Set, error) {
+	var unit lint.Unit
+	var all []lint.Range
+	for _, line := range lines {
+		lineUnit, ranges, ok := parseRanges(line)
+		if unit = cmp.Or(unit, lineUnit); !ok || lineUnit != unit {
+			return lint.Set{}, fmt.Errorf(`%q is not a list of ranges such as "log 3 error: 0-4 7"`, line)
+		}
+		all = append(all, ranges...)
 	}
-	if !stored.Affected.IsZero() { // the ranges decide, whatever the file claims for the whole finding
-		f.SetAffected(stored.Affected)
+	return lint.NewSet(unit, all...), nil
+}
+
+// lineUnits maps the first word of a line of a set to the unit of its ranges.
+var lineUnits = map[string]lint.Unit{"log": lint.SegmentUnit, "logs": lint.LogUnit, "partitions": lint.PartitionUnit}
+
+// parseRanges parses one line of a set, such as "log 3 note suppressed: 0-4 7".
+func parseRanges(line string) (unit lint.Unit, ranges []lint.Range, ok bool) {
+	parseID := func(text string) uint32 {
+		id, err := strconv.ParseUint(text, 10, 32)
+		ok = ok && err == nil
+		return uint32(id)
 	}
-	if f.Severity == 0 {
-		return lint.Finding{}, fmt.Errorf("the finding %q has no severity", f.Fingerprint)
+	var r lint.Range
+	head, ids, _ := strings.Cut(line, ": ")
+	head, isSuppressed := strings.CutSuffix(head, " suppressed")
+	if isSuppressed {
+		r.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: "see the configuration file for the reason"}
 	}
-	return f, nil
+	noun, severity, _ := strings.Cut(head, " ")
+	if unit, ok = lineUnits[noun]; unit == lint.SegmentUnit {
+		log, rest, _ := strings.Cut(severity, " ")
+		r.Log, severity = cluster.LogID(parseID(log)), rest
+	}
+	r.Severity, _ = lint.ParseSeverity(severity) // 0 if it is invalid
+	for word := range strings.SplitSeq(ids, " ") {
+		first, last, isRange := strings.Cut(word, "-")
+		if !isRange {
+			last = first
+		}
+		r.First, r.Last = parseID(first), parseID(last)
+		ranges, ok = append(ranges, r), ok && r.First <= r.Last
+	}
+	return unit, ranges, ok && r.Severity != 0
 }
 
 // parseOutermostEntity returns the subject for the first entity of a path such as

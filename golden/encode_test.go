@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/lint"
 	"restate-lint/golden"
 )
 
@@ -40,11 +39,11 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict,
 			"line 6: contains merge conflict markers"},
 		{"an unknown severity", with(`"warning"`, `"fatal"`), golden.ErrMalformed, `"fatal" is not a severity`},
-		{"no severity", with(`"severity": "warning",`, ``), golden.ErrMalformed, "has no severity"},
+		{"no severity", with(`, "severity": "warning"`, ``), golden.ErrMalformed, "has no severity"},
 		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), golden.ErrMalformed, `"log/2" is not the fingerprint of a finding`},
-		{"a reversed range", with(`"title"`, `"affected": ["log 1 error: 4-2"], "title"`), golden.ErrMalformed, "ends before it starts"},
-		{"a malformed range", with(`"title"`, `"affected": ["log 1: 4"], "title"`), golden.ErrMalformed, "is not a list of ranges"},
-		{"two units", with(`"title"`, `"affected": ["logs note: 1", "partitions note: 1"], "title"`), golden.ErrMalformed, "is not a list"},
+		{"a reversed range", with(`"severity"`, `"affected": ["log 1 error: 4-2"], "severity"`), golden.ErrMalformed, "is not a list of ranges"},
+		{"a malformed range", with(`"severity"`, `"affected": ["log 1: 4"], "severity"`), golden.ErrMalformed, "is not a list of ranges"},
+		{"two units", with(`"severity"`, `"affected": ["logs note: 1", "partitions note: 1"], "severity"`), golden.ErrMalformed, "is not a list"},
 		{"too many partitions", with(`"node N2"`, `"partitions 0-65535 7"`), nil, "is not a list of distinct partitions"},
 		{"a finding twice", with(`finds@log/10`, `finds@log/2`), golden.ErrMalformed, `the finding "finds@log/2" is there twice`},
 	} {
@@ -94,6 +93,7 @@ func TestDecode_IgnoresWhitespace(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	good := exampleGolden().Encode()
 	f.Add(good)
+	f.Add(withAffected(`["log 3 error: 0-4 7", "log 3 note suppressed: 2-9"]`))
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
 	f.Add([]byte(`{"schema_version":3,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
@@ -113,14 +113,25 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestDecode_TakesUrgencyFromRules(t *testing.T) {
-	g, err := golden.Decode([]byte(`{"schema_version": 3, "captures": [{"facts": {}, "findings": [
-		{"severity": "error", "fingerprint": "a-retired-rule@cluster"},
-		{"severity": "error", "fingerprint": "node-dead@node/N1"}]}]}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if retired, known := g.Findings[0].Urgency, g.Findings[1].Urgency; retired != (lint.Urgency{}) || known == retired {
-		t.Errorf("a retired rule has the urgency %v, and node-dead %v", retired, known)
+// withAffected returns the example golden, with a JSON array of lines as the set of its first finding.
+func withAffected(lines string) []byte {
+	return bytes.Replace(exampleGolden().Encode(), []byte(`"severity": "warning"`), []byte(`"affected": `+lines), 1)
+}
+
+func TestDecode_FindingIsDescribedByItsSet(t *testing.T) {
+	for lines, want := range map[string]string{
+		`["log 3 error: 7"]`:                                "log 3, segment 7",
+		`["log 3 error: 0-4 7", "log 4 note: 1"]`:           "7 segments of logs 3-4",
+		`["partitions error: 0-1 7", "partitions note: 2"]`: "partitions 0-2 and 7",
+		`["logs error: 0-4294967295"]`:                      "logs 0-4294967295",
+		`["logs error: 0 2 4 6 8 10 12 14 16 18 20 22 24"]`: "13 logs",
+	} {
+		g, err := golden.Decode(withAffected(lines))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := g.Findings[0].Title(); got != "finds@log/2: "+want {
+			t.Errorf("%s is %q, want %q", lines, got, want)
+		}
 	}
 }

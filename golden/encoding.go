@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/safefile"
 	"restate-lint/internal/wording"
 )
@@ -105,44 +106,37 @@ func expandGroups(facts map[analyze.Entity]analyze.Facts) error {
 	return nil
 }
 
-// encodeFindings returns one JSON object for each finding. A finding with a set has its phrase in
-// place of a title, whose counts would change with every trim. Such findings are united if they
-// differ only in their causes, which a golden does not store.
-func encodeFindings(findings []lint.Finding) (objects []string) {
-	type key struct{ identity, phrase string }
-	var keys []key
-	groups := make(map[key][]*lint.Finding)
-	for i := range findings {
-		k := key{findings[i].Identity(), findings[i].PluralPhrase}
-		if groups[k] = append(groups[k], &findings[i]); len(groups[k]) == 1 {
-			keys = append(keys, k)
-		}
+// A recordKey is unique among the findings of a golden file.
+type recordKey struct {
+	identity string
+	unit     lint.Unit // empty for a finding without a set
+}
+
+// encodeFindings returns one JSON object for each finding. Findings with a set are united if they
+// differ only in their causes or their wording, which a golden does not store.
+func encodeFindings(records []statediff.Record) (objects []string) {
+	groups := make(map[recordKey][]statediff.Record)
+	for _, r := range records {
+		key := recordKey{r.Identity(), r.Affected.Unit}
+		groups[key] = append(groups[key], r)
 	}
-	slices.SortFunc(keys, func(a, b key) int {
-		return cmp.Or(compareNatural(a.identity, b.identity), cmp.Compare(a.phrase, b.phrase))
-	})
-	counts := make(map[string]int)
-	for _, k := range keys {
-		f, fingerprint := groups[k][0], k.identity
-		if counts[k.identity]++; counts[k.identity] > 1 {
-			fingerprint += "#" + strconv.Itoa(counts[k.identity])
-		}
-		if f.Affected.IsZero() {
+	for _, key := range slices.SortedFunc(maps.Keys(groups), func(a, b recordKey) int {
+		return cmp.Or(compareNatural(a.identity, b.identity), cmp.Compare(a.unit, b.unit))
+	}) {
+		if r := groups[key][0]; r.Affected.IsZero() {
 			suppressed := ""
-			if f.Suppressed != nil {
-				suppressed = `"suppressed": {"by": ` + quoteJSON(string(f.Suppressed.By)) + "}, "
+			if r.Suppressed {
+				suppressed = `, "suppressed": true`
 			}
-			objects = append(objects, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity,
-				suppressed, quoteJSON(fingerprint), quoteJSON(f.Title)))
+			objects = append(objects, fmt.Sprintf(`{"fingerprint": %s, "severity": "%v"%s}`, quoteJSON(key.identity), r.Severity, suppressed))
 			continue
 		}
 		var sets []lint.Set
-		for _, part := range groups[k] {
-			sets = append(sets, part.Affected)
+		for _, r := range groups[key] {
+			sets = append(sets, r.Affected)
 		}
 		lines := strings.Join(lint.Union(sets...).Lines(), "\",\n      \"")
-		objects = append(objects, fmt.Sprintf("{\"fingerprint\": %s, \"plural_phrase\": %s, \"affected\": [\n      \"%s\"\n    ]}",
-			quoteJSON(fingerprint), quoteJSON(k.phrase), lines))
+		objects = append(objects, fmt.Sprintf("{\"fingerprint\": %s, \"affected\": [\n      \"%s\"\n    ]}", quoteJSON(key.identity), lines))
 	}
 	return objects
 }

@@ -9,7 +9,6 @@
 package golden
 
 import (
-	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -30,10 +29,8 @@ type Golden struct {
 // suppressed.
 func FromResult(result *analyze.Result) *Golden {
 	g := &Golden{Capture: toValidUTF8(string(result.Name)), State: statediff.StateOf(result).DurableState()}
-	g.Findings = slices.Clone(g.Findings)
-	for i := range g.Findings {
-		f := &g.Findings[i]
-		f.Fingerprint, f.Title, f.PluralPhrase = toValidUTF8(f.Fingerprint), toValidUTF8(f.Title), toValidUTF8(f.PluralPhrase)
+	for i, r := range g.Findings {
+		g.Findings[i].Fingerprint = toValidUTF8(r.Fingerprint)
 	}
 	return g
 }

@@ -14,7 +14,6 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/property"
@@ -37,9 +36,9 @@ func TestRedactions_ReplaceMatchesEverywhere(t *testing.T) {
 	report := func() *golden.Golden {
 		g := exampleGolden()
 		g.Facts[parseEntity("node N2")]["name"] = analyze.FactValue{Text: "db1.acme.corp"}
-		g.Findings[0].Title = "node db1.acme.corp and db2.acme.corp"
+		g.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: "node db1.acme.corp and db2.acme.corp"}
 		g.Findings[1].Fingerprint = "finds@part/db1.acme.corp"
-		g.Findings = append(g.Findings, lint.Finding{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
+		g.Findings = append(g.Findings, statediff.Record{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
 		return g
 	}
 	r := mustDecodeRedactions(t, golden.Redaction{Match: `db\d+\.[a-z.]+`, Placeholder: "[node name]"},
@@ -70,7 +69,7 @@ func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
 		t.Error("a golden without the placeholder marks the redaction as used")
 	}
 	accepted := exampleGolden()
-	accepted.Findings[0].Title = "[customer] said so"
+	accepted.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: "[customer] said so"}
 	r.Apply(accepted)
 	if len(r.Unused()) != 0 {
 		t.Error(r.Unused())
@@ -170,9 +169,9 @@ func TestDecodeRedactions_AcceptsDocumentedExample(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := exampleGolden()
-	g.Findings[0].Title = "on db1.corp.example"
-	if title := r.Apply(g).Findings[0].Title; title != "on [host name]" {
-		t.Error(title)
+	g.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: "on db1.corp.example"}
+	if name := r.Apply(g).Facts[analyze.WholeCluster]["name"].Text; name != "on [host name]" {
+		t.Error(name)
 	}
 }
 
@@ -214,7 +213,7 @@ func TestRedactions_KeepFingerprintsDistinct(t *testing.T) {
 	with := func(entities ...string) *golden.Golden {
 		g := &golden.Golden{Capture: "s", State: &statediff.State{}}
 		for _, entity := range entities {
-			g.Findings = append(g.Findings, lint.Finding{Rule: "finds", Fingerprint: "finds@part/" + entity, Severity: 1, Title: entity})
+			g.Findings = append(g.Findings, statediff.Record{Rule: "finds", Fingerprint: "finds@part/" + entity, Severity: 1})
 		}
 		return g
 	}

@@ -26,7 +26,7 @@ const RedactionsFile = "redactions.yaml"
 // A Redaction replaces text that must not be committed, such as node names, with a placeholder in
 // goldens.
 type Redaction struct {
-	// Match is a regular expression that is applied to fact values, finding titles, and the part of
+	// Match is a regular expression that is applied to fact values and to the part of
 	// a fingerprint after the "@". A redacted fingerprint gets a hash suffix that keeps different
 	// entities distinct: "@part/[node name]~3f0c".
 	Match string
@@ -75,7 +75,6 @@ func (r Redactions) Apply(g *Golden) *Golden {
 	taken := make(map[string]bool)
 	for i := range redacted.Findings {
 		f := &redacted.Findings[i]
-		f.Title, f.PluralPhrase = r.replace(f.Title), r.replace(f.PluralPhrase)
 		_, entity, _ := strings.Cut(f.Fingerprint, "@")
 		entity = fingerprintSuffixPattern.ReplaceAllString(entity, "")
 		if redactedEntity := r.replace(entity); redactedEntity != entity {

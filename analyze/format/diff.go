@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
-	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -133,11 +132,15 @@ func (p *page) addDifference(d *statediff.Difference) {
 
 // addChangedFindings adds a section for the findings with one kind of change. Resolved and
 // superseded findings are listed without positions and steps.
-func (p *page) addChangedFindings(kind statediff.ChangeKind, findings []lint.Finding) {
-	if len(findings) == 0 {
+func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff.Record) {
+	if len(records) == 0 {
 		return
 	}
 	p.addSection(changeKindTitles[kind])
+	findings, stored := statediff.SplitRecords(records)
+	for _, record := range stored {
+		p.addRecord(&record)
+	}
 	r := &analyze.Result{Findings: findings}
 	if kind != statediff.FindingResolved && kind != statediff.FindingSuperseded {
 		p.omitsPlan = true
@@ -147,6 +150,25 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, findings []lint.Fin
 	for _, problem := range r.Problems() {
 		p.addSeverityItem(plainStyle, problem.Severity, combinedTitle(problem.Causes))
 	}
+}
+
+// Record formats one finding of a state with all the details that the state has, after a blank line.
+func Record(r *statediff.Record) Answer {
+	if r.Finding != nil {
+		return Finding(r.Finding)
+	}
+	return newAnswer(r, func(p *page, r *statediff.Record) {
+		p.addBlankLine()
+		p.addRecord(r)
+		for _, line := range p.truncateList(r.Affected.Lines(), maxRangeLinesShown) {
+			p.addIndented(problemIndent, line)
+		}
+	})
+}
+
+// addRecord adds one line for a finding that is known only from a golden file.
+func (p *page) addRecord(r *statediff.Record) {
+	p.addSeverityItem(plainStyle, r.Severity, r.Title(), textIf(r.Suppressed, " (suppressed)"))
 }
 
 // maxNamesShown limits the entities, or ranges of ids, that one line or list of a diff names.

@@ -117,6 +117,10 @@ func (s *Set) Append(r Range) {
 // IsZero reports whether the set is empty.
 func (s Set) IsZero() bool { return len(s.Ranges) == 0 }
 
+// Worst returns the most severe unsuppressed range or, if all are suppressed, the most severe one.
+// The set must not be empty.
+func (s Set) Worst() Range { return slices.MaxFunc(s.Ranges, compareWeight) }
+
 // Len returns the number of elements.
 func (s Set) Len() (n int) {
 	for _, r := range s.Ranges {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"restate-lint/snapshots/cluster"
 )
@@ -39,20 +38,10 @@ func (s Set) MarshalJSON() ([]byte, error) {
 	return json.Marshal(setJSON{s.Unit, s.Len(), ranges})
 }
 
-// UnmarshalJSON decodes the object that MarshalJSON writes, or an array of the strings that Lines
-// returns, as in a golden file. The ranges may be in any order.
+// UnmarshalJSON decodes the object that MarshalJSON writes. The ranges may be in any order.
 func (s *Set) UnmarshalJSON(content []byte) error {
 	var saved setJSON
-	var err error
-	if content[0] == '[' {
-		var lines []string
-		err = json.Unmarshal(content, &lines)
-		for _, line := range lines {
-			err = cmp.Or(err, saved.addLine(line))
-		}
-	} else {
-		err = json.Unmarshal(content, &saved)
-	}
+	err := json.Unmarshal(content, &saved)
 	if err != nil || len(saved.Ranges) == 0 {
 		return err
 	} else if !slices.Contains([]Unit{SegmentUnit, LogUnit, PartitionUnit}, saved.Unit) {
@@ -120,39 +109,4 @@ func (r Range) appendIDs(text []byte) []byte {
 		text = strconv.AppendUint(append(text, '-'), uint64(r.Last), 10)
 	}
 	return text
-}
-
-// addLine adds the ranges of one line in the form of Set.Lines.
-func (s *setJSON) addLine(line string) error {
-	isValid := true
-	parseID := func(text string) uint32 {
-		id, err := strconv.ParseUint(text, 10, 32)
-		isValid = isValid && err == nil
-		return uint32(id)
-	}
-	var r rangeJSON
-	head, ids, _ := strings.Cut(line, ": ")
-	head, isSuppressed := strings.CutSuffix(head, suppressedMark)
-	if isSuppressed {
-		r.Suppressed = unexplainedSuppression
-	}
-	noun, severity, _ := strings.Cut(head, " ")
-	unit := Unit(strings.TrimSuffix(noun, "s"))
-	if noun == "log" {
-		log, rest, _ := strings.Cut(severity, " ")
-		unit, r.Log, severity = SegmentUnit, new(cluster.LogID(parseID(log))), rest
-	}
-	r.Severity, _ = ParseSeverity(severity) // 0 if it is invalid
-	for word := range strings.SplitSeq(ids, " ") {
-		first, last, isRange := strings.Cut(word, "-")
-		if !isRange {
-			last = first
-		}
-		r.First, r.Last = parseID(first), parseID(last)
-		s.Ranges = append(s.Ranges, r)
-	}
-	if s.Unit = cmp.Or(s.Unit, unit); !isValid || r.Severity == 0 || unit != s.Unit {
-		return fmt.Errorf(`%q is not a list of ranges such as "log 3 error: 0-4 7"`, line)
-	}
-	return nil
 }

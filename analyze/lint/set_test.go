@@ -1,7 +1,6 @@
 package lint
 
 import (
-	"encoding/json"
 	"maps"
 	"math"
 	"slices"
@@ -67,52 +66,6 @@ func TestSet_AgreesWithAMap(t *testing.T) {
 		check("Union", Union(a, b), maps.Clone(inA).add(b))
 		check("Intersect", a.Intersect(b), common)
 		check("Without", a.Without(b), rest)
-	})
-}
-
-func TestSet_SurvivesBothEncodings(t *testing.T) {
-	property.Check(t, func(t *rapid.T) {
-		set, _ := drawSet(t)
-		for _, form := range []any{set, append([]string{}, set.Lines()...)} {
-			var decoded Set
-			encoded, err := json.Marshal(form)
-			if err == nil {
-				err = json.Unmarshal(encoded, &decoded)
-			}
-			if err != nil || !slices.Equal(decoded.Lines(), set.Lines()) {
-				t.Fatalf("%s decodes to %v: %v", encoded, decoded.Lines(), err)
-			}
-		}
-	})
-}
-
-func TestSet_String(t *testing.T) {
-	for lines, want := range map[string]string{
-		`["log 3 error: 7"]`:                                "log 3, segment 7",
-		`["log 3 error: 0-4 7", "log 4 note: 1"]`:           "7 segments of logs 3-4",
-		`["partitions error: 0-1 7", "partitions note: 2"]`: "partitions 0-2 and 7",
-		`["logs error: 0-4294967295"]`:                      "logs 0-4294967295",
-		`["logs error: 0 2 4 6 8 10 12 14 16 18 20 22 24"]`: "13 logs",
-	} {
-		var set Set
-		if err := json.Unmarshal([]byte(lines), &set); err != nil || set.String() != want {
-			t.Errorf("%s is %q, want %q: %v", lines, set, want, err)
-		}
-	}
-}
-
-func FuzzSet(f *testing.F) {
-	f.Add(`["log 3 error: 0-4 7", "log 3 note suppressed: 2-9"]`)
-	f.Add(`{"unit": "partition", "ranges": [{"first": 0, "last": 4294967295, "severity": "warning"}]}`)
-	f.Fuzz(func(t *testing.T, text string) {
-		var set, again Set
-		if json.Unmarshal([]byte(text), &set) != nil {
-			return
-		}
-		lines, _ := json.Marshal(append([]string{}, set.Lines()...))
-		if err := json.Unmarshal(lines, &again); err != nil || again.String() != set.String() {
-			t.Errorf("%s decodes to %q, not %q: %v", lines, again, set, err)
-		}
 	})
 }
 

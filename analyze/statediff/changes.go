@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/snapshots"
@@ -201,17 +200,19 @@ func (d *Difference) HasChanges() bool {
 func (d *Difference) ResolvePositions() error {
 	var positions []*text.Position
 	for _, c := range d.Findings {
-		positions = append(positions, analyze.FindingPositions(c.Finding)...)
+		if c.Finding != nil {
+			positions = append(positions, analyze.FindingPositions(c.Finding)...)
+		}
 	}
 	_, err := analyze.ResolvePositions(positions)
 	return err
 }
 
 // FindingsOfKind returns the findings whose change is of the given kind.
-func (d *Difference) FindingsOfKind(kind ChangeKind) (findings []lint.Finding) {
+func (d *Difference) FindingsOfKind(kind ChangeKind) (findings []Record) {
 	for _, c := range d.Findings {
 		if c.Kind == kind {
-			findings = append(findings, *c.Finding)
+			findings = append(findings, c.Record)
 		}
 	}
 	return findings
@@ -247,7 +248,7 @@ func (e Event) healthDecline() int {
 
 // WithContents returns a state with the given facts and findings and the receiver's capture and
 // rule outcomes. The result has no Chains.
-func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
+func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []Record) *State {
 	return &State{
 		Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, diagnosis: state.diagnosis,
 		recentRestart: state.recentRestart, Unchecked: state.Unchecked,

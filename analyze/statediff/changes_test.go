@@ -391,7 +391,7 @@ func TestCompare_ReportsReplacedServer(t *testing.T) {
 	} {
 		got := 0
 		for _, change := range statediff.Compare(before, test.after).Findings {
-			if change.Finding.Rule == "node-id-reused" {
+			if change.Rule == "node-id-reused" {
 				got += change.Affected.Len()
 			}
 		}
@@ -438,7 +438,7 @@ func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
 	}
 	// A reused id hides neither a new data loss, nor another fact whose value happens to be "safe".
 	d := statediff.Compare(stateWith(5, "read-write", "n3", "read-write"), stateWith(9, "data-loss", "safe", "read-write"))
-	isReused := slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool { return c.Finding.Rule == "node-id-reused" })
+	isReused := slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool { return c.Rule == "node-id-reused" })
 	if !isReused || !hasEvent(d, "data") || !hasEvent(d, "name") {
 		t.Errorf("the id is reported as reused: %t, and the events are %+v", isReused, d.Events)
 	}

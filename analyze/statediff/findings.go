@@ -2,6 +2,7 @@ package statediff
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 
 	"restate-lint/analyze"
@@ -52,20 +53,25 @@ func (k ChangeKind) IsDisappearance() bool {
 // severity or suppression. A finding that affects a set is compared element by element, so it can
 // have one change of each kind.
 type FindingChange struct {
-	Kind        ChangeKind    `json:"kind"`
-	Fingerprint string        `json:"fingerprint"`
-	Severity    lint.Severity `json:"severity"`
-	Title       string        `json:"title"`
-	// Affected holds the segments, logs or partitions that changed in this way. It is empty for a
-	// finding without a set.
-	Affected lint.Set `json:"affected,omitzero"`
-	// Finding is the finding from the later state, or from the earlier state for a disappearance.
-	// It affects only the elements that changed.
-	Finding *lint.Finding `json:"-"`
+	Kind ChangeKind
+	// Record is from the later state, or from the earlier state for a disappearance. It affects only
+	// the elements that changed in this way.
+	Record
 }
 
 func newChange(kind ChangeKind, f *lint.Finding) FindingChange {
-	return FindingChange{kind, f.Fingerprint, f.Severity, f.Title, f.Affected, f}
+	return FindingChange{kind, RecordOf(f)}
+}
+
+// MarshalJSON encodes the change for the output of diff and golden check.
+func (c FindingChange) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct {
+		Kind        ChangeKind    `json:"kind"`
+		Fingerprint string        `json:"fingerprint"`
+		Severity    lint.Severity `json:"severity"`
+		Title       string        `json:"title"`
+		Affected    lint.Set      `json:"affected,omitzero"`
+	}{c.Kind, c.Fingerprint, c.Severity, c.Title(), c.Affected})
 }
 
 // Key returns a string that is unique among the changes of a Difference. It is the fingerprint,
@@ -79,17 +85,17 @@ func (c FindingChange) Key() string {
 
 // IsRegression reports whether the finding is unsuppressed, and is new or more severe than before.
 func (c FindingChange) IsRegression() bool {
-	return (c.Kind == FindingNew || c.Kind == FindingEscalated) && c.Finding.Suppressed == nil
+	return (c.Kind == FindingNew || c.Kind == FindingEscalated) && !c.Suppressed
 }
 
-// AffectedSets returns, by lint.Finding.Identity, the union of the sets that the findings of the
+// AffectedSets returns, by Record.Identity, the union of the sets that the findings of the
 // state affect. A finding without a set counts as a set of one element with its severity, so that
 // all findings can be compared in the same way.
 func (state *State) AffectedSets() map[string]lint.Set {
 	parts := make(map[string][]lint.Set, len(state.Findings))
 	for i := range state.Findings {
 		f := &state.Findings[i]
-		parts[f.Identity()] = append(parts[f.Identity()], setOf(f))
+		parts[f.Identity()] = append(parts[f.Identity()], f.elements())
 	}
 	sets := make(map[string]lint.Set, len(parts))
 	for identity, list := range parts {
@@ -98,24 +104,16 @@ func (state *State) AffectedSets() map[string]lint.Set {
 	return sets
 }
 
-// setOf returns the set that f affects, or else a set of one element that stands for f.
-func setOf(f *lint.Finding) lint.Set {
-	if f.Affected.IsZero() {
-		return lint.Set{Ranges: []lint.Range{{Severity: f.Severity, Suppressed: f.Suppressed}}}
-	}
-	return f.Affected
-}
-
 // addPart adds a change of the given kind for the elements of changed that f affects, if there are
 // any.
-func (d *Difference) addPart(kind ChangeKind, f *lint.Finding, changed lint.Set) {
-	switch part := changed.Intersect(setOf(f)); {
+func (d *Difference) addPart(kind ChangeKind, f *Record, changed lint.Set) {
+	switch part := changed.Intersect(f.elements()); {
 	case part.IsZero():
 	case f.Affected.IsZero():
-		d.Findings = append(d.Findings, newChange(kind, f))
+		d.Findings = append(d.Findings, FindingChange{kind, *f})
 	default:
 		part.Unit = f.Affected.Unit // differs only in a golden file that was edited by hand
-		d.Findings = append(d.Findings, newChange(kind, f.Part(part)))
+		d.Findings = append(d.Findings, FindingChange{kind, f.WithAffected(part)})
 	}
 }
 
@@ -124,7 +122,7 @@ func (d *Difference) addFindings(before, after *State) {
 	oldSets, newSets := before.AffectedSets(), after.AffectedSets()
 	for i := range after.Findings {
 		f := &after.Findings[i]
-		now := newSets[f.Identity()].Intersect(setOf(f))
+		now := newSets[f.Identity()].Intersect(f.elements())
 		var added, worse, better lint.Set
 		for was, is := range lint.Align(oldSets[f.Identity()].Intersect(now), now) {
 			switch {
@@ -147,7 +145,7 @@ func (d *Difference) addFindings(before, after *State) {
 	regressions := d.regressions()
 	for i := range before.Findings {
 		f := &before.Findings[i]
-		gone := setOf(f).Without(newSets[f.Identity()].Intersect(setOf(f)))
+		gone := f.elements().Without(newSets[f.Identity()].Intersect(f.elements()))
 		switch _, ran := after.outcomes[f.Rule]; {
 		case gone.IsZero():
 		case !ran && after.outcomes != nil: // a rule that did not run resolves nothing
@@ -168,7 +166,7 @@ func (d *Difference) addFindings(before, after *State) {
 // evidence. A rule knows if a document that it needs is incomplete. But most rules also use
 // optional evidence, so a capture that is less complete in any way resolves only findings about
 // segments, which rest on the nodes configuration and the log metadata alone.
-func (d *Difference) isUnchecked(f *lint.Finding, before, after *State) bool {
+func (d *Difference) isUnchecked(f *Record, before, after *State) bool {
 	isLessComplete := len(d.NoLongerCaptured) > 0
 	if after.lacksSubjectOf(f) { // its removal resolves f, unless f is about references to an absent node
 		return before.lacksSubjectOf(f) && isLessComplete
@@ -178,14 +176,14 @@ func (d *Difference) isUnchecked(f *lint.Finding, before, after *State) bool {
 }
 
 // lacksSubjectOf reports whether the state proves that the subject of f does not exist.
-func (state *State) lacksSubjectOf(f *lint.Finding) bool {
+func (state *State) lacksSubjectOf(f *Record) bool {
 	return state.IsKnownAbsent(outermostEntity(f))
 }
 
 // outermostEntity returns the log, partition, deployment or node that f is about, or else the whole
 // cluster. A finding with a set is about the cluster: the absence of a node does not resolve the
 // references to it.
-func outermostEntity(f *lint.Finding) analyze.Entity {
+func outermostEntity(f *Record) analyze.Entity {
 	switch s := &f.Subject; {
 	case !f.Affected.IsZero():
 	case s.Log != nil:
@@ -215,10 +213,10 @@ func (d *Difference) regressions() regressionIndex {
 	sets := make(map[lint.Unit][]lint.Set)
 	for _, c := range d.Findings {
 		if c.IsRegression() {
-			entity := outermostEntity(c.Finding)
+			entity := outermostEntity(&c.Record)
 			index.byEntity[entity] = max(index.byEntity[entity], c.Severity)
 			index.hidesAny = index.hidesAny || c.Severity == lint.Error
-			sets[c.Affected.Unit] = append(sets[c.Affected.Unit], c.Finding.Active())
+			sets[c.Affected.Unit] = append(sets[c.Affected.Unit], c.Affected.Filter(func(r lint.Range) bool { return r.Suppressed == nil }))
 		}
 	}
 	delete(index.byEntity, analyze.WholeCluster)
@@ -232,7 +230,7 @@ func (d *Difference) regressions() regressionIndex {
 // regression may have replaced. Worse health or a new error can hide any finding but one about
 // segments, which is derived from each segment alone. Another regression can replace only a finding
 // that is not more severe, about the same node, segment, log, partition or deployment.
-func (index regressionIndex) mayHide(f *lint.Finding, gone lint.Set) (hidden lint.Set) {
+func (index regressionIndex) mayHide(f *Record, gone lint.Set) (hidden lint.Set) {
 	if index.hidesAny && gone.Unit != lint.SegmentUnit || index.byEntity[outermostEntity(f)] >= f.Severity {
 		return gone
 	}

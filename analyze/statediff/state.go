@@ -14,7 +14,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -32,7 +31,7 @@ type State struct {
 	// if an operator edits the metadata.
 	Chains map[cluster.LogID]*snapshots.Log
 	// Findings without a set have unique fingerprints.
-	Findings []lint.Finding
+	Findings []Record
 	// Unchecked is the result of analyze.WhyUnchecked. It is nil for a State from a golden file.
 	Unchecked *analyze.Unchecked
 
@@ -59,10 +58,12 @@ func StateOf(r *analyze.Result) *State {
 	state := &State{
 		Facts:     make(map[analyze.Entity]analyze.Facts),
 		Chains:    make(map[cluster.LogID]*snapshots.Log),
-		Findings:  r.Findings,
 		Unchecked: r.Coverage.Unchecked,
 		snapshot:  r.Snapshot,
 		outcomes:  make(map[string]analyze.Outcome),
+	}
+	for i := range r.Findings {
+		state.Findings = append(state.Findings, RecordOf(&r.Findings[i]))
 	}
 	for _, o := range r.Outcomes {
 		state.outcomes[o.Rule] = o

@@ -98,7 +98,7 @@ func describeUnaccepted(d *golden.Difference) string {
 	}
 	countByRule := make(map[string]int)
 	for _, c := range d.Findings {
-		countByRule[c.Finding.Rule]++
+		countByRule[c.Rule]++
 	}
 	for _, rule := range slices.Sorted(maps.Keys(countByRule)) {
 		parts = append(parts, wording.Count(countByRule[rule], "changed finding")+" (--key "+rule+")")
@@ -131,9 +131,11 @@ func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
 	var current analyze.Result
 	isNew := make(map[string]bool)
 	for _, c := range verdict.Findings {
-		if !c.Kind.IsDisappearance() {
+		if c.Finding != nil {
 			current.Findings = append(current.Findings, *c.Finding)
 			isNew[c.Fingerprint] = isNew[c.Fingerprint] || verdict.IsNewError(c)
+		} else if verdict.IsNewError(c) { // a pending report does not store causes
+			ids = append(ids, c.Rule)
 		}
 	}
 	for _, problem := range current.Problems() {
@@ -150,10 +152,12 @@ func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
 // cause and its effects are accepted together.
 func selectChanges(keys []string, verdict *golden.Verdict) map[string]bool {
 	effects, queue := make(map[string][]string), slices.Clone(keys)
-	for i := range verdict.Current.Findings {
-		f := &verdict.Current.Findings[i]
-		for _, cause := range append([]string{f.Rule}, f.CausedBy...) {
-			effects[cause] = append(effects[cause], f.Fingerprint)
+	for _, r := range verdict.Current.Findings {
+		if r.Finding == nil {
+			continue
+		}
+		for _, cause := range append([]string{r.Rule}, r.Finding.CausedBy...) {
+			effects[cause] = append(effects[cause], r.Fingerprint)
 		}
 	}
 	reached := make(map[string]bool)
@@ -164,7 +168,7 @@ func selectChanges(keys []string, verdict *golden.Verdict) map[string]bool {
 	}
 	selected := map[string]bool{golden.ClusterKey: slices.Contains(keys, golden.ClusterKey)}
 	for _, c := range verdict.Findings {
-		selected[c.Key()] = reached[c.Fingerprint] || reached[c.Finding.Rule]
+		selected[c.Key()] = reached[c.Fingerprint] || reached[c.Rule]
 	}
 	return selected
 }
@@ -175,7 +179,7 @@ func validateKeys(keys []string, verdicts []*golden.Verdict) error {
 	for _, verdict := range verdicts {
 		if verdict.Difference != nil {
 			for _, c := range verdict.Findings {
-				validKeys = append(validKeys, c.Finding.Rule, c.Fingerprint)
+				validKeys = append(validKeys, c.Rule, c.Fingerprint)
 			}
 		}
 	}

@@ -84,8 +84,8 @@ func reviewQuestions(verdict *golden.Verdict) (questions []reviewQuestion) {
 		}}
 	}
 	for _, c := range verdict.Findings {
-		questions = append(questions, reviewQuestion{c.Key(), "finding: " + c.Kind.Label(), format.Finding(c.Finding),
-			c.Finding.Rule, verdict.IsNewError(c)})
+		questions = append(questions, reviewQuestion{c.Key(), "finding: " + c.Kind.Label(), format.Record(&c.Record),
+			c.Rule, verdict.IsNewError(c)})
 	}
 	return questions
 }
