@@ -21,7 +21,7 @@ import (
 // to in the files whose names contain part.
 func readSampledCapture(t *testing.T, name, part, from, to string) *snapshots.Snapshot {
 	t.Helper()
-	archive, err := txtar.ParseFile("health/testdata/progress/" + name + ".txtar")
+	archive, err := txtar.ParseFile("../internal/testing/testdata/health/progress/" + name + ".txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func TestCheck_NodeHasSeveralFaults(t *testing.T) {
 }
 
 func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
-	s := testcapture.ReadFile(t, "health/testdata/network/log-store-emptied.txtar")
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/log-store-emptied.txtar")
 	housekeeping := &lint.Rule{ID: "untidy", Severity: lint.Warning, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Untidy"}) }}
 	r := invariant.Check(t, s, []*lint.Rule{housekeeping, rules.Find("log-server-data-loss")}, analyze.Options{})
 	if !slices.Contains(r.Verdict.Conditions, health.PossiblyWiped) || !strings.HasSuffix(r.Verdict.Text, "untidy.") {
@@ -45,7 +45,7 @@ func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
 // The capture script reads the documents and the tables at different times, and the version of each
 // document again at its end.
 func TestCheck_ChangeDuringCaptureIsNoFault(t *testing.T) {
-	const capture = "health/testdata/progress/healthy.txtar"
+	const capture = "../internal/testing/testdata/health/progress/healthy.txtar"
 	changed := func(key string) edit { return edit{`("final_versions": ?\{[^}]*"` + key + `": ?)`, "${1}9"} }
 	for name, test := range map[string]struct {
 		document, rule string
@@ -107,7 +107,7 @@ func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
 }
 
 func TestCheck_ReportedConditionsIgnoreRuleSelection(t *testing.T) {
-	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	degrading := func(id string, severity lint.Severity) *lint.Rule {
 		return &lint.Rule{ID: id, Severity: severity, Degrades: true, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: id}) }}
 	}

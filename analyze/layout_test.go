@@ -18,7 +18,7 @@ import (
 // The layout's forecasts for one and two failed nodes must match a full health assessment without
 // those nodes.
 func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
-	paths, err := filepath.Glob("health/testdata/captures/*.txtar")
+	paths, err := filepath.Glob("../internal/testing/testdata/health/captures/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}

@@ -25,7 +25,7 @@ func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
 }
 
 func TestUpdateVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
-	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	for name, change := range map[string]func(*analyze.Result){
 		"":      func(*analyze.Result) {},
 		"crash": func(r *analyze.Result) { r.Outcomes = []analyze.Outcome{{Rule: "r", State: analyze.Crashed}} },
@@ -42,7 +42,7 @@ func TestUpdateVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
 }
 
 func TestResolveNodeSelectors_RejectsZoneIfNoNodeHasOne(t *testing.T) {
-	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	ids, err := analyze.ResolveNodeSelectors(s, []string{"zone:eu.a"})
 	if err == nil || !strings.Contains(err.Error(), "no node has a zone") {
 		t.Errorf("got %v, %v", ids, err)
@@ -50,7 +50,7 @@ func TestResolveNodeSelectors_RejectsZoneIfNoNodeHasOne(t *testing.T) {
 }
 
 func TestCheck_OutcomeIsIncompleteIfDocumentIsMissing(t *testing.T) {
-	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	for _, isCaptured := range []bool{true, false} {
 		rule := &lint.Rule{ID: "finds-anyway", Severity: lint.Note, Run: func(pass *lint.Pass) {
 			pass.Require(isCaptured, documents.PartitionTable)
@@ -72,7 +72,7 @@ func TestUpdateVerdict_LabelWithoutLivenessDataNamesOnlyDataLoss(t *testing.T) {
 		{health.MetadataOnly, health.AtRisk, "1 ERROR"},
 		{health.Observed, health.Lost, "AVAILABLE, DATA LOST"},
 	} {
-		r := analyze.Check(testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar"), nil, analyze.Options{})
+		r := analyze.Check(testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar"), nil, analyze.Options{})
 		r.Findings = parseFindings(t, "error custom@cluster").Findings
 		r.Health.Basis, r.Health.Data = test.basis, test.data
 		if r.UpdateVerdict(); r.Verdict.Label != test.want {

@@ -76,7 +76,7 @@ var injectedFaults = []struct {
 }
 
 func TestProblems_TwoInjectedFaultsAreTwoProblems(t *testing.T) {
-	healthy := "health/testdata/captures/faults-1.8.1-0-healthy.txtar"
+	healthy := "../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar"
 	for i, one := range injectedFaults {
 		for _, other := range injectedFaults[:i+1] {
 			want := []string{one.rule}
@@ -153,7 +153,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 		{"two nodes have one name", "node-name-conflict", health.ServiceAvailable, []edit{{`"name":"n3"`, `"name":"n2"`}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := invariant.Check(t, readEditedCapture(t, "health/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
+			result := invariant.Check(t, readEditedCapture(t, "../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
 			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Health.Service != test.service {
 				t.Errorf("got %s, %s: %s", got, result.Health.Service, result.Health.Headline)
 			}
@@ -164,7 +164,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 // Partitions 0 and 1 are frozen on N1 and go down with it. Restarting N1 or unfreezing would each
 // help, but the report must show one problem.
 func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
-	snapshot := readEditedCapture(t, "health/testdata/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
+	snapshot := readEditedCapture(t, "../internal/testing/testdata/health/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
 		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""}, edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
 	problems := invariant.Check(t, snapshot, rules.All(), analyze.Options{}).Problems()
 	if problems[0].Rule() != "node-dead" || problems[0].Severity != lint.Error || len(problems[0].Causes) != 1 {
@@ -314,7 +314,7 @@ func TestPropagateSeverity_RaisesOnlyMostSevereRangesOfCause(t *testing.T) {
 }
 
 func TestCheck_LinksCauseOnlyToEffectsInSameLogOrDocument(t *testing.T) {
-	s := testcapture.ReadFile(t, "health/testdata/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	about := func(subject lint.Subject) func(*lint.Pass) {
 		return func(pass *lint.Pass) { pass.Report(lint.Finding{Subject: subject, Title: "Broken"}) }
 	}

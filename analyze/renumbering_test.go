@@ -114,8 +114,8 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	operations := testcapture.ExtractAsTxtar(t, "../internal/commands/testdata/operations/captures.tar.zst")
-	incidents, err := filepath.Glob("health/testdata/*/*.txtar")
+	operations := testcapture.ExtractAsTxtar(t, "../internal/testing/testdata/maintenance/captures.tar.zst")
+	incidents, err := filepath.Glob("../internal/testing/testdata/health/*/*.txtar")
 	if err != nil || len(incidents) == 0 {
 		t.Fatal("no captures", err)
 	}

@@ -25,7 +25,7 @@ var sourceNamePattern = regexp.MustCompile(`"(?:[A-Za-z0-9._/-]*#|metadata/)?([a
 // Reading a metadata store directly yields the same findings, at the same lines and columns, as
 // reading the documents exported from the same cluster.
 func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
-	const etcdCapture, bucketCapture = "../snapshots/testdata/captures/etcd-backend-1.7.12/1-healthy", "../snapshots/testdata/stores/object-store-metadata-1.7.12"
+	const etcdCapture, bucketCapture = "../internal/testing/testdata/exports/etcd-backend-1.7.12/1-healthy", "../internal/testing/testdata/stores/object-store-metadata-1.7.12"
 	unpacked := filepath.Join(t.TempDir(), "etcd.db")
 	packed, err := os.Open("../snapshots/internal/etcd/testdata/capture/snapshot.db.gz")
 	if err != nil {
@@ -47,7 +47,7 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 		unpacked: etcdCapture,
 		"../snapshots/internal/etcd/testdata/capture/get-prefix.json": etcdCapture,
 		bucketCapture + "/bucket":                                     bucketCapture + "/metadata",
-		"../snapshots/testdata/stores/healthy-3node-1.7.12":           "../snapshots/testdata/captures/healthy-3node-1.7.12/metadata",
+		"../internal/testing/testdata/stores/healthy-3node-1.7.12":    "../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata",
 	} {
 		var reports [2]string
 		for i, path := range []string{store, documents} {

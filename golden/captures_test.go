@@ -9,5 +9,5 @@ import (
 // The reports of the repository's test captures must match their goldens. "go test ./golden
 // -update" rewrites the goldens.
 func TestCaptures_MatchGoldens(t *testing.T) {
-	goldentest.Options{Dir: "testdata", FailOnAddedFacts: true}.Run(t, "../snapshots/testdata/captures/...")
+	goldentest.Options{Dir: "testdata", FailOnAddedFacts: true}.Run(t, "../internal/testing/testdata/exports/...")
 }

@@ -13,7 +13,7 @@ import (
 // This example compares the reports of a cluster before and after a node was removed.
 func ExampleCompare() {
 	report := func(step string) *golden.Golden {
-		snapshot, err := load.Open("../snapshots/testdata/captures/removed-node-1.7.12/" + step)
+		snapshot, err := load.Open("../internal/testing/testdata/exports/removed-node-1.7.12/" + step)
 		if err != nil {
 			log.Fatal(err)
 		}

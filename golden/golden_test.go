@@ -21,7 +21,7 @@ import (
 // findTestCaptures returns all test captures of the repository.
 func findTestCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := load.Find("../snapshots/testdata/captures/...")
+	found, err := load.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}

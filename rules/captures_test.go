@@ -11,7 +11,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-const capturesDir = "../snapshots/testdata/captures"
+const capturesDir = "../internal/testing/testdata/exports"
 
 // The exact findings for these captures are asserted by the golden files of package golden.
 func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {

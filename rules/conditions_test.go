@@ -40,7 +40,7 @@ func TestRules_ReportEveryKindOfFaultOnce(t *testing.T) {
 // A rule alone can degrade the cluster. Skipping or suppressing it removes the finding, and leaves
 // the state.
 func TestCheck_RuleContributesCondition(t *testing.T) {
-	s := testcapture.ReadFile(t, "../analyze/health/testdata/captures/faults-1.8.1-0-healthy.txtar")
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar")
 	rule := &lint.Rule{
 		ID: "example", Severity: lint.Warning, Degrades: true, Requires: []documents.Kind{documents.NodesConfig},
 		Run: func(pass *lint.Pass) {

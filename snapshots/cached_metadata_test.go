@@ -13,7 +13,7 @@ import (
 // The cached metadata that nodes expose through SQL tables equals the metadata store's, except for
 // removed nodes and fields that no table has.
 func TestRead_CachedMetadataMatchesStore(t *testing.T) {
-	captures, err := load.Find("testdata/captures/...")
+	captures, err := load.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}

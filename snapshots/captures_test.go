@@ -14,7 +14,7 @@ import (
 // The model of each real capture matches the counts in its capture.json, which were derived
 // independently when the capture was taken.
 func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
-	captures, err := load.Find("testdata/captures/...")
+	captures, err := load.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-const capturedOutage = "testdata/captures/faults-1.8.1/9-n3-n5-dead"
+const capturedOutage = "../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead"
 
 func statusDump() []byte {
 	return testdump.Dump{RecordsWritten: 3}.FromCapture(os.DirFS(capturedOutage))

@@ -33,7 +33,7 @@ const damageTargetCapture = "unknown-node-1.7.12/b-tail-segment"
 // testdata, keyed by capture name.
 func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	t.Helper()
-	found, err := load.Find("testdata/captures/...")
+	found, err := load.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -344,7 +344,7 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
 		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
 	}
-	captures, err := load.Find("testdata/captures/...")
+	captures, err := load.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -125,7 +125,7 @@ func TestRead_QueryResults(t *testing.T) {
 // capturedResults returns the SQL query results in the captures of testdata, keyed by path.
 func capturedResults(t testing.TB) map[string][]byte {
 	results := make(map[string][]byte)
-	err := filepath.WalkDir("testdata/captures", func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../internal/testing/testdata/exports", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.HasPrefix(entry.Name(), "sql-") {
 			return err
 		}
@@ -201,7 +201,7 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 // In each real capture, the nodes table agrees with the nodes configuration, and the live nodes are
 // those that capture.json records as running.
 func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
-	captures, err := load.Find("testdata/captures/...")
+	captures, err := load.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}

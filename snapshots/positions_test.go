@@ -18,7 +18,7 @@ import (
 // The position of the unknown node N9 in the tail segment of log 1 is the exact line and column of
 // its digit.
 func TestPosition_UnknownNodesetMember(t *testing.T) {
-	s, err := load.Open("testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	s, err := load.Open("../internal/testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
 	}

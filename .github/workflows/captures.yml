@@ -18,7 +18,7 @@ jobs:
         id: check
         uses: ./.github/actions/check
         with:
-          captures: snapshots/testdata/captures/healthy-3node-1.7.12
+          captures: internal/testing/testdata/exports/healthy-3node-1.7.12
           arguments: --fail-on=warning
           sarif: restate-lint.sarif
       - name: Upload the findings to code scanning
@@ -33,7 +33,7 @@ jobs:
         uses: ./.github/actions/check
         with:
           command: golden check
-          captures: snapshots/testdata/captures/...
+          captures: internal/testing/testdata/exports/...
           arguments: |
             --dir=golden/testdata
             --pending=pending

@@ -51,7 +51,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		return format.EncodeJSON(w, a)
 	}},
 	{"diff", "diff.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		before, err := load.Open("../../snapshots/testdata/captures/removed-node-1.7.12/0-before")
+		before, err := load.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/0-before")
 		if err != nil {
 			return err
 		}

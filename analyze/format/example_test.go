@@ -12,7 +12,7 @@ import (
 
 // This example checks a capture without any rules and prints the report as text.
 func Example() {
-	snapshot, err := load.Open("../../snapshots/testdata/captures/zone-aware-1.7.12/0-healthy/metadata")
+	snapshot, err := load.Open("../../internal/testing/testdata/exports/zone-aware-1.7.12/0-healthy/metadata")
 	if err != nil {
 		log.Fatal(err)
 	}

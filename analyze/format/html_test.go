@@ -70,7 +70,7 @@ func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 }
 
 func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
-	logs, _, err := load.ReadAll(nil, "../../snapshots/testdata/incidents/orders")
+	logs, _, err := load.ReadAll(nil, "../../internal/testing/testdata/server-logs/incidents/orders")
 	if err != nil {
 		t.Fatal(err)
 	}

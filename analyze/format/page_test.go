@@ -56,7 +56,7 @@ func answerCases() []answerCase {
 	removable := func(brief bool) func(*whatif.RemovalReport) format.Answer {
 		return func(r *whatif.RemovalReport) format.Answer { return format.Removable(r, brief) }
 	}
-	logs, _, _ := load.ReadAll(nil, "../../snapshots/testdata/incidents/orders/logs.tar.gz")
+	logs, _, _ := load.ReadAll(nil, "../../internal/testing/testdata/server-logs/incidents/orders/logs.tar.gz")
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), format.WhatIf),
 		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), format.Survey),

@@ -15,7 +15,7 @@ import (
 // A report never calls an unobserved node or subsystem working or dead, and leads with the greatest
 // impact on users.
 func TestReport_ClaimsOnlyObservedState(t *testing.T) {
-	const gray = "../health/testdata/gray/"
+	const gray = "../../internal/testing/testdata/health/gray/"
 	for _, test := range []struct{ capture, text, never, page string }{
 		{"data directories", "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories.",
 			"NO PROBLEMS|tolerates the loss", ">3 configured</b><span>Not observed</span>"},

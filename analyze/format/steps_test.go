@@ -19,7 +19,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-const healthSamples = "../health/testdata/*/*.txtar"
+const healthSamples = "../../internal/testing/testdata/health/*/*.txtar"
 
 // redirectionPattern matches the target of a shell redirection in a suggested command.
 var redirectionPattern = regexp.MustCompile(`\s>\s+([\w{}-]+\.(?:json|tar))\b`)
@@ -103,7 +103,7 @@ func TestSteps_QuoteSettingValuesVerbatim(t *testing.T) {
 
 // Each format that prints the plan has all its commands, in order.
 func TestPlan_IsTheSameInAllFormats(t *testing.T) {
-	captures := must(filepath.Glob("../../internal/commands/testdata/plan/*.tar.gz"))
+	captures := must(filepath.Glob("../../internal/testing/testdata/repairs/*.tar.gz"))
 	if len(captures) == 0 {
 		t.Fatal("no captures")
 	}

@@ -13,10 +13,10 @@ import (
 func TestTimelines_MatchSchema(t *testing.T) {
 	schema := loadSchema(t, "timeline.schema.json")
 	for _, name := range []string{
-		"testdata/incidents/orders", "testdata/incidents/orders/logs.tar.gz/n1.log", "testdata/incidents/faults",
-		"internal/etcd/testdata/capture", "testdata/stores",
+		"server-logs/incidents/orders", "server-logs/incidents/orders/logs.tar.gz/n1.log", "server-logs/incidents/faults",
+		"../../../snapshots/internal/etcd/testdata/capture", "stores",
 	} {
-		logs, captures, err := load.ReadAll(nil, "../../snapshots/"+name)
+		logs, captures, err := load.ReadAll(nil, "../../internal/testing/testdata/"+name)
 		if err != nil {
 			t.Fatal(err)
 		}

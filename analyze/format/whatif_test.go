@@ -76,7 +76,7 @@ func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
 		{whatif.Decision{Answer: whatif.No, Obstacle: whatif.StoreDefect}, nil, false, true},
 		{whatif.Decision{Answer: whatif.Unknown, Obstacle: whatif.LostEvidence}, nil, false, false},
 	} {
-		r := must(whatif.NewWhatIf("1", must(load.Open("../health/testdata/network/cut-one-node-1-whole.txtar")), nil, []string{"N1"}))
+		r := must(whatif.NewWhatIf("1", must(load.Open("../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")), nil, []string{"N1"}))
 		r.Decision, r.PausedPartitions = test.decision, test.paused
 		got := format.TextOptions{}.Render(format.WhatIf(r))
 		if strings.Contains(got, "\nN1 can be restarted") != test.permits || strings.Contains(got, "Do not restart N1") != test.prohibits ||
@@ -107,7 +107,7 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 
 func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
 	for _, hasOneAdmin := range []bool{false, true} {
-		s := must(load.Open("../health/testdata/network/cut-one-node-1-whole.txtar"))
+		s := must(load.Open("../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar"))
 		if hasOneAdmin {
 			for _, node := range []*snapshots.Node{s.Nodes.Get(2), s.Nodes.Get(3)} {
 				node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(role cluster.Role) bool { return role == cluster.RoleAdmin })

@@ -138,7 +138,7 @@ func TestAssess_FailedNodesDoNotVote(t *testing.T) {
 // N2 led three partitions whose leader election is frozen. In this test it has just restarted and
 // does not report them yet. It will not become their leader again.
 func TestAssess_FrozenPartitionLosesLeaderOnRestart(t *testing.T) {
-	const path = "testdata/gray/leadership-frozen.txtar"
+	const path = "../../internal/testing/testdata/health/gray/leadership-frozen.txtar"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

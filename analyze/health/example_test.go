@@ -9,7 +9,7 @@ import (
 )
 
 func ExampleAssess() {
-	captures, err := load.Find("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	captures, err := load.Find("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -22,11 +22,11 @@ import (
 // each single node. Run with -update to rewrite them.
 func TestDiagnosis_Golden(t *testing.T) {
 	for golden, patterns := range map[string][]string{
-		"captures": {"../../snapshots/testdata/captures", "../../snapshots/testdata/series/*.txtar", "testdata/captures/*.txtar"},
-		"gray":     {"testdata/gray/*.txtar"},
-		"trials":   {"testdata/trials/*.txtar"},
-		"network":  {"testdata/network/*.txtar"},
-		"progress": {"testdata/progress/*.txtar"},
+		"captures": {"../../internal/testing/testdata/exports", "../../internal/testing/testdata/series/*.txtar", "../../internal/testing/testdata/health/captures/*.txtar"},
+		"gray":     {"../../internal/testing/testdata/health/gray/*.txtar"},
+		"trials":   {"../../internal/testing/testdata/health/trials/*.txtar"},
+		"network":  {"../../internal/testing/testdata/health/network/*.txtar"},
+		"progress": {"../../internal/testing/testdata/health/progress/*.txtar"},
 	} {
 		var text strings.Builder
 		written, fullText := make(map[string][]renderedDiagnosis), make(map[string]string)

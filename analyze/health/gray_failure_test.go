@@ -133,7 +133,7 @@ func TestSamples_NeverPatternsCanMatch(t *testing.T) {
 		printed.Write(golden)
 	}
 	refused := &snapshots.Snapshot{Observations: snapshots.Observations{{Reason: snapshots.ConnectionRefused}}}
-	others := testcapture.FindAll(t, "../../snapshots/testdata/outage.tar.gz", "../../rules/testdata/replication-unsatisfiable/*.txtar")
+	others := testcapture.FindAll(t, "../../internal/testing/testdata/outage.tar.gz", "../../rules/testdata/replication-unsatisfiable/*.txtar")
 	for _, s := range append(others, refused) {
 		fmt.Fprintln(&printed, renderDiagnosis(remediation.Diagnose(s)))
 	}

@@ -15,7 +15,7 @@ import (
 // whatever the table of nodes says about the two.
 func TestAssess_SharedAddressDoesNotReviveTheOldNode(t *testing.T) {
 	for _, change := range [][2]string{{`"dead"`, `"suspect"`}, {`"dead"`, `"alive"`}, {`"alive"`, `"suspect"`}} {
-		archive, err := txtar.ParseFile("testdata/gray/renamed-node-1-renamed.txtar")
+		archive, err := txtar.ParseFile("../../internal/testing/testdata/health/gray/renamed-node-1-renamed.txtar")
 		if err != nil {
 			t.Fatal(err)
 		}

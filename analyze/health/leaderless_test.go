@@ -23,7 +23,7 @@ func TestAssess_PartitionWithoutActiveLeader(t *testing.T) {
 		{time.Hour, cluster.ReplayStarting, health.Unavailable},
 		{time.Hour, cluster.ReplayActive, health.Unavailable},
 	} {
-		s := testcapture.ReadFile(t, "testdata/network/cut-one-node-1-whole.txtar")
+		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 		for i := range s.Observations {
 			if s.Observations[i].Uptime > 0 {
 				s.Observations[i].Uptime = c.uptime

@@ -20,11 +20,11 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// networkSample loads a capture from testdata/network, after change has added, edited or removed
+// networkSample loads a capture from ../../internal/testing/testdata/health/network, after change has added, edited or removed
 // files.
 func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *snapshots.Snapshot {
 	t.Helper()
-	data, err := os.ReadFile("testdata/network/" + name + ".txtar")
+	data, err := os.ReadFile("../../internal/testing/testdata/health/network/" + name + ".txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

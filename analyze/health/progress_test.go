@@ -22,7 +22,7 @@ import (
 // file, and removes the file by returning nil.
 func readProgressCapture(t *testing.T, name string, edit func(file string, data []byte) []byte) *snapshots.Snapshot {
 	t.Helper()
-	archive, err := txtar.ParseFile("testdata/progress/" + name + ".txtar")
+	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/progress/" + name + ".txtar")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -239,7 +239,7 @@ func TestPlan_RecommendsOnlyIngressesThatReachedAllLeaders(t *testing.T) {
 
 // A read through one ingress shows nothing about those at the ends of a broken link.
 func TestPlan_RedirectsByLinksWhereReadsAreMissing(t *testing.T) {
-	archive, err := txtar.ParseFile("testdata/network/link-cut-1-from-outside.txtar")
+	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/network/link-cut-1-from-outside.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -350,7 +350,7 @@ func TestAssess_PredictionsAreInferred(t *testing.T) {
 
 // Requests to all partitions succeeded while this capture was taken.
 func TestAssess_RecentProgressContradictsUnwritableLog(t *testing.T) {
-	st := health.Assess(testcapture.ReadFile(t, "testdata/network/zones-3-zone-dead-third-just-started.txtar"))
+	st := health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/zones-3-zone-dead-third-just-started.txtar"))
 	if st.Service == health.Outage || st.Logs.State(0) != health.Unknown || len(st.UnknownReasons) == 0 {
 		t.Errorf("%s: %s", st.Service, st.Headline)
 	}

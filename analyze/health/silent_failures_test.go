@@ -56,7 +56,7 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 
 // N3 is on standby, which only its row in the output of `restatectl status` shows.
 func TestAssess_StatusWithoutARunningNodeIsLostEvidence(t *testing.T) {
-	archive, err := txtar.ParseFile("testdata/gray/standby-metadata-server.txtar")
+	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/gray/standby-metadata-server.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

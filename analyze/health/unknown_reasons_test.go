@@ -11,7 +11,7 @@ import (
 
 func TestAssess_EveryUnknownStateHasAReason(t *testing.T) {
 	unknown := 0
-	for _, s := range testcapture.FindAll(t, "testdata/gray/*.txtar", "testdata/network/*.txtar") {
+	for _, s := range testcapture.FindAll(t, "../../internal/testing/testdata/health/gray/*.txtar", "../../internal/testing/testdata/health/network/*.txtar") {
 		st := health.Assess(s)
 		check := func(part string, id any, explains func(health.UnknownReason) bool) {
 			unknown++

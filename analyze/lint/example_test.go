@@ -30,7 +30,7 @@ func ExampleRule() {
 		},
 	}
 
-	capture, err := load.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	capture, err := load.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
 	}

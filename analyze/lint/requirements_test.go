@@ -59,7 +59,7 @@ func TestSet_UnmarshalRejectsInconsistentRanges(t *testing.T) {
 
 // A rule that declares a fault must not lose it by reporting nothing.
 func TestCheck_ReportsEachUnwritableLogThatRuleOmits(t *testing.T) {
-	s := testcapture.FindAll(t, "../../snapshots/testdata/captures/faults-1.8.1/9-n3-n5-dead")[0]
+	s := testcapture.FindAll(t, "../../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead")[0]
 	diagnosis := remediation.Diagnose(s)
 	diagnosis.Conditions = []health.Condition{{Kind: health.LogsUnwritable, Logs: []cluster.LogID{1, 3}, Text: message.New("Stopped.")}}
 	rule := &lint.Rule{ID: "silent", Reports: map[health.Kind]lint.Severity{health.LogsUnwritable: lint.Error}, Run: func(*lint.Pass) {}}

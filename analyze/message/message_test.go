@@ -50,7 +50,7 @@ func TestFormat_ListsAllComponents(t *testing.T) {
 
 // In this capture the server n2 is registered as N5. Commands take ids, never names.
 func TestFormat_NamesNodes(t *testing.T) {
-	nodes := testcapture.ReadFile(t, "../health/testdata/captures/faults-1.8.1-9-n3-n5-dead.txtar").EffectiveMetadata().Nodes
+	nodes := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-9-n3-n5-dead.txtar").EffectiveMetadata().Nodes
 	got := message.Nodes(3, 5, 99).Format(nodes, "{nodes}: {ids}").String()
 	if want := "N3, N5 (N5 is the server named n2) and N99: N3,N5,N99"; got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -40,8 +40,8 @@ func TestPlan_StepsAreConsistent(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	for _, s := range testcapture.FindAll(t, "../../snapshots/testdata/captures",
-		"../../snapshots/testdata/series/*.txtar", "../health/testdata/*/*.txtar", "../../rules/testdata/*/*.txtar") {
+	for _, s := range testcapture.FindAll(t, "../../internal/testing/testdata/exports",
+		"../../internal/testing/testdata/series/*.txtar", "../../internal/testing/testdata/health/*/*.txtar", "../../rules/testdata/*/*.txtar") {
 		diagnosis := remediation.Diagnose(s)
 		checkStepsConsistent(t, s, diagnosis)
 		if s.EffectiveMetadata().Nodes == nil {

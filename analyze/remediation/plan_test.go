@@ -205,7 +205,7 @@ func responsiveNodes(s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) (i
 
 // N1 has the only ready replicas of two partitions. The test also makes its disk full.
 func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
-	path := "../health/testdata/gray/last-ready-copy.txtar"
+	path := "../../internal/testing/testdata/health/gray/last-ready-copy.txtar"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -224,7 +224,7 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 
 // N2 lacks records that it acknowledged before its restart.
 func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
-	path := "../health/testdata/gray/no-log-server-role-1-running.txtar"
+	path := "../../internal/testing/testdata/health/gray/no-log-server-role-1-running.txtar"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -267,7 +267,7 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 // The steps for a possibly wiped log server trim the logs, which needs a snapshot repository. To
 // configure one, the operator restarts all nodes.
 func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
-	s := testcapture.ReadFile(t, "../health/testdata/network/log-store-emptied.txtar")
+	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar")
 	s.Live.Settings = []snapshots.Setting{{Node: 2, Key: snapshots.SettingSnapshotDestination, Value: "null"}}
 	diagnosis := remediation.Diagnose(s, 1)
 	critical := diagnosis.CriticalNodes()
@@ -286,7 +286,7 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 // An unknown member in a nodeset calls for trimming all logs. The steps for a possibly wiped log
 // server must not narrow that to its own logs.
 func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
-	status := health.Assess(testcapture.ReadFile(t, "../health/testdata/network/log-store-emptied.txtar"))
+	status := health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar"))
 	for _, hasUnknownMembers := range []bool{false, true} {
 		if hasUnknownMembers {
 			status.Details().DataLoss.Logs = []cluster.LogID{0}
@@ -306,7 +306,7 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 		{[]cluster.NodeID{3}, []cluster.NodeID{1}},
 		{[]cluster.NodeID{1, 3}, nil},
 	} {
-		s := testcapture.ReadFile(t, "../health/testdata/network/link-cut-1-from-outside.txtar")
+		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/link-cut-1-from-outside.txtar")
 		status := health.Assess(s)
 		for _, id := range test.unexpanded {
 			s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
@@ -379,7 +379,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 		"other error":         {serverlog.PeerDead, "failed", nodes{1, 2}, nodes{1, 2}, nil},
 		"the writer is ready": {serverlog.ProcessorFailed, "failed", nodes{2}, nodes{2}, nil},
 	} {
-		s := testcapture.ReadFile(t, "../health/testdata/progress/healthy.txtar")
+		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/progress/healthy.txtar")
 		status := health.Assess(s)
 		m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
 		m.Process.Node.ID = 1
@@ -419,7 +419,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		"outage":       {func(_ *snapshots.Node, st *health.Status) { st.Service = health.Outage }, false},
 		"in a nodeset": {func(_ *snapshots.Node, st *health.Status) { st.Evidence().TailSegment(0).Placement.Nodeset[0] = 5 }, false},
 	} {
-		s := testcapture.ReadFile(t, "../health/testdata/network/five-whole.txtar")
+		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar")
 		for log := range s.EffectiveMetadata().Logs.All() {
 			for _, segment := range log.Segments {
 				if segment.Placement != nil {
@@ -464,7 +464,7 @@ func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
 		"; partitions 4-5 through N2":                          {"trrfff", "rtrfrr", "rrtrff"},
 		"":                                                     {"tfffff", "rfffff", "ffffff"},
 	} {
-		archive, err := txtar.ParseFile("../health/testdata/progress/healthy.txtar")
+		archive, err := txtar.ParseFile("../../internal/testing/testdata/health/progress/healthy.txtar")
 		if err != nil {
 			t.Fatal(err)
 		}

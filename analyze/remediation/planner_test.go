@@ -39,7 +39,7 @@ func diagnoseMetadata(t *testing.T) *remediation.Diagnosis {
 // diagnoseCapture returns the diagnosis for a full capture of a healthy cluster.
 func diagnoseCapture(t *testing.T) *remediation.Diagnosis {
 	t.Helper()
-	return remediation.Diagnose(testcapture.ReadFile(t, "../health/testdata/captures/faults-1.8.1-0-healthy.txtar"))
+	return remediation.Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar"))
 }
 
 // A custom rule can state any need, and the planner runs outside the guard that isolates rules.
@@ -266,7 +266,7 @@ func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 // Restate 1.7.3 renamed the subcommand.
 func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 	for release, want := range map[string]string{"1.6.2": "partitions leader unfreeze", "1.7.12": "partitions leadership unfreeze"} {
-		d := remediation.Diagnose(testcapture.ReadFile(t, "../health/testdata/captures/healthy-3node-"+release+".txtar"))
+		d := remediation.Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar"))
 		d.Steps = stepsFor(d, remediation.UnfreezeLeadership.For(message.Partitions(0)))
 		if got := findStep(d, remediation.UnfreezeLeadership).Command.String(); !strings.Contains(got, want) {
 			t.Errorf("%s: want %q in %q", release, want, got)
@@ -276,7 +276,7 @@ func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 
 func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
-		s := testcapture.ReadFile(t, "../health/testdata/captures/healthy-3node-"+release+".txtar")
+		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar")
 		if needs := remediation.CompactNeeds(s, remediation.TrimNeed(s, 0)); needs.Has(remediation.CompactStorage) != want {
 			t.Errorf("%s: got %+v", release, needs)
 		}
@@ -285,7 +285,7 @@ func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 
 // The server of N3 runs under a new name, so N3 cannot simply be started.
 func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
-	s := testcapture.ReadFile(t, "../health/testdata/network/renamed.txtar")
+	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/renamed.txtar")
 	placement := s.EffectiveMetadata().Logs.Get(0).Tail().Placement
 	placement.Nodeset, placement.Replication = []cluster.NodeID{1, 3}, cluster.Replication{Node: 2}
 	d := remediation.Diagnose(s)

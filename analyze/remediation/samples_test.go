@@ -16,7 +16,7 @@ type sample struct{ name, path string }
 func findSamples(t *testing.T, dirs ...string) (samples []sample) {
 	t.Helper()
 	for _, dir := range dirs {
-		paths, err := filepath.Glob("../health/testdata/" + dir + "/*.txtar")
+		paths, err := filepath.Glob("../../internal/testing/testdata/health/" + dir + "/*.txtar")
 		if err != nil || len(paths) == 0 {
 			t.Fatal("no samples in", dir, err)
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // captureDir holds the captures of real clusters, which the tests share with package health.
-const captureDir = "../health/testdata/"
+const captureDir = "../../internal/testing/testdata/health/"
 
 // loadedCaptures caches the results of readCapture. The tests do not run in parallel.
 var loadedCaptures = make(map[string]*snapshots.Snapshot)

@@ -43,7 +43,7 @@ func evidenceWithout(s *snapshots.Snapshot, rule *Rule) *Evidence {
 
 // Each row names a fact that the model infers from a capture with the rule, and not without it.
 func TestInferences(t *testing.T) {
-	operations := testcapture.Extract(t, "../../internal/commands/testdata/operations/captures.tar.zst",
+	operations := testcapture.Extract(t, "../../internal/testing/testdata/maintenance/captures.tar.zst",
 		"new-name", "two-gone-1.7.12", "scaled-down")
 	operation := func(name string) *snapshots.Snapshot {
 		return testcapture.FindAll(t, filepath.Join(operations, name))[0]

@@ -8,7 +8,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-const healthyCluster = "../health/testdata/network/cut-one-node-1-whole.txtar"
+const healthyCluster = "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar"
 
 func TestLogWritable_OnlyPermanentSealIsFinal(t *testing.T) {
 	for _, test := range []struct {

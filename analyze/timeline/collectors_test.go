@@ -16,7 +16,7 @@ import (
 // Log collectors wrap lines in timestamps, names or JSON, and reverse, split or parse them. None of
 // this may change the outages.
 func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
-	const saved = "../../snapshots/testdata/saved-logs/"
+	const saved = "../../internal/testing/testdata/server-logs/saved-logs/"
 	content, err := os.ReadFile(saved + "truth.json")
 	var truths map[string]testincident.GroundTruth
 	if err == nil {

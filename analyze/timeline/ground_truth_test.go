@@ -23,7 +23,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-const incidentsDir = "../../snapshots/testdata/incidents/"
+const incidentsDir = "../../internal/testing/testdata/server-logs/incidents/"
 
 func readGroundTruth(t *testing.T, incident string) (truth testincident.GroundTruth) {
 	t.Helper()

@@ -15,7 +15,7 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-const storiesDir = "../../snapshots/testdata/stories/"
+const storiesDir = "../../internal/testing/testdata/server-logs/stories/"
 
 func loadTimeline(t *testing.T, path string) *timeline.Timeline {
 	t.Helper()

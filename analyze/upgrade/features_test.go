@@ -80,7 +80,7 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	paths, _ := filepath.Glob("../health/testdata/captures/*.txtar")
+	paths, _ := filepath.Glob("../../internal/testing/testdata/health/captures/*.txtar")
 	changed := make(map[string]int) // by adder
 	for _, path := range paths {
 		files := capturedFiles(t, strings.TrimSuffix(filepath.Base(path), ".txtar"))

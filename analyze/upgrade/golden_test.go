@@ -28,7 +28,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 		t.Skip("evaluates every capture for every release")
 	}
 	var all []*snapshots.Snapshot
-	for _, pattern := range []string{"../health/testdata/captures/*.txtar", "testdata/*.txtar"} {
+	for _, pattern := range []string{"../../internal/testing/testdata/health/captures/*.txtar", "../../internal/testing/testdata/upgrades/*.txtar"} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatal(pattern, err)

@@ -42,9 +42,9 @@ func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {
 // capturedFiles returns the files of the named txtar capture of a real cluster.
 func capturedFiles(t testing.TB, name string) map[string]string {
 	t.Helper()
-	archive, err := txtar.ParseFile("../health/testdata/captures/" + name + ".txtar")
+	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/captures/" + name + ".txtar")
 	if err != nil {
-		archive, err = txtar.ParseFile("testdata/" + name + ".txtar")
+		archive, err = txtar.ParseFile("../../internal/testing/testdata/upgrades/" + name + ".txtar")
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -518,7 +518,7 @@ func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 	}
 }
 
-const capturesDir = "../../snapshots/testdata/captures/"
+const capturesDir = "../../internal/testing/testdata/exports/"
 
 // An upgrade is blocked if the cluster cannot tolerate a restart, or if a restarted server could
 // not read the metadata. Each cause is reported once.

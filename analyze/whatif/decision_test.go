@@ -21,7 +21,7 @@ import (
 // NoRedundancy tells the operator that waiting cannot help, which only a cluster without a fault
 // proves.
 func TestDecide_NoRedundancyOnlyWithoutFault(t *testing.T) {
-	s := testcapture.ReadFile(t, "../health/testdata/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	both, err := whatif.NewWhatIf("", s, nil, []string{"N1", "N2"})
 	if err != nil || both.Decision != (whatif.Decision{Answer: whatif.No, Obstacle: whatif.NoRedundancy}) {
 		t.Fatalf("a healthy cluster: %+v, %v", both.Decision, err)

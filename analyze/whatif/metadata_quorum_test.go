@@ -22,7 +22,7 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	samples, err := filepath.Glob("../health/testdata/*/*.txtar")
+	samples, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
 	if err != nil || len(samples) == 0 {
 		t.Fatal("no samples", err)
 	}

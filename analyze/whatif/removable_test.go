@@ -121,7 +121,7 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 
 func openCapture(t *testing.T, name string) *snapshots.Snapshot {
 	t.Helper()
-	s, err := load.Open("../../snapshots/testdata/captures/" + name)
+	s, err := load.Open("../../internal/testing/testdata/exports/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -713,7 +713,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 // While a node is dead, the others may be critical. Their restart must come after the logs have
 // moved off it, and needs a warning if a second node is dead.
 func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
-	const path = "../health/testdata/network/replaced-node-1-asked-removable.txtar"
+	const path = "../../internal/testing/testdata/health/network/replaced-node-1-asked-removable.txtar"
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -804,7 +804,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 // The only usable replicas of a partition must not move or stop until a snapshot covers their
 // records.
 func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
-	removal := removalOf(t, testcapture.ReadFile(t, "../health/testdata/gray/gap-and-restart-1-before.txtar"), 1)
+	removal := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/gray/gap-and-restart-1-before.txtar"), 1)
 	if got := stepCommands(removal); got[0] != "restatectl snapshots create 1 3" ||
 		!slices.Contains(blockerSummaries(removal), "snapshot-missing 1 3") {
 		t.Errorf("blocked by %q, got:\n%s", blockerSummaries(removal), strings.Join(got, "\n"))
@@ -814,7 +814,7 @@ func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
 // Two of three log servers are lost. No trim can be confirmed until one of them is provisioned
 // again, and restatectl does not report that.
 func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
-	s := testcapture.ReadFile(t, "../health/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
+	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/gray/two-nodes-replaced-2-trim-never-ends.txtar")
 	for _, node := range []cluster.NodeID{3, 4} {
 		want := []string{
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
@@ -830,7 +830,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 // N4 is unresponsive, so removing two other members would break the metadata quorum.
 func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 	answer, err := whatif.NewRemovalReport("",
-		testcapture.ReadFile(t, "../health/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
+		testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -848,7 +848,7 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 // N2 is down, so N1 alone would have no quorum. The plan mentions the exit, but without its
 // command.
 func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/captures/faults-1.8.1-1-n2-killed.txtar"), 3).Steps
+	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-1-n2-killed.txtar"), 3).Steps
 	has := func(action remediation.ActionID) bool {
 		return slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == action })
 	}
@@ -860,7 +860,7 @@ func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
 // With packet loss on every link, it is unknown whether two of the three metadata servers would
 // keep a quorum.
 func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/network/loss-everywhere.txtar"), 3).Steps
+	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/loss-everywhere.txtar"), 3).Steps
 	if steps[0].Action != remediation.DiagnoseFlakyNode ||
 		slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveMetadataMember }) {
 		t.Errorf("the steps are %+v", steps)
@@ -870,7 +870,7 @@ func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
 // Removing N3 restarts N1 and N2. Unless N3 votes in the metadata cluster again first, those
 // restarts make partitions unavailable.
 func TestRemoval_RejoinsStandbyMetadataServerFirst(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/gray/standby-metadata-server.txtar"), 3).Steps
+	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/gray/standby-metadata-server.txtar"), 3).Steps
 	if steps[0].Action != remediation.RejoinMetadataStore {
 		t.Errorf("the first step is %s", steps[0].Do)
 	}

@@ -20,7 +20,7 @@ import (
 // realCapturePaths returns the txtar archives of real clusters.
 func realCapturePaths(t *testing.T) []string {
 	t.Helper()
-	all, err := filepath.Glob("../health/testdata/*/*.txtar")
+	all, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
 	if err != nil || len(all) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -108,7 +108,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 // A server runs under a new name, and another node is down. Restarting the server first would cost
 // more than starting the other node first.
 func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
-	s := testcapture.ReadFile(t, "../health/testdata/network/renamed.txtar")
+	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/renamed.txtar")
 	postponed := 0
 	for _, id := range analyze.ResponsiveNodes(s, remediation.Diagnose(s)) {
 		var order []string

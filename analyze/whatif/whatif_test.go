@@ -252,10 +252,10 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 
 // Steps for the captured cluster turn a yes into a no only if they forbid the restart.
 func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
-	operations := testcapture.Extract(t, "../../internal/commands/testdata/operations/captures.tar.zst", "new-name")
+	operations := testcapture.Extract(t, "../../internal/testing/testdata/maintenance/captures.tar.zst", "new-name")
 	drained := testcapture.FindAll(t, filepath.Join(operations, "new-name/3-old-node-drained"))[0]
 	read := func(name string) *snapshots.Snapshot {
-		return testcapture.ReadFile(t, "../health/testdata/"+name+".txtar")
+		return testcapture.ReadFile(t, "../../internal/testing/testdata/health/"+name+".txtar")
 	}
 	for _, c := range []struct {
 		capture *snapshots.Snapshot

@@ -14,7 +14,7 @@ import (
 // This example checks a capture with the rule settings and suppressions of a configuration file,
 // before and after a suppression expires.
 func Example() {
-	snapshot, err := load.Open("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
+	snapshot, err := load.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -311,7 +311,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	_, documented, _ := strings.Cut(string(example), "\nsuppressions:\n")
 	for name, entries := range map[string]string{"starter": strings.ReplaceAll("\n"+starter, "\n  # ", "\n  "), "example": documented} {
 		entries = regexp.MustCompile(`(?m)^ +capture:.*$`).ReplaceAllString(entries, "")
-		s, err := load.Open("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
+		s, err := load.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
 		if err != nil {
 			t.Fatal(err)
 		}

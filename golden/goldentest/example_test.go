@@ -41,7 +41,7 @@ var requireLocation = &lint.Rule{
 
 // This example runs a custom rule together with the built-in rules, without golden files.
 func Example_customRule() {
-	capture, err := load.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	capture, err := load.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -60,5 +60,5 @@ func Example_customRule() {
 // The findings of a custom rule are compared with the golden file, like those of built-in rules.
 func TestOptions_RunsCustomRule(t *testing.T) {
 	options := goldentest.Options{Dir: "testdata", Rules: []*lint.Rule{requireLocation}}
-	options.Run(t, "../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	options.Run(t, "../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 }

@@ -28,7 +28,7 @@ func TestRun_FromSeparateModule(t *testing.T) {
 		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("TESTS", binary)
-			env.Setenv("CAPTURES", filepath.Join(root, "snapshots", "testdata", "captures"))
+			env.Setenv("CAPTURES", filepath.Join(root, "internal", "testing", "testdata", "exports"))
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

@@ -78,7 +78,7 @@ func run(m *testing.M) int {
 // capture unpacks a test capture into a directory. replace holds pairs of old and new strings.
 func capture(t *testing.T, name string, replace ...string) string {
 	t.Helper()
-	return unpack(t, "../../analyze/health/testdata/captures/"+name+".txtar", replace...)
+	return unpack(t, "../testing/testdata/health/captures/"+name+".txtar", replace...)
 }
 
 // unpack is like capture, but takes the path of a txtar archive.

@@ -36,7 +36,7 @@ func TestPage_FindingsPrecedeRemediationExceptInOutage(t *testing.T) {
 }
 
 func TestHeadlines_FitTwoLinesOnDesktop(t *testing.T) {
-	captures, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
+	captures, err := filepath.Glob("../testing/testdata/health/*/*.txtar")
 	if err != nil || len(captures) < 100 {
 		t.Fatalf("found %d captures: %v", len(captures), err)
 	}
@@ -87,7 +87,7 @@ const unexplainedMarks = `(() => {
 
 func TestLegend_ExplainsEveryMark(t *testing.T) {
 	timeline := filepath.Join(t.TempDir(), "timeline.html")
-	output(t, "timeline", "../../snapshots/testdata/incidents/outages-1.7.12/logs.tar.gz", "--output", timeline)
+	output(t, "timeline", "../testing/testdata/server-logs/incidents/outages-1.7.12/logs.tar.gz", "--output", timeline)
 	for name, test := range map[string]struct{ file, click string }{
 		"outage":        {file: pageOf(t, capture(t, "faults-1.8.1-9-n3-n5-dead"))},
 		"removed node":  {file: pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone"))},

@@ -240,7 +240,7 @@ func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	original, _ := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	original, _ := filepath.Abs("../testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
 	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
 	command := exec.Command(shell, "-s")
 	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))

@@ -223,7 +223,7 @@ func TestAllClear_PatternsMatchRealVerdicts(t *testing.T) {
 		"single-node-default-1.5.3-idle": allClearPattern,
 		"faults-1.8.1-9-n3-n5-dead":      outagePattern,
 	} {
-		_, report, _ := runCLI(t, nil, "check", extractTxtar(t, "../../analyze/health/testdata/captures/"+capture+".txtar"))
+		_, report, _ := runCLI(t, nil, "check", extractTxtar(t, "../testing/testdata/health/captures/"+capture+".txtar"))
 		if !matchesWrapped(pattern, report) {
 			t.Errorf("the report on %s does not match %q:\n%s", capture, pattern, report)
 		}

@@ -109,7 +109,7 @@ func runCLI(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdou
 
 // An archive of any format gives a byte-identical report to a directory with the same name.
 func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
-	captures, err := load.Find("../../snapshots/testdata/captures/...")
+	captures, err := load.Find("../testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}

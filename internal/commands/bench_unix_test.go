@@ -26,7 +26,7 @@ import (
 // BenchmarkCaptures checks 100 typical captures. It also verifies that two cores are faster than
 // one, and that eight times as many captures need little more memory.
 func BenchmarkCaptures(b *testing.B) {
-	archive, err := txtar.ParseFile("testdata/captures.txtar")
+	archive, err := txtar.ParseFile("../testing/testdata/whole-captures.txtar")
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -67,7 +67,7 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
-	original, err := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	original, err := filepath.Abs("../testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -103,7 +103,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	original, err := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	original, err := filepath.Abs("../testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
 	}

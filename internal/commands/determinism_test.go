@@ -27,7 +27,7 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	captures, err := filepath.Abs("../../snapshots/testdata/captures")
+	captures, err := filepath.Abs("../testing/testdata/exports")
 	if err != nil {
 		t.Fatal(err)
 	}

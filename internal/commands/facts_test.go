@@ -19,7 +19,7 @@ import (
 )
 
 // TestCheck_FactsOfRealCaptures pins what check decides about every real capture, without any
-// sentence. After a change, the diff of testdata/facts shows exactly which decisions it affected,
+// sentence. After a change, the diff of ../testing/testdata/facts shows exactly which decisions it affected,
 // and a change of wording affects none.
 func TestCheck_FactsOfRealCaptures(t *testing.T) {
 	for _, set := range testcapture.RealSets {
@@ -34,7 +34,7 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 				}
 				facts.WriteString("\n")
 			}
-			goldie.New(t, goldie.WithFixtureDir("testdata/facts"), goldie.WithNameSuffix(".txt")).Assert(t, set.Name, []byte(facts.String()))
+			goldie.New(t, goldie.WithFixtureDir("../testing/testdata/facts"), goldie.WithNameSuffix(".txt")).Assert(t, set.Name, []byte(facts.String()))
 		})
 	}
 }

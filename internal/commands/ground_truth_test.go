@@ -14,7 +14,7 @@ import (
 // Each gray failure capture starts with assertions about the cluster's true state. This test checks
 // the assertions about the report and the exit code; package health checks the rest.
 func TestCheck_MatchesGrayFailureGroundTruth(t *testing.T) {
-	samples, err := filepath.Glob("../../analyze/health/testdata/gray/*.txtar")
+	samples, err := filepath.Glob("../testing/testdata/health/gray/*.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	exampleCaptures = "../../snapshots/testdata/captures/"
+	exampleCaptures = "../testing/testdata/exports/"
 	exampleCluster  = exampleCaptures + "removed-node-1.7.12/"
-	exampleLogs     = "../../snapshots/testdata/incidents/orders/logs.tar.gz"
+	exampleLogs     = "../testing/testdata/server-logs/incidents/orders/logs.tar.gz"
 )
 
 // exampleInputs maps each input that the examples in the help name to the test data that stands in
@@ -27,7 +27,7 @@ var exampleInputs = map[string]string{
 	"pasted.txt":          "../../snapshots/pasted/testdata/lists.txt",
 	"snapshot.db.gz":      "../../snapshots/internal/etcd/testdata/capture/snapshot.db.gz",
 	"logs/logs.tar.gz":    exampleLogs,
-	"cluster.yaml":        "testdata/restarts/cluster.yaml",
+	"cluster.yaml":        "../testing/testdata/restarts/cluster.yaml",
 }
 
 // fakeKubectl is a shell script that imitates kubectl. "logs" prints the server logs in the archive

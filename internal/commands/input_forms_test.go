@@ -60,8 +60,8 @@ func reportedFindings(t *testing.T, report string) []string {
 // metadata give the same result as loose files, as a directory, on standard input and as an
 // archive.
 func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
-	captures := testcapture.FindAll(t, "../../snapshots/examples", "../../snapshots/testdata/captures",
-		"../../analyze/health/testdata/*/*.txtar")
+	captures := testcapture.FindAll(t, "../../snapshots/examples", "../testing/testdata/exports",
+		"../testing/testdata/health/*/*.txtar")
 	tested := 0
 	for _, s := range captures {
 		absent := absentMembers(s)

@@ -40,7 +40,7 @@ func TestPreCommitHooks_RunAtRepositoryRoot(t *testing.T) {
 		AlwaysRun                                     bool  `yaml:"always_run"`
 	}
 	readStrictYAML(t, ".pre-commit-hooks.yaml", &hooks)
-	captures, err := filepath.Abs("../../snapshots/testdata/captures")
+	captures, err := filepath.Abs("../testing/testdata/exports")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 // Each case edits the capture of a healthy cluster so that it no longer supports an all-clear.
 func TestOperations_EditedCaptureGivesNoAllClear(t *testing.T) {
-	root := testcapture.Extract(t, "testdata/operations/captures.tar.zst", "scaled-down", "trimming")
+	root := testcapture.Extract(t, "../testing/testdata/maintenance/captures.tar.zst", "scaled-down", "trimming")
 	type edit struct{ file, pattern, replacement string }
 	const healthy, processors = "scaled-down/4-removed", "restatectl/sql-partition_state.json"
 	failedReread := edit{"capture.json", `^\{`, `{"final_versions": {"nodes_config": null},`}

@@ -15,7 +15,7 @@ var planPattern = regexp.MustCompile(`(?m)^(Remediation|Steps to remove the node
 // The captures were taken at the start of a procedure, or halfway. want lists the commands of the
 // plan in order, without the program name.
 func TestOperations_PlansStartFromCurrentState(t *testing.T) {
-	root := testcapture.Extract(t, "testdata/operations/captures.tar.zst", "scaled-down", "replaced", "typed", "read-only", "single")
+	root := testcapture.Extract(t, "../testing/testdata/maintenance/captures.tar.zst", "scaled-down", "replaced", "typed", "read-only", "single")
 	for _, c := range []struct{ capture, command, want string }{
 		{"scaled-down/1-two-stopped", "removable N4,N5", `
 			metadata-server remove-node N4,N5

@@ -16,7 +16,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// TestOperations_MatchGroundTruth checks the statements in testdata/operations/truth.txt against
+// TestOperations_MatchGroundTruth checks the statements in ../testing/testdata/maintenance/truth.txt against
 // the captures in captures.tar.zst. A line "== name" selects a capture, and each line after it is
 // one statement:
 //
@@ -33,10 +33,10 @@ import (
 //
 // The statements in pending.txt are known to be false, and must be deleted there once they hold.
 func TestOperations_MatchGroundTruth(t *testing.T) {
-	root := testcapture.Extract(t, "testdata/operations/captures.tar.zst")
-	pending := readStatementLines(t, "testdata/operations/pending.txt")
+	root := testcapture.Extract(t, "../testing/testdata/maintenance/captures.tar.zst")
+	pending := readStatementLines(t, "../testing/testdata/maintenance/pending.txt")
 	var captures [][]string
-	for _, line := range readStatementLines(t, "testdata/operations/truth.txt") {
+	for _, line := range readStatementLines(t, "../testing/testdata/maintenance/truth.txt") {
 		if name, ok := strings.CutPrefix(line, "== "); ok {
 			captures = append(captures, []string{name})
 		} else {
@@ -66,8 +66,8 @@ func TestOperations_NeverPatternsCanMatch(t *testing.T) {
 	if testing.Short() {
 		t.Skip("searches all reports for each pattern")
 	}
-	statements := readStatementLines(t, "testdata/operations/truth.txt")
-	root := testcapture.Extract(t, "testdata/operations/captures.tar.zst")
+	statements := readStatementLines(t, "../testing/testdata/maintenance/truth.txt")
+	root := testcapture.Extract(t, "../testing/testdata/maintenance/captures.tar.zst")
 	var outputs []string
 	for _, statement := range statements {
 		if name, ok := strings.CutPrefix(statement, "== "); ok {

@@ -81,7 +81,7 @@ func quoteJSON(text string) string {
 
 func TestCheck_TextAroundDocumentsChangesNothing(t *testing.T) {
 	var exports [][]string
-	for _, s := range testcapture.FindAll(t, "../../snapshots/examples", "../../snapshots/testdata/captures") {
+	for _, s := range testcapture.FindAll(t, "../../snapshots/examples", "../testing/testdata/exports") {
 		var texts []string
 		for _, d := range s.Documents {
 			if content, err := d.Text(); err == nil && (d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig ||
@@ -123,7 +123,7 @@ func TestCheck_TextAroundDocumentsChangesNothing(t *testing.T) {
 
 // A broken line is not a damaged table row just because a later line has the id column of a table.
 func TestCheck_BrokenLineDoesNotTakeFieldsOfLaterLines(t *testing.T) {
-	const metadata = "../../snapshots/testdata/captures/removed-node-1.7.12/0-before/metadata/"
+	const metadata = "../testing/testdata/exports/removed-node-1.7.12/0-before/metadata/"
 	content := `{"level": oops` + "\n"
 	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
 		document, err := os.ReadFile(metadata + name)
@@ -142,7 +142,7 @@ func TestCheck_BrokenLineDoesNotTakeFieldsOfLaterLines(t *testing.T) {
 func TestCheck_UnclosedLastLineIsDamageOnlyIfItIsTruncatedJSON(t *testing.T) {
 	var export string
 	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
-		document, err := os.ReadFile("../../snapshots/testdata/captures/removed-node-1.7.12/0-before/metadata/" + name)
+		document, err := os.ReadFile("../testing/testdata/exports/removed-node-1.7.12/0-before/metadata/" + name)
 		if err != nil {
 			t.Fatal(err)
 		}

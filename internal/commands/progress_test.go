@@ -15,7 +15,7 @@ import (
 // directory named capture, after passing the content of each file through edit.
 func extractProgressCapture(t *testing.T, name string, edit func([]byte) []byte) (dir string) {
 	t.Helper()
-	archive, err := txtar.ParseFile("../../analyze/health/testdata/progress/" + name + ".txtar")
+	archive, err := txtar.ParseFile("../testing/testdata/health/progress/" + name + ".txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -120,7 +120,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("there is no shell")
 	}
-	capture, err := filepath.Abs("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	capture, err := filepath.Abs("../testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 // In the capture, nothing depends on N4 any more, and every partition has a snapshot.
 func TestRemovable_WaitsForActiveReplacements(t *testing.T) {
-	capture := filepath.Join(testcapture.Extract(t, "testdata/operations/captures.tar.zst", "scaled-down"), "scaled-down/3-trimmed")
+	capture := filepath.Join(testcapture.Extract(t, "../testing/testdata/maintenance/captures.tar.zst", "scaled-down"), "scaled-down/3-trimmed")
 	if code, report, _ := runCLI(t, nil, "removable", "N4", capture); code != 0 {
 		t.Fatalf("exit code %d with all replicas active:\n%s", code, report)
 	}

@@ -46,7 +46,7 @@ func programPath(t *testing.T) string {
 // root, $PROGRAM is the path of the program, and $LF and $CR are line terminators. With -update,
 // the files that cmp compares with are rewritten.
 func TestScripts(t *testing.T) {
-	captures, err := filepath.Abs("../../snapshots/testdata/captures")
+	captures, err := filepath.Abs("../testing/testdata/exports")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestScripts(t *testing.T) {
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
 		Setup: func(e *testscript.Env) error {
 			e.Vars = slices.Concat(e.Vars, []string{"CAPTURES=" + captures,
-				"INCIDENTS=" + filepath.Join(captures, "../incidents"), "REPOSITORY=" + repository, "PROGRAM=" + programPath(t), "LF=\n", "CR=\r"})
+				"INCIDENTS=" + filepath.Join(captures, "../server-logs/incidents"), "REPOSITORY=" + repository, "PROGRAM=" + programPath(t), "LF=\n", "CR=\r"})
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

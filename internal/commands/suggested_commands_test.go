@@ -197,7 +197,7 @@ func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
 // runs every command that check suggests.
 func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 	w, tried := newShellSandbox(t), make(map[string]bool)
-	captures, err := filepath.Glob("../../snapshots/testdata/captures/*-*")
+	captures, err := filepath.Glob("../testing/testdata/exports/*-*")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -235,7 +235,7 @@ func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 
 // Suggested commands must work even if the capture or plan directory has a name that needs quoting.
 func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
-	captures, err := filepath.Abs("../../snapshots/testdata/captures")
+	captures, err := filepath.Abs("../testing/testdata/exports")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ import (
 // Suppressions must not remove findings from JSON reports. Matching findings are marked in JSON and
 // SARIF, and only the other findings determine the exit code.
 func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
-	captures, err := filepath.Abs("../../snapshots/testdata/captures")
+	captures, err := filepath.Abs("../testing/testdata/exports")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -171,7 +171,7 @@ func setUpDifferingGoldens(t *testing.T) string {
 const promptSuffix = "[q]uit  [?]: "
 
 func TestTerminal_ReportFitsWidth(t *testing.T) {
-	captures, err := filepath.Abs("../../snapshots/testdata/captures")
+	captures, err := filepath.Abs("../testing/testdata/exports")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ func TestTerminal_ReportFitsWidth(t *testing.T) {
 }
 
 func TestTerminal_OutputFilesHaveNoColor(t *testing.T) {
-	capture, err := filepath.Abs("../../snapshots/testdata/outage.tar.gz")
+	capture, err := filepath.Abs("../testing/testdata/outage.tar.gz")
 	if err != nil {
 		t.Fatal(err)
 	}

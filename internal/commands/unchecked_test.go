@@ -30,7 +30,7 @@ func readExports(t *testing.T) (healthy, removed, other twoDocuments) {
 	read := func(capture string) twoDocuments {
 		export := make(twoDocuments)
 		for _, name := range []string{nodesFile, logsFile} {
-			content, err := os.ReadFile(filepath.Join("../../snapshots/testdata/captures", capture, "metadata", name))
+			content, err := os.ReadFile(filepath.Join("../testing/testdata/exports", capture, "metadata", name))
 			if err != nil {
 				t.Fatal(err)
 			}

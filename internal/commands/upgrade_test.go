@@ -10,7 +10,7 @@ import (
 )
 
 // upgradeCaptures has captures of real clusters from before and after a change of release.
-const upgradeCaptures = "testdata/upgrade/captures.tar.zst"
+const upgradeCaptures = "../testing/testdata/upgrades/captures.tar.zst"
 
 // upgradeChecks are runs of the program on upgradeCaptures. The comment on a check states what
 // happened when the change was made. An argument with a slash is a path in the archive. In says and

@@ -19,7 +19,7 @@ import (
 // Each trial records a real cluster in which some nodes were killed and every partition was then
 // probed. The prediction of whatif must match the observed result.
 func TestWhatIf_MatchesLiveClusterTrials(t *testing.T) {
-	trials, err := filepath.Glob("../../analyze/health/testdata/trials/*.txtar")
+	trials, err := filepath.Glob("../testing/testdata/health/trials/*.txtar")
 	if err != nil || len(trials) == 0 {
 		t.Fatal("no trials", err)
 	}

@@ -194,7 +194,7 @@ func findJSONLeaves(document []byte) (found []jsonLeaf) {
 }
 
 func TestRedactJSON_OutputIsIndependentOfSecrets(t *testing.T) {
-	captures, err := load.Find("../../snapshots/testdata/captures/...")
+	captures, err := load.Find("../testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -280,7 +280,7 @@ func TestRedactFile_BoundsWork(t *testing.T) {
 
 // Verification fails if redaction loses a document or hides a damaged file.
 func TestVerifySameReport_DetectsDifferences(t *testing.T) {
-	capture, err := load.Find("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
+	capture, err := load.Find("../testing/testdata/exports/removed-node-1.7.12/4-tombstone")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 
 // A status dump can be redacted although it embeds node reports as base64-encoded protobuf.
 func TestNew_RedactsStatusDump(t *testing.T) {
-	archive, err := txtar.ParseFile("../../analyze/health/testdata/gray/disk-full-4-n3-restarted.txtar")
+	archive, err := txtar.ParseFile("../testing/testdata/health/gray/disk-full-4-n3-restarted.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 }
 
 func TestRedactLog_PreservesParsedMessages(t *testing.T) {
-	incidents, err := filepath.Glob("../../snapshots/testdata/incidents/*/logs.tar.gz")
+	incidents, err := filepath.Glob("../testing/testdata/server-logs/incidents/*/logs.tar.gz")
 	if err != nil || len(incidents) == 0 {
 		t.Fatal(err)
 	}

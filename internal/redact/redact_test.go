@@ -26,8 +26,8 @@ import (
 // bilrost-encoded documents.
 func realCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := load.Find("../../snapshots/testdata/captures/...", "../../snapshots/testdata/outage.tar.gz",
-		"../../snapshots/testdata/stores/...", "../../snapshots/internal/objectstore/testdata/bucket")
+	found, err := load.Find("../testing/testdata/exports/...", "../testing/testdata/outage.tar.gz",
+		"../testing/testdata/stores/...", "../../snapshots/internal/objectstore/testdata/bucket")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -222,7 +222,7 @@ var hostileNames = []string{
 // archives with malicious names and links.
 func seedArchives(t testing.TB) (all [][]byte) {
 	document := func(name string) string {
-		text, err := os.ReadFile("../testdata/captures/removed-node-1.7.12/4-tombstone/metadata/" + name + ".json")
+		text, err := os.ReadFile("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone/metadata/" + name + ".json")
 		if err != nil {
 			t.Fatal(err)
 		}

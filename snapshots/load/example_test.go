@@ -8,7 +8,7 @@ import (
 )
 
 func ExampleOpen() {
-	snapshot, err := load.Open("../testdata/captures/healthy-3node-1.7.12")
+	snapshot, err := load.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
 	}

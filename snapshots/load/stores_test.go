@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	capturedEtcd   = "../testdata/captures/etcd-backend-1.7.12/1-healthy"
-	capturedBucket = "../testdata/stores/object-store-metadata-1.7.12"
+	capturedEtcd   = "../../internal/testing/testdata/exports/etcd-backend-1.7.12/1-healthy"
+	capturedBucket = "../../internal/testing/testdata/stores/object-store-metadata-1.7.12"
 )
 
 func readFixture(t testing.TB, file string) []byte {

@@ -137,7 +137,7 @@ func BenchmarkRealCaptures(b *testing.B) {
 // realCaptures returns two complete captures of real clusters, each in its own directory.
 func realCaptures(b *testing.B) fs.FS {
 	b.Helper()
-	archive, err := txtar.ParseFile("../../commands/testdata/captures.txtar")
+	archive, err := txtar.ParseFile("../testdata/whole-captures.txtar")
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func dockerLine(line string) string {
 func kubectlLine(line string) string { return "[pod/restate-2/restate] 2026-12-22T07:19:37.2Z " + line }
 
 // incidentLogs are the server logs of a real incident.
-const incidentLogs = "../../../snapshots/testdata/incidents/orders/logs.tar.gz"
+const incidentLogs = "../testdata/server-logs/incidents/orders/logs.tar.gz"
 
 var epochPattern = regexp.MustCompile(`epoch e\d+`)
 

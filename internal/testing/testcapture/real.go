@@ -17,15 +17,15 @@ type Set struct {
 
 // RealSets covers every capture of a real cluster in the repository.
 var RealSets = []Set{
-	{"metadata", []string{"snapshots/examples", "snapshots/testdata/captures", "snapshots/testdata/series/*.txtar", "snapshots/testdata/params-not-json"}},
-	{"live", []string{"analyze/health/testdata/captures/*.txtar", "snapshots/testdata/outage.tar.gz", "internal/commands/testdata/captures.txtar"}},
-	{"gray", []string{"analyze/health/testdata/gray/*.txtar"}},
-	{"network", []string{"analyze/health/testdata/network/*.txtar"}},
-	{"trials", []string{"analyze/health/testdata/trials/*.txtar", "analyze/health/testdata/progress/*.txtar"}},
-	{"operations", []string{"internal/commands/testdata/*.tar.*", "internal/commands/testdata/*/*.tar.*", "analyze/upgrade/testdata/*.txtar"}},
+	{"metadata", []string{"snapshots/examples", "internal/testing/testdata/exports", "internal/testing/testdata/series/*.txtar", "internal/testing/testdata/params-not-json"}},
+	{"live", []string{"internal/testing/testdata/health/captures/*.txtar", "internal/testing/testdata/outage.tar.gz", "internal/testing/testdata/whole-captures.txtar"}},
+	{"gray", []string{"internal/testing/testdata/health/gray/*.txtar"}},
+	{"network", []string{"internal/testing/testdata/health/network/*.txtar"}},
+	{"trials", []string{"internal/testing/testdata/health/trials/*.txtar", "internal/testing/testdata/health/progress/*.txtar"}},
+	{"operations", []string{"internal/commands/testdata/*.tar.*", "internal/commands/testdata/*/*.tar.*", "internal/testing/testdata/upgrades/*.txtar"}},
 	{"cases", []string{"internal/commands/testdata/*/*/*.tar.*", "internal/commands/testdata/*/*/*.db.gz"}},
 	{"disks", []string{
-		"snapshots/testdata/stores/*-*", "snapshots/stores/datadir/testdata/killed-cluster", "snapshots/testdata/disasters/*.tar.zst",
+		"internal/testing/testdata/stores/*-*", "snapshots/stores/datadir/testdata/killed-cluster", "internal/testing/testdata/disasters/*.tar.zst",
 	}},
 }
 

@@ -41,17 +41,17 @@ func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *snapshots.S
 	return snapshot
 }
 
-// ReadAll loads the archives in analyze/health/testdata/captures and the directories in
-// snapshots/testdata/captures, and returns them by name. root is the path of the repository. A
+// ReadAll loads the archives in internal/testing/testdata/health/captures and the directories in
+// internal/testing/testdata/exports, and returns them by name. root is the path of the repository. A
 // capture that exists in both forms is loaded from the archive, which has more files.
 func ReadAll(t testing.TB, root string) map[string]*snapshots.Snapshot {
 	t.Helper()
 	all := make(map[string]*snapshots.Snapshot)
-	archives, _ := filepath.Glob(root + "/analyze/health/testdata/captures/*.txtar")
+	archives, _ := filepath.Glob(root + "/internal/testing/testdata/health/captures/*.txtar")
 	for _, path := range archives {
 		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = ReadFile(t, path)
 	}
-	directories, err := load.Find(root + "/snapshots/testdata/captures/...")
+	directories, err := load.Find(root + "/internal/testing/testdata/exports/...")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no captures", err)
 	}

@@ -16,7 +16,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-const captureDir = "../../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/"
+const captureDir = "../testdata/exports/removed-node-1.7.12/4-tombstone/metadata/"
 
 // Every generated line must match a line of a real capture, apart from numbers and names.
 func TestCluster_MatchesRestatectlFormat(t *testing.T) {
@@ -35,7 +35,7 @@ func TestCluster_MatchesRestatectlFormat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sealed, err := os.ReadFile("../../../snapshots/testdata/captures/sealed-chain-1.7.12/1-sealed-at-once/metadata/" + path.Base(name))
+		sealed, err := os.ReadFile("../testdata/exports/sealed-chain-1.7.12/1-sealed-at-once/metadata/" + path.Base(name))
 		if err != nil {
 			t.Fatal(err)
 		}

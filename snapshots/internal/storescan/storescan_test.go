@@ -65,13 +65,13 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 		captured string
 		format   string
 	}{
-		"bucket": {addTree(t, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", "bucket"), stores.ObjectStore,
-			"../../testdata/stores/object-store-metadata-1.7.12/metadata", "Bilrost"},
+		"bucket": {addTree(t, fstest.MapFS{}, "../../../internal/testing/testdata/stores/object-store-metadata-1.7.12/bucket", "bucket"), stores.ObjectStore,
+			"../../../internal/testing/testdata/stores/object-store-metadata-1.7.12/metadata", "Bilrost"},
 		"etcdctl": {fstest.MapFS{"dump.json": addTree(t, fstest.MapFS{}, "../etcd/testdata/capture", ".")["get-prefix.json"]}, stores.EtcdRange,
-			"../../testdata/captures/etcd-backend-1.7.12/1-healthy/metadata", "output of etcdctl, revision 39"},
+			"../../../internal/testing/testdata/exports/etcd-backend-1.7.12/1-healthy/metadata", "output of etcdctl, revision 39"},
 		"metadata server": {addTree(t, fstest.MapFS{},
-			"../../testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "n1"), stores.MetadataServer,
-			"../../testdata/captures/healthy-3node-1.7.12/metadata", "RocksDB, format version 6"},
+			"../../../internal/testing/testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "n1"), stores.MetadataServer,
+			"../../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata", "RocksDB, format version 6"},
 	} {
 		for _, fsys := range []fs.FS{c.files, sequentialFS{c.files}} {
 			found := Read(fsys, sortedNames(c.files)...)
@@ -104,8 +104,8 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 	files := addTree(t, fstest.MapFS{}, "../../stores/datadir/testdata/killed-cluster", "data")
 	addTree(t, files, "../rocksdb/testdata/log-server-killed", "data/n1/log-store")
-	addTree(t, files, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata")
-	others := sortedNames(addTree(t, fstest.MapFS{}, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata"))
+	addTree(t, files, "../../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata", "metadata")
+	others := sortedNames(addTree(t, fstest.MapFS{}, "../../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata", "metadata"))
 	files["notes/LOG"] = &fstest.MapFile{Data: []byte("text")}
 	files["raw/value.bin"] = addTree(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")["nodes_config.bin"]
 	files["lsn_1/000012.sst"], files["lsn_1/metadata.json"] = &fstest.MapFile{}, &fstest.MapFile{Data: []byte("{}")}
@@ -159,7 +159,7 @@ func TestRead_CorruptValues(t *testing.T) {
 }
 
 func FuzzRead(f *testing.F) {
-	for name, file := range addTree(f, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", ".") {
+	for name, file := range addTree(f, fstest.MapFS{}, "../../../internal/testing/testdata/stores/object-store-metadata-1.7.12/bucket", ".") {
 		f.Add(path.Base(name), file.Data)
 	}
 	f.Add("000032.log", addTree(f, fstest.MapFS{}, "../rocksdb/testdata/raft-crash", ".")["000032.log"].Data)
