@@ -30,8 +30,8 @@ func TestReport(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	var captures []*snapshots.Snapshot
-	for _, set := range testcapture.RealSets {
-		for _, capture := range set.Find(t, "..") {
+	for _, set := range testcapture.RealSets(t, "..") {
+		for _, capture := range set.Find(t) {
 			if s, err := capture.Read(); err == nil {
 				captures = append(captures, s)
 			}

@@ -12,7 +12,7 @@ import (
 // A sample is a capture of a real cluster from the test data of package health.
 type sample struct{ name, path string }
 
-// findSamples returns the samples in the given subdirectories of ../health/testdata.
+// findSamples returns the samples in the given subdirectories of the captures on health.
 func findSamples(t *testing.T, dirs ...string) (samples []sample) {
 	t.Helper()
 	for _, dir := range dirs {

@@ -22,10 +22,10 @@ import (
 // sentence. After a change, the diff of ../testing/testdata/facts shows exactly which decisions it affected,
 // and a change of wording affects none.
 func TestCheck_FactsOfRealCaptures(t *testing.T) {
-	for _, set := range testcapture.RealSets {
+	for _, set := range testcapture.RealSets(t, "../..") {
 		t.Run(set.Name, func(t *testing.T) {
 			var facts factSheet
-			for _, capture := range set.Find(t, "../..") {
+			for _, capture := range set.Find(t) {
 				fmt.Fprintf(&facts, "== %s\n", capture.Name)
 				if snapshot, err := capture.Read(); err != nil {
 					facts.WriteString("unreadable\n")

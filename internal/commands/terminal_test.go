@@ -329,7 +329,7 @@ func TestTerminal_ShowsProgressOfLongWork(t *testing.T) {
 		t.Skip("waits for the progress to appear")
 	}
 	t.Parallel()
-	term := runOnTerminal(t, agedDir+"/slow-start", nil, "timeline", "n1.log.gz", "-")
+	term := runOnTerminal(t, "../testing/testdata/server-logs/slow-start", nil, "timeline", "n1.log.gz", "-")
 	term.waitFor("MB read, last from n1.log.gz\r")
 	term.sendKeys("\x04\x04\x04")
 	term.waitFor("    \r")

@@ -1,52 +1,94 @@
 package testcapture
 
 import (
+	"io/fs"
+	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"restate-lint/snapshots/load"
 )
 
-// A Set is a group of captures of real clusters.
+// Dir is the folder of the real captures, relative to the root of the repository.
+const Dir = "internal/testing/testdata"
+
+// A Set holds the real captures on one subject.
 type Set struct {
 	Name string
-	// patterns are globs of directories and archives, relative to the root of the repository.
-	patterns []string
+	root string
+	// sources are the paths of directories and archives.
+	sources []string
 }
 
-// RealSets covers every capture of a real cluster in the repository.
-var RealSets = []Set{
-	{"metadata", []string{"snapshots/examples", "internal/testing/testdata/exports", "internal/testing/testdata/series/*.txtar", "internal/testing/testdata/params-not-json"}},
-	{"live", []string{"internal/testing/testdata/health/captures/*.txtar", "internal/testing/testdata/outage.tar.gz", "internal/testing/testdata/whole-captures.txtar"}},
-	{"gray", []string{"internal/testing/testdata/health/gray/*.txtar"}},
-	{"network", []string{"internal/testing/testdata/health/network/*.txtar"}},
-	{"trials", []string{"internal/testing/testdata/health/trials/*.txtar", "internal/testing/testdata/health/progress/*.txtar"}},
-	{"operations", []string{"internal/commands/testdata/*.tar.*", "internal/commands/testdata/*/*.tar.*", "internal/testing/testdata/upgrades/*.txtar"}},
-	{"cases", []string{"internal/commands/testdata/*/*/*.tar.*", "internal/commands/testdata/*/*/*.db.gz"}},
-	{"disks", []string{
-		"internal/testing/testdata/stores/*-*", "snapshots/stores/datadir/testdata/killed-cluster", "internal/testing/testdata/disasters/*.tar.zst",
-	}},
-}
+var archivePattern = regexp.MustCompile(`\.(txtar|tar\.gz|tar\.zst|db\.gz)$`)
 
-// Find returns the captures of the set, in a fixed order. Each has a Path that selects it on a
-// command line, and is named after its place in the repository, whose path is root.
-func (s Set) Find(t testing.TB, root string) (captures []load.Capture) {
+// RealSets returns a set for each folder of captures in [Dir], and the set "examples" for the
+// captures outside these folders. root is the path of the repository.
+func RealSets(t testing.TB, root string) (sets []Set) {
 	t.Helper()
-	for _, pattern := range s.patterns {
-		sources, _ := filepath.Glob(filepath.Join(root, pattern)) // the patterns are valid
-		if len(sources) == 0 {
-			t.Fatalf("no captures match %s", pattern)
+	entries, err := os.ReadDir(filepath.Join(root, Dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	examples := []string{filepath.Join(root, "snapshots/examples"), filepath.Join(root, "snapshots/stores/datadir/testdata/killed-cluster")}
+	for _, entry := range entries {
+		switch path := filepath.Join(root, Dir, entry.Name()); {
+		case archivePattern.MatchString(path):
+			examples = append(examples, path)
+		case entry.IsDir() && !slices.Contains([]string{"facts", "recordings", "server-logs"}, entry.Name()):
+			sets = append(sets, Set{entry.Name(), root, sourcesIn(t, path)})
 		}
-		for _, source := range sources {
-			dir, found := findIn(t, source)
-			for _, capture := range found {
-				capture.Name = filepath.ToSlash(source[len(root)+1:] + strings.TrimPrefix(capture.Path, dir))
-				captures = append(captures, capture)
-			}
+	}
+	return append(sets, Set{"examples", root, examples})
+}
+
+// sourcesIn returns the archives below dir, except those of server logs. If there are none, the
+// captures are directories, and it returns dir.
+func sourcesIn(t testing.TB, dir string) (sources []string) {
+	t.Helper()
+	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if archivePattern.MatchString(path) && filepath.Base(filepath.Dir(path)) != "logs" {
+			sources = append(sources, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if sources == nil {
+		return []string{dir}
+	}
+	return sources
+}
+
+// Find returns the captures of the set, in a fixed order. Each is named after its place in [Dir], or
+// else in the repository.
+func (s Set) Find(t testing.TB) (captures []load.Capture) {
+	t.Helper()
+	for _, source := range s.sources {
+		dir, found := findIn(t, source)
+		for _, capture := range found {
+			place := filepath.ToSlash(source[len(s.root)+1:] + strings.TrimPrefix(capture.Path, dir))
+			capture.Name = strings.TrimPrefix(place, Dir+"/")
+			captures = append(captures, capture)
 		}
 	}
 	return captures
+}
+
+// Unpack extracts a txtar or .tar.zst archive into a temporary directory, and returns its path.
+func Unpack(t testing.TB, archive string) string {
+	t.Helper()
+	name, isTxtar := strings.CutSuffix(filepath.Base(archive), ".txtar")
+	if !isTxtar {
+		return Extract(t, archive)
+	}
+	dir := t.TempDir()
+	unpack(t, archive, dir)
+	return filepath.Join(dir, name)
 }
 
 // findIn returns the captures in source, and the absolute path that theirs begin with. It unpacks
@@ -56,13 +98,8 @@ func findIn(t testing.TB, source string) (dir string, found []load.Capture) {
 	dir, err := filepath.Abs(source)
 	pattern := dir + "/..."
 	switch {
-	case strings.HasSuffix(source, ".txtar"):
-		unpacked := t.TempDir()
-		unpack(t, source, unpacked)
-		dir = filepath.Join(unpacked, strings.TrimSuffix(filepath.Base(source), ".txtar"))
-		pattern = dir + "/..."
-	case strings.HasSuffix(source, ".tar.zst"):
-		dir = Extract(t, source)
+	case strings.HasSuffix(source, ".txtar"), strings.HasSuffix(source, ".tar.zst"):
+		dir = Unpack(t, source)
 		pattern = dir + "/..."
 	case strings.HasSuffix(source, ".gz"):
 		pattern = dir

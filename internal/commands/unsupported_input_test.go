@@ -16,53 +16,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/text"
 )
 
-// agedDir holds inputs from old and full clusters; see its README.md.
-const agedDir = "testdata/aged"
-
-func TestAged_RealInputs(t *testing.T) {
-	const callsItDamage = `not (?i)capture-damaged|whole store again|with an empty one`
-	for _, check := range []struct {
-		command  string // "@" stands for agedDir
-		code     int
-		patterns []string
-	}{
-		{"check @/blob-files.tar.gz", 0, []string{callsItDamage, "not (?i)could not be read"}},
-		{"check @/wal-dir-not-copied.tar.gz", 3, []string{callsItDamage, `"/data/wal"`, "rocksdb-wal-dir", `"n1/wal"`}},
-		{"check @/wal-dir-copied.tar.gz", 0, []string{callsItDamage, "not separate capture"}},
-		{"check @/wal-dir-copied.tar.gz/...", 0, []string{callsItDamage, "not 2 captures"}},
-		{"check @/dynamodb-item-limit.tar.gz", 1, []string{"metadata-oversize", "96% of DynamoDB's item size limit"}},
-		{"check @/log-metadata-refused.tar.gz", 1,
-			[]string{"^.* OUTAGE", "rejects the log metadata as too large", "max-request-bytes", "not downgraded|restart N1"}},
-		{"timeline @/log-metadata-refused.tar.gz", 0,
-			[]string{"Partitions 0 and 2-3 have been unavailable since 09:28:27", "rejects the write as too large"}},
-		{"check --all @/etcd-member-down.tar.gz", 0, []string{"etcd-member-unreachable", "127.0.0.1:22223"}},
-		{"capture --snapshots az://backup/prod", 2, []string{`az storage blob download-batch --source backup --pattern 'prod/\*'`}},
-		{"capture --snapshots gs://backup/prod", 2, []string{"gcloud storage rsync --recursive gs://backup/prod DIR"}},
-		{"capture --snapshots abfss://backup@a.dfs.core.windows.net/prod", 2, []string{"rclone copy"}},
-		{"timeline --all @/long-line.log.gz", 0, []string{"09:31:29 n3 shut down", "09:35:32"}},
-		{"timeline --all @/slow-start", 0, []string{"09:41:25 n1 crashed", "not exited|09:41:46"}},
-	} {
-		expectRun(t, strings.Fields(strings.ReplaceAll(check.command, " @", " "+agedDir)), check.code, check.patterns...)
-	}
-}
-
-func TestAged_RedactionKeepsFindings(t *testing.T) {
-	for _, name := range []string{"dynamodb-item-limit", "log-metadata-refused", "etcd-member-down"} {
-		expectRun(t, []string{"redact", "-o", filepath.Join(t.TempDir(), "shared.tar"), agedDir + "/" + name + ".tar.gz"}, 0)
-	}
-}
-
-// survivorFiles returns the files of the surviving node of a real cluster, by path.
+// survivorFiles returns the files of the surviving node of a real cluster, by path. It is N1 of two
+// nodes of Restate 1.7.12 with log-server.rocksdb-enable-blob-separation, and has all records.
 func survivorFiles(t *testing.T) map[string][]byte {
 	t.Helper()
-	packed, err := os.ReadFile(agedDir + "/blob-files-survivor.tar.gz")
+	packed, err := os.ReadFile("../testing/testdata/data-directories/blob-files-survivor.tar.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +131,7 @@ func TestTimeline_ReportsCompressedLogThatEndsEarly(t *testing.T) {
 	// a buffer cannot fail
 	_, _ = io.WriteString(compressor, strings.Repeat("2026-12-27T09:28:29.572852Z  INFO restate_node: noise\n", 5000))
 	_ = compressor.Close()
-	whole, err := os.ReadFile(agedDir + "/slow-start/n1.log.gz")
+	whole, err := os.ReadFile("../testing/testdata/server-logs/slow-start/n1.log.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,14 +141,6 @@ func TestTimeline_ReportsCompressedLogThatEndsEarly(t *testing.T) {
 		for _, argument := range []string{name, filepath.Dir(name)} {
 			expectRun(t, []string{"timeline", argument}, 3, `n1\.log(\.gz)?: .*`+reason, " UTC")
 		}
-	}
-}
-
-func TestCheck_ReportsCauseOfUnreadInput(t *testing.T) {
-	_, report, _ := runCLI(t, nil, "check", "--format", "json", agedDir+"/wal-dir-not-copied.tar.gz")
-	gap := gjson.Get(report, `@dig:gaps|0|#(source=="n1/log-store")`)
-	if gap.Get("cause").Str != "not-copied" || gap.Get("damaged").Bool() {
-		t.Errorf("the gap is %s", gap.Raw)
 	}
 }
 
@@ -204,7 +159,7 @@ func TestRun_ShowsNoProgressInRedirectedOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer output.Close()
-		commands.Run([]string{"timeline", agedDir + "/slow-start/n1.log.gz", "-"},
+		commands.Run([]string{"timeline", "../testing/testdata/server-logs/slow-start/n1.log.gz", "-"},
 			commands.Environment{Stdin: slowReader{}, Stdout: output, Stderr: output, Getenv: func(string) string { return "" }})
 		if text, _ := os.ReadFile(output.Name()); !bytes.Contains(text, []byte("aged")) || bytes.Contains(text, []byte("\r")) {
 			t.Errorf("%q", text)

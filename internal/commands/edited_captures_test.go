@@ -11,7 +11,7 @@ import (
 )
 
 // Each case edits the capture of a healthy cluster so that it no longer supports an all-clear.
-func TestOperations_EditedCaptureGivesNoAllClear(t *testing.T) {
+func TestRun_EditedCaptureGivesNoAllClear(t *testing.T) {
 	root := testcapture.Extract(t, "../testing/testdata/maintenance/captures.tar.zst", "scaled-down", "trimming")
 	type edit struct{ file, pattern, replacement string }
 	const healthy, processors = "scaled-down/4-removed", "restatectl/sql-partition_state.json"

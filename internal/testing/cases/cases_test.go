@@ -1,0 +1,173 @@
+// Package cases_test runs the program on real captures, and compares its answers with what was true
+// of the clusters. The cases are data: see ../testdata/README.md.
+package cases_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testcapture"
+)
+
+// A testCase is an entry of a cases.yaml file: one run of the program, and what it must answer.
+type testCase struct {
+	// Run holds the arguments, separated by spaces. Paths are relative to the file.
+	Run string `yaml:"run"`
+	// Exit lists the acceptable exit codes.
+	Exit []int `yaml:"exit"`
+	// JSON maps gjson paths in the JSON report to their values. nil means that there is no value.
+	JSON map[string]any `yaml:"json"`
+	// Says and Never are regular expressions that the text must match and must not match. Each space
+	// in them also matches a line break with its indentation.
+	Says  []string `yaml:"says"`
+	Never []string `yaml:"never"`
+}
+
+// An answer is the result of one run. text has standard output and standard error.
+type answer struct {
+	exit       int
+	text, json string
+}
+
+func TestCases(t *testing.T) {
+	files, err := filepath.Glob("../testdata/*/cases.yaml")
+	if err != nil || len(files) == 0 {
+		t.Fatal("no cases", err)
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
+			t.Parallel()
+			content, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			dir := folder{t, filepath.Dir(file), make(map[string]string)}
+			for _, c := range parseCases(t, content) {
+				args := strings.Fields(c.Run)
+				for i, arg := range args {
+					args[i] = dir.resolve(arg)
+				}
+				t.Run(c.Run, func(t *testing.T) {
+					got := run(t, args, len(c.JSON) > 0)
+					if failures := c.failures(got); failures != nil {
+						t.Errorf("%s\n\n%s", strings.Join(failures, "\n"), got.text)
+					}
+				})
+			}
+		})
+	}
+}
+
+func parseCases(t *testing.T, content []byte) (cases []testCase) {
+	t.Helper()
+	if err := yaml.UnmarshalWithOptions(content, &cases, yaml.Strict()); err != nil || len(cases) == 0 {
+		t.Fatal("no valid cases:", err)
+	}
+	return cases
+}
+
+// A folder holds the captures of one subject.
+type folder struct {
+	t        *testing.T
+	path     string
+	unpacked map[string]string // directories, by the name of their archive
+}
+
+var archivePattern = regexp.MustCompile(`^.*\.(txtar|tar\.zst)`)
+
+// resolve returns the path of the file that arg names, or arg if it names none. It unpacks each
+// txtar and .tar.zst archive once.
+func (f folder) resolve(arg string) string {
+	if archive := archivePattern.FindString(arg); archive != "" {
+		if f.unpacked[archive] == "" {
+			f.unpacked[archive] = testcapture.Unpack(f.t, filepath.Join(f.path, archive))
+		}
+		return f.unpacked[archive] + arg[len(archive):]
+	}
+	first, _, _ := strings.Cut(arg, "/")
+	if _, err := os.Stat(filepath.Join(f.path, first)); err == nil {
+		return filepath.Join(f.path, arg)
+	}
+	return arg
+}
+
+// run runs the program once, for both the text and the JSON report.
+func run(t *testing.T, args []string, wantsJSON bool) answer {
+	file := filepath.Join(t.TempDir(), "report.json")
+	if wantsJSON {
+		args = append(args, "--format=text", "--format=json="+file)
+	}
+	var stdout, stderr strings.Builder
+	exit := commands.Run(args, commands.Environment{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }})
+	report, _ := os.ReadFile(file) // without a report, every statement about it fails
+	return answer{exit, stdout.String() + stderr.String(), string(report)}
+}
+
+// failures describes each statement of c that does not hold for got.
+func (c testCase) failures(got answer) (failures []string) {
+	fail := func(format string, args ...any) { failures = append(failures, fmt.Sprintf(format, args...)) }
+	if !slices.Contains(c.Exit, got.exit) {
+		fail("exit code %d, want one of %v", got.exit, c.Exit)
+	}
+	for path, value := range c.JSON {
+		want, err := json.Marshal(value)
+		if found := gjson.Get(got.json, path); err != nil || !reflect.DeepEqual(found.Value(), gjson.ParseBytes(want).Value()) {
+			fail("%s is %s, want %s", path, found.Get("@ugly").Raw, want)
+		} else if value == nil && !gjson.Get(got.json, containerOf(path)).Exists() {
+			fail("%s proves nothing, because the report has no %s", path, containerOf(path))
+		}
+	}
+	matches := func(pattern string) bool {
+		return regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`)).MatchString(got.text)
+	}
+	for _, pattern := range c.Says {
+		if !matches(pattern) {
+			fail("the text does not match %q", pattern)
+		}
+	}
+	for _, pattern := range c.Never {
+		if matches(pattern) {
+			fail("the text matches %q", pattern)
+		}
+	}
+	return failures
+}
+
+// containerOf returns the path of the array that path searches, or else of the object that has its
+// last key.
+func containerOf(path string) string {
+	if array, _, isQuery := strings.Cut(path, ".#("); isQuery {
+		return array
+	}
+	if i := strings.LastIndex(path, "."); i >= 0 {
+		return path[:i]
+	}
+	return "@this"
+}
+
+func TestFailures_ReportEachFalseStatement(t *testing.T) {
+	got := answer{1, "N4 was\n  removed", `{"findings": [{"rule": "a", "logs": [0, 1]}]}`}
+	for statements, want := range map[string]int{
+		`exit: [0, 1], says: [was removed], never: [N5]`:                            0,
+		`exit: [1], json: {findings.0.logs: [0, 1], 'findings.#(rule=="b")': null}`: 0,
+		`says: [N4]`: 1,
+		`exit: [0], says: [N5], never: [was removed]`:                            3,
+		`exit: [1], json: {findings.0.logs: [0], 'findings.#(rule=="a")': null}`: 2,
+		`exit: [1], json: {renamed.logs: null, 'renamed.#(rule=="b")': null}`:    2,
+	} {
+		if failures := parseCases(t, []byte("- {"+statements+"}"))[0].failures(got); len(failures) != want {
+			t.Errorf("%s: got %q, want %d failures", statements, failures, want)
+		}
+	}
+}

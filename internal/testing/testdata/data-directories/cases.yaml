@@ -1,0 +1,23 @@
+# Restate 1.8.1: the intact data directory of a node with
+# `log-server.rocksdb-enable-blob-separation`.
+- run: check blob-files.tar.gz
+  exit: [0]
+  never: ['(?i)capture-damaged|whole store again|with an empty one', '(?i)could not be read']
+
+# Restate 1.8.1: a stopped node with that option, without the directory `/data/wal`.
+- run: check wal-dir-not-copied.tar.gz
+  exit: [3]
+  json:
+    '@dig:gaps|0|#(source=="n1/log-store").cause': not-copied
+    '@dig:gaps|0|#(damaged==true)#|#': 0
+  says: ['"/data/wal"', 'rocksdb-wal-dir', '"n1/wal"']
+  never: ['(?i)capture-damaged|whole store again|with an empty one']
+
+# Restate 1.8.1: a killed node with `log-server.rocksdb-wal-dir`. Its last three requests are only
+# in `wal`.
+- run: check wal-dir-copied.tar.gz
+  exit: [0]
+  never: ['(?i)capture-damaged|whole store again|with an empty one', 'separate capture']
+- run: check wal-dir-copied.tar.gz/...
+  exit: [0]
+  never: ['(?i)capture-damaged|whole store again|with an empty one', '2 captures']

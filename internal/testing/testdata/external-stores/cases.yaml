@@ -1,0 +1,138 @@
+# One of two SST files of partition 1 had been deleted, and the logs were trimmed.
+- run: check --all bucket-copy-lacks-a-file/with-bucket.tar.gz
+  exit: [1]
+  says: ['DATA AT RISK', 'Partition 1 has a damaged latest snapshot', 'snapshot-unusable', '000019.sst is missing']
+
+# The metadata is in a folder called meta.
+- run: check bucket-folder-names/copies.tar.gz
+  exit: [0]
+  says: ['^orders', 'only data directories']
+
+# A second `aws s3 sync` kept the old latest.json.
+- run: check bucket-folder-names/synced.tar.gz
+  exit: [1]
+  says: ['^orders', 'snapshot-unusable', '--exact-timestamps']
+
+# The store responded, but had forgotten the header of its objects.
+- run: check bucket-lost-header/capture.tar.gz
+  exit: [1]
+  says: ['Content-Encoding: binary/bilrost\+v1']
+  never: ['Restore the metadata store|Start the metadata store|unresponsive|did not respond']
+
+# etcd had reached its quota, and the node exited after a restart.
+- run: check etcd-full/snapshot.db.gz
+  exit: [1]
+  says: ['NOSPACE', 'Do not restart any node', '(?s)etcdctl compact.*etcdctl defrag.*alarm disarm']
+
+# The node started on the mirror, and answered every request.
+- run: check etcd-mirrored/mirror.json
+  exit: [0]
+  says: ['NO PROBLEMS FOUND']
+  never: ['capture-damaged']
+- run: check etcd-mirrored/mirror.db.gz
+  exit: [0]
+  says: ['NO PROBLEMS FOUND']
+  never: ['capture-damaged']
+- run: check etcd-namespace/range.json
+  exit: [0]
+  says: ['^orders', 'NO PROBLEMS FOUND']
+
+# The registry was at 85% of etcd's limit, and the next registration failed.
+- run: check --all etcd-request-limit/capture.tar.gz
+  exit: [0]
+  says:
+    - 'metadata-oversize'
+    - '8\d% of etcd''s default'
+    - 'more than 4 MiB'
+    - 'Find the deployments that are no longer in use'
+    - 'Remove each of them'
+
+# The registry had 5.0 MB, and the restarted node had no services.
+- run: check etcd-schema-unreadable/range.json.zst
+  exit: [1]
+  says: ['metadata-oversize']
+  never: ['max-request-bytes']
+- run: check kubectl-millibytes/from-server.yaml
+  exit: [0]
+  says: ['memory-above-limit', '409.6 MiB']
+- run: check kubectl-two-namespaces/all-namespaces.yaml
+  exit: [0]
+  says: ['^all-namespaces.yaml\s+Read: .*\s+1 WARNING', 'memory-above-limit', '11.2 GiB']
+- run: check minio-volume/volume.tar.gz
+  exit: [3]
+  says: ['MinIO', 'mc mirror']
+
+# With a limit of 1 MiB, the first took no further deployment, and the second took ten.
+- run: check registry-size/full.tar.gz
+  exit: [1]
+  says: ['metadata-oversize', '9\d% of the message size limit']
+- run: upgrade --to 1.8.1 --config registry-size/limit.yaml registry-size/two-thirds.tar.gz
+  exit: [0]
+  never: ['size limit']
+
+# Restate 1.8.1: the schema registry had 399,177 bytes in moto 5.2.1, and the next registration
+# failed.
+- run: check dynamodb-item-limit.tar.gz
+  exit: [1]
+  says: ['metadata-oversize', '96% of DynamoDB''s item size limit']
+
+# Restate 1.8.1: etcd 3.4.16 with `--max-request-bytes 3000` rejected the log metadata. Partitions
+# 0, 2 and 3 had no leader from 09:28:27 on.
+- run: check log-metadata-refused.tar.gz
+  exit: [1]
+  says: ['^.* OUTAGE', 'rejects the log metadata as too large', 'max-request-bytes']
+  never: ['downgraded|restart N1']
+- run: timeline log-metadata-refused.tar.gz
+  exit: [0]
+  says: ['Partitions 0 and 2-3 have been unavailable since 09:28:27', 'rejects the write as too large']
+
+# Restate 1.8.1: one of three etcd members was stopped.
+- run: check --all etcd-member-down.tar.gz
+  exit: [0]
+  says: ['etcd-member-unreachable', '127.0.0.1:22223']
+
+# The capture script cannot read these stores, so the error names a tool that copies them.
+- run: capture --snapshots az://backup/prod
+  exit: [2]
+  says: ['az storage blob download-batch --source backup --pattern ''prod/\*''']
+- run: capture --snapshots gs://backup/prod
+  exit: [2]
+  says: ['gcloud storage rsync --recursive gs://backup/prod DIR']
+- run: capture --snapshots abfss://backup@a.dfs.core.windows.net/prod
+  exit: [2]
+  says: ['rclone copy']
+
+# The snapshot bucket began to respond with 403. All attempts to create a snapshot failed.
+- run: check bucket-refuses/capture.tar.gz
+  exit: [0, 1]
+  says: ['N1 cannot read the snapshot repository']
+- run: timeline bucket-refuses/n1.log.gz
+  exit: [0]
+  says: ['snapshot of partitions 0-3 requested manually, but failed: access .* is denied']
+  never: ['created manually']
+
+# The schema registry had 5.0 MB in etcd. After a restart the node had no services.
+- run: check etcd-schema-unreadable/restarted.tar.gz
+  exit: [1]
+  says: ['schema.registry in the metadata store is too large']
+  never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
+
+# The same etcd, with the registry replaced by a small one that is padded to 5.0 MB.
+- run: check etcd-schema-unreadable/range.json.gz
+  exit: [1]
+  says: ['schema.registry in the metadata store is too large', 'Do not restart any node']
+
+# etcd was restored from a backup. After the next restart no request got a response.
+- run: check store-behind-the-nodes/etcd-restored.tar.gz
+  exit: [1]
+  says: ['metadata store is older', 'Do not restart any node']
+  never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
+- run: whatif --without N1 store-behind-the-nodes/etcd-restored.tar.gz
+  exit: [1]
+  says: ['Do not restart N1: the metadata store']
+
+# etcd was restored from before three changes to a service. Every registration failed.
+- run: check store-behind-the-nodes/etcd-restored-schema.tar.gz
+  exit: [1]
+  says: ['metadata store is older', 'version 8, not 11']
+  never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']

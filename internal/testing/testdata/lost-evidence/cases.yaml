@@ -1,0 +1,83 @@
+# A healthy cluster, captured through a forwarded port by a machine that cannot resolve the
+# advertised host names.
+- run: check captured-through-one-port/capture.tar.gz
+  exit: [0, 3]
+  says: ['the connection from your machine']
+  never: ['OUTAGE([:,.]| as seen by)', 'Restore the metadata store']
+- run: whatif --without N2 captured-through-one-port/capture.tar.gz
+  exit: [0, 1, 3]
+  says: ['N2']
+  never: ['OUTAGE([:,.]| as seen by)']
+
+# A healthy cluster of Restate 1.3.2, which lacks several tables that the capture queries.
+- run: check healthy-1.3/capture.tar.gz
+  exit: [0]
+  says: ['3 nodes']
+  never: ['failed to respond', 'node-query-failed', '2 of 3', '(Not checked|not be read):[^.]*bifrost_config']
+- run: whatif --without N1 healthy-1.3/capture.tar.gz
+  exit: [3]
+  says: ['Restate 1\.3 and older', 'restatectl partitions list']
+
+# `restatectl status` timed out. It would have shown that N3 does not vote, so that restarting N1
+# ends the metadata quorum.
+- run: check 1-status-timed-out.tar.gz
+  exit: [0]
+  says:
+    - '(?i)(fault tolerance|loss of other nodes) is unknown: `restatectl status` failed'
+    - 'Run: restatectl status'
+    - 'no answer within 10 seconds'
+  never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
+- run: whatif --without N1 1-status-timed-out.tar.gz
+  exit: [3]
+  says: ['unknown whether N1 can be restarted', 'Run: restatectl status']
+  never: ['OUTAGE([:,.]| as seen by)']
+
+# The query of loglet_workers timed out. It would have shown that data is at risk.
+- run: check 2a-loglet_workers-timed-out.tar.gz
+  exit: [3]
+  says: ['data unknown', 'Run: restatectl sql ''SELECT \* FROM loglet_workers''']
+  never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)', 'no loss detected']
+- run: upgrade --to 1.8.1 2a-loglet_workers-timed-out.tar.gz
+  exit: [3]
+  says: ['loglet_workers']
+
+# A proven no-go outranks what is unknown.
+- run: removable N1 2a-loglet_workers-timed-out.tar.gz
+  exit: [1]
+  says: ['blocked', 'the query for log server status failed']
+- run: whatif --without N1,N2,N3 2a-loglet_workers-timed-out.tar.gz
+  exit: [1]
+  says: ['OUTAGE([:,.]| as seen by)']
+
+# The missing rows of N4 would have shown an outage.
+- run: check 2b-loglet_workers-lacks-one-node.tar.gz
+  exit: [3]
+  says: ['(?m)^UNKNOWN', 'N4 did not respond to the query for log server status']
+  never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
+
+# All logs were writable.
+- run: check 2c-loglet_workers-false-outage.tar.gz
+  exit: [1, 3]
+  never: ['OUTAGE([:,.]| as seen by)']
+
+# The query of partition_state timed out. It would have shown an outage.
+- run: check 4a-partition_state-timed-out.tar.gz
+  exit: [1, 3]
+  says: ['(?m)^UNKNOWN', 'Run: restatectl sql ''SELECT \* FROM partition_state''']
+
+# All partitions were available.
+- run: check 4b-partition_state-false-outage.tar.gz
+  exit: [1, 3]
+  never: ['OUTAGE([:,.]| as seen by)']
+
+# N1 has no snapshot destination, and the settings of N2 and N3 are lost. All snapshots exist.
+- run: check settings-of-one-node/capture.tar.gz
+  exit: [3]
+  says: ['N2']
+  never: ['DATA AT RISK', 'trim-gap']
+
+# An overloaded observer considered two nodes dead for a moment. All reads got a response.
+- run: check working-link-called-broken/capture.tar.gz
+  exit: [1]
+  says: ['version-skew']
+  never: ['node-unreachable', 'DEGRADED']

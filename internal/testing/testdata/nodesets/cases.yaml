@@ -1,0 +1,135 @@
+# Restate 1.7.12 grew from one node to three. Without N1, no new replica started.
+- run: check grown-from-one-node/documents.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(fingerprint=="segment-replication-outdated@node/N1").severity': warning
+    'captures.0.findings.#(fingerprint=="segment-replication-outdated@node/N1").affected.count': 4
+- run: check grown-from-one-node/grown.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(fingerprint=="segment-replication-outdated@node/N1").steps.0.action': trim-logs
+    captures.0.health.fault_tolerance: none
+- run: check grown-from-one-node/n1-down.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(fingerprint=="segment-replication-outdated@node/N1").affected.count': 4
+- run: whatif --without N1 grown-from-one-node/grown.tar.gz
+  exit: [0]
+  json:
+    unreadable_segments.certain: ['0_0', '1_0', '2_0', '3_0']
+    'bootstraps.#.source': [none]
+- run: whatif --without N3 grown-from-one-node/grown.tar.gz
+  exit: [0]
+  json:
+    unreadable_segments: null
+
+# A server with an empty disk took the id of the removed N3. Without N2, no partition was rebuilt.
+- run: diff id-reused-empty-disk/before-documents.tar.gz id-reused-empty-disk/after-documents.tar.gz
+  exit: [1]
+  json:
+    'findings.#(fingerprint=="node-id-reused@node/N3/part/segments").affected.count': 12
+    'findings.#(kind=="resolved")': null
+- run: diff id-reused-empty-disk/before.tar.gz id-reused-empty-disk/after.tar.gz
+  exit: [1]
+  json:
+    'findings.#(fingerprint=="node-id-reused@node/N3/part/segments").kind': new
+    'findings.#(kind=="resolved")': null
+    'events.#(fact=="data")': null
+- run: check id-reused-empty-disk/after.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.conditions.#(kind=="possibly-wiped").nodes': [N3]
+- run: check id-reused-empty-disk/after-digest.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.conditions.#(kind=="possibly-wiped").nodes': [N3]
+- run: whatif --without N2 id-reused-empty-disk/after.tar.gz
+  exit: [0]
+  json:
+    'unreadable_segments.possible.#': 8
+    'bootstraps.#.source': [unknown]
+
+# The log server N5 was erased, and a node with only an ingress got its id.
+- run: check id-taken-by-ingress/taken-documents.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="nodeset-unknown-node").affected.count': 2
+- run: check id-taken-by-ingress/taken.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="nodeset-unknown-node").subject.node': N5
+- run: diff id-taken-by-ingress/unknown-documents.tar.gz id-taken-by-ingress/taken-documents.tar.gz
+  exit: [1]
+  json:
+    'findings.#(fingerprint%"nodeset-*")': null
+
+# N4 was restarted without the metadata-server role. After its removal, the store lost its quorum.
+- run: removable N4 voter-without-role/capture.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.blockers.#.kind': [metadata-member]
+    nodes.0.steps.0.action: remove-metadata-member
+- run: check voter-without-role/documents.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="role-state-mismatch").subject.node': N4
+- run: check voter-without-role/capture.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="role-state-mismatch").subject.node': N4
+
+# restatectl drained N4, which lacks the log-server role, only with --force.
+- run: removable N4 log-server-without-role/capture.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.0.action: drain-former-log-server
+
+# Partition 2 is frozen on N2 and N3, which is no worker. It stopped with N2.
+- run: whatif --without N2 frozen-on-a-non-worker/capture.tar.gz
+  exit: [1]
+  json:
+    'after.partitions.unavailable.#(==2)': 2
+
+# With {region: 1, zone: 2}, three logs stayed sealed until the replication was {zone: 2}.
+- run: check zones-below-one-region/after.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.partitions.unavailable: [0, 2, 3]
+    'captures.0.health.steps.#.command': ['restatectl config set --log-replication ''{zone: 2}''']
+- run: check zones-below-one-region/after-documents.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="replication-unsatisfiable").severity': error
+- run: whatif --replication {region:1,zone:2} zones-below-one-region/before.tar.gz
+  exit: [1]
+  json:
+    logs.may_be_rejected: true
+    logs.example_nodeset: null
+- run: whatif --replication {zone:2} zones-below-one-region/before.tar.gz
+  exit: [1]
+  json:
+    logs.possible: true
+
+# N3 moved to the zone of N2, after both had acknowledged all records. Every partition responded.
+- run: check zone-changed-idle/capture.tar.gz
+  exit: [0]
+  json:
+    captures.0.health.service: available
+
+# N5 leads partition 3, and is not its sequencer yet. The partition stopped with N5.
+- run: whatif --without N5 sequencer-about-to-move/capture.tar.gz
+  exit: [3]
+  json:
+    after.partitions.unknown: [3]
+
+# N2 runs on the data directory of an earlier cluster with the same name.
+- run: check disk-of-another-cluster/capture.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="log-store-foreign").subject.node': N2
+    'captures.0.health.steps.#.action': [stop-foreign-nodes]
+    'captures.0.health.conditions.#(kind=="disks-needed")': null
+- run: check disk-of-another-cluster/with-data-dir.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="fingerprint-mismatch").caused_by': ['log-store-foreign@node/N2']

@@ -1,0 +1,154 @@
+# N3 runs as N4 under another name. No finding may advise starting, killing or replacing N3.
+- run: check renamed-node-1.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action': [restore-node-name, remove-replaced-node]
+    'captures.0.health.steps.#.branch': [disk-kept, disk-lost]
+    'captures.0.findings.#(rule=="node-dead").steps.#.action': [restore-node-name, remove-replaced-node]
+
+# N4 was disabled while segments need it. Making it readable comes before the trim.
+- run: check plan-without-first-step-1.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action':
+      - check-nodes-online
+      - enable-log-server-reads
+      - check-snapshot-repository
+      - trim-logs
+      - repeat-trim
+      - verify-logs-trimmed
+    'captures.0.health.steps.#(branch=="disk-kept")#.args.nodes': [[N4]]
+
+# The snapshots are newer than the logs. Restarting one worker at a time lost acknowledged writes.
+- run: check abandon-mixes-histories.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.steps.0.action: abandon-snapshots
+    'captures.0.health.steps.#(do%"*Stop all workers*").number': 1
+
+# After the restarts for a new, empty repository, the nodes no longer know that it has no snapshot.
+- run: check snapshot-step-dropped.tar.gz
+  exit: [0]
+  json:
+    captures.0.health.steps.0.command: 'restatectl snapshots create 0-3'
+
+# Each worker has its own destination. A trim left three partitions that could not be rebuilt.
+- run: check trim-before-shared-destination.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action': [move-log-writes, share-snapshot-repository, trim-logs, repeat-trim, verify-logs-trimmed]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps.#.number': [2, 3, 4, 5]
+- run: removable N3 trim-before-shared-destination.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.0.action: share-snapshot-repository
+
+# The first segments have the replication 3 on N1, N2 and the removed N3. Every trim failed.
+- run: check trim-needs-write-quorum-before.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action': [start-stand-in, trim-logs, repeat-trim, verify-logs-trimmed, remove-stand-in]
+    captures.0.health.steps.0.args.nodes: [N3]
+- run: check trim-needs-write-quorum.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="log-trim-blocked").steps.0.action': start-stand-in
+    'captures.0.findings.#(why%"*next trim removes*")': null
+- run: removable N3 trim-needs-write-quorum.tar.gz
+  exit: [1]
+  json:
+    nodes.0.verdict: 'already removed too early'
+
+# The open segment of log 3 has the replication 3 on N1, N2 and its removed sequencer N4. Without a
+# stand-in, `logs reconfigure` could not find its tail.
+- run: check sequencer-removed-from-write-quorum.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action':
+      - start-stand-in
+      - move-log-writes
+      - trim-logs
+      - repeat-trim
+      - verify-logs-trimmed
+      - remove-stand-in
+
+# The previous step has allowed N3 to start with an empty disk. The next report must not forbid
+# that.
+- run: check empty-disk-allowed.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#(do%"*use an empty directory*").action': start-nodes
+    captures.0.health.steps.0.warning: ''
+
+# One worker is left for the partition replication {zone: 2}, so waiting alone never ended.
+- run: check removed-worker-never-leaves.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action': [add-worker, await-partitions-moved, trim-logs, repeat-trim, verify-logs-trimmed]
+    'captures.0.findings.#(rule=="removed-too-early").steps.#.number': [1, 2, 3, 4, 5]
+- run: removable N2 removed-worker-never-leaves.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#.action': [add-worker, await-partitions-moved, trim-logs, repeat-trim, verify-logs-trimmed]
+
+# The only node has local logs. When a node was added before the trim, its replicas never caught up.
+- run: removable N1 local-logs.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.0.action: replicate-logs
+    'nodes.0.steps.#(action%"*trim*")#.number': [4, 5, 6]
+    nodes.0.steps.6.action: add-node
+
+# The new node N4 is still starting. The next capture had a plan that ended well.
+- run: removable N3 gone-member-and-starting-node.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#(action=="no-known-repair")': null
+
+# N2 was removed and N4 is lost, so the open segments of logs 1-3 have one member left. Restarts did
+# not help.
+- run: check open-segments-with-one-member.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#(action=="recreate-lost-node").args.nodes': [N4]
+    captures.0.health.steps.2.action: recreate-lost-node
+    'captures.0.health.steps.#(action=="restart-nodes")': null
+    'captures.0.health.steps.#(action=="no-known-repair")': null
+
+# The same with the sequencer lost: `logs reconfigure` failed with "cannot find the tail of the
+# loglet".
+- run: check open-segment-without-sequencer.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.logs.unknown: [2, 3]
+    captures.0.health.steps.2.action: recreate-lost-node
+
+# N3 and N4 were removed. Partition 0 waits for the tail of its log, and partition 2 for lost
+# records. Restarts did not help.
+- run: check two-members-removed.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action': [diagnose-partition-start, await-partitions-moved, no-known-repair, no-known-repair]
+
+# The upgrade follows only if a new capture shows that the repair has worked.
+- run: upgrade --to 1.8 upgrade-step-order.tar.gz
+  exit: [1]
+  json:
+    'steps.#(do%"*rerun restate-lint upgrade*").action': capture-again
+
+# N4 was erased from the nodes configuration. The capture shows that this document is current.
+- run: removable unknown-node-in-full-capture.tar.gz
+  exit: [1]
+  json:
+    'nodes.#(node=="N4").verdict': 'already removed too early'
+- run: check unknown-node-in-full-capture.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.steps.#.action': [trim-logs, repeat-trim, verify-logs-trimmed, no-known-repair]
+
+# All four logs are long, and the disks stay full after a trim until they are compacted.
+- run: check four-long-chains.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.later_steps.#(action=="trim-logs").args.logs': [0, 1, 2, 3]
+    'captures.0.health.later_steps.@reverse.0.action': compact-storage

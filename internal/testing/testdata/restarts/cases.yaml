@@ -1,0 +1,34 @@
+# A node exits at each start, because files of its metadata store are damaged.
+- run: check cause-in-captured-log/damaged.tar.gz
+  exit: [0, 1]
+  says: ['1\. Keep a copy of the data directory of N2', '"Corruption: Sst file size mismatch']
+  never: ['Start N2', 'no loss detected']
+
+# A node of a 1.6.2 cluster was started with 1.8.1, which refuses its data directory.
+- run: check cause-in-captured-log/skipped.tar.gz
+  exit: [0, 1]
+  says: ['1\. Start N3 with Restate 1\.6\.2 again', '''1\.8\.1'' is backward incompatible']
+  never: ['Start N3 with its existing']
+
+# A single node at generation 6 got two new peers eight seconds ago, and never exited by itself.
+- run: check false-outage-after-growing/grown.tar.gz
+  exit: [0, 1]
+  never: ['OUTAGE([:,.]| as seen by)', 'crash-looping']
+
+# A single node got two new peers a minute ago. Both partitions served requests.
+- run: check false-outage-after-growing/a-minute-later.tar.gz
+  exit: [0, 1]
+  says: ['(?m)^AVAILABLE']
+  never: ['OUTAGE([:,.]| as seen by)']
+
+# A log server came back 18 s ago, and the sequencers are waiting to retry. The network was fine.
+- run: check network-blamed-after-restart/capture.tar.gz
+  exit: [1]
+  says: ['Reconfigure logs 2-3 to resume writes']
+  never: ['(?i)network']
+
+# The repository has snapshots, but after a restart no leader reports one.
+- run: whatif --without N1 unseen-snapshots-outage/capture.tar.gz
+  exit: [0]
+  json:
+    'bootstraps.#.source': [unknown]

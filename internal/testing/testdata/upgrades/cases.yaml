@@ -1,0 +1,181 @@
+# An empty node of 1.6.2 joined a cluster of 1.8.1. After a restart, repeated requests ran twice.
+- run: diff captures.tar.zst/cluster-features-erased/before captures.tar.zst/cluster-features-erased/after
+  exit: [1]
+  says: ['error The cluster lost controlled-idempotent-sharding']
+- run: diff captures.tar.zst/cluster-features-erased/after captures.tar.zst/cluster-features-erased/after
+  exit: [0]
+  never: ['The cluster lost']
+- run: check captures.tar.zst/cluster-features-erased/joined
+  exit: [1]
+  says: ['idempotency key can run twice']
+
+# 1.8.1 started on the data of 1.7.2. Only the release notes ask for 1.7.3.
+- run: upgrade --to 1.8.1 captures.tar.zst/from-1.7.2/before
+  exit: [1]
+  says: ['release notes require 1\.7\.3', 'not measured']
+  never: ['cannot start on data']
+
+# 1.8.1 refused the data directory of 1.6.2.
+- run: upgrade --to 1.8 captures.tar.zst/go-from-marker/cluster-marker.json
+  exit: [1]
+  says: ['^no-go', 'cannot start on data', '1\.7\.3 or newer']
+
+# restate.toml sets the old default, which then applied to the node instead of each partition.
+- run: upgrade --to 1.8.1 captures.tar.zst/limit-set-to-old-default/before
+  exit: [0]
+  says: ['concurrent-invocations-limit applies']
+
+# 1.6.2 could not decode retained invocations of protocol 7, although all had completed.
+- run: upgrade --rollback-to 1.6.2 captures.tar.zst/rollback-after-protocol-7/option-on
+  exit: [1]
+  says: ['even if they have completed', 'Stay on 1\.7 or newer']
+  never: ['status != ''completed''']
+- run: upgrade --rollback-to 1.6.2 captures.tar.zst/rollback-after-protocol-7/option-off
+  exit: [0]
+  says: ['(?s)Not checked.*experimental-enable-protocol-v7']
+- run: upgrade --rollback-to 1.6.2 --uses protocol-7 captures.tar.zst/rollback-after-protocol-7/option-off
+  exit: [1]
+
+# No partition started in the first three cases. The fourth worked, with the same features.
+- run: upgrade --rollback-to 1.6.2 captures.tar.zst/rollback-after-scoped-tables/both-to-1.6
+  exit: [1]
+  says: ['blocker .* scoped']
+- run: upgrade --rollback-to 1.7.6 captures.tar.zst/rollback-after-scoped-tables/state-only
+  exit: [1]
+  says: ['scoped-state-table']
+- run: upgrade --rollback-to 1.7.6 captures.tar.zst/rollback-after-scoped-tables/one-then-both
+  exit: [3]
+  says: ['^unknown', 'scoped']
+- run: upgrade --rollback-to 1.7.6 captures.tar.zst/rollback-after-scoped-tables/both-at-once
+  exit: [3]
+  says: ['order of the migrations']
+  never: ['Restart N1']
+- run: upgrade --rollback-to 1.7.9 captures.tar.zst/rollback-after-scoped-tables/one-then-both
+  exit: [0]
+  says: ['^go', 'Restart N1']
+
+# 1.6.2 erased the Kafka cluster. In the last capture it was removed from restate.toml instead.
+- run: upgrade --rollback-to 1.6.2 captures.tar.zst/rollback-with-kafka-cluster/before
+  exit: [0]
+  says: ['(?s)Copy each Kafka cluster.*Restart N1', 'warning Restate 1\.6\.2 cannot replay']
+- run: check captures.tar.zst/rollback-with-kafka-cluster/before
+  exit: [0]
+  never: ['subscription-dangling']
+- run: check captures.tar.zst/rollback-with-kafka-cluster/after
+  exit: [0]
+  says: ['subscription-dangling']
+- run: check captures.tar.zst/rollback-with-kafka-cluster/taken-out-of-toml
+  exit: [0]
+  says: ['subscription-dangling']
+
+# Nodes of 1.6.2 and 1.8.1 were in one cluster. 1.8.1 exited on the data of the old node.
+- run: check captures.tar.zst/skew-advice-skips-a-release/new-node
+  exit: [1]
+  says: ['Upgrade N1 to 1\.7\.14']
+  never: ['N1 to 1\.8']
+- run: upgrade --to 1.7.12 captures.tar.zst/skew-advice-skips-a-release/new-node
+  exit: [0]
+  says: ['Restart N1 with Restate 1\.7\.12']
+- run: upgrade --to 1.8.1 captures.tar.zst/skew-advice-skips-a-release/old-node
+  exit: [1]
+  says: ['(?s)blocker.*Steps.*Restart N2 with Restate 1\.7\.14']
+
+# The migration dropped a state change that waited for a locked object.
+- run: upgrade --to 1.8.1 captures.tar.zst/upgrade-drops-state-change/before
+  exit: [0]
+  says: ['drops state changes', 'backing-off', '(?s)Restart N1.*Ignoring inboxed state mutation']
+  never: ['concurrent-invocations-limit applies', 'judged as']
+- run: upgrade --to 1.8.2 captures.tar.zst/upgrade-drops-state-change/before
+  exit: [0]
+  says: ['^go', 'judged as 1\.8\.1']
+- run: upgrade --to 1.9 captures.tar.zst/upgrade-drops-state-change/before
+  exit: [3]
+  says: ['^unknown']
+  never: ['Restart N1']
+- run: check --target-version 1.8 captures.tar.zst/upgrade-drops-state-change/before
+  exit: [2]
+  says: ['restate-lint upgrade --to 1\.8\.1']
+
+# All nodes were healthy halfway from 1.7.12 to 1.6.2, and the change lost no write.
+- run: upgrade --rollback-to 1.6.2 --uses none captures.tar.zst/halfway-to-1.6/capture
+  exit: [0]
+  says: ['done N3 \(restate-2\) next N1 \(restate-0\), then N2']
+  never: ['node-query-failed', 'failed to respond']
+
+# The node on 1.6 that was queried does not show whether concurrency rules were set.
+- run: upgrade --rollback-to 1.6.2 captures.tar.zst/halfway-to-1.6/capture
+  exit: [3]
+  says: ['whether rules were set']
+- run: upgrade --rollback-to 1.7.12 captures.tar.zst/halfway-to-1.6/capture
+  exit: [0]
+  says: ['already run 1\.7\.12 or older']
+- run: upgrade --to 1.7.12 captures.tar.zst/halfway-to-1.6/capture
+  exit: [0]
+  says: ['next N3', 'Alternative: unknown', 'Set no concurrency rule']
+  never: ['failed to respond']
+- run: check captures.tar.zst/halfway-to-1.6/capture
+  exit: [0]
+  says: ['version-skew']
+  never: ['node-query-failed', 'DEGRADED']
+
+# A new replica on 1.6.2 did not start until the log was trimmed past the rule.
+- run: upgrade --rollback-to 1.6.2 --uses none captures.tar.zst/rule-book/capture
+  exit: [3]
+  says: ['concurrency rules', '--trim-log']
+- run: upgrade --rollback-to 1.6.2 --uses rules-trimmed captures.tar.zst/rule-book/capture
+  exit: [0]
+  never: ['cannot replay']
+- run: upgrade --rollback-to 1.7.4 captures.tar.zst/rule-book/capture
+  exit: [0]
+  never: ['concurrency rules']
+
+# 1.6.2 ignored these three settings, and a service that needs the headers rejected all calls.
+- run: upgrade --rollback-to 1.6.2 captures.tar.zst/moved-settings/capture
+  exit: [0]
+  says:
+    - 'sets additional-request-headers, which'
+    - 'ignores the setting worker.invoker.connect-timeout'
+    - 'ignores the setting default-idempotency-retention'
+  never: ['(?s)(setting-ignored.*){4}', 'cannot replay']
+- run: upgrade --to 1.8.1 captures.tar.zst/moved-settings/capture
+  exit: [0]
+  never: ['setting-ignored']
+
+# The canary had led no partition, and went back without the option for vqueues.
+- run: upgrade --rollback-to 1.7.12 captures.tar.zst/canary/capture
+  exit: [0]
+  says: ['next N3', 'Only if one has']
+  never: ['has migrated partitions', 'Do not start Restate 1\.7 without']
+
+# A follower on 1.7.12 applied a state change again when it became the leader.
+- run: upgrade --rollback-to 1.7.12 captures.tar.zst/migrated/capture
+  exit: [0]
+  says: ['has migrated partitions', 'do not edit state', 'Choose 1\.7\.13', '#5416']
+  never: ['accepts scoped calls']
+- run: upgrade --rollback-to 1.7.13 captures.tar.zst/migrated/capture
+  exit: [0]
+  never: ['#5416']
+
+# With log replication 1, partitions paused during the restarts, and no write was lost.
+- run: upgrade --to 1.7.12 captures.tar.zst/single-copy/before
+  exit: [0]
+  says: ['warning Each record has only one copy', 'causes downtime']
+- run: upgrade --to 1.8.1 captures.tar.zst/single-copy/halfway
+  exit: [0]
+  says: ['Restart N2, N3 and N4', '#5416', 'accepts scoped calls']
+  never: ['\d\. Start a third node']
+
+# 1.7.4 ran on partition stores that 1.8.1 had created.
+- run: upgrade --rollback-to 1.7.4 captures.tar.zst/new-stores/all
+  exit: [3]
+  says: ['rerun with --uses none']
+- run: upgrade --rollback-to 1.7.4 --uses none captures.tar.zst/new-stores/all
+  exit: [0]
+  says: ['Restart N1']
+- run: upgrade --rollback-to 1.7.4 --uses none captures.tar.zst/new-stores/one-replica
+  exit: [0]
+  never: ['(?m)^unknown']
+- run: upgrade --rollback-to 1.7.4 --uses scoped-state-table-migration,none captures.tar.zst/new-stores/all
+  exit: [3]
+- run: upgrade --rollback-to 1.7.6 --uses none captures.tar.zst/rollback-after-scoped-tables/one-then-both
+  exit: [3]
