@@ -50,7 +50,7 @@ func (op *operator) restartByReadme() {
 // The script's restart command asks the test for each restart, and waits for its reply.
 func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 	const restart = `restart() { echo "restart $1"; read -r _; }` + "\n"
-	ctx, cancel := context.WithTimeout(op.t.Context(), 10*time.Minute)
+	ctx, cancel := context.WithTimeout(op.t.Context(), 5*time.Minute)
 	defer cancel()
 	script = strings.NewReplacer("restate-0 restate-1 restate-2", "n1 n2 n3", "| sh |", "| sh | tee gate.tar |").Replace(script)
 	shell := exec.CommandContext(ctx, "sh", "-c", restart+script)
@@ -80,7 +80,6 @@ func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 				Expected: recording.Expectation{Verdict: recording.Clear},
 			})
 			op.Stop(id)
-			op.sendControlRequest()
 			op.Restart(id)
 			restarted = append(restarted, id)
 			_, _ = fmt.Fprintln(replies) // Wait reports a shell that has exited

@@ -20,6 +20,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -53,7 +54,7 @@ type Cluster struct {
 	// isSetUp is true once a scenario has caused its fault. From then on, a timeout is blamed on
 	// restate-lint's steps.
 	isSetUp bool
-	slowAt  time.Time // when a control request was last slow
+	slowAt  atomic.Int64 // when a control request was last slow, in Unix nanoseconds
 }
 
 type node struct {

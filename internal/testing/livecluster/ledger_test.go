@@ -106,7 +106,7 @@ func invoke(ingress, key, idempotencyKey string, timeout time.Duration) (string,
 }
 
 // write sends one write to a partition. Until it is acknowledged or patience has passed, it repeats
-// the request through one ingress after the other, at growing intervals.
+// the request through one ingress after the other.
 func (l *ledger) write(partition int, ingresses []string, patience time.Duration) error {
 	if len(ingresses) == 0 {
 		return errors.New("no ingress is running")
@@ -118,7 +118,7 @@ func (l *ledger) write(partition int, ingresses []string, patience time.Duration
 	defer close(done)
 	for turn := 1; ; turn++ {
 		go func() {
-			if id, err := invoke(ingresses[(number+turn)%len(ingresses)], w.key, w.idempotencyKey, patience); err == nil {
+			if id, err := invoke(ingresses[(number+turn)%len(ingresses)], w.key, w.idempotencyKey, promptResponse); err == nil {
 				select {
 				case invocation <- id:
 				case <-done:
@@ -134,7 +134,7 @@ func (l *ledger) write(partition int, ingresses []string, patience time.Duration
 			return nil
 		case <-deadline:
 			return fmt.Errorf("no acknowledgement within %v through %v", patience, ingresses)
-		case <-time.After(time.Duration(turn) * writeInterval):
+		case <-time.After(2 * writeInterval):
 		}
 	}
 }
@@ -147,42 +147,40 @@ func (l *ledger) offerThrough(ingresses ...string) error {
 }
 
 // watch writes to every partition from a second before during until a second after it. It returns
-// what the client saw, and the number of writes that failed.
+// what the client saw, and the number of writes that failed. Each partition has one write at a time:
+// at a fixed rate, requests pile up during a failover, and starve the servers of a small machine.
 func (l *ledger) watch(during func()) (view recording.ClientView, failed int) {
 	var (
-		ingresses          = l.cluster.ingresses()
-		writing            sync.WaitGroup
-		rounds             int64
-		prompt, unanswered [partitions]atomic.Int64
+		ingresses, nodes         = l.cluster.ingresses(), l.cluster.running()
+		writing                  sync.WaitGroup
+		sent, prompt, unanswered [partitions]int
 	)
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop() // if during ends the attempt
-	writing.Go(func() {
-		for ; ctx.Err() == nil; time.Sleep(writeInterval) {
-			rounds++
-			for partition := range partitions {
-				writing.Go(func() {
-					if began := time.Now(); l.write(partition, ingresses, clientPatience) != nil {
-						unanswered[partition].Add(1)
-					} else if time.Since(began) < promptResponse {
-						prompt[partition].Add(1)
-					}
-				})
+	for id := range partitions {
+		writing.Go(func() {
+			for ; ctx.Err() == nil; time.Sleep(writeInterval) {
+				sent[id]++
+				if began := time.Now(); l.write(id, ingresses, clientPatience) != nil {
+					unanswered[id]++
+					l.cluster.sendControlRequest(nodes)
+				} else if time.Since(began) < promptResponse {
+					prompt[id]++
+				}
 			}
-		}
-	})
+		})
+	}
 	time.Sleep(time.Second)
 	during()
-	l.cluster.sendControlRequest()
 	time.Sleep(time.Second)
 	stop()
 	writing.Wait()
 	for id := range cluster.PartitionID(partitions) {
-		failed += int(unanswered[id].Load())
-		switch rounds {
-		case prompt[id].Load():
+		failed += unanswered[id]
+		switch sent[id] {
+		case prompt[id]:
 			view.Available = append(view.Available, id)
-		case unanswered[id].Load():
+		case unanswered[id]:
 			view.Unavailable = append(view.Unavailable, id)
 		}
 	}

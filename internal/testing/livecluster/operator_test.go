@@ -87,7 +87,7 @@ func (op *operator) ask(question []string, expected recording.Expectation) (*rec
 	} else {
 		entry.Client, _ = op.ledger.watch(func() { entry.Capture = op.capture() })
 	}
-	if op.slowAt.After(began) && len(entry.Client.Unavailable) > 0 {
+	if op.wasSlow(began) && len(entry.Client.Unavailable) > 0 {
 		op.t.Fatalf("the client timed out, and a control request was slow too")
 	}
 	return entry, op.judge(entry)

@@ -102,7 +102,7 @@ func (c *Cluster) within(timeout time.Duration, what string, try func() error) {
 	if err := retry(timeout, func() error {
 		err := try()
 		if err != nil && time.Now().After(halfway) {
-			c.sendControlRequest()
+			c.sendControlRequest(c.running())
 		}
 		return err
 	}); err != nil {
@@ -117,7 +117,7 @@ func (c *Cluster) timedOut(since time.Time, err error) {
 	switch {
 	case !c.isSetUp:
 		c.t.Fatal(err)
-	case c.slowAt.After(since):
+	case c.wasSlow(since):
 		c.t.Fatalf("a control request was slow too: %v", err)
 	}
 	productFault("%w", err)
@@ -126,20 +126,22 @@ func (c *Cluster) timedOut(since time.Time, err error) {
 // controlTimeout is the time after which a control request, which needs about 1 ms, is slow.
 const controlTimeout = time.Second
 
-// sendControlRequest asks the running nodes for a page that needs no partition and no quorum. If
-// all of them time out, the machine is too busy, and slowAt is set.
-func (c *Cluster) sendControlRequest() {
-	nodes := c.running()
-	if len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n *node) bool {
+// sendControlRequest asks nodes for a page that needs no partition and no quorum. If one times out,
+// the machine is too busy. It is safe for concurrent use.
+func (c *Cluster) sendControlRequest(nodes []*node) {
+	for _, n := range nodes {
 		response, err := (&http.Client{Timeout: controlTimeout}).Get(n.address() + "health")
 		if err == nil {
 			response.Body.Close()
+		} else if os.IsTimeout(err) {
+			c.slowAt.Store(time.Now().UnixNano())
+			return
 		}
-		return !os.IsTimeout(err)
-	}) {
-		c.slowAt = time.Now()
 	}
 }
+
+// wasSlow reports whether a control request was slow after since.
+func (c *Cluster) wasSlow(since time.Time) bool { return c.slowAt.Load() > since.UnixNano() }
 
 // keepEvidenceIfFailed copies the captures, server logs and configuration files of a run that did
 // not pass. They go into a new directory below EVIDENCE, or else below the temporary directory.

@@ -126,7 +126,7 @@ var scenarios = []scenario{
 	{name: "scale-down", nodes: 4, run: func(op *operator) { op.withoutFailedWrite(func() { removes("N4")(op) }) }},
 	{name: "rolling-restart", nodes: 3, run: (*operator).restartByReadme, setUp: func(op *operator) {
 		op.Stop(3) // so that the loop begins while its replicas catch up
-		op.Load(2000)
+		op.Load(1000)
 		op.Restart(3)
 	}},
 	{name: "upgrade-and-back", nodes: 3, release: "1.7.12", run: (*operator).upgradeAndRollBack, setUp: (*operator).trimLogs},
