@@ -130,7 +130,6 @@ func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 // it.
 func (checker *Checker) Effective() []Member { return checker.effective }
 
-
 // WriteQuorum reports whether the effective members selected by in span as many failure domains as
 // the replication property requires, at every scope that it constrains. It ignores storage states,
 // so in must select only members that were or could be written to. It returns false for an empty
