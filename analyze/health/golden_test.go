@@ -3,6 +3,7 @@ package health_test
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -19,8 +21,9 @@ import (
 )
 
 // The goldens hold the status and the steps for each capture, as captured and after the failure of
-// each single node. Run with -update to rewrite them.
+// each single node: as facts, or for a few captures as sentences. Run with -update to rewrite them.
 func TestDiagnosis_Golden(t *testing.T) {
+	printed := make(map[string]bool)
 	for golden, patterns := range map[string][]string{
 		"captures": {"../../internal/testing/testdata/exports", "../../internal/testing/testdata/series/*.txtar", "../../internal/testing/testdata/health/captures/*.txtar"},
 		"gray":     {"../../internal/testing/testdata/health/gray/*.txtar"},
@@ -29,9 +32,18 @@ func TestDiagnosis_Golden(t *testing.T) {
 		"progress": {"../../internal/testing/testdata/health/progress/*.txtar"},
 	} {
 		var text strings.Builder
-		written, fullText := make(map[string][]renderedDiagnosis), make(map[string]string)
+		written := make(map[string][]renderedDiagnosis)
 		for _, s := range testcapture.FindAll(t, patterns...) {
-			all := renderAllFailures(s)
+			all := renderAllFailures(s, func(d *remediation.Diagnosis) string {
+				prose := renderDiagnosis(d)
+				for line := range strings.SplitSeq(prose, "\n") {
+					printed[line] = true
+				}
+				if facts.KeepsProse(string(s.Name)) {
+					return prose
+				}
+				return strings.TrimSuffix(renderStatus(d, "")+"\n- "+facts.OfSteps(d.Steps), "\n- ")
+			})
 			// some captures exist as both a directory and an archive
 			if slices.Equal(all, written[testcapture.FlatName(string(s.Name))]) {
 				continue
@@ -42,12 +54,13 @@ func TestDiagnosis_Golden(t *testing.T) {
 				if rendered.without != "" {
 					fmt.Fprintf(&text, "-- without %s\n", rendered.without)
 				}
-				text.WriteString(abbreviateKnownSteps(rendered.text, fullText))
+				text.WriteString(rendered.text + "\n")
 			}
 		}
 		goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
 			goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, golden, []byte(text.String()))
 	}
+	checkNeverPatternsCanMatch(t, strings.Join(slices.Sorted(maps.Keys(printed)), "\n"))
 }
 
 // A renderedDiagnosis is the text of a diagnosis after the failure of the node named in without, or
@@ -57,13 +70,13 @@ type renderedDiagnosis struct{ without, text string }
 // renderAllFailures renders the diagnosis of a cluster as captured, and after the failure of each
 // responsive node. Failures with the same result share one entry, in which {} stands for the failed
 // node and {others} for the remaining ones.
-func renderAllFailures(s *snapshots.Snapshot) []renderedDiagnosis {
+func renderAllFailures(s *snapshots.Snapshot, render func(*remediation.Diagnosis) string) []renderedDiagnosis {
 	current := remediation.Diagnose(s)
-	all, living := []renderedDiagnosis{{"", renderDiagnosis(current)}}, s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool {
+	all, living := []renderedDiagnosis{{"", render(current)}}, s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool {
 		return !current.IsUnresponsive(n.ID)
 	})
 	for _, dead := range living {
-		afterFailure := renderedDiagnosis{dead.ID.String(), renderDiagnosis(remediation.Diagnose(s, dead.ID))}
+		afterFailure := renderedDiagnosis{dead.ID.String(), render(remediation.Diagnose(s, dead.ID))}
 		var others []string
 		for _, node := range living {
 			afterFailure.text = strings.ReplaceAll(afterFailure.text, node.String(), node.ID.String())
@@ -73,7 +86,7 @@ func renderAllFailures(s *snapshots.Snapshot) []renderedDiagnosis {
 		}
 		afterFailure.text = regexp.MustCompile(afterFailure.without+`\b`).ReplaceAllString(afterFailure.text, "{}")
 		if len(others) > 0 {
-			afterFailure.text = regexp.MustCompile(strings.Join(others, "(, | or )")+`\b`).ReplaceAllString(afterFailure.text, "{others}")
+			afterFailure.text = regexp.MustCompile(strings.Join(others, "(, | or | )")+`\b`).ReplaceAllString(afterFailure.text, "{others}")
 		}
 		if i := slices.IndexFunc(all, func(other renderedDiagnosis) bool { return other.text == afterFailure.text }); i > 0 {
 			all[i].without += " or " + afterFailure.without
@@ -84,45 +97,15 @@ func renderAllFailures(s *snapshots.Snapshot) []renderedDiagnosis {
 	return all
 }
 
-// abbreviateKnownSteps shortens each step that the golden already has in full to its first three
-// words, followed by "!" if it has a warning. fullText maps these abbreviations to the full steps,
-// and is updated.
-func abbreviateKnownSteps(text string, fullText map[string]string) string {
-	parts := strings.Split(text, "\n- ")
-	lines, known := parts[:1:1], []string(nil)
-	flush := func() {
-		if len(known) > 0 {
-			lines = append(lines, "- "+strings.Join(known, ", "))
-		}
-		known = nil
-	}
-	for _, step := range parts[1:] {
-		words := strings.Fields(step)
-		brief := strings.Join(words[:min(len(words), 3)], " ")
-		if strings.Contains(step, "\n  ! ") {
-			brief += " !"
-		}
-		if fullText[brief] == step {
-			known = append(known, brief)
-			continue
-		}
-		flush()
-		fullText[brief] = cmp.Or(fullText[brief], step)
-		lines = append(lines, "- "+step)
-	}
-	flush()
-	return strings.Join(lines, "\n") + "\n"
-}
-
 func renderDiagnosis(c *remediation.Diagnosis) string {
-	text := renderStatus(c)
+	text := renderStatus(c, c.Headline.String()+"\n")
 	for _, step := range c.Steps {
 		text += "\n- " + strings.Join(remediation.FormatSteps([]remediation.Step{step}, ""), "\n  ")
 	}
 	return text
 }
 
-func renderStatus(c *remediation.Diagnosis) string {
+func renderStatus(c *remediation.Diagnosis, headline string) string {
 	observer := string(c.Basis)
 	if c.Observer != 0 {
 		observer += " " + c.Observer.String()
@@ -137,7 +120,7 @@ func renderStatus(c *remediation.Diagnosis) string {
 			data += fmt.Sprintf(", snapshots %s %s", []string{"missing", "unknown"}[i], strings.Join(wording.FormatRanges(partitions), ","))
 		}
 	}
-	return fmt.Sprintf("%s, %s: %s\n%s: %s; metadata %s, %d of %d alive; logs%s; partitions%s", c.Service, data, c.Headline.String(),
+	return fmt.Sprintf("%s, %s: %s%s: %s; metadata %s, %d of %d alive; logs%s; partitions%s", c.Service, data, headline,
 		observer, nodes, c.Metadata.State, c.Metadata.Alive, c.Metadata.Members, renderGroup(c.Logs), renderGroup(c.Partitions))
 }
 

@@ -119,19 +119,9 @@ func (s *sample) checkText(t *testing.T, c *remediation.Diagnosis) {
 
 // A "never" pattern that no longer fits the wording would pass without checking anything. Each
 // alternative of each pattern must match the diagnosis of some capture, with any node ids.
-func TestSamples_NeverPatternsCanMatch(t *testing.T) {
-	if testing.Short() {
-		t.Skip("searches all diagnoses for each pattern")
-	}
+func checkNeverPatternsCanMatch(t *testing.T, diagnoses string) {
 	var printed strings.Builder
-	for _, name := range []string{"captures", "gray", "network", "trials"} {
-		// TestDiagnosis_Golden keeps these current
-		golden, err := os.ReadFile("testdata/golden/" + name + ".txt")
-		if err != nil {
-			t.Fatal(err)
-		}
-		printed.Write(golden)
-	}
+	fmt.Fprintln(&printed, diagnoses)
 	refused := &snapshots.Snapshot{Observations: snapshots.Observations{{Reason: snapshots.ConnectionRefused}}}
 	others := testcapture.FindAll(t, "../../internal/testing/testdata/outage.tar.gz", "../../rules/testdata/replication-unsatisfiable/*.txtar")
 	for _, s := range append(others, refused) {

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -76,7 +77,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 						title = fmt.Sprintf("%s back to %s", report.From, report.RollbackTo)
 					}
 					fmt.Fprintf(&text, "%s: %s", title, report.Verdict)
-					if answer := summarizeReport(report, diagnosis); places[answer] != "" {
+					if answer := summarizeReport(report, diagnosis, facts.KeepsProse(string(s.Name))); places[answer] != "" {
 						fmt.Fprintf(&text, ", as %s\n", places[answer])
 					} else {
 						places[answer] = string(s.Name) + " from " + title
@@ -92,19 +93,25 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 
 // summarizeReport returns a compact text form of r. It abbreviates the remediation steps of the
 // cluster status, which have their own golden files.
-func summarizeReport(r *Report, now *remediation.Diagnosis) string {
+func summarizeReport(r *Report, now *remediation.Diagnosis, withProse bool) string {
 	var text strings.Builder
 	for mark, items := range [][]Reason{r.Blockers, r.Warnings, r.Unknown} {
 		for _, item := range items {
 			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "health" {
 				item.Observed = item.Message // only these messages vary between captures
 			}
-			fmt.Fprintf(&text, "  %s %s: %s\n", []string{"blocker", "warning", "unknown"}[mark],
-				cmp.Or(item.GateID, item.Check), item.Observed)
+			fmt.Fprintf(&text, "  %s %s", []string{"blocker", "warning", "unknown"}[mark], cmp.Or(item.GateID, item.Check))
+			if withProse {
+				fmt.Fprintf(&text, ": %s", item.Observed)
+			}
+			text.WriteString("\n")
 		}
 	}
 	if len(r.Undecided) > 0 {
 		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(reasonIDs(r.Undecided)), ", "))
+	}
+	if !withProse {
+		return text.String() + strings.TrimRight("  steps: "+facts.OfSteps(r.Steps), " ") + "\n"
 	}
 	if r.RollbackOutlook != "" {
 		fmt.Fprintf(&text, "  rollback: %s\n", r.RollbackOutlook)

@@ -20,6 +20,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -746,6 +747,21 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 	}
 }
 
+// removalFacts returns a line with what report says about its first node, apart from the blockers.
+func removalFacts(report *whatif.RemovalReport) string {
+	removal, line := report.Nodes[0], "  "
+	for _, undecided := range report.Undecided {
+		line += fmt.Sprintf("undecided %s, ", undecided.Part)
+	}
+	if accepts := removal.Restatectl.Accepts; accepts != nil {
+		line += fmt.Sprintf("restatectl accepts %t, ", *accepts)
+	}
+	if removal.RemainingRisk != nil && removal.RemainingRisk.Warning != "" {
+		line += "a risk remains, "
+	}
+	return strings.TrimRight(line+"steps: "+facts.OfSteps(removal.Steps), " ") + "\n"
+}
+
 // The golden file records the blockers, restatectl prediction and removal steps for every node of
 // every real capture. Steps that differ from earlier ones only in numbers are not repeated. Run
 // with -update to regenerate it.
@@ -770,6 +786,10 @@ func TestRemoval_RealCaptures(t *testing.T) {
 				}
 			}
 			fmt.Fprintf(&text, "%s is %s: %s\n", removal.Node, removal.Verdict, strings.Join(kinds, ", "))
+			if !facts.KeepsProse(name) {
+				text.WriteString(removalFacts(answer))
+				continue
+			}
 			for _, undecided := range answer.Undecided {
 				fmt.Fprintf(&text, "  undecided %s: %s\n", undecided.Part, undecided.Reason)
 			}

@@ -1,0 +1,110 @@
+// Package facts renders what the program decided, without any sentence, for golden files that a
+// change of wording must not affect.
+package facts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
+)
+
+// withProse has one capture for each common kind of trouble.
+var withProse = []string{
+	"healthy-3node-1.7.12", "healthy-3node-1.6.2", "single-node-default-1.7.12-with-services", "zone-aware-1.7.12-4-impossible-replication",
+	"faults-1.8.1-1-n2-killed", "faults-1.8.1-4-n4-removed-too-early", "faults-1.8.1-9-n3-n5-dead", "faults-1.8.1-10-log-store-wiped",
+	"faults-1.8.1-16-trimmed-beyond-snapshot", "unknown-node-1.7.12-b-tail-segment", "upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1",
+	"crash-loop-1-up", "disk-full-1-n3-full", "etcd-down", "majority-gone", "renamed-node-1-renamed",
+	"clock-40s-ahead", "one-link-of-three-cut", "two-against-three-1-asked-n3", "large-packets-short-backlog",
+}
+
+// KeepsProse reports whether golden files hold the sentences about the named capture. For all other
+// captures they hold only facts, so that a change of wording has a diff that somebody can review.
+func KeepsProse(capture string) bool {
+	return slices.Contains(withProse, strings.ReplaceAll(capture, "/", "-"))
+}
+
+// A factSheet has one line for each decision about a capture.
+type factSheet struct{ strings.Builder }
+
+// OfResult returns one line for each decision in r: the verdict, the states, the steps and the findings.
+func OfResult(r *analyze.Result) string {
+	s := new(factSheet)
+	fmt.Fprintf(s, "verdict %s\n", r.Verdict.Label)
+	s.addStatus(&r.Health.Status)
+	s.addSteps("step ", r.Health.Steps)
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		fmt.Fprintf(s, "%s %s%s\n", f.Severity, f.Fingerprint, listed("caused by", f.CausedBy))
+		for _, line := range f.Affected.Lines() {
+			fmt.Fprintf(s, "  affects %s\n", line)
+		}
+		if len(f.CausedBy) == 0 {
+			s.addSteps("  step ", f.Steps)
+		}
+	}
+	return s.String()
+}
+
+func (s *factSheet) addStatus(st *health.Status) {
+	fmt.Fprintf(s, "service %s, basis %s, tolerates a failure %t\n", st.Service, st.Basis, st.FaultTolerance == health.ToleratesAnyNode)
+	fmt.Fprintf(s, "data %s%s%s\n", st.Data, ranges("snapshots missing", st.SnapshotCoverage.Missing),
+		ranges("snapshots unknown", st.SnapshotCoverage.Unknown))
+	for _, risk := range st.DataRisks {
+		fmt.Fprintf(s, "  partition %d %s, %s%s\n", risk.Partition, risk.Data, risk.Cause, listed("keep", risk.KeepDisks))
+	}
+	fmt.Fprintf(s, "metadata %s\nlogs %s\npartitions %s\n", st.Metadata.State, groupStates(st.Logs), groupStates(st.Partitions))
+	if nodes := listed("unresponsive", st.Unresponsive) + listed("possibly running", st.PossiblyRunning) +
+		listed("critical", st.CriticalNodes()); nodes != "" {
+		fmt.Fprintf(s, "nodes%s\n", nodes[1:])
+	}
+	for _, impaired := range st.Impaired {
+		fmt.Fprintf(s, "impaired %v %s\n", impaired.Node, impaired.Fault)
+	}
+}
+
+func (s *factSheet) addSteps(prefix string, steps []remediation.Step) {
+	for _, step := range steps {
+		fmt.Fprintln(s, prefix+ofStep(step))
+	}
+}
+
+// OfSteps returns the actions of steps with their arguments, on one line. "!" marks a warning.
+func OfSteps(steps []remediation.Step) string {
+	all := make([]string, len(steps))
+	for i, step := range steps {
+		if all[i] = ofStep(step); step.Warning.String() != "" {
+			all[i] += " !"
+		}
+	}
+	return strings.Join(all, "; ")
+}
+
+// ofStep returns the action of step with its arguments. A step that a rule defines itself has the
+// action "custom".
+func ofStep(step remediation.Step) string {
+	return string(cmp.Or(step.Action, "custom")) + listed("nodes", step.Args.Nodes) + listed("other nodes", step.Args.OtherNodes) +
+		ranges("logs", step.Args.Logs) + ranges("partitions", step.Args.Partitions) +
+		listed("keep running", step.KeepRunning) + ranges("interrupts", step.Interruption.Partitions)
+}
+
+func groupStates[ID ~uint32](g health.Group[ID]) string {
+	return fmt.Sprint(g.Total) + ranges("unavailable", g.Unavailable) + ranges("no redundancy", g.NoRedundancy) + ranges("unknown", g.Unknown)
+}
+
+// listed returns ", label a b c", or "" if there are no items.
+func listed[T any](label string, items []T) string {
+	if len(items) == 0 {
+		return ""
+	}
+	return ", " + label + " " + strings.Trim(fmt.Sprint(items), "[]")
+}
+
+func ranges[ID ~uint32](label string, ids []ID) string {
+	return listed(label, wording.FirstRanges(ids, len(ids)))
+}
