@@ -5,6 +5,7 @@ package cases_test
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -18,12 +19,15 @@ import (
 
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/archives"
 )
 
 // A testCase is an entry of a cases.yaml file: one run of the program, and what it must answer.
 type testCase struct {
 	// Run holds the arguments, separated by spaces. Paths are relative to the file.
 	Run string `yaml:"run"`
+	// Edit lists changes to a copy of the capture that the last argument names.
+	Edit []edit `yaml:"edit"`
 	// Exit lists the acceptable exit codes.
 	Exit []int `yaml:"exit"`
 	// JSON maps gjson paths in the JSON report to their values. nil means that there is no value.
@@ -32,6 +36,13 @@ type testCase struct {
 	// in them also matches a line break with its indentation.
 	Says  []string `yaml:"says"`
 	Never []string `yaml:"never"`
+}
+
+// An edit replaces each match of a regular expression in the files whose base name matches a glob.
+type edit struct {
+	Files   string `yaml:"files"`
+	Replace string `yaml:"replace"`
+	With    string `yaml:"with"`
 }
 
 // An answer is the result of one run. text has standard output and standard error.
@@ -59,6 +70,9 @@ func TestCases(t *testing.T) {
 					args[i] = dir.resolve(arg)
 				}
 				t.Run(c.Run, func(t *testing.T) {
+					if c.Edit != nil {
+						args[len(args)-1] = editedCopy(t, args[len(args)-1], c.Edit)
+					}
 					got := run(t, args, len(c.JSON) > 0)
 					if failures := c.failures(got); failures != nil {
 						t.Errorf("%s\n\n%s", strings.Join(failures, "\n"), got.text)
@@ -100,6 +114,40 @@ func (f folder) resolve(arg string) string {
 		return filepath.Join(f.path, arg)
 	}
 	return arg
+}
+
+// editedCopy returns a new directory with the files of capture, which is a directory or a .tar.gz
+// archive. Each edit must match something.
+func editedCopy(t *testing.T, capture string, edits []edit) string {
+	t.Helper()
+	dir, files := t.TempDir(), os.DirFS(capture)
+	if strings.HasSuffix(capture, ".tar.gz") {
+		var err error
+		if files, _, err = archives.NewFS(os.DirFS(filepath.Dir(capture)), new(archives.Cache)).OpenArchive(filepath.Base(capture)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range edits {
+		pattern, matched := regexp.MustCompile(e.Replace), false
+		err := filepath.WalkDir(dir, func(file string, _ fs.DirEntry, err error) error {
+			if selected, _ := filepath.Match(e.Files, filepath.Base(file)); err != nil || !selected {
+				return err
+			}
+			content, err := os.ReadFile(file)
+			if err != nil || !pattern.Match(content) {
+				return err
+			}
+			matched = true
+			return os.WriteFile(file, pattern.ReplaceAll(content, []byte(e.With)), 0o600)
+		})
+		if err != nil || !matched {
+			t.Fatalf("the edit %+v changes nothing: %v", e, err)
+		}
+	}
+	return dir
 }
 
 // run runs the program once, for both the text and the JSON report.

@@ -546,3 +546,50 @@
   exit: [1]
   says: ['read-only']
   never: ['(?i)too few log servers']
+
+# Edited: the second read of nodes_config failed. That matters only if a node has a newer version.
+- run: whatif --without N1 captures.tar.zst/scaled-down/4-removed
+  edit:
+    - {files: capture.json, replace: '^\{', with: '{"final_versions": {"nodes_config": null},'}
+  exit: [0]
+  says: ['N1 can be restarted safely']
+- run: whatif --without N1 captures.tar.zst/scaled-down/4-removed
+  edit:
+    - {files: capture.json, replace: '^\{', with: '{"final_versions": {"nodes_config": null},'}
+    - {files: sql-nodes.json, replace: '("nodes_configuration_version": ?)26', with: '${1}27'}
+  exit: [3]
+  says: ['the second request for nodes_config failed']
+
+# Edited: all leaders are catching up.
+- run: check captures.tar.zst/scaled-down/4-removed
+  edit:
+    - {files: sql-partition_state.json, replace: '("replay_status": ?)"active"', with: '$1"catching_up"'}
+    - {files: sql-partition_state.json, replace: '"last_record_applied_at"', with: '"unused"'}
+  exit: [3]
+  says: ['does not show whether partitions 0-3 are available']
+
+# Edited: the store has no epoch metadata for partition 0.
+- run: check captures.tar.zst/scaled-down/4-removed
+  edit:
+    - {files: pp_epoch_0.json, replace: '(?s)^.*$', with: 'null'}
+  exit: [1]
+  says: ['The epoch metadata of a partition is missing from the metadata store']
+
+# Edited: the query of loglet_workers timed out on a single node.
+- run: check captures.tar.zst/trimming/single-node/2-repository-1.7.12
+  edit:
+    - {files: sql-loglet_workers.json, replace: '(?s)^.*$', with: '[]'}
+    - {files: capture.json, replace: '(FROM loglet_workers"[^}]*"exit": ?)0', with: '${1}124'}
+  exit: [3]
+  says: ['Data safety is unknown']
+
+# Nothing depends on N4 any more. Edited: one of the replicas that replace it is still catching up.
+- run: removable N4 captures.tar.zst/scaled-down/3-trimmed
+  exit: [0]
+- run: removable N4 captures.tar.zst/scaled-down/3-trimmed
+  edit:
+    - {files: sql-partition_state.json, replace: '(?s)^(.*?"replay_status":)"active"', with: '$1"catching_up"'}
+  exit: [1]
+  json:
+    'nodes.0.blockers.#.kind': [replica-not-active]
+  never: ['nodes remove --nodes']
