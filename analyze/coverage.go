@@ -15,17 +15,17 @@ import (
 // A Coverage says what was read from loose files, and what the nodeset check lacks.
 type Coverage struct {
 	// Inputs lists the loose files with their contents. It is nil for other captures.
-	Inputs []snapshots.Input `json:"inputs,omitempty"`
+	Inputs []snapshots.Input
 	// Nodesets says which nodesets were checked without the documents in Missing. It is "" if
 	// Missing is empty.
-	Nodesets NodesetCoverage `json:"nodesets,omitempty"`
+	Nodesets NodesetCoverage
 	// Missing lists the documents to export next. It is empty for a capture that was taken by the
 	// script or copied from a store, because its gaps explain why a document is missing.
-	Missing []MissingExport `json:"missing,omitempty"`
+	Missing []MissingExport
 	// Unchecked is the result of WhyUnchecked.
-	Unchecked *Unchecked `json:"unchecked,omitempty"`
+	Unchecked *Unchecked
 	// NextCaptureFile is set if an input has the default name of a capture. See Result.CaptureFile.
-	NextCaptureFile string `json:"next_capture_file,omitempty"`
+	NextCaptureFile string
 }
 
 // Unchecked is the reason why the absence of findings in a capture proves nothing.
@@ -136,9 +136,9 @@ const (
 
 // A MissingExport is a document that the nodeset check needs.
 type MissingExport struct {
-	Kind documents.Kind `json:"kind"`
+	Kind documents.Kind
 	// File is a name under which the document can be saved without overwriting an input.
-	File string `json:"file"`
+	File string
 }
 
 // IsPartialExport reports whether the capture consists of exported documents or pasted output, and

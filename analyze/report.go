@@ -2,7 +2,7 @@
 // runs lint rules on the capture, and links their findings into problems by root cause. The engine
 // contains no checks: the caller passes them in, usually from package rules.
 //
-// The package also defines the JSON report (Report), which package format renders. Other
+// Package format prints a Result, and package report declares its JSON form. Other
 // subpackages simulate the cluster (sim) and implement the remaining commands.
 package analyze
 
@@ -24,30 +24,17 @@ import (
 
 // SchemaVersion is the version of the JSON report format. Adding a field keeps the version; any
 // other change increments it.
-const SchemaVersion = 3
-
-// A Report holds the results of one run on any number of captures. Its JSON form is deterministic:
-// it contains neither absolute paths nor the time of the run.
-type Report struct {
-	SchemaVersion int       `json:"schema_version"`
-	Tool          Tool      `json:"tool"`
-	Captures      []*Result `json:"captures"`
-	// Failures lists the captures that could not be checked.
-	Failures []CaptureFailure `json:"failures,omitempty"`
-	// ConfigNotices lists warnings about restate-lint's configuration files.
-	ConfigNotices []ConfigNotice `json:"config_notices,omitempty"`
-	Summary       Summary        `json:"summary"`
-}
+const SchemaVersion = 4
 
 // A CaptureFailure records a capture that could not be checked, because it was unreadable or
 // restate-lint crashed on it.
 type CaptureFailure struct {
-	Capture text.Untrusted `json:"capture"`
+	Capture text.Untrusted
 	// Path has the same meaning as Result.Path.
-	Path   string `json:"path,omitempty"`
-	Reason string `json:"reason"`
+	Path   string
+	Reason string
 	// Crashed is true if the failure is a bug in restate-lint.
-	Crashed bool `json:"crashed"`
+	Crashed bool
 }
 
 // SortFailures sorts failures in place by capture name and reason, and returns them.
@@ -67,50 +54,50 @@ type Tool struct {
 // A Summary counts findings by severity, and the rules that were undecided or crashed.
 type Summary struct {
 	// Error, Warning and Note count the unsuppressed findings of each severity.
-	Error      int `json:"error"`
-	Warning    int `json:"warning"`
-	Note       int `json:"note"`
-	Suppressed int `json:"suppressed"`
-	Undecided  int `json:"undecided"`
-	Crashed    int `json:"crashed"`
+	Error      int
+	Warning    int
+	Note       int
+	Suppressed int
+	Undecided  int
+	Crashed    int
 }
 
 // A Result holds the health status, rule outcomes and findings of one capture.
 type Result struct {
-	Name text.Untrusted `json:"name"`
+	Name text.Untrusted
 	// Path is the capture's path relative to the root of its repository, with forward slashes. It
 	// is empty if unknown.
-	Path string `json:"path,omitempty"`
+	Path string
 	// Archive is the path of the file that contains the whole capture, relative to the repository
 	// root if that is known. It is empty if the documents are separate files.
-	Archive string `json:"archive,omitempty"`
+	Archive string
 	// LocalPath is the capture's directory or archive relative to the working directory, with
-	// forward slashes, for output that an editor reads. It is empty if unknown, and is not in JSON.
-	LocalPath   string         `json:"-"`
-	ClusterName text.Untrusted `json:"cluster_name"`
+	// forward slashes, for output that an editor reads. It is empty if unknown.
+	LocalPath   string
+	ClusterName text.Untrusted
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
 	// unknown.
-	CapturedAt time.Time              `json:"captured_at,omitzero"`
-	Health     *remediation.Diagnosis `json:"health"`
+	CapturedAt time.Time
+	Health     *remediation.Diagnosis
 	// Verdict summarizes Health and Findings. The methods that change findings keep it up to date.
-	Verdict Verdict `json:"verdict"`
+	Verdict Verdict
 	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
-	Layout *Layout `json:"layout,omitempty"`
+	Layout *Layout
 	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and
 	// without server logs.
-	Timeline  *timeline.Timeline `json:"timeline,omitempty"`
-	Documents []Document         `json:"documents"`
-	Gaps      []Gap              `json:"gaps"`
+	Timeline  *timeline.Timeline
+	Documents []Document
+	Gaps      []Gap
 	// Coverage says what was read from loose files, and what the nodeset check lacks.
-	Coverage Coverage `json:"coverage,omitzero"`
+	Coverage Coverage
 	// Outcomes has one entry for every selected rule, sorted by rule id.
-	Outcomes []Outcome `json:"outcomes"`
+	Outcomes []Outcome
 	// Findings is sorted by descending severity, then by rule and subject.
-	Findings []lint.Finding `json:"findings"`
+	Findings []lint.Finding
 
 	// Inventory counts the nodes, logs and partitions of the capture.
-	Inventory Inventory           `json:"inventory"`
-	Snapshot  *snapshots.Snapshot `json:"-"`
+	Inventory Inventory
+	Snapshot  *snapshots.Snapshot
 }
 
 // A Document identifies one document of a capture and its source file.
@@ -118,15 +105,15 @@ type Document struct {
 	Kind   string         `json:"kind"` // the metadata key, such as "pp_epoch_0"
 	Source text.Untrusted `json:"source"`
 	// SHA256 is the hash of the source in hexadecimal. It is empty until HashSources is called.
-	SHA256  string `json:"sha256"`
+	SHA256  string `json:"sha256,omitempty"`
 	Bytes   int64  `json:"bytes"`
 	Version uint32 `json:"version"`
 }
 
 // A Gap is a document, or a part of one, that was not captured or could not be read.
 type Gap struct {
-	Kind   string         `json:"kind"`
-	Source text.Untrusted `json:"source"`
+	Kind   string         `json:"kind,omitempty"`
+	Source text.Untrusted `json:"source,omitempty"`
 	Reason string         `json:"reason"`
 	// Null is true if the metadata store was queried and has no such document.
 	Null bool `json:"null,omitempty"`
@@ -156,40 +143,40 @@ var OutcomeStates = []OutcomeState{Passed, Found, Undecided, NotApplicable, Supp
 
 // An Outcome is the result of running one rule on one capture.
 type Outcome struct {
-	Rule     string        `json:"rule"`
-	Severity lint.Severity `json:"severity"`
-	State    OutcomeState  `json:"state"`
+	Rule     string
+	Severity lint.Severity
+	State    OutcomeState
 	// Findings counts the rule's findings, including the suppressed ones.
-	Findings   int `json:"findings"`
-	Suppressed int `json:"suppressed,omitempty"`
+	Findings   int
+	Suppressed int
 	// Incomplete is true if the rule crashed or lacked a part of its input, so that the absence of a
 	// finding proves nothing. That is possible in every state.
-	Incomplete bool `json:"incomplete,omitempty"`
+	Incomplete bool
 	// Missing lists the documents that an undecided or crashed rule lacked.
-	Missing []documents.Kind `json:"missing"`
+	Missing []documents.Kind
 	// Crash is the panic message of a crashed rule.
-	Crash string `json:"crash,omitempty"`
+	Crash string
 }
 
 // An Inventory counts the nodes, logs and partitions of a capture. A count is -1 if its document
 // was not captured.
 type Inventory struct {
-	Nodes      int `json:"nodes"` // including removed nodes
-	Removed    int `json:"removed"`
-	Logs       int `json:"logs"`
-	Partitions int `json:"partitions"`
+	Nodes      int // including removed nodes
+	Removed    int
+	Logs       int
+	Partitions int
 	// distinct, in ascending order
-	Releases []cluster.Release `json:"releases,omitempty"`
+	Releases []cluster.Release
 	// a registered node does not report its release
-	ReleasesUnknown bool `json:"releases_unknown,omitempty"`
+	ReleasesUnknown bool
 	// NodeNames holds the names that a report shows beside the ids of registered nodes.
-	NodeNames []NodeName `json:"node_names,omitempty"`
+	NodeNames []NodeName
 }
 
 // A NodeName is the node-name of a node.
 type NodeName struct {
-	Node cluster.NodeID `json:"node"`
-	Name text.Untrusted `json:"name"`
+	Node cluster.NodeID
+	Name text.Untrusted
 }
 
 // Mentions returns a new editor that names each of the nodes once.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/format"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -71,7 +72,7 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 					result.Gaps[i].Source = ""
 				}
 			}
-			text, err := json.MarshalIndent(result, "", " ")
+			text, err := json.MarshalIndent(format.CaptureJSON(result), "", " ")
 			if err != nil {
 				t.Fatal(err)
 			}

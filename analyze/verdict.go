@@ -14,15 +14,15 @@ import (
 // status of the cluster with the unsuppressed findings, and contradicts neither.
 type Verdict struct {
 	// Label is a few words in upper case, such as "OUTAGE", "2 ERRORS" or "AVAILABLE, 1 WARNING".
-	Label string `json:"label"`
+	Label string
 	// Text is the whole verdict. It begins with Label.
-	Text string `json:"text"`
+	Text string
 	// Severity is that of the worst finding or of the status, whichever is higher. Findings that
 	// are notes do not count: lint.Note means that the status is unknown or that the check is
 	// incomplete. Severity is 0 only for an all-clear.
-	Severity lint.Severity `json:"severity,omitzero"`
+	Severity lint.Severity
 	// Conditions are the kinds of the conditions that Text states, in that order.
-	Conditions []health.Kind `json:"conditions,omitempty"`
+	Conditions []health.Kind
 }
 
 // Explanation returns the part of Text after Label, beginning with its punctuation.

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 )
@@ -342,13 +343,23 @@ func (s VerdictCounts) String() string {
 // WriteJSON writes the JSON output of "golden check" to w: the verdicts, the names of orphaned
 // goldens, the remarks about configuration files, and the counts by state.
 func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.ConfigNotice) error {
+	type capture struct {
+		*Verdict
+		Findings []report.Change `json:"findings,omitzero"`
+	}
+	captures := make([]capture, len(verdicts))
+	for i, v := range verdicts {
+		if captures[i].Verdict = v; v.Difference != nil {
+			captures[i].Findings = format.ChangesJSON(v.Findings)
+		}
+	}
 	return format.EncodeJSON(w, struct {
 		SchemaVersion int                    `json:"schema_version"`
-		Captures      []*Verdict             `json:"captures"`
+		Captures      []capture              `json:"captures"`
 		Orphaned      []string               `json:"orphaned"`
 		Remarks       []analyze.ConfigNotice `json:"config_notices,omitempty"`
 		Summary       VerdictCounts          `json:"summary"`
-	}{analyze.SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, CountVerdicts(verdicts)})
+	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, CountVerdicts(verdicts)})
 }
 
 // CompareRedacted applies the store's redactions r to current and calls CompareWithBaseline.

@@ -29,11 +29,11 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"trailing text", good + "{}", golden.ErrMalformed, "after top-level value"},
 		{"a list", "[]", golden.ErrMalformed, "it is of the type array"},
 		{"a capture", `{"version": 3, "logs": []}`, golden.ErrMalformed, "it has no schema_version"},
-		{"a report without captures", `{"schema_version": 3, "captures": []}`, nil, "it covers 0 captures"},
-		{"a null capture", `{"schema_version": 3, "captures": [null]}`, golden.ErrMalformed, "it has no facts"},
+		{"a report without captures", `{"schema_version": 4, "captures": []}`, nil, "it covers 0 captures"},
+		{"a null capture", `{"schema_version": 4, "captures": [null]}`, golden.ErrMalformed, "it has no facts"},
 		{"an older schema", `{"schema_version": 1, "captures": {}}`, nil, "Delete the file"},
 		{"a malformed rule id", with(`finds@log/2`, `A B@log/2`), golden.ErrMalformed, "is not the fingerprint"},
-		{"a newer schema", with(`"schema_version": 3`, `"schema_version": 4, "more": true`), nil, "schema_version 4 is not supported"},
+		{"a newer schema", with(`"schema_version": 4`, `"schema_version": 5, "more": true`), nil, "schema_version 5 is not supported"},
 		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict,
 			"line 6: contains merge conflict markers"},
 		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict,
@@ -96,7 +96,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(withAffected(`["log 3 error: 0-4 7", "log 3 note suppressed: 2-9"]`))
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
-	f.Add([]byte(`{"schema_version":3,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
+	f.Add([]byte(`{"schema_version":4,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
 	f.Add([]byte("<<<<<<< HEAD\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		g, err := golden.Decode(text)

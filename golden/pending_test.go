@@ -11,7 +11,7 @@ import (
 )
 
 func TestCompareWithBaseline_OffersToReplaceOnlyConflictedGoldens(t *testing.T) {
-	for text, want := range map[string]bool{"<<<<<<< HEAD\n": true, `{"schema_version": 3, "capture": "dump"}`: false, "[]": false} {
+	for text, want := range map[string]bool{"<<<<<<< HEAD\n": true, `{"schema_version": 4, "capture": "dump"}`: false, "[]": false} {
 		store := golden.Store{Dir: t.TempDir()}
 		if err := os.WriteFile(store.Path("dump"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

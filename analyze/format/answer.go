@@ -7,8 +7,6 @@ import "strings"
 type Answer struct {
 	// jsonValues are written by the JSON format, one document for each value.
 	jsonValues []any
-	// completeJSON computes the parts of jsonValues that no other format shows. It may be nil.
-	completeJSON func()
 	// buildPage adds the content for the human-readable formats to an empty page.
 	buildPage func(*page)
 	// skipComment is set if the answer does not merit a pull request comment. The Markdown format
@@ -20,6 +18,12 @@ type Answer struct {
 // receives a sanitized copy of value.
 func newAnswer[T any](value *T, show func(*page, *T)) Answer {
 	return Answer{jsonValues: []any{value}, buildPage: func(p *page) { show(p, sanitizedCopy(value)) }}
+}
+
+// withJSON returns the answer with value as its JSON form.
+func (a Answer) withJSON(value any) Answer {
+	a.jsonValues = []any{value}
+	return a
 }
 
 func (a Answer) toPage(t TextOptions) *page {

@@ -33,22 +33,21 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if err != nil {
 			return err
 		}
-		return format.EncodeJSON(w, a)
+		return writeAnswerJSON(w, format.WhatIf(a))
 	}},
 	{"survey", "survey.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
 		a, err := whatif.NewFailureSurvey("1.2.3", s, rules.All(), nil)
 		if err != nil {
 			return err
 		}
-		a.FillSteps()
-		return format.EncodeJSON(w, a)
+		return writeAnswerJSON(w, format.Survey(a))
 	}},
 	{"replication", "replication.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
 		a, err := whatif.NewReplicationReport("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
 		if err != nil {
 			return err
 		}
-		return format.EncodeJSON(w, a)
+		return writeAnswerJSON(w, format.Replication(a))
 	}},
 	{"diff", "diff.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
 		before, err := load.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/0-before")
@@ -58,14 +57,14 @@ var jsonAnswerCases = []jsonAnswerCase{
 		check := func(s *snapshots.Snapshot) *analyze.Result {
 			return analyze.Check(s, rules.All(), analyze.Options{})
 		}
-		return format.EncodeJSON(w, statediff.NewDiff("1.2.3", check(before), check(s)))
+		return writeAnswerJSON(w, format.Diff(statediff.NewDiff("1.2.3", check(before), check(s))))
 	}},
 	{"removable", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
 		a, err := whatif.NewRemovalReport("1.2.3", s, nil)
 		if err != nil {
 			return err
 		}
-		return format.EncodeJSON(w, a)
+		return writeAnswerJSON(w, format.Removable(a, true))
 	}},
 	{"removable nodes", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
 		words := []string{"N1"}
@@ -76,7 +75,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if err != nil {
 			return err
 		}
-		return format.EncodeJSON(w, a)
+		return writeAnswerJSON(w, format.Removable(a, false))
 	}},
 }
 

@@ -14,7 +14,7 @@ import (
 
 // Diff formats the changes to a cluster between two captures.
 func Diff(d *statediff.Diff) Answer {
-	a := newAnswer(d, (*page).addDiff)
+	a := newAnswer(d, (*page).addDiff).withJSON(diffJSON(d))
 	a.skipComment = !d.HasChanges() && d.Unchecked == nil
 	return a
 }

@@ -26,6 +26,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -37,7 +38,7 @@ import (
 // comprehensiveReport returns a report on one real and one synthetic capture. It has findings of
 // every severity, suppressed findings, findings with a common cause, a finding without a position,
 // rules in every state, gaps and failures.
-func comprehensiveReport(t testing.TB) *analyze.Report {
+func comprehensiveReport(t testing.TB) *checkRun {
 	t.Helper()
 	s, err := load.Open(filepath.FromSlash(capturesDir + "removed-node-1.7.12/4-tombstone"))
 	if err != nil {
@@ -171,7 +172,7 @@ var hostileTexts = []string{
 }
 
 // hostileReport returns a report with content in every field that can hold text from a capture.
-func hostileReport(t testing.TB, content string) *analyze.Report {
+func hostileReport(t testing.TB, content string) *checkRun {
 	r := smallResult(t)
 	named := cmp.Or(content, "x")
 	r.Name, r.ClusterName = text.Untrusted(named), text.Untrusted(content)
@@ -237,7 +238,7 @@ func FuzzFormats(f *testing.F) {
 	})
 }
 
-func checkFormat(t *testing.T, f format.Format, report *analyze.Report) {
+func checkFormat(t *testing.T, f format.Format, report *checkRun) {
 	t.Helper()
 	var out bytes.Buffer
 	if err := printAll(f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
@@ -248,14 +249,14 @@ func checkFormat(t *testing.T, f format.Format, report *analyze.Report) {
 
 // assertWellFormed checks that out is valid in the named format and contains no injected markup,
 // commands or control characters.
-func assertWellFormed(t *testing.T, name string, out []byte, report *analyze.Report) {
+func assertWellFormed(t *testing.T, name string, out []byte, report *checkRun) {
 	t.Helper()
 	assertTerminalSafe(t, out)
 	if name != "github" {
 		assertNoWorkflowCommand(t, out)
 	}
-	checks := map[string]func(*testing.T, []byte, *analyze.Report){
-		"text": func(*testing.T, []byte, *analyze.Report) {}, "json": assertWellFormedJSON,
+	checks := map[string]func(*testing.T, []byte, *checkRun){
+		"text": func(*testing.T, []byte, *checkRun) {}, "json": assertWellFormedJSON,
 		"ndjson": assertWellFormedNDJSON, "sarif": assertWellFormedSARIF, "junit": assertWellFormedJUnit,
 		"github": assertWellFormedGitHub, "gitlab": assertWellFormedGitLab, "markdown": assertWellFormedMarkdown,
 		"html": assertWellFormedHTML, "line": assertWellFormedLines, "prometheus": assertWellFormedPrometheus,
@@ -269,7 +270,7 @@ func assertWellFormed(t *testing.T, name string, out []byte, report *analyze.Rep
 var gaugeLinePattern = regexp.MustCompile(
 	`^(# (HELP|TYPE) restate_lint_\w+ .+|restate_lint_\w+(\{(\w+="([^"\\]|\\["\\n])+",?)+\})? \d+)\n$`)
 
-func assertWellFormedPrometheus(t *testing.T, out []byte, _ *analyze.Report) {
+func assertWellFormedPrometheus(t *testing.T, out []byte, _ *checkRun) {
 	for line := range strings.Lines(string(out)) {
 		if !gaugeLinePattern.MatchString(line) {
 			t.Errorf("not the line of a gauge: %q", line)
@@ -279,7 +280,7 @@ func assertWellFormedPrometheus(t *testing.T, out []byte, _ *analyze.Report) {
 
 var findingLinePattern = regexp.MustCompile(`^.*: (error|warning|note): .* \[[^ ]+\]\n$`)
 
-func assertWellFormedLines(t *testing.T, out []byte, _ *analyze.Report) {
+func assertWellFormedLines(t *testing.T, out []byte, _ *checkRun) {
 	for line := range strings.Lines(string(out)) {
 		if !findingLinePattern.MatchString(line) {
 			t.Errorf("not the line of a finding: %q", line)
@@ -299,15 +300,15 @@ func assertNoWorkflowCommand(t *testing.T, out []byte) {
 	}
 }
 
-func assertWellFormedJSON(t *testing.T, out []byte, _ *analyze.Report) {
-	var read analyze.Report
+func assertWellFormedJSON(t *testing.T, out []byte, _ *checkRun) {
+	var read report.Report
 	if err := json.Unmarshal(out, &read); err != nil {
 		t.Error(err)
 	}
 }
 
 // assertWellFormedNDJSON checks that every row has all columns and that every finding has a row.
-func assertWellFormedNDJSON(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedNDJSON(t *testing.T, out []byte, report *checkRun) {
 	findings := 0
 	for line := range bytes.Lines(out) {
 		decoder := json.NewDecoder(bytes.NewReader(line))
@@ -351,7 +352,7 @@ func assertDecodedTextSafe(t *testing.T, value any) {
 // Compiled schemas, cached across tests.
 var compiledSARIF, compiledGitLab *jsonschema.Schema
 
-func assertWellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedSARIF(t *testing.T, out []byte, report *checkRun) {
 	if compiledSARIF == nil {
 		compiledSARIF = sarifSchema(t)
 	}
@@ -413,7 +414,7 @@ func assertWellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 	}
 }
 
-func assertWellFormedJUnit(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedJUnit(t *testing.T, out []byte, report *checkRun) {
 	tests, want := 0, len(report.Failures)
 	for _, r := range report.Captures {
 		want += 1 + len(r.Outcomes) // one extra test case for the cluster status
@@ -474,7 +475,7 @@ func assertWellFormedJUnit(t *testing.T, out []byte, report *analyze.Report) {
 	}
 }
 
-func assertWellFormedGitHub(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedGitHub(t *testing.T, out []byte, report *checkRun) {
 	annotations := 0
 	for line := range strings.Lines(string(out)) {
 		line = strings.TrimSuffix(line, "\n")
@@ -526,7 +527,7 @@ const gitlabSchema = `{
 	}
 }`
 
-func assertWellFormedGitLab(t *testing.T, out []byte, _ *analyze.Report) {
+func assertWellFormedGitLab(t *testing.T, out []byte, _ *checkRun) {
 	if compiledGitLab == nil {
 		compiledGitLab = compileStrictSchema(t, []byte(gitlabSchema))
 	}
@@ -556,7 +557,7 @@ var emphasizedLabelPattern = regexp.MustCompile(`^(error|warning|note|Warning:|E
 // markdownParser parses GitHub Flavored Markdown.
 var markdownParser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
 
-func assertWellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedMarkdown(t *testing.T, out []byte, report *checkRun) {
 	page := markdownParser.Parse(mdtext.NewReader(out))
 	headings := 0
 	err := ast.Walk(page, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
@@ -646,7 +647,7 @@ func enclosingBlockText(out []byte, node ast.Node) string {
 }
 
 // printAll passes every result of report to p and ends the report. It returns the first error.
-func printAll(p format.Printer, report *analyze.Report) error {
+func printAll(p format.Printer, report *checkRun) error {
 	total := format.Tally{Remarks: report.ConfigNotices, Failures: report.Failures}
 	for _, r := range report.Captures {
 		total.Add(r)
@@ -658,7 +659,7 @@ func printAll(p format.Printer, report *analyze.Report) error {
 }
 
 // renderReport returns report in format f, as the command line would print it.
-func renderReport(t testing.TB, f format.Format, report *analyze.Report) []byte {
+func renderReport(t testing.TB, f format.Format, report *checkRun) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	if err := printAll(f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
@@ -668,15 +669,33 @@ func renderReport(t testing.TB, f format.Format, report *analyze.Report) []byte 
 }
 
 // newReport returns a report with the results sorted by name, and their summary.
-func newReport(version string, results ...*analyze.Result) *analyze.Report {
-	report := &analyze.Report{
-		SchemaVersion: analyze.SchemaVersion,
-		Tool:          analyze.Tool{Name: "restate-lint", Version: version},
-		Captures:      append([]*analyze.Result{}, results...),
+func newReport(version string, results ...*analyze.Result) *checkRun {
+	report := &checkRun{
+		Tool:     analyze.Tool{Name: "restate-lint", Version: version},
+		Captures: append([]*analyze.Result{}, results...),
 	}
 	slices.SortStableFunc(report.Captures, func(a, b *analyze.Result) int { return cmp.Compare(a.Name, b.Name) })
 	for _, result := range results {
 		report.Summary.Add(result)
 	}
 	return report
+}
+
+// A checkRun holds what one run of check passes to a printer.
+type checkRun struct {
+	Tool          analyze.Tool
+	Captures      []*analyze.Result
+	Failures      []analyze.CaptureFailure
+	ConfigNotices []analyze.ConfigNotice
+	Summary       analyze.Summary
+}
+
+var jsonFormat = format.Formats()[slices.IndexFunc(format.Formats(), func(f format.Format) bool { return f.Name == "json" })]
+
+func writeJSON(w io.Writer, run *checkRun) error {
+	return printAll(jsonFormat.NewPrinter(w, format.Options{Tool: run.Tool}), run)
+}
+
+func writeAnswerJSON(w io.Writer, a format.Answer) error {
+	return jsonFormat.WriteAnswer(w, format.Options{}, a)
 }

@@ -26,10 +26,11 @@ import (
 )
 
 var htmlFormat = Format{
-	Name:            "html",
-	Usage:           "a self-contained page with an interactive map of the cluster",
-	needsFullResult: true,
-	escapesItself:   true,
+	Name:          "html",
+	Usage:         "a self-contained page with an interactive map of the cluster",
+	needsHashes:   true,
+	needsLayout:   true,
+	escapesItself: true,
 	makePrinter: func(w io.Writer, options Options) Printer {
 		p := &htmlPrinter{w: w, rules: options.Rules, htmlDocument: htmlDocument{Tool: options.Tool}}
 		return Printer{p.printResult, p.finish}

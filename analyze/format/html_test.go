@@ -9,14 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 )
 
-func renderHTML(t testing.TB, report *analyze.Report) []byte {
+func renderHTML(t testing.TB, report *checkRun) []byte {
 	t.Helper()
 	formats := format.Formats()
 	return renderReport(t, formats[len(formats)-1], report)
@@ -33,7 +32,7 @@ var (
 
 // assertWellFormedHTML checks that every tag has a form that the template produces, so that no
 // captured text became markup.
-func assertWellFormedHTML(t *testing.T, out []byte, _ *analyze.Report) {
+func assertWellFormedHTML(t *testing.T, out []byte, _ *checkRun) {
 	for _, found := range tagPattern.FindAllString(unreviewedContentPattern.ReplaceAllString(string(out), "$1$2"), -1) {
 		if !allowedTagPattern.MatchString(found) || strings.HasPrefix(found, "<img") {
 			t.Errorf("a tag %q", found)

@@ -8,18 +8,16 @@ import (
 	"io"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/report"
 )
 
 var jsonFormat = Format{
-	Name:            "json",
-	Usage:           "the whole report, for machines",
-	needsFullResult: true,
-	escapesItself:   true,
-	makePrinter:     newJSONPrinter,
+	Name:          "json",
+	Usage:         "the whole report, for machines",
+	needsHashes:   true,
+	escapesItself: true,
+	makePrinter:   newJSONPrinter,
 	WriteAnswer: func(w io.Writer, _ Options, a Answer) (err error) {
-		if a.completeJSON != nil {
-			a.completeJSON()
-		}
 		for _, value := range a.jsonValues {
 			err = errors.Join(err, EncodeJSON(w, value))
 		}
@@ -27,22 +25,23 @@ var jsonFormat = Format{
 	},
 }
 
-// newJSONPrinter returns a Printer that writes an analyze.Report. It encodes each result at once,
+// newJSONPrinter returns a Printer that writes a report.Report. It encodes each result at once,
 // in its final indentation, and keeps only the bytes, so the snapshot can be freed.
 func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 	const listIndent, resultIndent = "  ", "    "
 	var results [][]byte
 	p.Result = func(r *analyze.Result) error {
-		text, err := MarshalJSON(r, resultIndent, "  ")
+		text, err := MarshalJSON(CaptureJSON(r), resultIndent, "  ")
 		if err == nil {
 			results = append(results, text)
 		}
 		return err
 	}
 	p.End = func(total *Tally) error {
-		frame, err := MarshalJSON(analyze.Report{
-			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []*analyze.Result{},
-			Failures: total.Failures, ConfigNotices: total.Remarks, Summary: total.Summary,
+		frame, err := MarshalJSON(report.Report{
+			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []report.Capture{},
+			Failures:      convertAll(total.Failures, func(f analyze.CaptureFailure) report.Failure { return report.Failure(f) }),
+			ConfigNotices: total.Remarks, Summary: report.Summary(total.Summary),
 		}, "", "  ")
 		if err != nil {
 			return err

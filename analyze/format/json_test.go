@@ -7,7 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -119,7 +120,7 @@ func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	}
 }
 
-func checkedReport(t *testing.T, s *snapshots.Snapshot) *analyze.Report {
+func checkedReport(t *testing.T, s *snapshots.Snapshot) *checkRun {
 	t.Helper()
 	r := invariant.Check(t, s, rules.All(), analyze.Options{})
 	if err := r.ResolvePositions(); err != nil {
@@ -135,27 +136,28 @@ func TestJSON_MatchesSchemaForEveryCapture(t *testing.T) {
 	schema := loadSchema(t, "schema.json")
 	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
 		var first, second bytes.Buffer
-		if err := format.EncodeJSON(&first, checkedReport(t, s)); err != nil {
+		if err := writeJSON(&first, checkedReport(t, s)); err != nil {
 			t.Fatal(err)
 		}
 		assertValidJSON(t, schema, first.Bytes())
-		if err := format.EncodeJSON(&second, checkedReport(t, s)); err != nil {
+		if err := writeJSON(&second, checkedReport(t, s)); err != nil {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(first.Bytes(), second.Bytes()) {
 			t.Error("the same capture gives another report the second time")
 		}
-		if strings.Contains(first.String(), ": null") || !strings.HasSuffix(first.String(), "\n}\n") {
-			t.Errorf("a list is null, or the last line does not end:\n%s", first.Bytes())
+		if strings.Contains(first.String(), ": null") || strings.Contains(first.String(), `": ""`) ||
+			!strings.HasSuffix(first.String(), "\n}\n") {
+			t.Errorf("a list is null, a string is empty, or the last line does not end:\n%s", first.Bytes())
 		}
 	})
 }
 
 func TestJSON_EmptyReportMatchesSchema(t *testing.T) {
 	schema := loadSchema(t, "schema.json")
-	for _, r := range []*analyze.Report{newReport("1"), newReport("1", smallResult(t))} {
+	for _, r := range []*checkRun{newReport("1"), newReport("1", smallResult(t))} {
 		var out bytes.Buffer
-		if err := format.EncodeJSON(&out, r); err != nil {
+		if err := writeJSON(&out, r); err != nil {
 			t.Fatal(err)
 		}
 		assertValidJSON(t, schema, out.Bytes())
@@ -176,13 +178,13 @@ func TestJSON_EveryRuleOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if err := format.EncodeJSON(&out, newReport("1.2.3", r)); err != nil {
+	if err := writeJSON(&out, newReport("1.2.3", r)); err != nil {
 		t.Fatal(err)
 	}
 	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
 	r.Outcomes = r.Outcomes[:1]
 	out.Reset()
-	if err := format.EncodeJSON(&out, newReport("1.2.3", r)); err != nil {
+	if err := writeJSON(&out, newReport("1.2.3", r)); err != nil {
 		t.Fatal(err)
 	}
 	assertGolden(t, "report.json", out.Bytes())
@@ -191,7 +193,7 @@ func TestJSON_EveryRuleOutcome(t *testing.T) {
 func TestJSON_ComprehensiveReportMatchesSchema(t *testing.T) {
 	report := comprehensiveReport(t)
 	var out bytes.Buffer
-	if err := format.EncodeJSON(&out, report); err != nil {
+	if err := writeJSON(&out, report); err != nil {
 		t.Fatal(err)
 	}
 	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
@@ -202,14 +204,14 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 	r := smallResult(t)
 	r.Name = "<a&b> ä 大 \x1b[2J \u202e \u009b \U000e0041 \u2028 \x7f \n"
 	var out bytes.Buffer
-	if err := format.EncodeJSON(&out, newReport("1", r)); err != nil {
+	if err := writeJSON(&out, newReport("1", r)); err != nil {
 		t.Fatal(err)
 	}
 	assertTerminalSafe(t, out.Bytes())
 	if !strings.Contains(out.String(), "<a&b> ä 大 ") {
 		t.Errorf("escaped without need:\n%s", out.Bytes())
 	}
-	var read analyze.Report
+	var read report.Report
 	if err := json.Unmarshal(out.Bytes(), &read); err != nil {
 		t.Fatal(err)
 	}
@@ -218,25 +220,31 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 	}
 }
 
-func TestJSON_RoundTrips(t *testing.T) {
-	s, err := load.Open(filepath.FromSlash(capturesDir + "unknown-node-1.7.12/b-tail-segment"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out, again bytes.Buffer
-	if err := format.EncodeJSON(&out, checkedReport(t, s)); err != nil {
-		t.Fatal(err)
-	}
-	var read analyze.Report
-	if err := json.Unmarshal(out.Bytes(), &read); err != nil {
-		t.Fatal(err)
-	}
-	if err := format.EncodeJSON(&again, &read); err != nil {
-		t.Fatal(err)
-	}
-	if !reflect.DeepEqual(out.Bytes(), again.Bytes()) {
-		t.Errorf("got\n%s", again.Bytes())
-	}
+func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
+	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+		r := analyze.Check(s, rules.All(), analyze.Options{})
+		c, seen := format.CaptureJSON(r), make(map[string]bool)
+		for i, step := range c.Plan {
+			content := fmt.Sprint(step.Stage, step.Do, step.Command, step.Warning, step.Args)
+			if step.ID != i+1 || step.Stage == report.Separate && seen[content] {
+				t.Errorf("step %d is repeated or has another id: %+v", i+1, step)
+			}
+			seen[content] = true
+		}
+		for i, f := range r.Findings {
+			for k, want := range f.Steps {
+				if got := c.Plan[c.Findings[i].Steps[k]-1]; got.Do != want.Do.String() || got.Command != want.Command.String() {
+					t.Errorf("%s refers to %+v, want %+v", f.Fingerprint, got, want.Text())
+				}
+			}
+		}
+		for _, o := range r.Outcomes {
+			isListed := slices.ContainsFunc(c.Unchecked, func(u report.UncheckedRule) bool { return u.Rule == o.Rule })
+			if o.State == analyze.Passed && isListed || o.State == analyze.Undecided && !isListed {
+				t.Errorf("%s is %s, and listed as unchecked: %t", o.Rule, o.State, isListed)
+			}
+		}
+	})
 }
 
 func TestSchemas_AreValidJSONSchema(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func renderAs(t *testing.T, name string, report *analyze.Report) string {
+func renderAs(t *testing.T, name string, report *checkRun) string {
 	t.Helper()
 	i := slices.IndexFunc(format.Formats(), func(f format.Format) bool { return f.Name == name })
 	return string(renderReport(t, format.Formats()[i], report))
@@ -32,7 +32,7 @@ func TestSARIF_OnlyUnreadableInputFailsExecution(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		r := invariant.Check(t, must(load.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
 		r.Gaps = []analyze.Gap{{Kind: "nodes", Source: "a.json", Reason: "truncated", Damaged: damaged}}
-		got := gjson.Get(renderAs(t, "sarif", &analyze.Report{Captures: []*analyze.Result{r}}), "runs.0.invocations.0.executionSuccessful")
+		got := gjson.Get(renderAs(t, "sarif", &checkRun{Captures: []*analyze.Result{r}}), "runs.0.invocations.0.executionSuccessful")
 		if !got.Exists() || got.Bool() == damaged {
 			t.Errorf("an outage, damaged input %t: executionSuccessful is %s", damaged, got)
 		}
@@ -70,7 +70,7 @@ func TestPrometheus_CaptureIsIncompleteIfRuleCrashed(t *testing.T) {
 		if crashed {
 			r.Outcomes, want = []analyze.Outcome{{Rule: "a", State: analyze.Crashed}}, "0"
 		}
-		got := renderAs(t, "prometheus", &analyze.Report{Captures: []*analyze.Result{r}})
+		got := renderAs(t, "prometheus", &checkRun{Captures: []*analyze.Result{r}})
 		if !regexp.MustCompile(`(?m)^\w+_complete\{.*\} ` + want + `$`).MatchString(got) {
 			t.Errorf("crashed %t:\n%s", crashed, got)
 		}
@@ -96,7 +96,7 @@ func TestText_UnknownReasonNamesOnlyItsOwnParts(t *testing.T) {
 // A configuration file that came with a capture can hide findings, so the report itself says so.
 func TestText_ShowsOnlyNoticeOfBundledConfiguration(t *testing.T) {
 	for _, kind := range []analyze.ConfigNoticeKind{analyze.BundledWithCapture, analyze.UnusedEntry} {
-		got := renderAs(t, "text", &analyze.Report{
+		got := renderAs(t, "text", &checkRun{
 			Captures: []*analyze.Result{smallResult(t)}, ConfigNotices: []analyze.ConfigNotice{{Kind: kind, Message: "the notice"}},
 		})
 		if strings.Contains(got, "the notice") != (kind == analyze.BundledWithCapture) {

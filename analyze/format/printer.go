@@ -34,9 +34,9 @@ type Format struct {
 	Name string
 	// Usage is a short description of the format for help output.
 	Usage string
-	// needsFullResult is set if the format includes document hashes and the cluster layout, which
-	// Prepare then computes.
-	needsFullResult bool
+	// needsHashes and needsLayout are set if the format includes document hashes or the cluster
+	// layout, which Prepare then computes.
+	needsHashes, needsLayout bool
 	// escapesItself is set if the format receives captured strings unchanged and escapes them
 	// itself. Other formats receive sanitized results, which they must not modify.
 	escapesItself bool

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -35,21 +36,19 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 	failing := newReport("1.2.3", all[0])
 	failing.Failures = []analyze.CaptureFailure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
 	schema := loadSchema(t, "schema.json")
-	for _, report := range []*analyze.Report{
+	for _, run := range []*checkRun{
 		newReport("1.2.3"), newReport("1.2.3", smallResult(t)), newReport("1.2.3", all...), failing,
 	} {
 		var want, got bytes.Buffer
 		encoder := json.NewEncoder(&want)
 		encoder.SetEscapeHTML(false)
 		encoder.SetIndent("", "  ")
-		if err := encoder.Encode(report); err != nil {
-			t.Fatal(err)
-		}
-		if err := format.EncodeJSON(&got, report); err != nil {
+		var read report.Report
+		if err := errors.Join(writeJSON(&got, run), json.Unmarshal(got.Bytes(), &read), encoder.Encode(&read)); err != nil {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got.Bytes(), want.Bytes()) {
-			t.Errorf("%d captures: got\n%.3000s", len(report.Captures), got.Bytes())
+			t.Errorf("%d captures: got\n%.3000s", len(run.Captures), got.Bytes())
 		}
 		assertValidJSON(t, schema, got.Bytes())
 	}

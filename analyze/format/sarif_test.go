@@ -8,7 +8,6 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
@@ -41,7 +40,7 @@ func sarifSchema(t testing.TB) *jsonschema.Schema {
 
 func TestSARIF_MatchesOfficialSchemaForEveryCapture(t *testing.T) {
 	schema := sarifSchema(t)
-	check := func(t *testing.T, report *analyze.Report, described []*lint.Rule) {
+	check := func(t *testing.T, report *checkRun, described []*lint.Rule) {
 		var out bytes.Buffer
 		formats := format.Formats()
 		sarif := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "sarif" })]

@@ -69,7 +69,7 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 			if err := result.ResolvePositions(); err != nil {
 				t.Fatal(err)
 			}
-			if err := format.EncodeJSON(&out, report); err != nil {
+			if err := writeJSON(&out, report); err != nil {
 				t.Fatal(err)
 			}
 			for line := range strings.Lines(out.String()) {

@@ -11,7 +11,9 @@ import (
 
 // Upgrade formats an upgrade report: the verdict, what prevents a "go", the steps, and the
 // warnings. Call r.Locate first, so that positions have line numbers.
-func Upgrade(r *upgrade.Report) Answer { return newAnswer(r, (*page).addUpgrade) }
+func Upgrade(r *upgrade.Report) Answer {
+	return newAnswer(r, (*page).addUpgrade).withJSON(upgradeJSON(r))
+}
 
 func (p *page) addUpgrade(r *upgrade.Report) {
 	p.addHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "(name unknown)")).IsHeadline = true

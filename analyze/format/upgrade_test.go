@@ -31,7 +31,7 @@ func TestUpgrade_MatchesSchema(t *testing.T) {
 				t.Fatal(err)
 			}
 			var text bytes.Buffer
-			if err := format.EncodeJSON(&text, report); err != nil {
+			if err := writeAnswerJSON(&text, format.Upgrade(report)); err != nil {
 				t.Fatal(err)
 			}
 			assertValidJSON(t, schema, text.Bytes())

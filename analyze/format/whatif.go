@@ -34,7 +34,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 		p.addUnreadableSegments(r)
 		p.addRebuildOutlook(r.Bootstraps, r.Before)
 		p.addGaps(r.Gaps)
-	})
+	}).withJSON(whatIfJSON(r))
 }
 
 // addRestartAdvice puts the decision into words. It adds nothing if the cluster already has an
@@ -144,7 +144,7 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagn
 
 // Survey formats which node, zone and region failures a cluster survives.
 func Survey(v *whatif.FailureSurvey) Answer {
-	answer := newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
+	return newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
 		p.addGateHeader(&v.Header)
 		p.addBlankLine()
 		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
@@ -195,9 +195,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 					wording.IDRanges(c.Partitions.Unavailable)}
 			}, showAllHint)
 		p.addGaps(v.Gaps)
-	})
-	answer.completeJSON = v.FillSteps
-	return answer
+	}).withJSON(surveyJSON(v))
 }
 
 // Replication formats whether the cluster's nodes can satisfy a replication property.

@@ -19,7 +19,7 @@ type LostEvidence struct {
 	Request string `json:"request"`
 	// Error is the beginning of the error output. It is empty if rows are missing without a
 	// warning.
-	Error string `json:"error"`
+	Error string `json:"error,omitempty"`
 	// MissingNodes are the running nodes whose rows the result lacks. It is empty if the whole
 	// request failed.
 	MissingNodes []cluster.NodeID `json:"missing_nodes,omitempty"`

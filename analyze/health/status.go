@@ -23,68 +23,68 @@ import (
 // A Status describes the availability and data safety of a cluster. Its lists of ids are in
 // ascending order.
 type Status struct {
-	Service Service `json:"service"`
-	Data    Data    `json:"data"`
-	Basis   Basis   `json:"basis"`
+	Service Service
+	Data    Data
+	Basis   Basis
 	// Observer is the node through which the outage was observed. It is 0 unless Basis is
 	// SingleObserver.
-	Observer cluster.NodeID `json:"observer,omitzero"`
+	Observer cluster.NodeID
 	// FaultTolerance says whether the cluster survives the failure of one more node.
-	FaultTolerance FaultTolerance `json:"fault_tolerance"`
+	FaultTolerance FaultTolerance
 	// Inconclusive is true if the capture tried to determine the availability of the cluster and
 	// could not, or if lost evidence leaves the safety of its data unknown. Input that was never
 	// requested, or that the release cannot provide, does not make a status inconclusive.
-	Inconclusive bool `json:"inconclusive,omitempty"`
+	Inconclusive bool
 	// Conditions are the facts from which Service follows, the most urgent first. There is at least
 	// one.
-	Conditions []Condition `json:"conditions"`
+	Conditions []Condition
 	// Headline consists of the texts of the conditions.
-	Headline message.Message `json:"headline"`
+	Headline message.Message
 	// Unresponsive are the registered nodes that the capture shows as down or unreachable, and
 	// those that the caller assumed to be down.
-	Unresponsive []cluster.NodeID `json:"unresponsive_nodes"`
+	Unresponsive []cluster.NodeID
 	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
-	PossiblyRunning []cluster.NodeID `json:"possibly_running_nodes,omitempty"`
+	PossiblyRunning []cluster.NodeID
 	// Impaired are the nodes that are running or crash-looping, but are not dependable, with one
 	// entry for each of their faults.
-	Impaired   []Impairment               `json:"impaired_nodes"`
-	Metadata   Metadata                   `json:"metadata"`
-	Logs       Group[cluster.LogID]       `json:"logs"`
-	Partitions Group[cluster.PartitionID] `json:"partitions"`
+	Impaired   []Impairment
+	Metadata   Metadata
+	Logs       Group[cluster.LogID]
+	Partitions Group[cluster.PartitionID]
 	// SealedLogs are the logs whose next write has to open a new segment, in ascending order. Such
 	// a log counts as writable if the cluster can open that segment.
-	SealedLogs []cluster.LogID `json:"sealed_logs,omitempty"`
+	SealedLogs []cluster.LogID
 	// PartitionsUnobserved is true if nodes responded, but none reported the state of its partition
 	// processors, and the ingress reads do not cover all partitions. The states in Partitions are
 	// then inferred from the metadata alone.
-	PartitionsUnobserved bool `json:"partitions_unobserved,omitempty"`
+	PartitionsUnobserved bool
 	// RedundancyIncomplete is true if the cluster is too large to simulate every further node
 	// failure. Logs and partitions may then lack redundancy although they are not listed as such.
-	RedundancyIncomplete bool `json:"redundancy_incomplete,omitempty"`
+	RedundancyIncomplete bool
 	// Observed separates the observed states from the inferred ones. It is nil if the capture has
 	// neither progress samples nor ingress reads, or if the caller assumed failures.
-	Observed *ObservedStates `json:"observed,omitempty"`
+	Observed *ObservedStates
 	// Ingresses are the results of the reads through each ingress, in ascending order of nodes.
-	Ingresses []Ingress `json:"ingresses,omitempty"`
+	Ingresses []Ingress
 	// IngressReadsFailed is true if a node with an ingress is up, and every read failed without
 	// reaching a partition, for example because the port was wrong.
-	IngressReadsFailed bool `json:"ingress_reads_failed,omitempty"`
+	IngressReadsFailed bool
 	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
 	// their logs were trimmed and no snapshot is known to cover the trimmed records.
-	SnapshotCoverage SnapshotCoverage `json:"snapshot_coverage"`
+	SnapshotCoverage SnapshotCoverage
 	// DataRisks lists the partitions of which no correct new replica can be built.
-	DataRisks []DataRisk `json:"data_risks,omitempty"`
+	DataRisks []DataRisk
 	// LostDisks are the unresponsive nodes whose data is known to be lost or damaged. Data assumes
 	// that the disks of the other unresponsive nodes are intact.
-	LostDisks []cluster.NodeID `json:"lost_disks,omitempty"`
+	LostDisks []cluster.NodeID
 	// UnknownReasons explain the Unknown states in Metadata, Logs and Partitions, and DataUnknown
 	// unless it is due to LostEvidence or to snapshots that were not captured.
-	UnknownReasons []UnknownReason `json:"unknown_reasons,omitempty"`
+	UnknownReasons []UnknownReason
 	// StoreDefects are the reasons why the metadata store cannot start a node. While there is one,
 	// no node may be restarted.
-	StoreDefects []integrity.StoreDefect `json:"store_defects,omitempty"`
+	StoreDefects []integrity.StoreDefect
 	// LostEvidence lists the failed requests of the capture that leave a Claim unknown.
-	LostEvidence []LostEvidence `json:"lost_evidence,omitempty"`
+	LostEvidence []LostEvidence
 
 	evidence           *sim.Evidence
 	facts              *captureFacts

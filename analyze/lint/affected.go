@@ -15,13 +15,13 @@ import (
 // An Occurrence describes one element of the set that a finding affects.
 type Occurrence struct {
 	// Subject is the segment, log or partition, together with the subject of the finding.
-	Subject  Subject  `json:"subject"`
-	Severity Severity `json:"severity"`
+	Subject  Subject
+	Severity Severity
 	// Title, Nodeset, Observed and Pos are as in a Finding about only this element.
-	Title    string        `json:"title"`
-	Nodeset  string        `json:"nodeset,omitempty"`
-	Observed string        `json:"observed"`
-	Pos      text.Position `json:"location"`
+	Title    string
+	Nodeset  string
+	Observed string
+	Pos      text.Position
 }
 
 // AsOccurrence returns the finding's own subject and description as an occurrence.

@@ -15,9 +15,9 @@ import (
 // (removed) and N9 (not in the nodes configuration)".
 type Clause struct {
 	// Lead is the start of the sentence in lower case, such as "nodesets reference".
-	Lead string `json:"lead"`
+	Lead string
 	// Item is one element of the list that follows Lead, such as "N4 (removed)".
-	Item string `json:"item"`
+	Item string
 }
 
 // IsZero reports whether the clause is absent.

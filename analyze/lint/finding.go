@@ -20,59 +20,59 @@ import (
 // Related then describe the first of its Examples.
 type Finding struct {
 	// Rule is the id of the reporting rule. The engine sets it.
-	Rule string `json:"rule"`
+	Rule string
 	// Severity defaults to the rule's severity if the rule leaves it zero.
-	Severity Severity `json:"severity"`
+	Severity Severity
 	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
 	// cluster. The engine sets it, and appends "#2", "#3" and so on where findings share an entity.
-	Fingerprint string  `json:"fingerprint"`
-	Subject     Subject `json:"subject"`
+	Fingerprint string
+	Subject     Subject
 	// Title names the subject and its problem in one line. If the rule leaves it empty, Pass.Report
 	// builds it from the subject and Phrase.
-	Title string `json:"title"`
+	Title string
 	// Phrase is the predicate of the title, such as "is dead".
-	Phrase string `json:"-"`
+	Phrase string
 	// PluralPhrase is Phrase for several subjects, such as "are dead". If it is empty, findings are
 	// not merged into one sentence, nor findings about logs or partitions into one finding.
-	PluralPhrase string `json:"plural_phrase,omitempty"`
+	PluralPhrase string
 	// Affected is empty for a finding that concerns only its subject. Change it with SetAffected.
-	Affected Set `json:"affected,omitzero"`
+	Affected Set
 	// Examples describe up to MaxExamples elements of Active, the most severe first.
-	Examples []Occurrence `json:"examples,omitempty"`
+	Examples []Occurrence
 	// Clause, if set, stands for the finding in the verdict.
-	Clause Clause `json:"verdict_clause,omitzero"`
+	Clause Clause
 	// Message repeats the main fields as one paragraph. The engine sets it; see FullMessage.
-	Message string `json:"message"`
+	Message string
 	// Nodeset lists the members of the affected nodeset with their classes, if the finding is about
 	// a nodeset.
-	Nodeset string `json:"nodeset,omitempty"`
+	Nodeset string
 	// Observed is the value found in the capture, and Expected is what a healthy cluster would
 	// have.
-	Observed string `json:"observed"`
-	Expected string `json:"expected"`
+	Observed string
+	Expected string
 	// Why explains the consequences for the cluster and its data.
-	Why string        `json:"why,omitempty"`
-	Pos text.Position `json:"location"`
+	Why string
+	Pos text.Position
 	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
 	// blocks an upgrade only if the target release makes it an error.
-	IsRestartSafe bool `json:"-"`
+	IsRestartSafe bool
 	// Urgency is copied from the rule by the engine, also when a golden file is decoded.
-	Urgency Urgency `json:"-"`
+	Urgency Urgency
 	// Condition is the kind of the condition of the cluster's status that the finding gives the
 	// details of, or empty. The engine sets it from Rule.Reports and Rule.Details.
-	Condition health.Kind `json:"condition,omitempty"`
+	Condition health.Kind
 	// CausedBy lists the fingerprints of the findings that explain this one. The engine sets it
 	// from Rule.Explains.
-	CausedBy []string `json:"caused_by,omitempty"`
+	CausedBy []string
 	// Related lists other positions that support the finding, usually in another document.
-	Related []Related `json:"related"`
+	Related []Related
 	// Needs are the actions that resolve the finding. They never have the operator edit metadata by
 	// hand. A rule need not repeat what the finding's Condition or its causes need.
-	Needs Needs `json:"-"`
+	Needs Needs
 	// Steps are the finding's part of the remediation plan, in order. The engine sets them.
-	Steps []Step `json:"steps"`
+	Steps []Step
 	// Suppressed is nil unless the finding, and thus every range of Affected, is suppressed.
-	Suppressed *Suppression `json:"suppressed,omitempty"`
+	Suppressed *Suppression
 
 	source *source // nil without Affected, and in a golden file
 }
@@ -134,20 +134,20 @@ type Step = remediation.Step
 
 // Related is a secondary position of a finding, with a message that describes it.
 type Related struct {
-	Message string        `json:"message"`
-	Pos     text.Position `json:"location"`
+	Message string
+	Pos     text.Position
 }
 
 // A Suppression records the source of and the reason for suppressing a finding.
 type Suppression struct {
-	By SuppressionSource `json:"by"`
+	By SuppressionSource
 	// Reason is the operator's justification. It is never empty.
-	Reason string `json:"reason"`
+	Reason string
 	// Owner is the person or team responsible for the suppression, or empty.
-	Owner string `json:"owner,omitempty"`
+	Owner string
 	// Expires is the last day on which the suppression applies, in the form 2006-01-02. It is empty
 	// if the suppression never expires.
-	Expires string `json:"expires,omitempty"`
+	Expires string
 }
 
 // A SuppressionSource is the mechanism that suppressed a finding.
@@ -159,16 +159,16 @@ const ByConfiguration SuppressionSource = "configuration"
 // A Subject identifies the part of the cluster that a finding is about. Fields that do not apply
 // are nil or empty.
 type Subject struct {
-	Log     *cluster.LogID        `json:"log,omitempty"`
-	Segment *cluster.SegmentIndex `json:"segment,omitempty"`
-	Node    *cluster.NodeID       `json:"node,omitempty"`
+	Log     *cluster.LogID
+	Segment *cluster.SegmentIndex
+	Node    *cluster.NodeID
 	// such as "restate-3"; for display only
-	NodeName   text.Untrusted       `json:"node_name,omitempty"`
-	Partition  *cluster.PartitionID `json:"partition,omitempty"`
-	Deployment string               `json:"deployment,omitempty"`
-	Document   string               `json:"document,omitempty"` // such as "nodes_config"
+	NodeName   text.Untrusted
+	Partition  *cluster.PartitionID
+	Deployment string
+	Document   string // such as "nodes_config"
 	// Part distinguishes several findings about one entity, for example by the affected field.
-	Part string `json:"part,omitempty"`
+	Part string
 }
 
 // Element returns the segment, log or partition that the subject is about, as a range of length 1.

@@ -1,7 +1,6 @@
 package lint_test
 
 import (
-	"encoding/json"
 	"slices"
 	"testing"
 
@@ -38,21 +37,6 @@ func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 	} {
 		if missing, canRun := lint.CheckRequirements(s, test.required...); canRun != test.canRun || len(missing) != len(test.required) {
 			t.Errorf("%v: missing %v, can run %t", test.required, missing, canRun)
-		}
-	}
-}
-
-func TestSet_UnmarshalRejectsInconsistentRanges(t *testing.T) {
-	for content, isValid := range map[string]bool{
-		`{"unit":"log","ranges":[{"first":1,"last":1,"severity":"note"}]}`:             true,
-		`{"unit":"segment","ranges":[{"log":0,"first":1,"last":1,"severity":"note"}]}`: true,
-		`{"unit":"node","ranges":[{"first":1,"last":1,"severity":"note"}]}`:            false,
-		`{"unit":"log","ranges":[{"first":1,"last":1}]}`:                               false,
-		`{"unit":"log","ranges":[{"log":0,"first":1,"last":1,"severity":"note"}]}`:     false,
-		`{"unit":"segment","ranges":[{"first":1,"last":1,"severity":"note"}]}`:         false,
-	} {
-		if err := json.Unmarshal([]byte(content), new(lint.Set)); (err == nil) != isValid {
-			t.Errorf("%s: %v", content, err)
 		}
 	}
 }

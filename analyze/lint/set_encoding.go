@@ -2,72 +2,15 @@ package lint
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
-
-	"restate-lint/snapshots/cluster"
 )
-
-// setJSON is the form of a Set in a JSON report.
-type setJSON struct {
-	Unit   Unit        `json:"unit"`
-	Count  int         `json:"count"`
-	Ranges []rangeJSON `json:"ranges"`
-}
-
-type rangeJSON struct {
-	Log        *cluster.LogID `json:"log,omitempty"`
-	First      uint32         `json:"first"`
-	Last       uint32         `json:"last"`
-	Severity   Severity       `json:"severity"`
-	Suppressed *Suppression   `json:"suppressed,omitempty"`
-}
-
-// MarshalJSON encodes the set as an object with its unit, its number of elements and all ranges.
-func (s Set) MarshalJSON() ([]byte, error) {
-	ranges := make([]rangeJSON, len(s.Ranges))
-	for i, r := range s.Ranges {
-		ranges[i] = rangeJSON{nil, r.First, r.Last, r.Severity, r.Suppressed}
-		if s.Unit == SegmentUnit {
-			ranges[i].Log = &s.Ranges[i].Log
-		}
-	}
-	return json.Marshal(setJSON{s.Unit, s.Len(), ranges})
-}
-
-// UnmarshalJSON decodes the object that MarshalJSON writes. The ranges may be in any order.
-func (s *Set) UnmarshalJSON(content []byte) error {
-	var saved setJSON
-	err := json.Unmarshal(content, &saved)
-	if err != nil || len(saved.Ranges) == 0 {
-		return err
-	} else if !slices.Contains([]Unit{SegmentUnit, LogUnit, PartitionUnit}, saved.Unit) {
-		return fmt.Errorf("%q is not a unit: use segment, log or partition", saved.Unit)
-	}
-	ranges := make([]Range, len(saved.Ranges))
-	for i, r := range saved.Ranges {
-		switch {
-		case r.First > r.Last:
-			return fmt.Errorf("the range %d-%d ends before it starts", r.First, r.Last)
-		case r.Severity == 0:
-			return errors.New("a range has no severity")
-		case (r.Log != nil) != (saved.Unit == SegmentUnit):
-			return errors.New("a range must name a log exactly if it is a range of segments")
-		}
-		ranges[i] = Range{*cmp.Or(r.Log, new(cluster.LogID)), r.First, r.Last, r.Severity, r.Suppressed}
-	}
-	*s = NewSet(saved.Unit, ranges...)
-	return nil
-}
 
 // suppressedMark follows the severity in a line of suppressed ranges.
 const suppressedMark = " suppressed"
 
 // unexplainedSuppression stands for the suppression of a range in a line, which has no reason.
-var unexplainedSuppression = &Suppression{By: ByConfiguration, Reason: "see the configuration file for the reason"}
+var unexplainedSuppression = &Suppression{}
 
 // Lines returns the set as text, with one line for each log and severity. The lines omit the
 // reasons of suppressions.

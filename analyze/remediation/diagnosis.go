@@ -19,14 +19,13 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Diagnosis is the status of a cluster together with its remediation plan. The status is
-// embedded because reports encode both as one JSON object.
+// A Diagnosis is the status of a cluster together with its remediation plan.
 type Diagnosis struct {
 	health.Status
 	// Steps and LaterSteps are those of a Plan. Diagnose plans for the conditions of the status, and
 	// package analyze adds the findings.
-	Steps      []Step `json:"steps"`
-	LaterSteps []Step `json:"later_steps,omitempty"`
+	Steps      []Step
+	LaterSteps []Step
 
 	simulator *simulator // nil until the first plan
 }

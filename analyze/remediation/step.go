@@ -13,33 +13,33 @@ import (
 // only when they are printed.
 type Step struct {
 	// Do describes what the operator does.
-	Do message.Message `json:"do"`
+	Do message.Message
 	// Command is the shell command to run. It is nil if the step has none.
-	Command message.Message `json:"command"`
+	Command message.Message
 	// Warning describes what the operator must avoid. It is nil if the step has none.
-	Warning message.Message `json:"warning"`
+	Warning message.Message
 	// Verification describes how to confirm that the step succeeded. It is nil if the next step
 	// confirms it, or if a failure is reported as an error.
-	Verification message.Message `json:"verification"`
+	Verification message.Message
 	// Risk classifies the warning. It is empty for most steps.
-	Risk Risk `json:"risk,omitempty"`
+	Risk Risk
 	// Action identifies the catalog entry.
-	Action ActionID `json:"action,omitempty"`
+	Action ActionID
 	// Args are the nodes, logs and partitions that the action applies to.
-	Args message.Args `json:"args,omitzero"`
+	Args message.Args
 	// Number is the position of the step in its plan, from 1. It is 0 for a step that only its
 	// finding lists.
-	Number int `json:"number,omitempty"`
+	Number int
 	// Branch is empty unless the step belongs to one outcome of a choice, which When then states as
 	// a clause: "If the old disk of N3 still exists".
-	Branch Branch          `json:"branch,omitempty"`
-	When   message.Message `json:"when,omitempty"`
+	Branch Branch
+	When   message.Message
 	// Downtime lists the nodes that the step stops or restarts.
-	Downtime Downtime `json:"-"`
+	Downtime Downtime
 	// Interruption is the simulated effect of Downtime, which Warning describes.
-	Interruption Interruption `json:"-"`
+	Interruption Interruption
 	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
-	KeepRunning []cluster.NodeID `json:"-"`
+	KeepRunning []cluster.NodeID
 }
 
 // A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps

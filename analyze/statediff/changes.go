@@ -26,7 +26,7 @@ type Difference struct {
 	// deletes a log, so that metadata is damaged, outdated or from another cluster.
 	LogsVanished bool            `json:"logs_vanished,omitempty"`
 	Events       []Event         `json:"events"`
-	Findings     []FindingChange `json:"findings"`
+	Findings     []FindingChange `json:"-"`
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
 	// earlier state has. It is unknown whether they changed.
 	NoLongerCaptured []string `json:"no_longer_captured"`
@@ -288,8 +288,8 @@ type Diff struct {
 	analyze.Header
 	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
 	BeforeName text.Untrusted         `json:"before_name"`
-	Before     *remediation.Diagnosis `json:"before"`
-	After      *remediation.Diagnosis `json:"after"`
+	Before     *remediation.Diagnosis `json:"-"`
+	After      *remediation.Diagnosis `json:"-"`
 	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
 	BeforeVerdict analyze.Verdict `json:"-"`
 	AfterVerdict  analyze.Verdict `json:"-"`

@@ -2,7 +2,6 @@ package statediff
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 
 	"restate-lint/analyze"
@@ -61,17 +60,6 @@ type FindingChange struct {
 
 func newChange(kind ChangeKind, f *lint.Finding) FindingChange {
 	return FindingChange{kind, RecordOf(f)}
-}
-
-// MarshalJSON encodes the change for the output of diff and golden check.
-func (c FindingChange) MarshalJSON() ([]byte, error) {
-	return json.Marshal(struct {
-		Kind        ChangeKind    `json:"kind"`
-		Fingerprint string        `json:"fingerprint"`
-		Severity    lint.Severity `json:"severity"`
-		Title       string        `json:"title"`
-		Affected    lint.Set      `json:"affected,omitzero"`
-	}{c.Kind, c.Fingerprint, c.Severity, c.Title(), c.Affected})
 }
 
 // Key returns a string that is unique among the changes of a Difference. It is the fingerprint,

@@ -36,14 +36,14 @@ const (
 // A RemovalReport states which nodes of a cluster can be removed.
 type RemovalReport struct {
 	analyze.Header
-	Status *remediation.Diagnosis `json:"health"`
+	Status *remediation.Diagnosis `json:"-"`
 	// Manifest is nil unless a manifest selected the nodes.
 	Manifest *ManifestMatch `json:"manifest,omitempty"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
-	Nodes []NodeRemoval `json:"nodes"`
+	Nodes []NodeRemoval `json:"-"`
 	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two of
 	// them are registered or still referenced.
-	JointRemoval *JointRemoval `json:"joint_removal,omitempty"`
+	JointRemoval *JointRemoval `json:"-"`
 	// Undecided lists the checks that lacked evidence. If there are any, no verdict is RemovalSafe.
 	Undecided []analyze.UndecidedPart `json:"undecided"`
 	Gaps      []analyze.Gap           `json:"gaps"`
@@ -66,7 +66,7 @@ type NodeRemoval struct {
 	Restatectl RestatectlPrediction `json:"restatectl"`
 	// Steps, in order, make the removal safe or repair a premature one. If the report has a
 	// JointRemoval, they are the node's part of its steps.
-	Steps []remediation.Step `json:"steps"`
+	Steps []remediation.Step `json:"-"`
 	// RemainingRisk lists the nodes that become single points of failure after the removal. It is
 	// nil in a report on all nodes, and if the node holds neither logs nor metadata.
 	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`

@@ -254,7 +254,7 @@ type JointRemoval struct {
 	Blockers      []Blocker      `json:"blockers"`
 	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
 	// Steps is one plan for all of Nodes. It replaces the steps of the individual nodes.
-	Steps []remediation.Step `json:"steps"`
+	Steps []remediation.Step `json:"-"`
 }
 
 // remainingRisk computes the single points of failure after the leaving nodes are removed. It

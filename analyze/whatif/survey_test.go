@@ -57,7 +57,6 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		survey.FillSteps()
 		if !equalAsJSON(t, survey.Before, now) {
 			t.Errorf("the survey starts from %+v, want %+v", survey.Before, now)
 		}
@@ -84,7 +83,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				}
 			}
 			w.Before.Steps, w.Before.LaterSteps = now.Steps, nil // ignore the additional steps that come from findings
-			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After, loss.Status) {
+			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After.Status, loss.Status.Status) {
 				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Status)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot

@@ -23,8 +23,8 @@ type WhatIf struct {
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	// Before is the status as captured. Its steps are the plan of check, which includes the
 	// repairs that must precede a restart.
-	Before *remediation.Diagnosis `json:"before"`
-	After  *remediation.Diagnosis `json:"after"`
+	Before *remediation.Diagnosis `json:"-"`
+	After  *remediation.Diagnosis `json:"-"`
 	// Current is the verdict of check on the capture, for human-readable output.
 	Current analyze.Verdict `json:"-"`
 	Decision
@@ -80,13 +80,13 @@ type FailureSurvey struct {
 	analyze.Header
 	// AssumedDown are the nodes that are assumed to have failed before each simulated failure.
 	AssumedDown []cluster.NodeID       `json:"assumed_down"`
-	Before      *remediation.Diagnosis `json:"before"`
+	Before      *remediation.Diagnosis `json:"-"`
 	// Current is the verdict on Before, for human-readable output. It includes the findings unless
 	// nodes are assumed to be down.
 	Current analyze.Verdict `json:"-"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
 	// A set is skipped if one of its subsets already causes an outage.
-	Failures []FailureCase `json:"failures"`
+	Failures []FailureCase `json:"-"`
 	// MaxSetSizeTried is the largest size for which all sets of nodes were tried: 3, or less in
 	// small and in very large clusters.
 	MaxSetSizeTried int `json:"max_set_size_tried"`
@@ -103,8 +103,8 @@ type FailureCase struct {
 	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
-	// Status has no steps until FailureSurvey.FillSteps is called.
-	Status *remediation.Diagnosis `json:"health"`
+	// Status has no steps.
+	Status *remediation.Diagnosis `json:"-"`
 }
 
 // surveyWorkBudget limits the number of simulated failures multiplied by the size of the cluster.
@@ -170,13 +170,6 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 		try(domain, nodes)
 	}
 	return v, nil
-}
-
-// FillSteps plans the remediation of each case in v.Failures. Only the JSON report has these steps.
-func (v *FailureSurvey) FillSteps() {
-	for _, failure := range v.Failures {
-		failure.Status.Steps = failure.Status.Plan(failure.Status.Requests()...).Steps
-	}
 }
 
 func isSuperset(set, smaller analyze.NodeList) bool {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
@@ -220,19 +221,20 @@ func TestFormatLine_PrintsEveryReference(t *testing.T) {
 }
 
 // changedReferences returns the sorted entities of the changed segments in the JSON output of diff.
-func changedReferences(t *testing.T, report string) map[statediff.ChangeKind][]string {
+func changedReferences(t *testing.T, output string) map[statediff.ChangeKind][]string {
 	t.Helper()
-	var d struct{ Findings []statediff.FindingChange }
-	if err := json.Unmarshal([]byte(report), &d); err != nil {
+	var d struct{ Findings []report.Change }
+	if err := json.Unmarshal([]byte(output), &d); err != nil {
 		t.Fatal(err)
 	}
 	entities := make(map[statediff.ChangeKind][]string)
 	for _, c := range d.Findings {
+		kind := statediff.ChangeKind(c.Kind)
 		_, node, _ := strings.Cut(c.Fingerprint, "@")
-		for element := range c.Affected.Elements {
-			entities[c.Kind] = append(entities[c.Kind], lint.Subject{}.WithElement(lint.SegmentUnit, element).Key()+"/"+node)
+		for element := range decodedSet(c.Affected).Elements {
+			entities[kind] = append(entities[kind], lint.Subject{}.WithElement(lint.SegmentUnit, element).Key()+"/"+node)
 		}
-		slices.Sort(entities[c.Kind])
+		slices.Sort(entities[kind])
 	}
 	return entities
 }
@@ -256,4 +258,17 @@ func TestOutputs_StaySmall(t *testing.T) {
 			t.Errorf("%s has %d bytes, or lacks the finding: %v", name, len(content), err)
 		}
 	}
+}
+
+// decodedSet returns the set that a JSON report lists.
+func decodedSet(listed report.Set) lint.Set {
+	set := lint.Set{Unit: listed.Unit}
+	for _, r := range listed.Ranges {
+		decoded := lint.Range{First: r.First, Last: r.Last, Severity: r.Severity, Suppressed: (*lint.Suppression)(r.Suppressed)}
+		if r.Log != nil {
+			decoded.Log = *r.Log
+		}
+		set.Append(decoded)
+	}
+	return set
 }

@@ -37,13 +37,13 @@ func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
 	return slices.DeleteFunc(slices.Compact(absent), func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Registered })
 }
 
-// reportedFindings returns the severity, fingerprint and message of each finding in a JSON report
+// reportedFindings returns the severity, fingerprint and text of each finding in a JSON report
 // of one capture.
 func reportedFindings(t *testing.T, report string) []string {
 	t.Helper()
 	var parsed struct {
 		Captures []struct {
-			Findings []struct{ Severity, Fingerprint, Message string }
+			Findings []struct{ Severity, Fingerprint, Title, Why string }
 		}
 	}
 	if err := json.Unmarshal([]byte(report), &parsed); err != nil || len(parsed.Captures) != 1 {
@@ -51,7 +51,7 @@ func reportedFindings(t *testing.T, report string) []string {
 	}
 	var findings []string
 	for _, f := range parsed.Captures[0].Findings {
-		findings = append(findings, f.Severity+" "+f.Fingerprint+" "+f.Message)
+		findings = append(findings, f.Severity+" "+f.Fingerprint+" "+f.Title+" "+f.Why)
 	}
 	return findings
 }

@@ -22,7 +22,7 @@ func commandsAt(t *testing.T, args []string, paths ...string) (commands []string
 // N4 was removed too early, which blocks an upgrade.
 func TestPlan_IsTheSameInAllCommands(t *testing.T) {
 	capture := "../testing/testdata/repairs/upgrade-step-order.tar.gz"
-	want := commandsAt(t, []string{"check", capture}, "captures.0.health.steps")
+	want := commandsAt(t, []string{"check", capture}, `captures.0.plan.#(stage=="repair")#|@this`)
 	if len(want) < 3 {
 		t.Fatalf("the plan has the commands %q", want)
 	}

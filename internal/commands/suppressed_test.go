@@ -13,8 +13,8 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/commands"
 )
 
@@ -27,7 +27,7 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 	}
 	inputs := []string{filepath.Join(captures, "removed-node-1.7.12", "..."), filepath.Join(captures, "patched-faults-1.7.12", "...")}
 	dir := t.TempDir()
-	check := func(flags ...string) (report *analyze.Report, suppressed []string, code int) {
+	check := func(flags ...string) (output *report.Report, suppressed []string, code int) {
 		t.Helper()
 		saved := filepath.Join(dir, "report")
 		arguments := slices.Concat([]string{"check", "--format", "json=" + saved + ".json", "--format",
@@ -41,10 +41,10 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 			t.Fatal(err, stderr.String())
 		}
 		defer func() { _ = file.Close() }()
-		if err := json.NewDecoder(file).Decode(&report); err != nil {
+		if err := json.NewDecoder(file).Decode(&output); err != nil {
 			t.Fatal(err)
 		}
-		return report, suppressedInSARIF(t, saved+".sarif"), code
+		return output, suppressedInSARIF(t, saved+".sarif"), code
 	}
 	plain, _, _ := check("--no-config")
 	for _, test := range []struct{ rule, entity, capture string }{
@@ -61,14 +61,14 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, failOn := range []string{"error", "note"} {
-			report, inSARIF, code := check("--config", config, "--fail-on", failOn)
+			output, inSARIF, code := check("--config", config, "--fail-on", failOn)
 			least, err := lint.ParseSeverity(failOn)
 			if err != nil {
 				t.Fatal(err)
 			}
 			want, suppressesAny := 0, false
 			var expected []string
-			for i, result := range report.Captures {
+			for i, result := range output.Captures {
 				if len(result.Findings) != len(plain.Captures[i].Findings) {
 					t.Fatalf("%v: %s has %d findings, %d without suppressions", test, result.Name,
 						len(result.Findings), len(plain.Captures[i].Findings))
@@ -78,10 +78,12 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 						return doublestar.MatchUnvalidated(test.capture, string(result.Name)) &&
 							doublestar.MatchUnvalidated(test.rule, f.Rule) && doublestar.MatchUnvalidated(test.entity, entity)
 					}
-					isWhollySuppressed := matches(f.Entity()) || !f.Affected.IsZero()
-					for element := range f.Affected.Elements {
-						entity := f.Subject.WithElement(f.Affected.Unit, element).Key()
-						if (element.Suppressed != nil) != (matches(f.Entity()) || matches(entity)) {
+					_, own, _ := strings.Cut(f.Fingerprint, "@")
+					own, _, _ = strings.Cut(own, "#")
+					isWhollySuppressed := matches(own) || f.Affected.Count > 0
+					for element := range decodedSet(f.Affected).Elements {
+						entity := lint.Subject(f.Subject).WithElement(f.Affected.Unit, element).Key()
+						if (element.Suppressed != nil) != (matches(own) || matches(entity)) {
 							t.Errorf("%v: %s: %s is suppressed by %v", test, f.Fingerprint, entity, element.Suppressed)
 						}
 						isWhollySuppressed = isWhollySuppressed && element.Suppressed != nil
@@ -95,8 +97,8 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 					case f.Severity >= least:
 						want = 1
 					}
-					if !slices.ContainsFunc(plain.Captures[i].Findings, func(other lint.Finding) bool {
-						return other.Fingerprint == f.Fingerprint && other.Affected.Len() == f.Affected.Len()
+					if !slices.ContainsFunc(plain.Captures[i].Findings, func(other report.Finding) bool {
+						return other.Fingerprint == f.Fingerprint && other.Affected.Count == f.Affected.Count
 					}) {
 						t.Errorf("%v: %s is another finding", test, f.Fingerprint)
 					}

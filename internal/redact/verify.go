@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -21,8 +22,7 @@ import (
 
 // ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
 // as positions and hashes.
-var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "next_capture_file", "node_name", "node_names",
-	"part", "pointer", "sha256", "source", "stores", "inputs"}
+var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "node_name", "part", "pointer", "sha256", "source", "stores"}
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
 // only known phrases.
@@ -76,7 +76,14 @@ func reportLines(s *snapshots.Snapshot, originals *strings.Replacer) (lines []st
 	// input that was not read is not copied either
 	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.Gap) bool { return gap.Cause == documents.Skipped })
 	report.FillLayout()
-	content, _ := json.Marshal(report) // a report is always encodable
+	capture := format.CaptureJSON(report)
+	for i := range capture.Findings { // the ids of separate steps depend on the order of the names
+		capture.Findings[i].Steps = slices.DeleteFunc(capture.Findings[i].Steps, func(id int) bool {
+			return id > len(report.Health.Steps)+len(report.Health.LaterSteps)
+		})
+	}
+	// The HTML page also shows the layout and the timeline. All three are always encodable.
+	content, _ := json.Marshal([]any{capture, report.Layout, report.Timeline})
 	var result any
 	_ = json.Unmarshal(content, &result) // just encoded, so it is valid
 	flattenReport("", result, originals, &lines)

@@ -98,7 +98,7 @@ func TestCapture_ObservesWithoutWriting(t *testing.T) {
 				}
 				if st := checkStatus(t, capture); st.Service != health.ServiceAvailable || st.Observed == nil ||
 					len(st.Ingresses) != ingresses || len(st.Observed.Partitions) != observed {
-					t.Errorf("%s: %s (%s), observed %+v, ingresses %+v", when, st.Service, st.Headline, st.Observed, st.Ingresses)
+					t.Errorf("%s: %s (%s), observed %+v, ingresses %+v", when, st.Service, st.Summary(), st.Observed, st.Ingresses)
 				}
 			}
 			before := c.waitIdle(version)
@@ -155,7 +155,7 @@ func TestCapture_CostOfObservations(t *testing.T) {
 	}
 	if responded := bytes.Count(captures[1], []byte(`"responded"`)); st.Service != health.ServiceAvailable ||
 		!slices.Equal(nodes, []cluster.NodeID{1, 2, 3}) || responded != 3*count {
-		t.Errorf("%s (%s): %d reads responded, through %v", st.Service, st.Headline, responded, nodes)
+		t.Errorf("%s (%s): %d reads responded, through %v", st.Service, st.Summary(), responded, nodes)
 	}
 }
 

@@ -5,8 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/commands"
 	"restate-lint/snapshots/cluster"
 )
@@ -34,23 +37,8 @@ type Finding struct {
 	Steps          []Step
 }
 
-// Health has some fields of [health.Status], and the plan.
-type Health struct {
-	Headline         string
-	Service          health.Service
-	Data             health.Data
-	FaultTolerance   health.FaultTolerance `json:"fault_tolerance"`
-	Metadata         struct{ State health.State }
-	Partitions       health.Group[cluster.PartitionID]
-	Unresponsive     []cluster.NodeID                `json:"unresponsive_nodes"`
-	PossiblyRunning  []cluster.NodeID                `json:"possibly_running_nodes"`
-	Impaired         []struct{ Node cluster.NodeID } `json:"impaired_nodes"`
-	SnapshotCoverage health.SnapshotCoverage         `json:"snapshot_coverage"`
-	Ingresses        []struct{ Node cluster.NodeID }
-	Observed         *struct{ Partitions []json.RawMessage }
-	Steps            []Step
-	LaterSteps       []Step `json:"later_steps"`
-}
+// Health is the health in a report, with methods that compare it with what a client saw.
+type Health report.Health
 
 // Ask runs restate-lint with the arguments question on the archive capture. It returns an error if
 // the program prints no report, or if a rule crashes.
@@ -59,16 +47,13 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 	code := commands.Run(slices.Concat(question, []string{"--format", "json", "-"}), commands.Environment{
 		Stdin: bytes.NewReader(capture), Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" },
 	})
-	var report struct {
-		Captures []struct {
-			Health   Health
-			Findings []Finding
-		}
+	var output struct {
+		Captures              []report.Capture
 		Health, Before, After Health
 		Nodes                 []struct{ Steps []Step }
 		JointRemoval          *struct{ Steps []Step } `json:"joint_removal"`
 	}
-	if err := json.Unmarshal(stdout.Bytes(), &report); err != nil {
+	if err := json.Unmarshal(stdout.Bytes(), &output); err != nil {
 		return nil, fmt.Errorf("%v printed no report: %w: %s", question, err, &stderr)
 	}
 	const ruleCrashed = 4
@@ -76,20 +61,42 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 	switch command := question[0]; {
 	case code == ruleCrashed:
 		return nil, fmt.Errorf("%v: a rule crashed: %s", question, &stderr)
-	case command == "check" && len(report.Captures) == 1:
-		a.Health, a.Findings = report.Captures[0].Health, report.Captures[0].Findings
-		a.Steps = slices.Concat(a.Health.Steps, a.Health.LaterSteps)
+	case command == "check" && len(output.Captures) == 1:
+		a.addCapture(&output.Captures[0])
 		a.IsClear = a.IsClear && a.Health.isSound() && len(a.Rules("error", "warning")) == 0
-	case command == "removable" && report.JointRemoval != nil:
-		a.Health, a.Steps = report.Health, report.JointRemoval.Steps
-	case command == "removable" && len(report.Nodes) == 1:
-		a.Health, a.Steps = report.Health, report.Nodes[0].Steps
+	case command == "removable" && output.JointRemoval != nil:
+		a.Health, a.Steps = output.Health, output.JointRemoval.Steps
+	case command == "removable" && len(output.Nodes) == 1:
+		a.Health, a.Steps = output.Health, output.Nodes[0].Steps
 	case command == "whatif":
-		a.Health, a.Predicted = report.Before, report.After
+		a.Health, a.Predicted = output.Before, output.After
 	case command != "upgrade":
 		return nil, fmt.Errorf("%v printed a report of an unknown shape: %s", question, &stderr)
 	}
 	return a, nil
+}
+
+// addCapture fills in the health, the steps and the findings of a report of check.
+func (a *Answer) addCapture(c *report.Capture) {
+	a.Health = Health(c.Health)
+	byID := make(map[int]Step)
+	for _, s := range c.Plan {
+		step := Step{Action: remediation.ActionID(s.Action), Command: s.Command, Branch: remediation.Branch(s.Branch)}
+		step.Args = StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes}
+		if s.Args.Replication != (cluster.Replication{}) {
+			step.Args.Replication = s.Args.Replication.String()
+		}
+		if byID[s.ID] = step; s.Stage != report.Separate {
+			a.Steps = append(a.Steps, step)
+		}
+	}
+	for _, f := range c.Findings {
+		finding := Finding{Rule: f.Rule, Severity: f.Severity.String()}
+		for _, id := range f.Steps {
+			finding.Steps = append(finding.Steps, byID[id])
+		}
+		a.Findings = append(a.Findings, finding)
+	}
 }
 
 // Rules returns the sorted ids of the rules that have a finding with one of the severities.
@@ -105,7 +112,16 @@ func (a *Answer) Rules(severities ...string) (rules []string) {
 
 // String summarizes the answer for a test log.
 func (a *Answer) String() string {
-	return fmt.Sprintf("clear: %t. %s %v", a.IsClear, a.Health.Headline, a.Rules("error", "warning", "note"))
+	return fmt.Sprintf("clear: %t. %s %v", a.IsClear, a.Health.Summary(), a.Rules("error", "warning", "note"))
+}
+
+// Summary returns the texts of the conditions, for a test log.
+func (h *Health) Summary() string {
+	var texts []string
+	for _, c := range h.Conditions {
+		texts = append(texts, c.Text.String())
+	}
+	return strings.Join(texts, " ")
 }
 
 // isSound reports whether the cluster is available and its data is safe. It accepts unknown

@@ -33,7 +33,7 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-    'captures.0.health.steps.#(command%"restatectl *")#.command': []
+    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command': []
 - run: removable N4,N5 captures.tar.zst/scaled-down/3-trimmed
   exit: [0]
   json:
@@ -102,7 +102,7 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-    'captures.0.health.steps.#(command%"restatectl *")#.command':
+    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force'
       - 'restatectl nodes list --extra'
       - 'restatectl metadata-server add-node N3'
@@ -209,7 +209,7 @@
   exit: [1]
   json:
     captures.0.health.partitions.unavailable: [1, 2, 3]
-    'captures.0.health.steps.#(command%"restatectl *")#.command':
+    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state read-write'
       - 'restatectl logs reconfigure --log-id 1-3'
       - 'restatectl status'
@@ -260,8 +260,8 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-    captures.0.health.steps.0.action: start-nodes
-    captures.0.health.steps.0.args.nodes: [N2]
+    captures.0.plan.0.action: start-nodes
+    captures.0.plan.0.args.nodes: [N2]
   says: ['no quorum']
 
 # Done: N2 started.
@@ -271,7 +271,7 @@
   json:
     captures.0.health.partitions.unavailable: []
     captures.0.health.fault_tolerance: pending
-    'captures.0.health.steps.#(command%"restatectl *")#.command': ['restatectl metadata-server add-node N3']
+    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command': ['restatectl metadata-server add-node N3']
 - run: removable N1 captures.tar.zst/typed/6-two-members-left
   exit: [0, 1]
   says: ['(?s)add-node N3 .* remove-node N1']
@@ -368,8 +368,8 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-    captures.0.health.steps.0.action: allow-empty-disk
-    captures.0.health.steps.0.args.nodes: [N3]
+    captures.0.plan.0.action: allow-empty-disk
+    captures.0.plan.0.args.nodes: [N3]
 
 # Done: All steps run.
 # Measured: All partitions are available, also with N1 killed.
@@ -527,7 +527,7 @@
 - run: check captures.tar.zst/single/too-many-read-only
   exit: [1]
   json:
-    'captures.0.health.steps.#(command%"restatectl *")#.command':
+    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N2,N4 --storage-state read-write'
   says: ['--storage-state read-write']
   never: ['Lower the log replication']

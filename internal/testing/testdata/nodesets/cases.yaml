@@ -7,7 +7,8 @@
 - run: check grown-from-one-node/grown.tar.gz
   exit: [0]
   json:
-    'captures.0.findings.#(fingerprint=="segment-replication-outdated@node/N1").steps.0.action': trim-logs
+    'captures.0.findings.#(fingerprint=="segment-replication-outdated@node/N1").steps.0': 1
+    captures.0.plan.0.action: trim-logs
     captures.0.health.fault_tolerance: none
 - run: check grown-from-one-node/n1-down.tar.gz
   exit: [0]
@@ -95,7 +96,7 @@
   exit: [1]
   json:
     captures.0.health.partitions.unavailable: [0, 2, 3]
-    'captures.0.health.steps.#.command': ['restatectl config set --log-replication ''{zone: 2}''']
+    'captures.0.plan.#(stage=="repair")#|#.command': ['restatectl config set --log-replication ''{zone: 2}''']
 - run: check zones-below-one-region/after-documents.tar.gz
   exit: [1]
   json:
@@ -127,7 +128,7 @@
   exit: [1]
   json:
     'captures.0.findings.#(rule=="log-store-foreign").subject.node': N2
-    'captures.0.health.steps.#.action': [stop-foreign-nodes]
+    'captures.0.plan.#(stage=="repair")#|#.action': [stop-foreign-nodes]
     'captures.0.health.conditions.#(kind=="disks-needed")': null
 - run: check disk-of-another-cluster/with-data-dir.tar.gz
   exit: [1]

@@ -2,42 +2,42 @@
 - run: check renamed-node-1.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action': [restore-node-name, remove-replaced-node]
-    'captures.0.health.steps.#.branch': [disk-kept, disk-lost]
-    'captures.0.findings.#(rule=="node-dead").steps.#.action': [restore-node-name, remove-replaced-node]
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-node-name, remove-replaced-node]
+    'captures.0.plan.#(stage=="repair")#|#.branch': [disk-kept, disk-lost]
+    'captures.0.findings.#(rule=="node-dead").steps': [1, 2]
 
 # N4 was disabled while segments need it. Making it readable comes before the trim.
 - run: check plan-without-first-step-1.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action':
+    'captures.0.plan.#(stage=="repair")#|#.action':
       - check-nodes-online
       - enable-log-server-reads
       - check-snapshot-repository
       - trim-logs
       - repeat-trim
       - verify-logs-trimmed
-    'captures.0.health.steps.#(branch=="disk-kept")#.args.nodes': [[N4]]
+    'captures.0.plan.#(stage=="repair")#|#(branch=="disk-kept")#.args.nodes': [[N4]]
 
 # The snapshots are newer than the logs. Restarting one worker at a time lost acknowledged writes.
 - run: check abandon-mixes-histories.tar.gz
   exit: [1]
   json:
-    captures.0.health.steps.0.action: abandon-snapshots
-    'captures.0.health.steps.#(do%"*Stop all workers*").number': 1
+    captures.0.plan.0.action: abandon-snapshots
+    'captures.0.plan.#(stage=="repair")#|#(do%"*Stop all workers*").id': 1
 
 # After the restarts for a new, empty repository, the nodes no longer know that it has no snapshot.
 - run: check snapshot-step-dropped.tar.gz
   exit: [0]
   json:
-    captures.0.health.steps.0.command: 'restatectl snapshots create 0-3'
+    captures.0.plan.0.command: 'restatectl snapshots create 0-3'
 
 # Each worker has its own destination. A trim left three partitions that could not be rebuilt.
 - run: check trim-before-shared-destination.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action': [move-log-writes, share-snapshot-repository, trim-logs, repeat-trim, verify-logs-trimmed]
-    'captures.0.findings.#(rule=="no-snapshot-repository").steps.#.number': [2, 3, 4, 5]
+    'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, share-snapshot-repository, trim-logs, repeat-trim, verify-logs-trimmed]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2, 3, 4, 5]
 - run: removable N3 trim-before-shared-destination.tar.gz
   exit: [1]
   json:
@@ -47,12 +47,13 @@
 - run: check trim-needs-write-quorum-before.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action': [start-stand-in, trim-logs, repeat-trim, verify-logs-trimmed, remove-stand-in]
-    captures.0.health.steps.0.args.nodes: [N3]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-stand-in, trim-logs, repeat-trim, verify-logs-trimmed, remove-stand-in]
+    captures.0.plan.0.args.nodes: [N3]
 - run: check trim-needs-write-quorum.tar.gz
   exit: [0]
   json:
-    'captures.0.findings.#(rule=="log-trim-blocked").steps.0.action': start-stand-in
+    'captures.0.findings.#(rule=="log-trim-blocked").steps.0': 1
+    captures.0.plan.0.action: start-stand-in
     'captures.0.findings.#(why%"*next trim removes*")': null
 - run: removable N3 trim-needs-write-quorum.tar.gz
   exit: [1]
@@ -64,7 +65,7 @@
 - run: check sequencer-removed-from-write-quorum.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action':
+    'captures.0.plan.#(stage=="repair")#|#.action':
       - start-stand-in
       - move-log-writes
       - trim-logs
@@ -77,15 +78,15 @@
 - run: check empty-disk-allowed.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#(do%"*use an empty directory*").action': start-nodes
-    captures.0.health.steps.0.warning: ''
+    'captures.0.plan.#(stage=="repair")#|#(do%"*use an empty directory*").action': start-nodes
+    captures.0.plan.0.warning: null
 
 # One worker is left for the partition replication {zone: 2}, so waiting alone never ended.
 - run: check removed-worker-never-leaves.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action': [add-worker, await-partitions-moved, trim-logs, repeat-trim, verify-logs-trimmed]
-    'captures.0.findings.#(rule=="removed-too-early").steps.#.number': [1, 2, 3, 4, 5]
+    'captures.0.plan.#(stage=="repair")#|#.action': [add-worker, await-partitions-moved, trim-logs, repeat-trim, verify-logs-trimmed]
+    'captures.0.findings.#(rule=="removed-too-early").steps': [1, 2, 3, 4, 5]
 - run: removable N2 removed-worker-never-leaves.tar.gz
   exit: [1]
   json:
@@ -96,7 +97,7 @@
   exit: [1]
   json:
     nodes.0.steps.0.action: replicate-logs
-    'nodes.0.steps.#(action%"*trim*")#.number': [4, 5, 6]
+    'nodes.0.steps.#(action%"*trim*")#.id': [4, 5, 6]
     nodes.0.steps.6.action: add-node
 
 # The new node N4 is still starting. The next capture had a plan that ended well.
@@ -110,10 +111,10 @@
 - run: check open-segments-with-one-member.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#(action=="recreate-lost-node").args.nodes': [N4]
-    captures.0.health.steps.2.action: recreate-lost-node
-    'captures.0.health.steps.#(action=="restart-nodes")': null
-    'captures.0.health.steps.#(action=="no-known-repair")': null
+    'captures.0.plan.#(stage=="repair")#|#(action=="recreate-lost-node").args.nodes': [N4]
+    captures.0.plan.2.action: recreate-lost-node
+    'captures.0.plan.#(stage=="repair")#|#(action=="restart-nodes")': null
+    'captures.0.plan.#(stage=="repair")#|#(action=="no-known-repair")': null
 
 # The same with the sequencer lost: `logs reconfigure` failed with "cannot find the tail of the
 # loglet".
@@ -121,14 +122,14 @@
   exit: [1]
   json:
     captures.0.health.logs.unknown: [2, 3]
-    captures.0.health.steps.2.action: recreate-lost-node
+    captures.0.plan.2.action: recreate-lost-node
 
 # N3 and N4 were removed. Partition 0 waits for the tail of its log, and partition 2 for lost
 # records. Restarts did not help.
 - run: check two-members-removed.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action': [diagnose-partition-start, await-partitions-moved, no-known-repair, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [diagnose-partition-start, await-partitions-moved, no-known-repair, no-known-repair]
 
 # The upgrade follows only if a new capture shows that the repair has worked.
 - run: upgrade --to 1.8 upgrade-step-order.tar.gz
@@ -144,11 +145,11 @@
 - run: check unknown-node-in-full-capture.tar.gz
   exit: [1]
   json:
-    'captures.0.health.steps.#.action': [trim-logs, repeat-trim, verify-logs-trimmed, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs, repeat-trim, verify-logs-trimmed, no-known-repair]
 
 # All four logs are long, and the disks stay full after a trim until they are compacted.
 - run: check four-long-chains.tar.gz
   exit: [0]
   json:
-    'captures.0.health.later_steps.#(action=="trim-logs").args.logs': [0, 1, 2, 3]
-    'captures.0.health.later_steps.@reverse.0.action': compact-storage
+    'captures.0.plan.#(stage=="later")#|#(action=="trim-logs").args.logs': [0, 1, 2, 3]
+    'captures.0.plan.#(stage=="later")#|@reverse.0.action': compact-storage

@@ -1,0 +1,153 @@
+package format
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/report"
+	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots/text"
+)
+
+// convertAll converts each of items. The result is never nil, so it encodes as an array.
+func convertAll[From, To any](items []From, convert func(From) To) []To {
+	converted := make([]To, len(items))
+	for i, item := range items {
+		converted[i] = convert(item)
+	}
+	return converted
+}
+
+// CaptureJSON returns r as the JSON report has it, and shares slices with r. Lines, columns and
+// hashes are absent unless Prepare has been called.
+func CaptureJSON(r *analyze.Result) report.Capture {
+	c := report.Capture{
+		Name: r.Name, Path: r.Path, Archive: r.Archive, ClusterName: r.ClusterName, CapturedAt: r.CapturedAt,
+		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text},
+		Health:    healthJSON(&r.Health.Status),
+		Documents: analyze.OrEmpty(r.Documents),
+		Gaps:      analyze.OrEmpty(r.Gaps),
+		Coverage:  report.Coverage{Nodesets: r.Coverage.Nodesets, Unchecked: r.Coverage.Unchecked},
+		Unchecked: []report.UncheckedRule{},
+	}
+	plan := stepIndex{planJSON(r.Health), make(map[string]int)}
+	c.Findings = convertAll(r.Findings, func(f lint.Finding) report.Finding { return findingJSON(&f, convertAll(f.Steps, plan.idOf)) })
+	c.Plan = plan.steps
+	for _, export := range r.Coverage.Missing {
+		c.Coverage.Missing = append(c.Coverage.Missing, export.Kind)
+	}
+	for _, o := range r.Outcomes {
+		if o.State == analyze.Undecided || o.State == analyze.Crashed || o.Incomplete && o.Findings > 0 {
+			c.Unchecked = append(c.Unchecked, report.UncheckedRule{Rule: o.Rule, Missing: o.Missing, Crash: o.Crash})
+		}
+	}
+	return c
+}
+
+func healthJSON(st *health.Status) report.Health {
+	return report.Health{
+		Service: st.Service, Data: st.Data, Basis: st.Basis,
+		Observer: st.Observer, FaultTolerance: st.FaultTolerance, Inconclusive: st.Inconclusive,
+		Conditions: st.Conditions, Unresponsive: st.Unresponsive, PossiblyRunning: st.PossiblyRunning,
+		Impaired: st.Impaired, Metadata: st.Metadata, Logs: st.Logs,
+		Partitions: st.Partitions, PartitionsUnobserved: st.PartitionsUnobserved, RedundancyIncomplete: st.RedundancyIncomplete,
+		Observed: st.Observed, Ingresses: st.Ingresses, SnapshotCoverage: st.SnapshotCoverage,
+		DataRisks: st.DataRisks, LostDisks: st.LostDisks, UnknownReasons: st.UnknownReasons,
+		StoreDefects: st.StoreDefects, LostEvidence: st.LostEvidence,
+	}
+}
+
+// findingJSON converts f, whose steps have the given ids.
+func findingJSON(f *lint.Finding, steps []int) report.Finding {
+	converted := report.Finding{
+		Rule: f.Rule, Severity: f.Severity, Fingerprint: f.Fingerprint, Subject: report.Subject(f.Subject), Title: f.Title, Why: f.Why,
+		Affected: setJSON(f.Affected), CausedBy: f.CausedBy, Steps: steps, Suppressed: (*report.Suppression)(f.Suppressed),
+	}
+	add := func(about lint.Subject, message string, at text.Position) {
+		converted.Evidence = append(converted.Evidence, report.Evidence{
+			Subject:  report.Subject{Log: about.Log, Segment: about.Segment, Partition: about.Partition},
+			Message:  message,
+			Location: report.Location{Source: at.File, Line: at.Line, Column: at.Column, Pointer: at.Pointer},
+		})
+	}
+	if len(f.Examples) == 0 && (f.Observed != "" || f.Pos.File != "") {
+		add(lint.Subject{}, f.Observed, f.Pos)
+	}
+	for _, example := range f.Examples {
+		add(example.Subject, example.Observed, example.Pos)
+	}
+	for _, related := range f.Related {
+		add(lint.Subject{}, related.Message, related.Pos)
+	}
+	return converted
+}
+
+func setJSON(set lint.Set) report.Set {
+	if set.IsZero() {
+		return report.Set{}
+	}
+	return report.Set{Unit: set.Unit, Count: set.Len(), Ranges: convertAll(set.Ranges, func(r lint.Range) report.Range {
+		converted := report.Range{First: r.First, Last: r.Last, Severity: r.Severity, Suppressed: (*report.Suppression)(r.Suppressed)}
+		if set.Unit == lint.SegmentUnit {
+			converted.Log = new(r.Log)
+		}
+		return converted
+	})}
+}
+
+// ChangesJSON returns the changes as the JSON output of diff has them. The result is never nil.
+func ChangesJSON(changes []statediff.FindingChange) []report.Change {
+	return convertAll(changes, func(c statediff.FindingChange) report.Change {
+		converted := report.Change{
+			Kind: string(c.Kind), Rule: c.Rule, Fingerprint: c.Fingerprint, Severity: c.Severity, Affected: setJSON(c.Affected),
+		}
+		if c.Finding != nil {
+			converted.Title = c.Finding.Title
+		}
+		return converted
+	})
+}
+
+func stepJSON(s remediation.Step) report.Step {
+	s.Args.Count, s.Args.Total, s.Args.Text = 0, 0, "" // they only fill in the wording
+	return report.Step{
+		ID: s.Number, Action: string(s.Action), Args: s.Args, Branch: string(s.Branch), When: s.When.String(), Do: s.Do.String(),
+		Command: s.Command.String(), Warning: s.Warning.String(), Risk: string(s.Risk), Verification: s.Verification.String(),
+	}
+}
+
+// planJSON returns the numbered steps of d.
+func planJSON(d *remediation.Diagnosis) []report.Step {
+	steps := convertAll(slices.Concat(d.Steps, d.LaterSteps), stepJSON)
+	for i := range steps {
+		if steps[i].Stage = report.Repair; i >= len(d.Steps) {
+			steps[i].Stage = report.Later
+		}
+	}
+	return steps
+}
+
+// A stepIndex extends the numbered steps of a plan with those that only findings list.
+type stepIndex struct {
+	steps []report.Step
+	// separate has the ids of the added steps by their content.
+	separate map[string]int
+}
+
+// idOf returns the id of a step of a finding, and adds the step if it is new.
+func (index *stepIndex) idOf(s remediation.Step) int {
+	if s.Number > 0 {
+		return s.Number
+	}
+	step := stepJSON(s)
+	content := fmt.Sprint(step)
+	if index.separate[content] == 0 {
+		step.ID, step.Stage = len(index.steps)+1, report.Separate
+		index.steps, index.separate[content] = append(index.steps, step), step.ID
+	}
+	return index.separate[content]
+}

@@ -1,0 +1,95 @@
+package report
+
+import (
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// A Finding is one diagnostic about one cause. See lint.Finding.
+type Finding struct {
+	Rule        string        `json:"rule"`
+	Severity    lint.Severity `json:"severity"`
+	Fingerprint string        `json:"fingerprint"`
+	Subject     Subject       `json:"subject"`
+	Title       string        `json:"title"`
+	Why         string        `json:"why,omitempty"`
+	// Evidence begins with the value that the finding is about.
+	Evidence []Evidence `json:"evidence,omitempty"`
+	Affected Set        `json:"affected,omitzero"`
+	// CausedBy has the fingerprints of other findings, and Steps has ids of Capture.Plan.
+	CausedBy   []string     `json:"caused_by,omitempty"`
+	Steps      []int        `json:"steps,omitempty"`
+	Suppressed *Suppression `json:"suppressed,omitempty"`
+}
+
+// A Change is a finding that differs between two states. See statediff.FindingChange.
+type Change struct {
+	Kind        string        `json:"kind"`
+	Rule        string        `json:"rule"`
+	Fingerprint string        `json:"fingerprint"`
+	Severity    lint.Severity `json:"severity"`
+	// Title is empty for a finding that is known only from a golden file.
+	Title string `json:"title,omitempty"`
+	// Affected holds only the elements that changed in this way.
+	Affected Set `json:"affected,omitzero"`
+}
+
+// A Subject identifies a part of the cluster. See lint.Subject.
+type Subject struct {
+	Log        *cluster.LogID        `json:"log,omitempty"`
+	Segment    *cluster.SegmentIndex `json:"segment,omitempty"`
+	Node       *cluster.NodeID       `json:"node,omitempty"`
+	NodeName   text.Untrusted        `json:"node_name,omitempty"`
+	Partition  *cluster.PartitionID  `json:"partition,omitempty"`
+	Deployment string                `json:"deployment,omitempty"`
+	Document   string                `json:"document,omitempty"`
+	Part       string                `json:"part,omitempty"`
+}
+
+// Evidence is a value in the capture that supports a finding.
+type Evidence struct {
+	// Subject is set if the evidence is about one of the elements that the finding affects.
+	Subject  Subject  `json:"subject,omitzero"`
+	Message  string   `json:"message,omitempty"`
+	Location Location `json:"location,omitzero"`
+	Nodeset  []Member `json:"nodeset,omitempty"`
+}
+
+// A Member is a node of a nodeset. State, such as "removed", is empty for an ordinary member.
+type Member struct {
+	Node  cluster.NodeID `json:"node"`
+	State string         `json:"state,omitempty"`
+}
+
+// A Location is a position in a file of the capture. See text.Position.
+type Location struct {
+	Source  text.Untrusted `json:"source,omitempty"`
+	Line    int64          `json:"line,omitempty"`
+	Column  int64          `json:"column,omitempty"`
+	Pointer string         `json:"pointer,omitempty"`
+}
+
+// A Set lists exactly Count segments, logs or partitions, as sorted and disjoint ranges.
+type Set struct {
+	Unit   lint.Unit `json:"unit"`
+	Count  int       `json:"count"`
+	Ranges []Range   `json:"ranges"`
+}
+
+// A Range has the elements from First to Last, inclusive. Log is nil unless they are segments.
+type Range struct {
+	Log        *cluster.LogID `json:"log,omitempty"`
+	First      uint32         `json:"first"`
+	Last       uint32         `json:"last"`
+	Severity   lint.Severity  `json:"severity"`
+	Suppressed *Suppression   `json:"suppressed,omitempty"`
+}
+
+// A Suppression is the reason why a finding or a range does not count. See lint.Suppression.
+type Suppression struct {
+	By      lint.SuppressionSource `json:"by"`
+	Reason  string                 `json:"reason"`
+	Owner   string                 `json:"owner,omitempty"`
+	Expires string                 `json:"expires,omitempty"`
+}

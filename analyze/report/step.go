@@ -1,0 +1,33 @@
+package report
+
+import "restate-lint/analyze/message"
+
+// A Step is one instruction to the operator. See remediation.Step.
+type Step struct {
+	// ID is the position in the plan, from 1, which other formats print as the step's number. It is
+	// 0 for advice outside any plan.
+	ID int `json:"id,omitempty"`
+	// Stage is empty in a plan that has no stages, such as that of a removal.
+	Stage        Stage        `json:"stage,omitempty"`
+	Action       string       `json:"action,omitempty"`
+	Args         message.Args `json:"args,omitzero"`
+	Branch       string       `json:"branch,omitempty"`
+	When         string       `json:"when,omitempty"`
+	Do           string       `json:"do,omitempty"`
+	Command      string       `json:"command,omitempty"`
+	Warning      string       `json:"warning,omitempty"`
+	Risk         string       `json:"risk,omitempty"`
+	Verification string       `json:"verification,omitempty"`
+}
+
+// A Stage says when a step is due.
+type Stage string
+
+// The stages, in the order in which a plan lists them.
+const (
+	Repair Stage = "repair" // for outages and errors
+	Later  Stage = "later"  // for warnings, after the repair
+	// Separate steps are no part of the sequence. They belong to the findings that refer to them:
+	// notes, suppressed findings, and those that can be resolved at any time.
+	Separate Stage = "separate"
+)
