@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -75,7 +74,7 @@ func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []*lint.Finding) c
 	}
 	withFindings := slices.DeleteFunc(slices.Clone(rules), func(rule *lint.Rule) bool { return byRule[rule.ID] == nil })
 	for _, explanation := range collectExplanations(withFindings) {
-		causes, effects := findingsOf(explanation.causes), findingsOf(explanation.Effects)
+		causes, effects := slices.DeleteFunc(findingsOf(explanation.causes), isHarmlessMember), findingsOf(explanation.Effects)
 		if len(causes) == 0 || len(effects) == 0 {
 			continue
 		}
@@ -100,6 +99,10 @@ func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []*lint.Finding) c
 	return linked
 }
 
+// isHarmlessMember reports whether f is about a nodeset member of segments that are all below the trim
+// point. No node reads them, so f explains nothing.
+func isHarmlessMember(f *lint.Finding) bool { return f.IsAboutMember() && f.Severity == lint.Note }
+
 // linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
 // finding f. A cause explains an effect if the two share a key.
 func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []any) {
@@ -112,7 +115,7 @@ func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []
 	case link == lint.SameCluster:
 		return []any{lint.SameCluster}
 	case link == lint.SamePosition:
-		for _, related := range slices.Concat(f.Related, []lint.Related{{Pos: f.Pos}}) {
+		for _, related := range slices.Concat(f.Evidence, []lint.Evidence{{Pos: f.Pos}}) {
 			keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
 		}
 	case link == lint.SameNode && subject.Node != nil:
@@ -224,118 +227,4 @@ func mayBeAvailable(scenarios sim.Scenarios, f *lint.Finding) bool {
 
 func mayBeWritable(scenarios sim.Scenarios, id cluster.LogID) bool {
 	return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(id) }) != sim.No
-}
-
-// A Problem groups root-cause findings with all findings that they explain.
-type Problem struct {
-	// Causes are findings of one rule that no other finding explains. There is at least one. Notes
-	// without effects form a separate problem, and so do settings that need different changes.
-	Causes []*lint.Finding
-	// Effects are the findings that the causes explain, directly or indirectly. An effect can
-	// belong to several problems.
-	Effects  []*lint.Finding
-	Severity lint.Severity
-	// Outage is true if one of the findings is an error about an unavailable part of the cluster.
-	Outage bool
-}
-
-// Rule returns the id of the rule that reported the causes.
-func (p *Problem) Rule() string { return p.Causes[0].Rule }
-
-// Findings returns the causes, followed by the effects.
-func (p *Problem) Findings() []*lint.Finding { return slices.Concat(p.Causes, p.Effects) }
-
-// Problems groups the unsuppressed findings by root cause. Outages come first, then problems by
-// descending severity and rule priority. A finding whose causes are all suppressed becomes a root
-// cause itself.
-func (r *Result) Problems() (problems []*Problem) {
-	effects := newEffectIndex(r.Findings)
-	type group struct {
-		rule         string
-		isolatedNote bool   // a note without effects, which output may hide
-		settingFix   string // the key of the first step, for findings about settings
-	}
-	unsuppressed := make([]int32, 0, len(r.Findings))
-	for i := range r.Findings {
-		if r.Findings[i].Suppressed == nil {
-			unsuppressed = append(unsuppressed, int32(i))
-		}
-	}
-	explained, groups := effects.explainedBy(unsuppressed), make(map[group][]int32)
-	for _, i := range unsuppressed {
-		if _, isEffect := slices.BinarySearch(explained, i); isEffect {
-			continue
-		}
-		f := &r.Findings[i]
-		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.direct[i]) == 0}
-		if f.Subject.Document == "restate.toml" && len(f.Needs) > 0 {
-			key.settingFix = f.Needs[0].Do.Key()
-		}
-		groups[key] = append(groups[key], i)
-	}
-	for _, causes := range groups {
-		p := new(Problem)
-		for _, i := range causes {
-			p.Causes = append(p.Causes, &r.Findings[i])
-		}
-		for _, i := range effects.explainedBy(causes) {
-			if r.Findings[i].Suppressed == nil {
-				p.Effects = append(p.Effects, &r.Findings[i])
-			}
-		}
-		for _, f := range p.Findings() {
-			p.Severity = max(p.Severity, f.Severity)
-			p.Outage = p.Outage || f.Severity == lint.Error && f.Urgency.Topic == health.TopicOutage
-		}
-		problems = append(problems, p)
-	}
-	slices.SortFunc(problems, func(a, b *Problem) int {
-		return cmp.Or(boolToInt(b.Outage)-boolToInt(a.Outage), -cmp.Compare(a.Severity, b.Severity),
-			-cmp.Compare(a.Causes[0].Urgency.Priority, b.Causes[0].Urgency.Priority), cmp.Compare(a.Rule(), b.Rule()),
-			cmp.Compare(a.Causes[0].Fingerprint, b.Causes[0].Fingerprint))
-	})
-	return problems
-}
-
-// An effectIndex finds the effects of findings, all by index.
-type effectIndex struct {
-	direct  [][]int32 // for each finding, the findings that it directly explains
-	reached []bool    // scratch space of explainedBy, all false between calls
-}
-
-func newEffectIndex(findings []lint.Finding) effectIndex {
-	byCause := make(map[string][]int32)
-	for i := range findings {
-		for _, cause := range findings[i].CausedBy {
-			byCause[cause] = append(byCause[cause], int32(i))
-		}
-	}
-	effects := effectIndex{direct: make([][]int32, len(findings)), reached: make([]bool, len(findings))}
-	for i := range findings {
-		effects.direct[i] = byCause[findings[i].Fingerprint]
-	}
-	return effects
-}
-
-// explainedBy returns the findings that the given causes explain, directly or indirectly, in
-// ascending order.
-func (effects effectIndex) explainedBy(causes []int32) (explained []int32) {
-	addEffectsOf := func(cause int32) {
-		for _, i := range effects.direct[cause] {
-			if !effects.reached[i] {
-				explained, effects.reached[i] = append(explained, i), true
-			}
-		}
-	}
-	for _, cause := range causes {
-		addEffectsOf(cause)
-	}
-	for next := 0; next < len(explained); next++ {
-		addEffectsOf(explained[next])
-	}
-	for _, i := range explained {
-		effects.reached[i] = false
-	}
-	slices.Sort(explained)
-	return explained
 }

@@ -5,7 +5,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -27,18 +26,5 @@ func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 	}
 	if independentRuns != 1 {
 		t.Errorf("the independent rule ran %d times", independentRuns)
-	}
-}
-
-func TestCheck_SurvivesPanicWhileDescribingASegment(t *testing.T) {
-	rule := &lint.Rule{ID: "custom-panics", Severity: lint.Error, Run: func(pass *lint.Pass) {
-		pass.ReportSegments(lint.Finding{}, lint.Segments{
-			Count:    1,
-			Segment:  func(int) (cluster.LogletID, lint.Severity) { return 0, 0 },
-			Describe: func(int) lint.Finding { panic("broken") },
-		})
-	}}
-	if o := invariant.Check(t, new(snapshots.Snapshot), []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; o.Crash != "broken" || !o.Incomplete {
-		t.Errorf("the outcome is %+v", o)
 	}
 }

@@ -105,21 +105,3 @@ func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
 		}
 	}
 }
-
-func TestCheck_ReportedConditionsIgnoreRuleSelection(t *testing.T) {
-	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
-	degrading := func(id string, severity lint.Severity) *lint.Rule {
-		return &lint.Rule{ID: id, Severity: severity, Degrades: true, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: id}) }}
-	}
-	selected := []*lint.Rule{degrading("b-selected", lint.Error), degrading("c-note", lint.Note)}
-	r := analyze.Check(s, selected, analyze.Options{Skipped: []*lint.Rule{degrading("a-skipped", lint.Warning)}})
-	var got []string
-	for _, condition := range r.Health.Conditions {
-		if condition.Kind == health.Reported {
-			got = append(got, condition.Name)
-		}
-	}
-	if want := []string{"a-skipped", "b-selected"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}

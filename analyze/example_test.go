@@ -18,10 +18,10 @@ func ExampleCheck() {
 		log.Fatal(err)
 	}
 	result := analyze.Check(capture, rules.All(), analyze.Options{})
-	for _, problem := range result.Problems() {
+	for _, problem := range result.Problems {
 		if problem.Severity > lint.Note {
 			fmt.Println(problem.Severity, problem.Causes[0].Fingerprint)
 		}
 	}
-	// Output: error removed-too-early@node/N4
+	// Output: error nodeset-removed-node@node/N4
 }

@@ -3,17 +3,28 @@ package analyze
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 )
 
+// An origin records how a rule reported a finding. The engine keeps it only until the result is final.
+type origin struct {
+	plural string // lint.Predicate.Many
+	// members are the findings about single logs or partitions that were merged into the finding, or nil.
+	members []*lint.Finding
+}
+
 // mergeFindings replaces the findings about single logs and partitions with one finding for each
-// cause. Findings merge if they have the same lint.Finding.MergeKey and the same merged causes, and
+// cause. Findings merge if they have the same mergeKey and the same merged causes, and
 // if either all or none of them explain other findings. So every element of a merged finding
 // belongs to the same problems.
 //
-// It returns the remaining findings, in the order of their first members, and their causes.
-func mergeFindings(findings []*lint.Finding, causes causeMap) ([]*lint.Finding, causeMap) {
+// It returns the remaining findings, in the order of their first members, and their causes. It adds
+// the merged findings to origins.
+func mergeFindings(findings []*lint.Finding, origins map[*lint.Finding]origin, causes causeMap) ([]*lint.Finding, causeMap) {
 	type group struct {
 		id      int
 		members []*lint.Finding
@@ -33,7 +44,7 @@ func mergeFindings(findings []*lint.Finding, causes causeMap) ([]*lint.Finding, 
 		}
 		own := &group{id: len(groups)}
 		groups[f] = own // also ends the recursion if custom rules declare a cycle
-		key, canMerge := f.MergeKey()
+		key, canMerge := mergeKey(f, origins[f].plural)
 		if !canMerge {
 			own.merged = f
 			return own
@@ -63,7 +74,9 @@ func mergeFindings(findings []*lint.Finding, causes causeMap) ([]*lint.Finding, 
 	merged, mergedCauses := make([]*lint.Finding, len(ordered)), make(causeMap)
 	for i, g := range ordered {
 		if g.merged == nil {
-			g.merged = new(lint.Merge(g.members))
+			plural := origins[g.members[0]].plural
+			g.merged = merge(g.members, plural)
+			origins[g.merged] = origin{plural, g.members}
 		}
 		merged[i] = g.merged
 	}
@@ -73,4 +86,65 @@ func mergeFindings(findings []*lint.Finding, causes causeMap) ([]*lint.Finding, 
 		}
 	}
 	return merged, mergedCauses
+}
+
+// mergeKey returns a key that is equal for the findings of one rule that say the same about
+// different logs or partitions, and recommend the same kind of remediation. ok is false if f cannot
+// be merged, because it has no plural or is about something else.
+func mergeKey(f *lint.Finding, plural string) (key string, ok bool) {
+	unit, _ := f.Subject.Element()
+	if unit != lint.LogUnit && unit != lint.PartitionUnit || plural == "" || !f.Affected.IsZero() {
+		return "", false
+	}
+	words := []string{f.Rule, string(unit), f.Subject.WithoutElement().Key(), plural}
+	for i := range f.Needs {
+		need := &f.Needs[i]
+		words = need.Warning.AppendTemplates(need.Command.AppendTemplates(need.Do.AppendTemplates(append(words, string(need.Action)))))
+	}
+	return strings.Join(words, "\x00"), true
+}
+
+// merge returns one finding that affects the logs or partitions of members, which must have the same
+// mergeKey and be in canonical order. It has the details of the first member, and each as an example.
+func merge(members []*lint.Finding, plural string) *lint.Finding {
+	merged := *members[0]
+	unit, _ := merged.Subject.Element()
+	merged.Subject, merged.Evidence = merged.Subject.WithoutElement(), slices.DeleteFunc(slices.Clone(merged.Evidence), lint.Evidence.IsExample)
+	ranges := make([]lint.Range, len(members))
+	for i, f := range members {
+		_, ranges[i] = f.Subject.Element()
+		ranges[i].Severity = f.Severity
+		example := lint.Evidence{Subject: f.Subject, Message: f.Observed, Pos: f.Pos}
+		if own := slices.IndexFunc(f.Evidence, lint.Evidence.IsExample); own >= 0 {
+			example.Nodeset = f.Evidence[own].Nodeset
+		}
+		merged.Evidence = append(merged.Evidence, example)
+	}
+	merged.SetAffected(lint.NewSet(unit, ranges...))
+	if others := merged.Affected.Without(lint.NewSet(unit, ranges[0])); !others.IsZero() {
+		merged.Title, merged.Needs = wording.Capitalize(merged.Affected.String())+" "+plural, mergedNeeds(members, others)
+	}
+	return &merged
+}
+
+// mergedNeeds returns the needs of members. The planner merges them across logs and partitions,
+// unless they have their own wording. Those are taken from the first member alone, and others are
+// the elements of the remaining members.
+func mergedNeeds(members []*lint.Finding, others lint.Set) lint.Needs {
+	first := members[0]
+	needs, wordingDiffers := slices.Clone(first.Needs), false
+	for _, f := range members[1:] {
+		for i, need := range f.Needs {
+			if !need.IsWorded() {
+				needs = append(needs, need)
+			} else if !need.Do.Equal(first.Needs[i].Do) || !need.Command.Equal(first.Needs[i].Command) {
+				wordingDiffers = true
+			}
+		}
+	}
+	if wordingDiffers {
+		needs = append(needs, remediation.Inspect.Described("These steps are for {}. Repeat them for {}.",
+			first.Subject.DisplayName(), others.String()))
+	}
+	return needs
 }

@@ -18,7 +18,7 @@ import (
 
 // checkLogRules runs two rules. custom-cause reports logs 0 and 1, and explains custom-effect,
 // which reports logs 0 to 999. Its remediation is different in kind for log 5.
-func checkLogRules(t *testing.T) *analyze.Result {
+func checkLogRules(t *testing.T, suppress func(*lint.Finding) *lint.Suppression) *analyze.Result {
 	t.Helper()
 	c := testcluster.Cluster{}
 	snapshot, err := load.Read("generated", c.FS(), c.MetadataFiles()...)
@@ -32,9 +32,7 @@ func checkLogRules(t *testing.T) *analyze.Result {
 				if log == 5 {
 					need.Do = message.New("Do not repair log {}.", log)
 				}
-				pass.Report(lint.Finding{
-					Subject: lint.Subject{Log: &log}, Phrase: "is bad", PluralPhrase: "are bad", Needs: lint.Needs{need},
-				})
+				pass.ReportAs(lint.Predicate{One: "is bad", Many: "are bad"}, lint.Finding{Subject: lint.Subject{Log: &log}, Needs: lint.Needs{need}})
 			}
 		}
 	}
@@ -42,7 +40,7 @@ func checkLogRules(t *testing.T) *analyze.Result {
 	return invariant.Check(t, snapshot, []*lint.Rule{
 		{ID: "custom-cause", Severity: lint.Error, Run: reportLogs(2), Explains: explains},
 		{ID: "custom-effect", Severity: lint.Error, Run: reportLogs(1000)},
-	}, analyze.Options{})
+	}, analyze.Options{Suppress: suppress})
 }
 
 func summarizeFindings(r *analyze.Result) (lines []string) {
@@ -57,7 +55,7 @@ func summarizeFindings(r *analyze.Result) (lines []string) {
 }
 
 func TestCheck_MergesFindingsWithTheSameCausesAndRemediation(t *testing.T) {
-	result := checkLogRules(t)
+	result := checkLogRules(t, nil)
 	want := []string{
 		"custom-cause@logs [] Logs 0-1 are bad. Repair log 0. These steps are for log 0. Repeat them for log 1.",
 		"custom-effect@logs [custom-cause@logs] Logs 0-1 are bad. Repair log 0. These steps are for log 0. Repeat them for log 1.",
@@ -68,15 +66,14 @@ func TestCheck_MergesFindingsWithTheSameCausesAndRemediation(t *testing.T) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
 	}
 	large := &result.Findings[2]
-	if occurrences := len(slices.Collect(large.Occurrences())); occurrences != 997 || len(large.Examples) != lint.MaxExamples {
-		t.Errorf("got %d occurrences and %d examples", occurrences, len(large.Examples))
+	if logs := large.Affected.Len(); logs != 997 || len(large.Examples()) != lint.MaxExamples {
+		t.Errorf("got %d logs and %d examples", logs, len(large.Examples()))
 	}
 }
 
-// The title, the examples and the steps of a finding never concern a suppressed element.
+// The examples and the steps of a finding never concern a suppressed element.
 func TestSuppress_DescribesTheRemainingElements(t *testing.T) {
-	result := checkLogRules(t)
-	result.Suppress(func(f *lint.Finding) *lint.Suppression {
+	result := checkLogRules(t, func(f *lint.Finding) *lint.Suppression {
 		f.Suppress(func(element lint.Subject) *lint.Suppression {
 			if *element.Log == 999 {
 				return nil
@@ -86,15 +83,15 @@ func TestSuppress_DescribesTheRemainingElements(t *testing.T) {
 		return nil
 	})
 	left := slices.Collect(result.Unsuppressed)
-	if got := summarizeFindings(result)[2]; len(left) != 1 || len(left[0].Examples) != 1 ||
-		got != "custom-effect@logs#2 [] Log 999 is bad. Repair log 999." {
+	if got := summarizeFindings(result)[2]; len(left) != 1 || len(left[0].Examples()) != 1 ||
+		got != "custom-effect@logs#2 [] Logs 2-4 and 6-999 are bad. Repair log 999." {
 		t.Errorf("%d findings are left, and the third is %q", len(left), got)
 	}
 }
 
 func TestSuppress_WholeFindingSuppressesEveryElement(t *testing.T) {
-	result, known := checkLogRules(t), &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
-	result.Suppress(func(*lint.Finding) *lint.Suppression { return known })
+	known := &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
+	result := checkLogRules(t, func(*lint.Finding) *lint.Suppression { return known })
 	for _, f := range result.Findings {
 		if f.Affected.IsZero() || slices.ContainsFunc(f.Affected.Ranges, func(r lint.Range) bool { return r.Suppressed != known }) {
 			t.Errorf("%s affects %q", f.Fingerprint, f.Affected.Lines())

@@ -10,6 +10,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -24,18 +25,17 @@ func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
 	}
 }
 
-func TestUpdateVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
+func TestVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
 	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
-	for name, change := range map[string]func(*analyze.Result){
-		"":      func(*analyze.Result) {},
-		"crash": func(r *analyze.Result) { r.Outcomes = []analyze.Outcome{{Rule: "r", State: analyze.Crashed}} },
-		"unreadable": func(r *analyze.Result) {
-			r.Gaps = []analyze.Gap{{Source: "a.json", Reason: "truncated", Damaged: true}}
-		},
-	} {
-		r := analyze.Check(s, nil, analyze.Options{})
-		change(r)
-		if r.UpdateVerdict(); (r.Verdict.Label == "CHECK INCOMPLETE") != (name != "") || (r.Verdict.Severity > 0) != (name != "") {
+	crashing := &lint.Rule{ID: "r", Run: func(*lint.Pass) { panic("broken") }}
+	results := map[string]*analyze.Result{
+		"":      analyze.Check(s, nil, analyze.Options{}),
+		"crash": analyze.Check(s, []*lint.Rule{crashing}, analyze.Options{}),
+	}
+	s.Gaps = append(s.Gaps, documents.Gap{Source: "a.json", Reason: "not understood", Cause: documents.Undecodable})
+	results["unreadable"] = analyze.Check(s, nil, analyze.Options{})
+	for name, r := range results {
+		if (r.Verdict.Label == "CHECK INCOMPLETE") != (name != "") || (r.Verdict.Severity > 0) != (name != "") {
 			t.Errorf("%q: %+v", name, r.Verdict)
 		}
 	}
@@ -62,7 +62,7 @@ func TestCheck_OutcomeIsIncompleteIfDocumentIsMissing(t *testing.T) {
 	}
 }
 
-func TestUpdateVerdict_LabelWithoutLivenessDataNamesOnlyDataLoss(t *testing.T) {
+func TestVerdict_LabelWithoutLivenessDataNamesOnlyDataLoss(t *testing.T) {
 	for _, test := range []struct {
 		basis health.Basis
 		data  health.Data
@@ -72,10 +72,11 @@ func TestUpdateVerdict_LabelWithoutLivenessDataNamesOnlyDataLoss(t *testing.T) {
 		{health.MetadataOnly, health.AtRisk, "1 ERROR"},
 		{health.Observed, health.Lost, "AVAILABLE, DATA LOST"},
 	} {
-		r := analyze.Check(testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar"), nil, analyze.Options{})
-		r.Findings = parseFindings(t, "error custom@cluster").Findings
-		r.Health.Basis, r.Health.Data = test.basis, test.data
-		if r.UpdateVerdict(); r.Verdict.Label != test.want {
+		rule := &lint.Rule{ID: "custom", Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Found"}) }}
+		s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+		checker := analyze.NewChecker(s, []*lint.Rule{rule}, analyze.Options{})
+		checker.Health.Basis, checker.Health.Data = test.basis, test.data
+		if r := checker.Check(cluster.Release{}); r.Verdict.Label != test.want {
 			t.Errorf("%v, %v: got %q, want %q", test.basis, test.data, r.Verdict.Label, test.want)
 		}
 	}

@@ -3,7 +3,6 @@ package analyze
 import (
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
@@ -15,9 +14,6 @@ import (
 // Errors are planned together with the conditions, and warnings after them. The steps for notes,
 // for suppressed findings, and those that can be done at any time, stay with their findings.
 func (r *Result) plan() {
-	if r.Health == nil || r.Health.Evidence() == nil {
-		return
-	}
 	index := newRequestIndex(r)
 	plan := r.Health.Plan(index.requests...)
 	if index.addRemainders(r, plan) {
@@ -88,7 +84,7 @@ func newRequestIndex(r *Result) *requestIndex {
 	for f := range r.Unsuppressed {
 		index.unsuppressed[f.Fingerprint] = f
 	}
-	for _, problem := range r.Problems() {
+	for _, problem := range r.Problems {
 		for _, f := range problem.Findings() {
 			index.severities[f] = max(index.severities[f], problem.Severity)
 		}
@@ -129,7 +125,7 @@ func (index *requestIndex) of(f *lint.Finding) (own []int) {
 
 func (index *requestIndex) ofCondition(f *lint.Finding) []int {
 	switch {
-	case f.Condition == "" || f.Condition == health.Reported:
+	case f.Condition == "":
 		return nil
 	case f.Subject.Node != nil:
 		return index.diagnosis.RequestsFor(f.Condition.Topic(), *f.Subject.Node)

@@ -31,7 +31,7 @@ func BenchmarkManyProblems(b *testing.B) {
 		fastest := time.Hour
 		for range 5 {
 			start := time.Now()
-			if found := len(result.Problems()); found != problems {
+			if found := len(analyze.GroupProblems(result.Findings)); found != problems {
 				b.Fatalf("%d of %d problems", found, problems)
 			}
 			fastest = min(fastest, time.Since(start))

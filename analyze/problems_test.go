@@ -43,7 +43,7 @@ func readEditedCapture(t *testing.T, path string, edits ...edit) *snapshots.Snap
 // significantCauses returns the rule id of the root cause of each problem that is more severe than
 // a note.
 func significantCauses(r *analyze.Result) (ids []string) {
-	for _, problem := range r.Problems() {
+	for _, problem := range r.Problems {
 		if problem.Severity > lint.Note {
 			ids = append(ids, problem.Rule())
 		}
@@ -65,13 +65,13 @@ var injectedFaults = []struct {
 		{`("N3:1".*"storage_state":)"read-write"`, `$1"data-loss"`},
 		{`(\[3,\{"Node":[^]]*\][^]]*"storage_state":)"read-write"`, `$1"data-loss"`},
 	}},
-	{"removed-too-early", []edit{{`\[4,\{"Node":.*?"worker_state":"\w+"\}\}\}\]`, `[4,"Tombstone"]`}, {`,"n4":4`, ""},
+	{"nodeset-removed-node", []edit{{`\[4,\{"Node":.*?"worker_state":"\w+"\}\}\}\]`, `[4,"Tombstone"]`}, {`,"n4":4`, ""},
 		{`(?m)^\{.*"plain_node_id":"N4".*\n`, ""}}},
 	{"replication-unsatisfiable", []edit{{`("replication_property":)"\{node: 2\}"`, `$1"{node: 7}"`}}},
 	{"key-ranges-broken", []edit{{`"start":4611686018427387904`, `"start":4611686018427386904`}}},
 	{"node-name-conflict", []edit{{`"n1":1`, `"n1":2`}}},
 	{"version-skew", []edit{{`(\[1,\{"Node":[^}]*"binary_version":)"1.8.1"`, `$1"1.7.12"`}}},
-	{"unknown-node", []edit{{`\[3,4,2\]`, `[3,4,2,9]`}}},
+	{"nodeset-unknown-node", []edit{{`\[3,4,2\]`, `[3,4,2,9]`}}},
 	{"role-missing", []edit{{`"admin",`, ``}}},
 }
 
@@ -91,8 +91,8 @@ func TestProblems_TwoInjectedFaultsAreTwoProblems(t *testing.T) {
 				slices.Sort(got)
 				if !slices.Equal(got, want) {
 					t.Errorf("got %v", got)
-					for _, p := range result.Problems() {
-						for _, f := range slices.Concat(p.Causes, p.Effects) {
+					for _, p := range result.Problems {
+						for _, f := range p.Findings() {
 							t.Log(p.Rule(), f.Severity, f.Fingerprint, f.Title, f.CausedBy)
 						}
 					}
@@ -137,8 +137,8 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 			[]edit{{`("partition_id":2,"plain_node_id":"N4".*"replay_status":)"active"`, `$1"starting"`}}},
 		{"a partition without replicas", "replica-not-ready", health.ServiceAvailable,
 			[]edit{{`"replica_set":\[4,3\]`, `"replica_set":[]`}}},
-		{"an unknown node in a nodeset", "unknown-node", health.ServiceAvailable, []edit{{`\[3,4,2\]`, `[3,4,2,9]`}}},
-		{"an unknown node in a replica set", "unknown-node", health.ServiceAvailable,
+		{"an unknown node in a nodeset", "nodeset-unknown-node", health.ServiceAvailable, []edit{{`\[3,4,2\]`, `[3,4,2,9]`}}},
+		{"an unknown node in a replica set", "absent-node-referenced", health.ServiceAvailable,
 			[]edit{{`"replica_set":\[4,3\]`, `"replica_set":[4,9]`}}},
 		{"a node advertises a loopback address", "advertised-address-unreachable", health.Degraded,
 			append(dead, edit{`http://127.0.0.1:302([124])0/`, `http://10.0.0.$1:5122/`})},
@@ -146,7 +146,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 		{"a container registered again", "duplicate-address", health.Degraded, addDeadNode("3f2a9c01b7de", "http://127.0.0.1:30210/")},
 		{"a log server leaves", "drain-incomplete", health.ServiceAvailable, storage("read-only")},
 		{"a log server is gone", "log-server-data-loss", health.ServiceAvailable, storage("gone")},
-		{"a log server was disabled", "removed-too-early", health.ServiceAvailable, storage("disabled")},
+		{"a log server was disabled", "nodeset-removed-node", health.ServiceAvailable, storage("disabled")},
 		{"a log was deleted", "partition-without-log", health.ServiceUnknown,
 			[]edit{{`,\[2,\{"chain":\[\[1,[^]]*nodeset\\":\[3,4,2\]\}"\}\]\]\}\]`, ``}}},
 		{"no node is an admin", "role-missing", health.ServiceAvailable, []edit{{`"admin",`, ``}}},
@@ -166,89 +166,18 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
 	snapshot := readEditedCapture(t, "../internal/testing/testdata/health/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
 		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""}, edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
-	problems := invariant.Check(t, snapshot, rules.All(), analyze.Options{}).Problems()
+	problems := invariant.Check(t, snapshot, rules.All(), analyze.Options{}).Problems
 	if problems[0].Rule() != "node-dead" || problems[0].Severity != lint.Error || len(problems[0].Causes) != 1 {
 		t.Errorf("got %+v", problems[0])
 	}
 	var effects []string
-	for _, f := range problems[0].Effects {
+	for _, f := range problems[0].Findings()[1:] {
 		effects = append(append(effects, f.Fingerprint), f.Affected.Lines()...)
 	}
-	want := "partition-not-working@partitions partitions error: 0-1 policy-frozen@part/placement-freeze partitions warning: 0-1 " +
+	want := "partition-not-working@partitions partitions error: 0-1 policy-frozen@part/placement-freeze partitions error: 0-1 " +
 		"replication-drift@document/partition_table/part/frozen"
 	if got := strings.Join(effects, " "); got != want {
 		t.Errorf("got %s", got)
-	}
-}
-
-// parseFindings builds a result from lines such as "error node-dead@N3 < first@N1": a severity, a
-// fingerprint and, after "<", the causes. A leading "-" marks a suppressed finding.
-func parseFindings(t *testing.T, lines ...string) *analyze.Result {
-	t.Helper()
-	r := &analyze.Result{}
-	for _, line := range lines {
-		line, suppressed := strings.CutPrefix(line, "-")
-		line, by, _ := strings.Cut(line, " < ")
-		severity, fingerprint, _ := strings.Cut(line, " ")
-		rule, _, _ := strings.Cut(fingerprint, "@")
-		f := lint.Finding{Rule: rule, Fingerprint: fingerprint, CausedBy: strings.Fields(by)}
-		if err := f.Severity.UnmarshalText([]byte(severity)); err != nil {
-			t.Fatal(err)
-		}
-		if declared := rules.Find(rule); declared != nil {
-			f.Urgency = declared.Urgency
-		}
-		if suppressed {
-			f.Suppressed = &lint.Suppression{}
-		}
-		r.Findings = append(r.Findings, f)
-	}
-	return r
-}
-
-func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
-	for _, test := range []struct {
-		name     string
-		findings []string
-		want     string
-	}{
-		{"nothing", nil, ""},
-		{"findings without a cause", []string{"warning b@1", "error a@1", "note a@2"}, "error a@1; warning b@1; note a@2"},
-		{"one cause is as severe as its worst effect",
-			[]string{"error log-not-writable@0 < node-dead@3", "warning b@1", "warning node-dead@3"},
-			"error node-dead@3 -> log-not-writable@0; warning b@1"},
-		{"causes of one rule are one problem",
-			[]string{"error x@0 < node-dead@3 node-dead@5", "warning node-dead@3", "warning node-dead@5"},
-			"error node-dead@3 node-dead@5 -> x@0"},
-		{"an effect belongs to each of its causes", []string{"error x@0 < a@1 b@1", "warning a@1", "warning b@1"},
-			"error a@1 -> x@0; error b@1 -> x@0"},
-		{"effects have effects", []string{"warning c@1 < b@1", "warning b@1 < a@1", "warning a@1"}, "warning a@1 -> c@1 b@1"},
-		{"the effects of a suppressed cause stay", []string{"warning c@1 < a@1", "warning b@1 < a@1", "-error a@1"},
-			"warning b@1; warning c@1"},
-		{"a suppressed effect hides nothing behind it",
-			[]string{"warning c@1 < b@1", "-warning b@1 < a@1", "warning a@1"}, "warning a@1 -> c@1"},
-		{"a cause that is not in the report", []string{"warning c@1 < b@1"}, "warning c@1"},
-		{"an outage comes first, then node failures",
-			[]string{"error a@1", "error removed-too-early@4", "warning z@1", "error metadata-quorum@c < z@1"},
-			"error z@1 -> metadata-quorum@c; error removed-too-early@4; error a@1"},
-	} {
-		var got []string
-		for _, p := range parseFindings(t, test.findings...).Problems() {
-			words := []string{p.Severity.String()}
-			for _, f := range p.Causes {
-				words = append(words, f.Fingerprint)
-			}
-			for i, f := range p.Effects {
-				if i == 0 {
-					words = append(words, "->")
-				}
-				words = append(words, f.Fingerprint)
-			}
-			got = append(got, strings.Join(words, " "))
-		}
-		if got := strings.Join(got, "; "); got != test.want {
-			t.Errorf("%s:\ngot  %s\nwant %s", test.name, got, test.want)
-		}
 	}
 }
 
@@ -261,10 +190,10 @@ var wantCausesByCapture = map[string]string{
 	"faults-1.8.1-16-trimmed-beyond-snapshot":                    "trim-gap",
 	"faults-1.8.1-20-rollback-outage":                            "schema-unreadable",
 	"new-cluster-old-snapshots-1.8.1":                            "partition-not-working",
-	"faults-1.8.1-4-n4-removed-too-early":                        "removed-too-early",
+	"faults-1.8.1-4-n4-removed-too-early":                        "nodeset-removed-node",
 	"impossible-replication-1.7.12-1-after-config-set":           "replication-unsatisfiable",
 	"patched-faults-1.7.12-05-bifrost-log3-missing":              "partition-not-working",
-	"removed-node-1.7.12-4-tombstone":                            "removed-too-early",
+	"removed-node-1.7.12-4-tombstone":                            "nodeset-removed-node",
 	"sealed-chain-1.7.12-1-sealed-at-once":                       "log-not-writable",
 	"snapshots-trim-1.7.12-3-trimmed-beyond-snapshot":            "trim-gap",
 	"storage-dataloss-1.7.12-3-data-loss-state":                  "log-server-data-loss",
@@ -274,14 +203,14 @@ var wantCausesByCapture = map[string]string{
 	"patched-faults-1.7.12/06-bifrost-replication-unsatisfiable": "metadata-corrupt",
 	"patched-faults-1.7.12/09-bifrost-bad-index":                 "metadata-corrupt",
 	"patched-faults-1.7.12-10-bifrost-params-not-json":           "metadata-corrupt",
-	"patched-faults-1.7.12/12-pp_epoch-unknown-leader":           "unknown-node",
+	"patched-faults-1.7.12/12-pp_epoch-unknown-leader":           "absent-node-referenced",
 	"patched-faults-1.7.12/14-nodes_config-name_lookup":          "node-name-conflict",
 	"removed-node-1.7.12/2-gone":                                 "log-server-data-loss",
 	"upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers":     "log-single-copy",
-	"removed-node-1.7.12/3-disabled":                             "removed-too-early",
+	"removed-node-1.7.12/3-disabled":                             "nodeset-removed-node",
 	"sealed-chain-1.7.12/5-not-enough-workers":                   "drain-incomplete",
-	"unknown-node-1.7.12/a-sealed-segment":                       "unknown-node",
-	"unknown-node-1.7.12/b-tail-segment":                         "unknown-node",
+	"unknown-node-1.7.12/a-sealed-segment":                       "nodeset-unknown-node",
+	"unknown-node-1.7.12/b-tail-segment":                         "nodeset-unknown-node",
 	"placement-policies-1.7.12/1-policies":                       "policy-frozen",
 	"zone-aware-1.7.12/1-reconfigured":                           "replication-drift",
 }
@@ -303,16 +232,6 @@ func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 	}
 }
 
-func TestPropagateSeverity_RaisesOnlyMostSevereRangesOfCause(t *testing.T) {
-	r := parseFindings(t, "warning cause@logs", "error effect@cluster < cause@logs")
-	r.Findings[0].SetAffected(lint.NewSet(lint.LogUnit, lint.Range{Severity: lint.Warning}, lint.Range{First: 1, Last: 1, Severity: lint.Note}))
-	r.PropagateSeverity()
-	want := []lint.Range{{Severity: lint.Error}, {First: 1, Last: 1, Severity: lint.Note}}
-	if cause := r.Findings[0]; cause.Severity != lint.Error || !slices.Equal(cause.Affected.Ranges, want) {
-		t.Errorf("%s is of severity %v, and affects %q", cause.Fingerprint, cause.Severity, cause.Affected.Lines())
-	}
-}
-
 func TestCheck_LinksCauseOnlyToEffectsInSameLogOrDocument(t *testing.T) {
 	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	about := func(subject lint.Subject) func(*lint.Pass) {
@@ -322,12 +241,7 @@ func TestCheck_LinksCauseOnlyToEffectsInSameLogOrDocument(t *testing.T) {
 	document := func(kind documents.Kind) func(*lint.Pass) { return about(lint.DocumentSubject(kind, "")) }
 	node := about(lint.Subject{Node: new(cluster.NodeID(1))})
 	segmentsOfLogs0And1 := func(pass *lint.Pass) {
-		pass.ReportSegments(lint.Finding{PluralPhrase: "are broken"}, lint.Segments{
-			Count:    2,
-			Segment:  func(i int) (cluster.LogletID, lint.Severity) { return cluster.NewLogletID(cluster.LogID(i), 0), 0 },
-			Describe: func(int) lint.Finding { return lint.Finding{Phrase: "is broken"} },
-			Needs:    func(lint.Set) lint.Needs { return nil },
-		})
+		pass.Report(lint.Finding{Title: "Broken", Affected: lint.NewSet(lint.SegmentUnit, lint.Range{Log: 0}, lint.Range{Log: 1})})
 	}
 	for name, test := range map[string]struct {
 		link          lint.Link

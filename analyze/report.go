@@ -79,7 +79,7 @@ type Result struct {
 	// unknown.
 	CapturedAt time.Time
 	Health     *remediation.Diagnosis
-	// Verdict summarizes Health and Findings. The methods that change findings keep it up to date.
+	// Verdict summarizes Health and Findings.
 	Verdict Verdict
 	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
 	Layout *Layout
@@ -94,6 +94,9 @@ type Result struct {
 	Outcomes []Outcome
 	// Findings is sorted by descending severity, then by rule and subject.
 	Findings []lint.Finding
+	// Problems groups the unsuppressed findings by root cause. Outages come first, then problems by
+	// descending severity and rule priority.
+	Problems []*Problem
 
 	// Inventory counts the nodes, logs and partitions of the capture.
 	Inventory Inventory
@@ -208,16 +211,12 @@ func (r *Result) ResolvePositions() error {
 	return err
 }
 
-// FindingPositions returns pointers to the positions of the findings, of their examples and of
-// their related values.
+// FindingPositions returns pointers to the positions of the findings and of their evidence.
 func FindingPositions(findings ...*lint.Finding) (all []*text.Position) {
 	for _, f := range findings {
 		all = append(all, &f.Pos)
-		for i := range f.Examples {
-			all = append(all, &f.Examples[i].Pos)
-		}
-		for i := range f.Related {
-			all = append(all, &f.Related[i].Pos)
+		for i := range f.Evidence {
+			all = append(all, &f.Evidence[i].Pos)
 		}
 	}
 	return all

@@ -62,7 +62,7 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 			// data directories suggest that the cluster may be down
 			result.Health.Headline, result.Health.Conditions, result.Health.Steps = nil, nil, nil
 			result.Health.FaultTolerance = ""
-			result.UpdateVerdict()
+			result.Verdict = analyze.Verdict{}
 			if err := result.HashSources(); err != nil {
 				t.Fatal(err)
 			}

@@ -1,53 +1,38 @@
 package analyze_test
 
 import (
+	"slices"
 	"testing"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/rules"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
 )
 
 func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
-	result := &analyze.Result{
-		Outcomes: []analyze.Outcome{
-			{Rule: "all", State: analyze.Found, Findings: 2},
-			{Rule: "crashed", State: analyze.Crashed, Findings: 1},
-			{Rule: "none", State: analyze.Passed},
-			{Rule: "some", State: analyze.Found, Findings: 2},
-		},
-		Findings: []lint.Finding{
-			{Rule: "some", Severity: lint.Error, Fingerprint: "some@1"},
-			{Rule: "some", Severity: lint.Error, Fingerprint: "some@2"},
-			{Rule: "all", Severity: lint.Warning, Fingerprint: "all@1"},
-			{Rule: "all", Severity: lint.Note, Fingerprint: "all@2"},
-			{Rule: "crashed", Severity: lint.Note, Fingerprint: "crashed@1"},
-		},
+	rule := func(id string, findings int) *lint.Rule {
+		return &lint.Rule{ID: id, Severity: lint.Error, Run: func(pass *lint.Pass) {
+			for range findings {
+				pass.Report(lint.Finding{Title: "Found"})
+			}
+			if id == "crashed" {
+				panic("broken")
+			}
+		}}
 	}
-	first := &lint.Suppression{By: lint.ByConfiguration, Reason: "first"}
-	result.Suppress(func(f *lint.Finding) *lint.Suppression {
-		if f.Fingerprint == "some@1" || f.Fingerprint == "all@1" {
-			return first
-		}
-		return nil
-	})
-	result.Suppress(func(f *lint.Finding) *lint.Suppression {
-		if f.Suppressed != nil {
-			t.Errorf("asked about %s, which is suppressed", f.Fingerprint)
-		}
-		if f.Fingerprint == "some@2" {
+	selected := []*lint.Rule{rule("all", 2), rule("crashed", 1), rule("none", 0), rule("some", 2)}
+	result := analyze.Check(new(snapshots.Snapshot), selected, analyze.Options{Suppress: func(f *lint.Finding) *lint.Suppression {
+		if f.Fingerprint == "some@cluster#2" {
 			return nil
 		}
-		return &lint.Suppression{By: lint.ByConfiguration, Reason: "second"}
-	})
-	if len(result.Findings) != 5 || result.Findings[0].Suppressed != first {
-		t.Errorf("a finding is gone, or lost its suppression: %+v", result.Findings)
-	}
-	unsuppressed := ""
-	for f := range result.Unsuppressed {
-		unsuppressed += f.Fingerprint
-	}
-	if unsuppressed != "some@2" {
-		t.Errorf("%s counts", unsuppressed)
+		return &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
+	}})
+	if left := slices.Collect(result.Unsuppressed); len(result.Findings) != 5 || len(left) != 1 || len(result.Problems) != 1 {
+		t.Errorf("the findings are %+v", result.Findings)
 	}
 	for i, want := range []analyze.Outcome{
 		{State: analyze.Suppressed, Findings: 2, Suppressed: 2},
@@ -63,5 +48,28 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 	var got analyze.Summary
 	if got.Add(result); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestSuppress_NeedsLeaveSuppressedLogsAlone(t *testing.T) {
+	s, err := load.Open("../snapshots/examples")
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := invariant.Check(t, s, rules.All(), analyze.Options{Suppress: func(f *lint.Finding) *lint.Suppression {
+		f.Suppress(func(element lint.Subject) *lint.Suppression {
+			if *element.Log == 2 {
+				return nil
+			}
+			return &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
+		})
+		return nil
+	}})
+	var logs []cluster.LogID
+	for _, need := range result.Problems[0].Causes[0].Needs {
+		logs = append(logs, need.Args.Logs...)
+	}
+	if !slices.Equal(slices.Compact(logs), []cluster.LogID{2}) {
+		t.Errorf("the needs apply to the logs %v", logs)
 	}
 }

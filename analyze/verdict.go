@@ -8,6 +8,9 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/pasted"
 )
 
 // A Verdict is the conclusion about one capture, which every output format shows. It combines the
@@ -132,20 +135,16 @@ const noProblemsLabel = "NO PROBLEMS FOUND"
 // documents that the nodeset check compares.
 const NotCheckedLabel = "NOT CHECKED"
 
-// UpdateVerdict recomputes r.Verdict. Only callers that edit r.Findings directly need to call it. A
-// result without Health has no verdict.
-func (r *Result) UpdateVerdict() {
-	if r.Health == nil {
-		return
-	}
+// conclude returns the verdict on the status and the problems of r.
+func (r *Result) conclude(g grouper) Verdict {
 	status := &r.Health.Status
-	problems := slices.DeleteFunc(r.Problems(), func(p *Problem) bool { return p.Severity < lint.Warning })
+	problems := slices.DeleteFunc(slices.Clone(r.Problems), func(p *Problem) bool { return p.Severity < lint.Warning })
 	incomplete := slices.ContainsFunc(r.Outcomes, func(o Outcome) bool { return o.State == Crashed }) ||
 		slices.ContainsFunc(r.Gaps, Gap.IsUnreadable)
 	v := StatusVerdict(status)
 	switch {
 	case len(problems) > 0:
-		v = r.verdictWithProblems(problems)
+		v = r.verdictWithProblems(g, problems)
 	case status.Service == health.ServiceUnknown && r.IsPartialExport() && !incomplete,
 		v.Severity == 0 && r.Coverage.Unchecked != nil && !incomplete:
 		v = r.Coverage.verdict()
@@ -159,32 +158,32 @@ func (r *Result) UpdateVerdict() {
 		v = newVerdict(noProblemsLabel, status.Headline.String())
 	}
 	r.Inventory.Mentions().NameOnce(&v.Text)
-	r.Verdict = v
+	return v
 }
 
 // verdictTitle returns the sentence that stands for a non-empty list of findings of one rule in the
 // verdict. If they report the same problem of several partitions, it names all of these partitions.
 // Otherwise it is the title of the first finding.
-func verdictTitle(findings []*lint.Finding) string {
+func (g grouper) verdictTitle(findings []*lint.Finding) string {
 	first := findings[0]
 	var partitions lint.Set
 	for _, f := range findings {
-		if f.Affected.Unit == lint.PartitionUnit && f.PluralPhrase == first.PluralPhrase {
+		if f.Affected.Unit == lint.PartitionUnit && g.pluralOf(f) == g.pluralOf(first) {
 			partitions = lint.Union(partitions, f.Active())
 		}
 	}
-	if partitions.Len() < 2 {
+	if partitions.Len() < 2 || g.pluralOf(first) == "" {
 		return first.Title
 	}
-	return wording.Capitalize(partitions.String()) + " " + first.PluralPhrase
+	return wording.Capitalize(partitions.String()) + " " + g.pluralOf(first)
 }
 
 // verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
 // the order of Result.Problems, and must not be empty.
-func (r *Result) verdictWithProblems(problems []*Problem) Verdict {
+func (r *Result) verdictWithProblems(g grouper, problems []*Problem) Verdict {
 	status, worst := &r.Health.Status, problems[0]
 	conditions := conditionsBesideProblems(status)
-	sentences := r.findingSentences(worst, kindsOf(conditions))
+	sentences := r.findingSentences(g, problems, kindsOf(conditions))
 	for i := range conditions {
 		sentences = append(sentences, sentence{topic: conditions[i].Kind.Topic(), text: conditions[i].Text.String()})
 	}
@@ -237,27 +236,58 @@ type sentence struct {
 	text  string
 }
 
-// findingSentences returns the title of the worst problem, unless one of the stated conditions or a
-// clause stands for it, and the clauses of all errors and warnings.
-func (r *Result) findingSentences(worst *Problem, stated []health.Kind) (sentences []sentence) {
+// findingSentences returns the title of the worst of problems, unless one of the stated conditions
+// stands for it, and one sentence with all absent nodeset members.
+func (r *Result) findingSentences(g grouper, problems []*Problem, stated []health.Kind) (sentences []sentence) {
 	// An error is often the cause of the faults, so only an outage precedes it.
 	topicOf := func(severity lint.Severity, f *lint.Finding) health.Topic {
 		if severity == lint.Error {
 			return health.TopicUnknown
 		}
-		return max(cmp.Or(f.Urgency.Topic, health.TopicHousekeeping), health.TopicFault)
+		return max(cmp.Or(g.urgencyOf(f).Topic, health.TopicHousekeeping), health.TopicFault)
 	}
-	unnamed := slices.DeleteFunc(slices.Clone(worst.Causes), func(f *lint.Finding) bool { return !f.Clause.IsZero() })
-	if len(unnamed) > 0 && !slices.Contains(stated, unnamed[0].Condition) {
-		sentences = append(sentences, sentence{topicOf(worst.Severity, unnamed[0]), verdictTitle(unnamed)})
+	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Snapshot, f) != "" }
+	for i, p := range problems {
+		switch {
+		case isAbsent(p.Causes[0]) || slices.Contains(stated, p.Causes[0].Condition):
+		case r.Snapshot.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
+			sentences = append(sentences, sentence{topicOf(p.Severity, p.Causes[0]), p.Title})
+		case i == 0:
+			sentences = append(sentences, sentence{topicOf(p.Severity, p.Causes[0]), g.verdictTitle(p.Causes)})
+		}
 	}
-	withClause := slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool {
-		return f.Severity < lint.Warning || f.Clause.IsZero()
-	})
-	for _, clause := range lint.MergeClauses(withClause) { // the first finding is the most severe one
-		sentences = append(sentences, sentence{topicOf(withClause[0].Severity, withClause[0]), clause})
+	absent := slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool { return f.Severity < lint.Warning || !isAbsent(f) })
+	if len(absent) == 0 {
+		return sentences
 	}
-	return sentences
+	topic := topicOf(absent[0].Severity, absent[0]) // the most severe one
+	slices.SortStableFunc(absent, func(a, b *lint.Finding) int { return cmp.Compare(*a.Subject.Node, *b.Subject.Node) })
+	members := make([]lint.Member, len(absent))
+	for i, f := range absent {
+		members[i] = lint.Member{Node: *f.Subject.Node, State: absenceOf(r.Snapshot, f)}
+	}
+	return append(sentences, sentence{topic, "nodesets reference " + wording.JoinAnd(slices.Compact(members))})
+}
+
+// absenceOf returns how the nodeset member that f is about is absent, such as "removed". It returns
+// "" for any other finding.
+func absenceOf(s *snapshots.Snapshot, f *lint.Finding) string {
+	if !f.IsAboutMember() {
+		return ""
+	}
+	id := *f.Subject.Node
+	switch {
+	case s.Pasted != nil && s.Presence(id) == pasted.Unknown, s.Pasted == nil && s.Nodes.Class(id) == cluster.Unknown:
+		return "not in the nodes configuration"
+	case s.Pasted != nil && s.Presence(id).IsAbsent():
+		return string(s.Presence(id))
+	case s.Nodes == nil:
+		return ""
+	}
+	if member := s.Nodes.Member(id); member.Class == cluster.Removed || member.State.HoldsNoData() || member.WasNeverLogServer() {
+		return member.Label()
+	}
+	return ""
 }
 
 // newVerdict returns a verdict whose text is the label, a colon and the non-empty sentences. It

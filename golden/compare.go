@@ -73,7 +73,7 @@ func (d *Difference) Summary() string {
 		// counted as in the report of check: a cause with its effects is one problem
 		var problems [lint.Error + 1]int
 		findings, _ := statediff.SplitRecords(d.Current.Findings)
-		for _, problem := range (&analyze.Result{Findings: findings}).Problems() {
+		for _, problem := range analyze.GroupProblems(findings) {
 			problems[problem.Severity]++
 		}
 		suppressed := 0

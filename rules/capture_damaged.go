@@ -127,7 +127,7 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 		for i, other := range others {
 			if i < maxListed {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
-				f.AddRelated(lint.DocumentPos(other), "another copy, %v", other.Version)
+				f.AddEvidence(lint.DocumentPos(other), "another copy, %v", other.Version)
 			}
 			if names[other] != names[kept] {
 				f.Severity = lint.Error // the nodesets of one cluster may have been compared with the nodes of the other
@@ -149,7 +149,7 @@ func reportClusterMismatch(pass *lint.Pass) {
 			Expected: "documents from one cluster",
 			Why:      "Findings that combine the two sources may be wrong.",
 			Pos:      mixed.StoredPos,
-			Related:  lint.RelatedAt(mixed.ReportedPos, "the value that a node reported"),
+			Evidence: lint.EvidenceAt(mixed.ReportedPos, "the value that a node reported"),
 			Needs:    lint.Needs{{Action: remediation.CaptureSeparately}},
 		})
 	}

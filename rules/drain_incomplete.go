@@ -54,7 +54,7 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		Expected: "no references to a node that is being drained",
 		Why:      "Removing the node would lose the data that it holds.",
 		Pos:      node.StorageStatePos,
-		Related:  related,
+		Evidence: related,
 	}
 	f.Needs = append(remediation.RemovalNeeds(pass.Snapshot, index, uses), remediation.RecheckRemovable.For(message.Nodes(node.ID)))
 	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
@@ -68,7 +68,7 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		f.Severity = lint.Note
 	}
 	// no log can leave the node
-	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 {
+	if servers := remediation.ReadOnlyServersNeeded(pass.Health); uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 {
 		f.Needs = remediation.RestoreWritable.IfAny(message.Nodes(servers...))
 	}
 	return f

@@ -56,7 +56,7 @@ var _ = register(lint.Rule{
 				f.Needs = lint.Needs{remediation.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
 			}
 			for _, other := range truncateList(same)[1:] {
-				f.AddRelated(other.AddressPos, "%s has the same address", other.String())
+				f.AddEvidence(other.AddressPos, "%s has the same address", other.String())
 			}
 			pass.Report(f)
 		}

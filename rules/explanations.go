@@ -8,8 +8,7 @@ var (
 	// no longer does its work.
 	nodeLossCausesOutage = lint.Explain(lint.FixedByRepair,
 		"metadata-quorum", "replication-unsatisfiable", "log-not-writable", "partition-not-working", "policy-frozen")
-	nodeLossAffectsNodesets = lint.Explain(lint.SameNode,
-		"nodeset-removed-node", "segment-under-replicated", "role-state-mismatch")
+	nodeLossAffectsNodesets = lint.Explain(lint.SameNode, "segment-under-replicated", "role-state-mismatch")
 
 	// blocksReconfiguration is declared by the rules whose findings keep the cluster from opening
 	// new segments or from moving partitions.

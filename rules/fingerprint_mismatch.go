@@ -58,9 +58,9 @@ var _ = register(lint.Rule{
 				Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
 				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
 					own.Document.Source.Name),
-				Why:     "The data directory comes from another cluster, or from an earlier cluster with the same name.",
-				Pos:     first.FingerprintPos,
-				Related: lint.RelatedAt(own.FingerprintPos, "the fingerprint of this cluster"),
+				Why:      "The data directory comes from another cluster, or from an earlier cluster with the same name.",
+				Pos:      first.FingerprintPos,
+				Evidence: lint.EvidenceAt(own.FingerprintPos, "the fingerprint of this cluster"),
 				Needs: lint.Needs{
 					{Action: remediation.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
 					{Action: remediation.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +

@@ -29,14 +29,16 @@ var _ = register(lint.Rule{
 		for _, node := range nodes {
 			switch why := evidence[node.ID]; {
 			case why != "":
-				pass.Report(lint.Finding{
-					Subject:      nodeSubject(node),
-					Phrase:       "appears to be abandoned: no log or partition uses it",
-					PluralPhrase: "appear to be abandoned: no log or partition uses them",
-					Observed:     "the node " + why,
-					Expected:     "no unused nodes",
-					Why:          "Restate can still select the node for logs and partitions, even if it is not running.",
-					Pos:          node.Pos,
+				says := lint.Predicate{
+					One:  "appears to be abandoned: no log or partition uses it",
+					Many: "appear to be abandoned: no log or partition uses them",
+				}
+				pass.ReportAs(says, lint.Finding{
+					Subject:  nodeSubject(node),
+					Observed: "the node " + why,
+					Expected: "no unused nodes",
+					Why:      "Restate can still select the node for logs and partitions, even if it is not running.",
+					Pos:      node.Pos,
 					Needs: lint.Needs{{
 						Action: remediation.RemoveNodes, Args: message.Nodes(node.ID), Do: message.New("If {} is not running, remove it.", node),
 					}},

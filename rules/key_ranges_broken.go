@@ -58,13 +58,13 @@ func reportHolesAndOverlaps(pass *lint.Pass, ranges []*snapshots.Partition) {
 					furthest.End, partition.ID, partition.Start, partition.End))
 			f.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", furthest.ID, partition.ID,
 				formatKeyCount(partition.Start, min(partition.End, furthest.End), "keys"))
-			f.AddRelated(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
+			f.AddEvidence(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
 			overlaps = append(overlaps, f)
 		case partition.Start > next:
 			f := keyHoleFinding(next, partition.Start-1, fmt.Sprintf("before partition %d", partition.ID))
 			f.Subject, f.Pos = lint.Subject{Partition: &partition.ID}, partition.Pos
 			if furthest != nil {
-				f.AddRelated(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
+				f.AddEvidence(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
 			}
 			holes = append(holes, f)
 		}
@@ -117,7 +117,7 @@ func keyHoleFinding(first, last uint64, where string) lint.Finding {
 func invalidPartitionFinding(partition *snapshots.Partition, part, phrase, observed string) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Partition: &partition.ID, Part: part},
-		Phrase:   phrase,
+		Title:    fmt.Sprintf("Partition %d %s", partition.ID, phrase),
 		Observed: observed,
 		Expected: "exactly one partition for every key",
 		Why:      "No server can decode this partition table. Running servers keep using their cached older version.",

@@ -35,7 +35,7 @@ var _ = register(lint.Rule{
 			Expected: "a zone for every node, or for none",
 			Why:      "Data cannot be replicated across zones until every node has a zone.",
 			Pos:      without[0].LocationPos,
-			Related:  lint.RelatedAt(with[0].LocationPos, "%v has the location %q", with[0].ID, with[0].Location.String()),
+			Evidence: lint.EvidenceAt(with[0].LocationPos, "%v has the location %q", with[0].ID, with[0].Location.String()),
 			Needs: lint.Needs{restart(
 				message.New("Set `location` in the configuration of {}, and restart each changed node.",
 					wording.JoinAnd(without)), without...)},

@@ -63,14 +63,12 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 		if leader == nil {
 			continue
 		}
-		pass.Report(lint.Finding{
-			Subject:      lint.Subject{Partition: &partition.ID},
-			Phrase:       "is overdue for a snapshot",
-			PluralPhrase: "are overdue for a snapshot",
-			Observed:     wording.Count(int(min(records, 1<<40)), "record") + " since the last snapshot",
-			Expected:     "a snapshot after the configured interval",
-			Why:          "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
-			Pos:          leader.Pos(),
+		pass.ReportAs(lint.Predicate{One: "is overdue for a snapshot", Many: "are overdue for a snapshot"}, lint.Finding{
+			Subject:  lint.Subject{Partition: &partition.ID},
+			Observed: wording.Count(int(min(records, 1<<40)), "record") + " since the last snapshot",
+			Expected: "a snapshot after the configured interval",
+			Why:      "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
+			Pos:      leader.Pos(),
 			Needs: lint.Needs{
 				{Action: remediation.Inspect, Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
 					"Look for the error in its server log.",

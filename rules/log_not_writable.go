@@ -29,7 +29,7 @@ var _ = register(lint.Rule{
 		for log := range pass.Snapshot.EffectiveMetadata().Logs.All() {
 			stopped := status.Logs.State(log.ID) == health.Unavailable
 			if tail := log.Tail(); tail != nil && (stopped || tail.Kind == snapshots.SealMarker) {
-				pass.Report(unwritableLogFinding(pass, log, stopped))
+				pass.ReportAs(unwritableLogFinding(pass, log, stopped))
 			}
 		}
 	},
@@ -37,16 +37,15 @@ var _ = register(lint.Rule{
 
 // unwritableLogFinding returns the finding for a log that accepts no writes. stopped is false if
 // the log is merely sealed and the next write can extend it.
-func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lint.Finding {
+func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (lint.Predicate, lint.Finding) {
 	i := len(log.Segments) - 1
 	tail := log.Tail()
 	status := pass.Health
+	says := lint.Predicate{One: "is not writable", Many: "are not writable"}
 	f := lint.Finding{
-		Subject:      lint.Subject{Log: &log.ID},
-		Phrase:       "is not writable",
-		PluralPhrase: "are not writable",
-		Expected:     "a log that accepts writes",
-		Pos:          log.SegmentPos(i),
+		Subject:  lint.Subject{Log: &log.ID},
+		Expected: "a log that accepts writes",
+		Pos:      log.SegmentPos(i),
 	}
 	// restatectl panics on a chain with only a seal marker
 	if i == 0 && tail.Kind == snapshots.SealMarker {
@@ -68,7 +67,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		ids := cluster.IDs(writable)
 		missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
 		_, needed := formatShortfalls(missing)
-		f.Nodeset = cluster.FormatMembers(members)
+		f.Evidence = []lint.Evidence{{Subject: f.Subject, Nodeset: lint.NodesetOf(members), Pos: f.Pos}}
 		f.Observed = "writable members: " + wording.JoinAnd(ids)
 		if len(writable) == 0 {
 			f.Why = fmt.Sprintf("The write quorum is %s, but no member is writable.", needed)
@@ -79,15 +78,15 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		} else {
 			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."
 		}
-		f.Related = relatedMembers(pass, members, isUnwritable)
+		f.Evidence = append(f.Evidence, relatedMembers(pass, members, isUnwritable)...)
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
-		f.Phrase, f.PluralPhrase = "is permanently sealed", "are permanently sealed"
+		says.One, says.Many = "is permanently sealed", "are permanently sealed"
 		f.Why = "The log can never get another segment, so its partition stays unavailable."
 		f.Needs = lint.Needs{unrepairable("A log that is permanently sealed cannot be reopened.")}
 	case !stopped:
 		f.Severity = lint.Warning
-		f.Phrase = "is sealed. Restate opens a new segment automatically at the next write"
-		f.PluralPhrase = "are sealed. Restate opens new segments automatically at the next write"
+		says.One = "is sealed. Restate opens a new segment automatically at the next write"
+		says.Many = "are sealed. Restate opens new segments automatically at the next write"
 		f.Why = "The next write opens a new segment."
 		if f.Needs == nil {
 			f.Needs = remediation.ReopenLogs.IfAny(message.Logs(log.ID))
@@ -101,5 +100,5 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) lin
 		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
 		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
 	}
-	return f
+	return says, f
 }

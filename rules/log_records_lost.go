@@ -26,11 +26,10 @@ var _ = register(lint.Rule{
 			return // the rows and the chains may describe different logs
 		}
 		for _, p := range pass.Health.Evidence().Durability.Partitions() {
+			says := lint.Predicate{One: "has lost records from its log", Many: "have lost records from their logs"}
 			f := lint.Finding{
-				Subject:      lint.Subject{Partition: &p.ID},
-				Phrase:       "has lost records from its log",
-				PluralPhrase: "have lost records from their logs",
-				Expected:     "every record in the log or in the latest snapshot",
+				Subject:  lint.Subject{Partition: &p.ID},
+				Expected: "every record in the log or in the latest snapshot",
 			}
 			switch gap := p.Missing; {
 			case gap != nil && gap.Covered != durability.Yes:
@@ -52,7 +51,7 @@ var _ = register(lint.Rule{
 				continue
 			}
 			f.Needs = protectData(pass, p)
-			pass.Report(f)
+			pass.ReportAs(says, f)
 		}
 	},
 })

@@ -31,14 +31,13 @@ var _ = register(lint.Rule{
 		index := referencesTo(pass, lost)
 		for _, node := range lost {
 			named := index.Lookup(node.ID).Nodesets
+			says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
 			f := lint.Finding{
-				Subject:      nodeSubject(node),
-				Phrase:       "lost its log data",
-				PluralPhrase: "lost their log data",
-				Observed:     fmt.Sprintf("storage state %s; %s", node.StorageState, formatNodesetMembership(pass, named)),
-				Expected:     "a log server with its data",
-				Why:          "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
-				Pos:          node.StorageStatePos,
+				Subject:  nodeSubject(node),
+				Observed: fmt.Sprintf("storage state %s; %s", node.StorageState, formatNodesetMembership(pass, named)),
+				Expected: "a log server with its data",
+				Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
+				Pos:      node.StorageStatePos,
 			}
 			switch state := node.StorageState; {
 			case state.HasLostData() && state.IsRetired():
@@ -48,17 +47,17 @@ var _ = register(lint.Rule{
 				f.Why = "Every segment with the node in its nodeset has lost a copy."
 				f.Needs = append(remediation.RetireNeeds(pass.Snapshot, named), remediation.RecheckRemovable.For(message.Nodes(node.ID)))
 			case state.AwaitsRepair():
-				f.Needs = remediation.LostDataNeeds(&pass.Health.Status, remediation.RetireNeeds(pass.Snapshot, named), node.ID)
+				f.Needs = remediation.LostDataNeeds(pass.Health, remediation.RetireNeeds(pass.Snapshot, named), node.ID)
 			default:
 				segments := emptied[node.ID]
-				f.Phrase, f.PluralPhrase = "is running, but has lost its older log data", "are running, but have lost their older log data"
+				says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
 				f.Observed = fmt.Sprintf("no records of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
 				f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 					"If another node fails now, records can be lost.",
 					wording.Count(len(segments), "log segment"))
 				f.Needs = lint.Needs{remediation.TrimNeed(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
 			}
-			pass.Report(f)
+			pass.ReportAs(says, f)
 		}
 	},
 })

@@ -23,9 +23,8 @@ var _ = register(lint.Rule{
 	},
 	Run: func(pass *lint.Pass) {
 		for id, row := range sortedEntries(pass.Health.Evidence().Durability.LogStores.Foreign) {
-			pass.Report(lint.Finding{
+			pass.ReportAs(lint.Predicate{One: "has the log store of another cluster, or of another history of this one"}, lint.Finding{
 				Subject:  lint.Subject{Node: &id},
-				Phrase:   "has the log store of another cluster, or of another history of this one",
 				Observed: fmt.Sprintf("its sequencer of segment %v is %v", row.Loglet, row.Sequencer),
 				Expected: "the sequencer that the log metadata names, which never changes",
 				Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",

@@ -39,14 +39,16 @@ var _ = register(lint.Rule{
 				continue // the address may resolve to several servers
 			}
 			others := filter(members, func(n *snapshots.Node) bool { return n != only })
+			says := lint.Predicate{
+				One:  "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+				Many: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+			}
 			f := lint.Finding{
-				Subject:      nodeSubject(node),
-				Phrase:       "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
-				PluralPhrase: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
-				Observed:     "metadata-client.addresses lists only one metadata server",
-				Expected:     "the addresses of all metadata servers",
-				Why:          "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
-				Pos:          setting.Pos(),
+				Subject:  nodeSubject(node),
+				Observed: "metadata-client.addresses lists only one metadata server",
+				Expected: "the addresses of all metadata servers",
+				Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
+				Pos:      setting.Pos(),
 				Needs: lint.Needs{restart(
 					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
 						wording.JoinAnd(others), node), node)},
@@ -54,7 +56,7 @@ var _ = register(lint.Rule{
 			if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
 				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " + only.ID.String() + "."
 			}
-			pass.Report(f)
+			pass.ReportAs(says, f)
 		}
 	},
 })

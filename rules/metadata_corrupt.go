@@ -73,7 +73,7 @@ func reportNodeIDZero(pass *lint.Pass) {
 	}
 	f := lint.Finding{
 		Subject:  lint.Subject{Node: new(cluster.NodeID)},
-		Phrase:   "is registered with the reserved node id 0",
+		Title:    "N0 is registered with the reserved node id 0",
 		Observed: "node id 0",
 		Expected: "node ids of 1 or higher",
 		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
@@ -103,25 +103,31 @@ func reportCorruptChains(pass *lint.Pass) {
 			}
 		}
 	}
-	pass.ReportSegments(lint.Finding{PluralPhrase: "are corrupt"}, lint.Segments{
-		Count:    len(corrupt),
-		Segment:  func(i int) (cluster.LogletID, lint.Severity) { return corrupt[i].ID(), 0 },
-		Describe: func(i int) lint.Finding { return describeCorruptSegment(corrupt[i].Log, corrupt[i].ChainIndex) },
-		Needs:    func(lint.Set) lint.Needs { return chainRepairNeeds(pass.Snapshot) },
-	})
+	if len(corrupt) > 0 {
+		pass.Report(corruptSegmentsFinding(pass.Snapshot, corrupt))
+	}
 }
 
-// describeCorruptSegment describes the invariants that segment i of the log violates.
-func describeCorruptSegment(log *snapshots.Log, i int) lint.Finding {
-	segment := &log.Segments[i]
-	at, problems := validateSegment(log, i)
-	return lint.Finding{
-		Phrase:   "is corrupt: " + strings.Join(problems, ", and "),
-		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", segment.BaseLSN, segment.Index, segment.Kind),
+// corruptSegmentsFinding returns the finding for segments that violate invariants of their chains.
+func corruptSegmentsFinding(s *snapshots.Snapshot, corrupt noderefs.Segments) lint.Finding {
+	first := corrupt[0].Metadata()
+	f := lint.Finding{
+		Affected: segmentSet(corrupt),
+		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", first.BaseLSN, first.Index, first.Kind),
 		Expected: "a valid log chain",
-		Why:      corruptSegmentImpact(log, i),
-		Pos:      at(i),
+		Why:      corruptSegmentImpact(corrupt[0].Log, corrupt[0].ChainIndex),
+		Needs:    chainRepairNeeds(s),
 	}
+	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
+		at, problems := validateSegment(segment.Log, segment.ChainIndex)
+		f.Evidence = append(f.Evidence, lint.Evidence{
+			Subject: lint.Subject{Log: &segment.Log.ID, Segment: &segment.Metadata().Index},
+			Message: strings.Join(problems, ", and "),
+			Pos:     at(segment.ChainIndex),
+		})
+	}
+	f.Pos, f.Title = f.Evidence[0].Pos, segmentsTitle(f.Affected, "is corrupt: "+f.Evidence[0].Message, "are corrupt")
+	return f
 }
 
 func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {

@@ -57,7 +57,7 @@ var _ = register(lint.Rule{
 func storeDefectFinding(defect *integrity.StoreDefect) lint.Finding {
 	f := lint.Finding{Subject: lint.Subject{Document: defect.Key}, Pos: defect.Pos}
 	if defect.UsedPos.File != "" {
-		f.AddRelated(defect.UsedPos, "the value that a node reported")
+		f.AddEvidence(defect.UsedPos, "the value that a node reported")
 	}
 	switch defect.Kind {
 	case integrity.StoreOutdated:

@@ -90,7 +90,7 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedV
 		Expected: "the same version when no change is in progress",
 		Why:      "The metadata changed during the capture, or the nodes cannot decode the newer version.",
 		Pos:      lint.DocumentPos(document),
-		Related:  lint.RelatedAt(view.Pos(), "the node's cached version, %v", view.Version),
+		Evidence: lint.EvidenceAt(view.Pos(), "the node's cached version, %v", view.Version),
 		Needs: lint.Needs{{
 			Action:  remediation.Recapture,
 			Do:      message.New("Capture the document again, and then the SQL tables."),
@@ -152,7 +152,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 		Expected: "the same entries on all members",
 		Why:      "Raft does not produce such a conflict. One directory belongs to another cluster, is an old copy, or is damaged.",
 		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.Directory}),
-		Related: lint.RelatedAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
+		Evidence: lint.EvidenceAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
 			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
 		Needs: lint.Needs{{Action: remediation.EditConfiguration, Do: message.New("Do not run servers with the conflicting data directories in one cluster.")},
 			{Action: remediation.Inspect, Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +

@@ -51,16 +51,15 @@ var _ = register(lint.Rule{
 		}
 		for _, node := range dead {
 			phrase, pluralPhrase := pass.Health.DownPhrases(node.ID)
+			says := lint.Predicate{One: phrase, Many: pluralPhrase}
 			f := lint.Finding{
-				Subject:      nodeSubject(node),
-				Severity:     severity,
-				Phrase:       phrase,
-				PluralPhrase: pluralPhrase,
-				Observed:     formatNodesetMembership(pass, index.Lookup(node.ID).Nodesets),
-				Expected:     "a node that is up",
-				Why:          nodeLossImpact(pass),
-				Pos:          live.Node(node.ID).Pos(),
-				Related:      relatedNode(pass, node.ID),
+				Subject:  nodeSubject(node),
+				Severity: severity,
+				Observed: formatNodesetMembership(pass, index.Lookup(node.ID).Nodesets),
+				Expected: "a node that is up",
+				Why:      nodeLossImpact(pass),
+				Pos:      live.Node(node.ID).Pos(),
+				Evidence: relatedNode(pass, node.ID),
 			}
 			if zone := failedZoneOf(pass, node, dead); zone != "" {
 				f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
@@ -69,7 +68,7 @@ var _ = register(lint.Rule{
 				f.Why = "The node's log server lost its data and refuses to start."
 			}
 			addLogEvidence(pass, &f, node.ID, nil)
-			pass.Report(f)
+			pass.ReportAs(says, f)
 		}
 	},
 })

@@ -81,13 +81,13 @@ func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *s
 	before, after := log.Segments[earlier].Sequencer, log.Segments[later].Sequencer
 	return lint.Finding{
 		Subject:  nodeSubject(node),
-		Phrase:   fmt.Sprintf("went back to a lower generation: log %d references %v, and later %v", log.ID, before, after),
+		Title:    node.String() + fmt.Sprintf(" went back to a lower generation: log %d references %v, and later %v", log.ID, before, after),
 		Observed: fmt.Sprintf("%v, then %v as sequencers of one log", before, after),
 		Expected: "a generation that only increases",
 		Why: "A stale process may not be fenced off. " +
 			"An old nodes configuration was restored, or the id was given to a second machine.",
 		Pos: log.SequencerPos(later),
-		Related: []lint.Related{
+		Evidence: []lint.Evidence{
 			{Message: fmt.Sprintf("an earlier segment references %v", before), Pos: log.SequencerPos(earlier)},
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), Pos: node.GenerationPos},
 		},
@@ -106,14 +106,14 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: nodeSubject(node),
-		Phrase: fmt.Sprintf("has a generation (restart counter) of %d in the nodes configuration, but other metadata says %d",
+		Title: node.String() + fmt.Sprintf(" has a generation (restart counter) of %d in the nodes configuration, but other metadata says %d",
 			node.Generation.Generation, generation.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why: "Either the node restarted during the capture, " +
 			"or an old nodes configuration was restored and a stale process may not be fenced off.",
-		Pos:     pos,
-		Related: lint.RelatedAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
-		Needs:   lint.Needs{recaptureNodes},
+		Pos:      pos,
+		Evidence: lint.EvidenceAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
+		Needs:    lint.Needs{recaptureNodes},
 	}
 }

@@ -75,15 +75,17 @@ func reportHangingIngresses(pass *lint.Pass, expected string) {
 		if node == nil || len(ingress.TimedOut) == 0 || len(pass.Health.Impaired) > 0 {
 			continue
 		}
-		pass.Report(lint.Finding{
-			Subject:      nodeSubject(node),
-			Phrase:       "is running, but requests through its ingress time out",
-			PluralPhrase: "are running, but requests through their ingresses time out",
-			Observed:     "no response from " + wording.NounWithIDs("partition", ingress.TimedOut),
-			Expected:     expected,
-			Why:          "Client requests take the same route as the test requests of the capture.",
-			Pos:          node.Pos,
-			Needs:        lint.Needs{remediation.ConnectIngresses.For(message.Nodes(node.ID))},
+		says := lint.Predicate{
+			One:  "is running, but requests through its ingress time out",
+			Many: "are running, but requests through their ingresses time out",
+		}
+		pass.ReportAs(says, lint.Finding{
+			Subject:  nodeSubject(node),
+			Observed: "no response from " + wording.NounWithIDs("partition", ingress.TimedOut),
+			Expected: expected,
+			Why:      "Client requests take the same route as the test requests of the capture.",
+			Pos:      node.Pos,
+			Needs:    lint.Needs{remediation.ConnectIngresses.For(message.Nodes(node.ID))},
 		})
 	}
 }
@@ -93,30 +95,29 @@ func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected s
 	if node == nil {
 		return
 	}
+	says := lint.Predicate{One: impairment.Fault.Describe(1), Many: impairment.Fault.Describe(2)}
 	f := lint.Finding{
-		Subject:      nodeSubject(node),
-		Phrase:       impairment.Fault.Describe(1),
-		PluralPhrase: impairment.Fault.Describe(2),
-		Observed:     "fault: " + impairment.Fault.Label(),
-		Expected:     expected,
-		Why:          nodeLossImpact(pass),
-		Pos:          node.Pos,
+		Subject:  nodeSubject(node),
+		Observed: "fault: " + impairment.Fault.Label(),
+		Expected: expected,
+		Why:      nodeLossImpact(pass),
+		Pos:      node.Pos,
 	}
 	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
 		f.Pos = live.Pos()
 	}
 	if impairment.Fault == health.FaultUnreachable {
 		f.Observed = "address " + node.Address.String()
-		f.AddRelated(node.AddressPos, "the advertised address of %v", node.ID)
+		f.AddEvidence(node.AddressPos, "the advertised address of %v", node.ID)
 		if ends := pass.Health.Details().BrokenLink; len(ends) > 0 {
 			peer := ends[0]
 			if peer == node.ID {
 				peer = ends[1]
 			}
-			f.Phrase = "is running, but unreachable from " + peer.String()
-			f.PluralPhrase = "are running, but cannot connect to each other"
+			says.One = "is running, but unreachable from " + peer.String()
+			says.Many = "are running, but cannot connect to each other"
 		}
 	}
 	addLogEvidence(pass, &f, node.ID, nil)
-	pass.Report(f)
+	pass.ReportAs(says, f)
 }

@@ -42,7 +42,7 @@ var _ = register(lint.Rule{
 			}
 			f := lint.Finding{
 				Subject:  nodeSubject(node),
-				Phrase:   fmt.Sprintf("was started %d times, the other nodes about %s", starts, wording.Count(int(median), "time")),
+				Title:    node.String() + fmt.Sprintf(" was started %d times, the other nodes about %s", starts, wording.Count(int(median), "time")),
 				Observed: fmt.Sprintf("registered as %v", node.Generation),
 				Expected: "about as many starts as the other nodes",
 				Why:      "The node may be crashing repeatedly.",

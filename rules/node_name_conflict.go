@@ -54,7 +54,7 @@ var _ = register(lint.Rule{
 				Expected: "names of registered nodes only",
 				Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
 				Pos:      entry.Pos,
-				Related:  relatedNode(pass, entry.Node),
+				Evidence: relatedNode(pass, entry.Node),
 				Needs: lint.Needs{recaptureNodes, {
 					Action: remediation.NoKnownRepair, Do: message.New(nameConflict),
 					Warning: message.New("Do not start a node named {} until the metadata is repaired.", entry.Name.Quoted()),
@@ -84,7 +84,7 @@ func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 			{Action: remediation.EditConfiguration, Do: message.New("Give every server a unique node-name.")}},
 	}
 	for _, other := range truncateList(nodes)[1:] {
-		f.AddRelated(other.NamePos, "%v has the same name", other.ID)
+		f.AddEvidence(other.NamePos, "%v has the same name", other.ID)
 	}
 	return f
 }
@@ -106,9 +106,9 @@ func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapsh
 		f.Observed = fmt.Sprintf("%q maps to %v", node.Name, entry.Node)
 		f.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)
 		f.Pos = entry.Pos
-		f.AddRelated(node.NamePos, "%v has this name", node.ID)
+		f.AddEvidence(node.NamePos, "%v has this name", node.ID)
 		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Registered {
-			f.Related = append(f.Related, relatedNode(pass, entry.Node)...)
+			f.Evidence = append(f.Evidence, relatedNode(pass, entry.Node)...)
 		}
 	}
 	return f

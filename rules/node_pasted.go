@@ -6,26 +6,19 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/snapshots/cluster"
 )
-
-// pastedClauseLead begins the verdict's sentence on the nodes in pasted restatectl output.
-const pastedClauseLead = "restatectl shows"
 
 // reportPastedDataLoss reports the nodes that pasted restatectl output shows in the storage state
 // data-loss. The output does not show which records they held, so the steps only collect evidence.
 func reportPastedDataLoss(pass *lint.Pass) {
 	for _, node := range pass.Snapshot.Pasted.NodesWithLostData() {
-		pass.Report(lint.Finding{
-			Subject:      lint.Subject{Node: &node.ID},
-			Phrase:       "lost its log data",
-			PluralPhrase: "lost their log data",
-			Clause:       lint.Clause{Lead: pastedClauseLead, Item: fmt.Sprintf("%v in the state %s", node.ID, cluster.StorageDataLoss)},
-			Observed:     fmt.Sprintf("storage state %s", node.StorageState),
-			Expected:     "a log server with its data",
-			Why:          "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
-			Pos:          node.StorageStatePos,
-			Needs:        exportMetadata(pass.Snapshot),
+		pass.ReportAs(lint.Predicate{One: "lost its log data", Many: "lost their log data"}, lint.Finding{
+			Subject:  lint.Subject{Node: &node.ID},
+			Observed: fmt.Sprintf("storage state %s", node.StorageState),
+			Expected: "a log server with its data",
+			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
+			Pos:      node.StorageStatePos,
+			Needs:    exportMetadata(pass.Snapshot),
 		})
 	}
 }
@@ -39,15 +32,12 @@ func reportPastedDownNodes(pass *lint.Pass) {
 	}
 	for _, observation := range s.ReportedDown() {
 		id := observation.Target.ID
-		pass.Report(lint.Finding{
-			Subject:      lint.Subject{Node: &id},
-			Phrase:       "is down or unreachable",
-			PluralPhrase: "are down or unreachable",
-			Clause:       lint.Clause{Lead: pastedClauseLead, Item: fmt.Sprintf("%v as %s", id, observation.State)},
-			Observed:     string(observation.State),
-			Expected:     "a node that is up",
-			Why:          "Pasted output does not show whether the cluster is available without the node.",
-			Pos:          observation.Pos(),
+		pass.ReportAs(lint.Predicate{One: "is down or unreachable", Many: "are down or unreachable"}, lint.Finding{
+			Subject:  lint.Subject{Node: &id},
+			Observed: string(observation.State),
+			Expected: "a node that is up",
+			Why:      "Pasted output does not show whether the cluster is available without the node.",
+			Pos:      observation.Pos(),
 			Needs: lint.Needs{{
 				Action:  remediation.Recapture,
 				Do:      message.New("Take a full capture, and run `restate-lint check` on it. Do not restart any node until then."),

@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -39,51 +38,23 @@ func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 
 // reportPastedMember reports the loglets whose nodesets contain the absent node id.
 func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Loglet) {
-	presence := pass.Snapshot.Presence(id)
-	object := fmt.Sprintf("%v, which %s", id, absencePhrases[presence])
-	f := lint.Finding{
-		Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: nodesetClause(id, absenceMarks[presence]),
-	}
-	pass.ReportSegments(f, lint.Segments{
-		Count:   len(loglets),
-		Segment: func(i int) (cluster.LogletID, lint.Severity) { return loglets[i].ID, 0 },
-		Describe: func(i int) lint.Finding {
-			return lint.Finding{
-				Phrase:   "references " + object,
-				Nodeset:  formatPresences(pass.Snapshot, loglets[i].Nodeset),
-				Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglets[i].ID),
-				Expected: "a nodeset of registered nodes",
-				Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
-					"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
-				Pos: loglets[i].Pos,
-			}
-		},
-		Needs: func(lint.Set) lint.Needs { return exportMetadata(pass.Snapshot) },
+	affected := lint.NewSet(lint.SegmentUnit, mapSlice(loglets, func(l *pasted.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })...)
+	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], affected.Len()), lint.Finding{
+		Subject:  lint.Subject{Node: &id},
+		Affected: affected,
+		Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglets[0].ID),
+		Expected: "a nodeset of registered nodes",
+		Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
+			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
+		Pos:   loglets[0].Pos,
+		Needs: exportMetadata(pass.Snapshot),
 	})
 }
 
-// absenceMarks are the states of absent members, as the verdict words them.
-var absenceMarks = map[pasted.Presence]string{
-	pasted.Removed: "removed", pasted.Unknown: "not in the nodes configuration", pasted.RemovedOrUnknown: "removed or unknown",
-}
-
-var absencePhrases = map[pasted.Presence]string{
-	pasted.Removed:          "was removed",
-	pasted.Unknown:          "is not in the nodes configuration",
-	pasted.RemovedOrUnknown: "is not registered: it was removed, or is unknown",
-}
-
-// formatPresences formats a nodeset with its absent members marked: "[N1, N3 (removed or
-// unknown)]".
-func formatPresences(s *snapshots.Snapshot, nodeset []cluster.NodeID) string {
-	members := make([]string, len(nodeset))
-	for i, id := range nodeset {
-		members[i] = id.String()
-		if presence := s.Presence(id); presence.IsAbsent() {
-			members[i] += " (" + string(presence) + ")"
-		}
-	}
-	return "[" + strings.Join(members, ", ") + "]"
+var pastedAbsences = map[pasted.Presence]lint.Predicate{
+	pasted.Removed:          wasRemoved,
+	pasted.Unknown:          isUnknown,
+	pasted.RemovedOrUnknown: {One: "was removed or is unknown", Many: "were removed or are unknown"},
 }
 
 // exportMetadata returns the needs that export the documents for which pasted output stands

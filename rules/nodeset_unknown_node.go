@@ -2,10 +2,12 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -21,39 +23,52 @@ var _ = register(lint.Rule{
 	Category:   lint.Logs,
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
-	Urgency:    lint.Urgency{Topic: health.TopicData},
+	Urgency:    lint.Urgency{Topic: health.TopicData, Priority: 30},
+	Explains:   []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
 	Run: func(pass *lint.Pass) {
-		isUnknown := func(m cluster.Member) bool { return m.Class == cluster.Unknown || m.WasNeverLogServer() }
-		mayBeUnknown := func(c *cluster.MemberCounts) int { return c.Lost - c.Removed - c.Disabled }
-		for id, segments := range segmentsByMember(pass, mayBeUnknown, isUnknown) {
-			reportUnknownMember(pass, id, segments)
+		index := referencesWhere(pass, func(m cluster.Member) bool { return m.Class == cluster.Unknown || m.WasNeverLogServer() })
+		for _, id := range index.ReferencedNodes() {
+			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
+				reportUnknownMember(pass, refs)
+			}
 		}
 	},
 })
 
-// reportUnknownMember reports the segments whose nodesets mean a log server with the given id that
-// is not in the nodes configuration.
-func reportUnknownMember(pass *lint.Pass, id cluster.NodeID, segments noderefs.Segments) {
-	object := id.String() + ", which is not in the nodes configuration"
-	why := "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(id)
-	firstNeeds := lint.Needs{recaptureNodes}
-	if pass.Snapshot.Nodes.Class(id) == cluster.Registered {
-		object = id.String() + ", whose id was reused by a node that was never a log server"
-		why, firstNeeds = "The log server with this id was erased from the nodes configuration. Its copies are lost.", nil
+// reportUnknownMember reports the segments whose nodesets mean a log server, with the id of refs,
+// that is not in the nodes configuration.
+func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
+	segment := worstSegment(refs.Nodesets)
+	placement := segment.Metadata().Placement
+	responsive := filter(membersOf(pass, segment), func(m cluster.Member) bool { return m.CanRespond() && !m.WasNeverLogServer() })
+	f := lint.Finding{
+		Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
+			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
+		Expected: "a nodeset of registered nodes",
 	}
-	f := lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "reference " + object, Clause: absentMemberClause(pass, id)}
-	f.Needs = firstNeeds
-	reportSegments(pass, f, segments, func(segment noderefs.Segment) lint.Finding {
-		placement := segment.Metadata().Placement
-		responsive := filter(membersOf(pass, segment), func(m cluster.Member) bool { return m.CanRespond() && !m.WasNeverLogServer() })
-		return lint.Finding{
-			Phrase: "references " + object,
-			Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
-				wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
-			Expected: "a nodeset of registered nodes",
-			Why:      why,
-			Pos:      segment.MemberPos(id),
-			Related:  relatedNode(pass, id),
-		}
-	})
+	if pass.Snapshot.Nodes.Class(refs.ID) == cluster.Registered {
+		f.Why = "The log server with this id was erased from the nodes configuration. Its copies are lost."
+		says := lint.Predicate{One: "has a reused id and was never a log server", Many: "have reused ids and were never log servers"}
+		reportAbsentMember(pass, refs, says, f)
+		return
+	}
+	f.Why = "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(refs.ID)
+	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeNeeds(pass, refs, f))
+}
+
+// withUnknownNodeNeeds returns f with the needs of the unknown node of refs.
+func withUnknownNodeNeeds(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
+	s := pass.Snapshot
+	view := s.Live.ReportedVersion(documents.NodesConfig)
+	if document := s.Document(documents.NodesConfig); document != nil &&
+		(view == nil || view.Version > document.Version) && refs.ID > s.Nodes.MaxID() {
+		f.Why += " The node may also have joined after the nodes configuration was captured."
+		f.Needs = lint.Needs{recaptureNodes}
+	}
+	if segments := slices.Concat(refs.Nodesets, refs.SequencerOf); len(segments) == 0 {
+		f.Needs = append(f.Needs, listPartitions)
+	} else if pass.WantsDetails() {
+		f.Needs = append(f.Needs, remediation.RetireNeeds(s, segments)...)
+	}
+	return f
 }

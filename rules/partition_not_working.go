@@ -31,6 +31,7 @@ var _ = register(lint.Rule{
 			leaders := filter(processors, func(p snapshots.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
 			})
+			var says lint.Predicate
 			f := lint.Finding{
 				Subject:  lint.Subject{Partition: &partition.ID},
 				Expected: "exactly one working leader",
@@ -43,22 +44,22 @@ var _ = register(lint.Rule{
 			sampled := pass.Health.Evidence().LeaderProgress(partition)
 			leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
 			if leader != nil && sampled.Trend == snapshots.NotCompared {
-				explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
+				says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
 				f.Pos = leader.Pos()
 			} else if sampled.Trend == snapshots.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
-				explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
+				says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
 				f.Pos = sampled.Pos()
 			} else if isPartitionDown(pass, partition.ID) {
-				explainUnavailable(pass, partition, processors, &f)
+				says = explainUnavailable(pass, partition, processors, &f)
 				addLogEvidence(pass, &f, 0, &partition.ID)
 			} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
-				f.Phrase, f.PluralPhrase = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
+				says.One, says.Many = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
 				f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
 				f.Why = "Only the newest leader can write. Requests that reach another leader hang."
 			} else {
 				continue
 			}
-			pass.Report(f)
+			pass.ReportAs(says, f)
 		}
 	},
 })
@@ -73,11 +74,12 @@ func isHandover(pass *lint.Pass, id cluster.PartitionID) bool {
 
 // explainStall fills in f for a leader that has applied its log up to the LSN applied, and not the
 // backlog records after it.
-func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.Finding) {
-	f.Phrase, f.PluralPhrase = "has a stalled leader", "have stalled leaders"
+func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.Finding) (says lint.Predicate) {
+	says.One, says.Many = "has a stalled leader", "have stalled leaders"
 	f.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
 	f.Why = fmt.Sprintf("%v is the leader, but has not applied %s.", leader, wording.Count(int(backlog), "pending record"))
 	f.Needs = stalledPartitionNeeds(leader)
+	return says
 }
 
 // isAheadOfLog reports whether the partition processor has applied records that its log does not
@@ -86,14 +88,14 @@ func isAheadOfLog(p snapshots.ProcessorStatus) bool { return p.IsAheadOfLog() }
 
 // explainUnavailable fills in f with the reason why the partition is unavailable, and with the
 // remediation. processors are the captured statuses of the partition's replicas.
-func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) {
+func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) (says lint.Predicate) {
 	var reasons []string
 	for _, p := range processors {
 		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {
 			reasons = append(reasons, p.BrokenReason)
 		}
 	}
-	f.Phrase, f.PluralPhrase = "is unavailable: it has no working leader", "are unavailable: they have no working leader"
+	says.One, says.Many = "is unavailable: it has no working leader", "are unavailable: they have no working leader"
 	f.Observed, f.Why = "replicas: "+formatNodeIDs(processorNodeIDs(processors)), "All requests to the partition hang."
 	epoch := pass.Snapshot.Epoch(partition.ID)
 	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
@@ -101,8 +103,8 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	}
 	switch {
 	case slices.ContainsFunc(processors, isAheadOfLog):
-		f.Phrase = "is unavailable: some records of its log can no longer be read"
-		f.PluralPhrase = "are unavailable: some records of their logs can no longer be read"
+		says.One = "is unavailable: some records of its log can no longer be read"
+		says.Many = "are unavailable: some records of their logs can no longer be read"
 		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
 			partition.Log)
 		f.Needs = lint.Needs{
@@ -111,13 +113,13 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		}
 	case pass.Snapshot.RejectedWrite(partition.Log) != nil:
 		rejected := pass.Snapshot.RejectedWrite(partition.Log)
-		f.Phrase = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
-		f.PluralPhrase = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)
-		f.AddRelated(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")
+		says.One = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
+		says.Many = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)
+		f.AddEvidence(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")
 	case len(reasons) > 0:
 		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
-		f.Phrase, f.PluralPhrase = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
+		says.One, says.Many = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
 		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: describeLogCommand(partition.Log)}}
 	case pass.Health.MayLackTail(partition.Log):
@@ -132,6 +134,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	default:
 		f.Needs = stalledPartitionNeeds(processorNodeIDs(processors)...)
 	}
+	return says
 }
 
 // stalledPartitionNeeds returns the needs of a partition that has replicas on the given nodes but no

@@ -27,15 +27,13 @@ var _ = register(lint.Rule{
 		for partition := range table.All() {
 			// an unreadable log may be the missing one
 			if logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig) && !hasLoggedStartFailure(pass, partition) {
-				pass.Report(lint.Finding{
-					Subject:      lint.Subject{Partition: &partition.ID},
-					Phrase:       "has no log",
-					PluralPhrase: "have no log",
-					Observed:     fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
-					Expected:     "a log for every partition",
-					Why:          "All requests to the partition hang.",
-					Pos:          partition.Pos,
-					Needs:        lint.Needs{{Action: remediation.Recapture, Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), unrepairable("The log metadata lacks the log of a partition.")},
+				pass.ReportAs(lint.Predicate{One: "has no log", Many: "have no log"}, lint.Finding{
+					Subject:  lint.Subject{Partition: &partition.ID},
+					Observed: fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
+					Expected: "a log for every partition",
+					Why:      "All requests to the partition hang.",
+					Pos:      partition.Pos,
+					Needs:    lint.Needs{{Action: remediation.Recapture, Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), unrepairable("The log metadata lacks the log of a partition.")},
 				})
 			}
 		}

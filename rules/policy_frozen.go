@@ -32,44 +32,44 @@ var _ = register(lint.Rule{
 			if isPartitionDown(pass, id) {
 				is, are = "is unavailable", "are unavailable"
 			}
+			var says lint.Predicate
 			if freeze := epoch.PlacementFreeze; freeze != nil {
 				f := freezeFinding(id, freeze, "placement-freeze", remediation.UnfreezePlacement)
-				f.Phrase = "is pinned to its current nodes, because its placement is frozen"
-				f.PluralPhrase = "are pinned to their current nodes, because their placement is frozen"
+				says.One = "is pinned to its current nodes, because its placement is frozen"
+				says.Many = "are pinned to their current nodes, because their placement is frozen"
 				f.Why = "Lost replicas are not replaced."
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
-					f.Phrase, f.PluralPhrase = "was stopped on purpose", "were stopped on purpose"
+					says.One, says.Many = "was stopped on purpose", "were stopped on purpose"
 					f.Why = "The placement is frozen with an empty replica set."
 				} else if epoch.Current != nil && allMatch(epoch.Current.ReplicaSet, pass.Health.IsUnresponsive) {
 					on := epoch.Current.ReplicaSet
 					f.Severity = lint.Warning
 					one, several := pass.Health.DownPhrases(on...)
 					where := formatNodeIDs(on) + ", and " + wording.Plural(len(on), formatNodeIDs(on)+" "+one, "they "+several)
-					f.Phrase = is + ": its placement is frozen on " + where
-					f.PluralPhrase = are + ": their placement is frozen on " + where
+					says.One = is + ": its placement is frozen on " + where
+					says.Many = are + ": their placement is frozen on " + where
 					f.Why = "The freeze keeps other nodes from taking over."
 				}
-				pass.Report(f)
+				pass.ReportAs(says, f)
 			}
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
 				f := freezeFinding(id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
-				f.Phrase, f.PluralPhrase = "has a frozen leader election", "have a frozen leader election"
+				says.One, says.Many = "has a frozen leader election", "have a frozen leader election"
 				f.Why = "If the leader fails, no other node can take over."
 				if why := leaderLossReason(pass, epoch); why != "" {
 					f.Severity = lint.Warning
-					f.Phrase, f.PluralPhrase = is+": leader election is frozen, and "+why, are+": leader election is frozen, and "+why
+					says.One, says.Many = is+": leader election is frozen, and "+why, are+": leader election is frozen, and "+why
 					f.Why = "The freeze keeps other nodes from taking over."
 				}
-				pass.Report(f)
+				pass.ReportAs(says, f)
 			}
 			var replicas []cluster.NodeID
 			for _, configuration := range partitionConfigurations(epoch) {
 				replicas = append(replicas, configuration.ReplicaSet...)
 			}
 			if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
-				pass.Report(lint.Finding{
+				pass.ReportAs(lint.Predicate{One: fmt.Sprintf("has its leader pinned to %v, where it has no replica", pin)}, lint.Finding{
 					Subject:  lint.Subject{Partition: &id, Part: "affinity"},
-					Phrase:   fmt.Sprintf("has its leader pinned to %v, where it has no replica", pin),
 					Observed: "replicas on " + formatNodeIDs(replicas),
 					Expected: "a pin that matches a replica",
 					Why:      "The pin has no effect: any replica can become the leader.",

@@ -306,7 +306,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 			if f.Subject.Node == nil {
 				continue
 			}
-			for o := range f.Occurrences() {
+			for o := range analyze.NewLocator(&result.Health.Status).Examples(&f, f.Affected) {
 				if _, err := analyze.ResolvePositions([]*text.Position{&o.Pos}); err != nil {
 					t.Fatal(err)
 				}
@@ -331,8 +331,8 @@ func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
 		renderFindings := func(label string) []string {
 			var lines []string
 			for _, f := range runRules(t, w.render(drawRenderStyle(t, w)), rules.All()).Findings {
-				lines = append(lines, fmt.Sprintf("%v %s\n  title %s\n  observed %s\n  message %s", f.Severity,
-					f.Fingerprint, f.Title, f.Observed, f.Message))
+				lines = append(lines, fmt.Sprintf("%v %s\n  title %s\n  observed %s\n  why %s", f.Severity,
+					f.Fingerprint, f.Title, f.Observed, f.Why))
 			}
 			return lines
 		}
@@ -349,12 +349,12 @@ func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
 // A healthy cluster with all the documents of Restate 1.7 produces no finding above a note.
 func TestRules_AcceptHealthyCluster(t *testing.T) {
 	for _, c := range loadCases(t) {
-		if c.rule != "unknown-node" || c.name != "healthy" {
+		if c.rule != "absent-node-referenced" || c.name != "healthy" {
 			continue
 		}
 		for _, f := range runRules(t, c.files, rules.All()).Findings {
 			if f.Severity > lint.Note {
-				t.Errorf("%v %s: %s", f.Severity, f.Fingerprint, f.Message)
+				t.Errorf("%v %s: %s", f.Severity, f.Fingerprint, f.Title)
 			}
 		}
 		return

@@ -10,6 +10,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // referencesTo returns an index of the segments and partitions that reference the nodes. If a
@@ -21,6 +22,30 @@ func referencesTo(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 	index := noderefs.ForNodes(pass.Snapshot, nodeIDs(nodes)...)
 	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
 	return index
+}
+
+// referencesWhere is like referencesTo, for the nodes for which want is true, including those that
+// are not in the nodes configuration.
+func referencesWhere(pass *lint.Pass, want func(cluster.Member) bool) *noderefs.Index {
+	nodes := pass.Snapshot.Nodes
+	var unwanted cluster.IDMap[cluster.NodeID, bool] // asked for each member of each segment
+	for node := range nodes.All() {
+		unwanted.Set(node.ID, !want(nodes.Member(node.ID)))
+	}
+	index := noderefs.Find(pass.Snapshot, func(id cluster.NodeID) bool { return !unwanted.Get(id) && want(nodes.Member(id)) })
+	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
+	return index
+}
+
+// describeOtherUses is like describeReferences without the nodesets, and returns the position of one
+// reference. uses is "" if there is none.
+func describeOtherUses(refs *noderefs.NodeRefs) (uses string, at text.Position) {
+	others := *refs
+	others.Nodesets = nil
+	if uses, evidence := describeReferences(&others); len(evidence) > 0 {
+		return uses, evidence[0].Pos
+	}
+	return "", refs.Pos
 }
 
 // formatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
@@ -41,19 +66,19 @@ func formatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) str
 
 // describeReferences summarizes the segments and partitions that reference a node, and returns the
 // position of the first reference of each kind.
-func describeReferences(n *noderefs.NodeRefs) (text string, related []lint.Related) {
+func describeReferences(n *noderefs.NodeRefs) (text string, related []lint.Evidence) {
 	var uses []string
 	if open := n.Nodesets.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", ""))
-		related = append(related, lint.Related{Message: "an open segment with the node in its nodeset", Pos: open[0].MemberPos(n.ID)})
+		related = append(related, lint.Evidence{Message: "an open segment with the node in its nodeset", Pos: open[0].MemberPos(n.ID)})
 	}
 	if sealed := n.Nodesets.Filter(noderefs.Sealed); len(sealed) > 0 {
 		uses = append(uses, formatSegments(sealed, "sealed segment", ""))
-		related = append(related, lint.Related{Message: "a sealed segment with the node in its nodeset", Pos: sealed[0].MemberPos(n.ID)})
+		related = append(related, lint.Evidence{Message: "a sealed segment with the node in its nodeset", Pos: sealed[0].MemberPos(n.ID)})
 	}
 	if open := n.SequencerOf.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", " as sequencer"))
-		related = append(related, lint.Related{
+		related = append(related, lint.Evidence{
 			Message: "an open segment with the node as its sequencer",
 			Pos:     open[0].Log.SequencerPos(open[0].ChainIndex),
 		})
@@ -66,7 +91,7 @@ func describeReferences(n *noderefs.NodeRefs) (text string, related []lint.Relat
 		formatPartitions("the leadership pin", n.PinnedLeaderOf), formatPartitions("the frozen leadership", n.FrozenLeaderOf),
 	)...)
 	if n.PartitionPos.Source != nil {
-		related = append(related, lint.Related{Message: "a partition that references the node", Pos: n.PartitionPos})
+		related = append(related, lint.Evidence{Message: "a partition that references the node", Pos: n.PartitionPos})
 	}
 	return wording.JoinAnd(uses), related
 }

@@ -42,11 +42,6 @@ func All() []*lint.Rule {
 	return slices.SortedFunc(slices.Values(registry), func(a, b *lint.Rule) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// Except returns every rule that is not among selected, sorted by id.
-func Except(selected []*lint.Rule) []*lint.Rule {
-	return slices.DeleteFunc(All(), func(rule *lint.Rule) bool { return slices.Contains(selected, rule) })
-}
-
 // Find returns the rule with the given id, or nil.
 func Find(id string) *lint.Rule {
 	return findFirst(registry, func(r *lint.Rule) bool { return r.ID == id })

@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 		maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
 		report := func(id cluster.PartitionID, node cluster.NodeID, phrase, pluralPhrase, observed, why string, at text.Position) {
 			f := lint.Finding{
-				Subject: lint.Subject{Partition: &id}, Phrase: phrase, PluralPhrase: pluralPhrase, Observed: observed,
+				Subject: lint.Subject{Partition: &id}, Observed: observed,
 				Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
 				Needs: lint.Needs{listPartitions},
 			}
@@ -42,7 +42,7 @@ var _ = register(lint.Rule{
 				f.Needs = append(f.Needs, readLog(node, message.New("Look for the reason why the replica does not start.")))
 				addLogEvidence(pass, &f, node, &id)
 			}
-			pass.Report(f)
+			pass.ReportAs(lint.Predicate{One: phrase, Many: pluralPhrase}, f)
 		}
 		hasReplicaSet := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }
 		recordsReplicaSets := s.Release().Has(cluster.ReplicaSets) || slices.ContainsFunc(s.Epochs, hasReplicaSet)

@@ -50,9 +50,9 @@ func checkDeclaredReplication(pass *lint.Pass) {
 			Expected: "the same replication in the settings and in the cluster",
 			Why: "Restate reads this setting only when it provisions a cluster. " +
 				"New records have fewer copies than the setting suggests.",
-			Pos:     at,
-			Related: lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-			Needs:   lint.Needs{remediation.RaiseReplication.For(message.Args{Replication: declared})},
+			Pos:      at,
+			Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
+			Needs:    lint.Needs{remediation.RaiseReplication.For(message.Args{Replication: declared})},
 		})
 		return true
 	}
@@ -97,7 +97,7 @@ func checkLogDrift(pass *lint.Pass) {
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
 		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
-		Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
+		Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
 		Needs:    remediation.MoveLogWrites.IfAny(message.Logs(logIDs(behind)...)),
 	})
 }
@@ -123,7 +123,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 			Expected: "the partition replication " + table.Replication.String(),
 			Why:      "These partitions have fewer replicas, or replicas in fewer zones, than configured.",
 			Pos:      first.Current.ReplicationPos,
-			Related:  lint.RelatedAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
+			Evidence: lint.EvidenceAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
 			Needs:    lint.Needs{remediation.ReconfigurePartitions.For(message.Partitions(ids...))},
 		}
 		if pass.Snapshot.Release().Has(cluster.PlacementCommand) {
@@ -133,7 +133,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 			f.Subject.Part = "frozen"
 			f.Why = "The replication does not change until the placement is unfrozen."
 			for _, epoch := range truncateList(epochs) {
-				f.AddRelated(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
+				f.AddEvidence(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
 			f.Needs = lint.Needs{remediation.UnfreezePlacement.For(message.Partitions(ids...))}
 		}

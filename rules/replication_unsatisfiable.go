@@ -61,7 +61,7 @@ func checkLogReplication(pass *lint.Pass) {
 	selection := selectNodeset(pass, replication)
 	candidates := nodesetCandidates(pass)
 	needs := lint.Needs{{Action: remediation.AddLogServer}}
-	if servers := remediation.ReadOnlyServersNeeded(&pass.Health.Status); len(servers) > 0 {
+	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
 		needs = remediation.RestoreWritable.IfAny(message.Nodes(servers...))
 	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
 		needs = lint.Needs{remediation.LowerLogReplication.For(message.Args{Replication: lower})}
@@ -92,7 +92,7 @@ func checkLogReplication(pass *lint.Pass) {
 			f.Title = fmt.Sprintf("%d of %s %s not writable: ", n, wording.Count(logs.Len(), "log"), wording.Plural(n, "is", "are"))
 		}
 		f.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
-		f.AddRelated(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
+		f.AddEvidence(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
 	}
 	if len(selection.Shortfalls) > 0 {
 		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls, "is eligible", "are eligible")

@@ -26,14 +26,13 @@ var _ = register(lint.Rule{
 		workers := hasWorkerStates(pass)
 		for _, node := range nodes {
 			report := func(phrase, observed, why string, at text.Position, needs lint.Needs) {
-				pass.Report(lint.Finding{
+				pass.ReportAs(lint.Predicate{One: phrase}, lint.Finding{
 					Subject:  nodeSubject(node),
-					Phrase:   phrase,
 					Observed: observed,
 					Expected: "states that match the node's roles",
 					Why:      why,
 					Pos:      at,
-					Related:  lint.RelatedAt(node.RolesPos, "the roles of %v", node.ID),
+					Evidence: lint.EvidenceAt(node.RolesPos, "the roles of %v", node.ID),
 					Needs:    needs,
 				})
 			}

@@ -322,12 +322,15 @@ func checkRestartsDeclared(t *testing.T, f lint.Finding) {
 // findingText returns all user-visible text of a finding, and the id of each of its actions in
 // brackets.
 func findingText(f lint.Finding) string {
-	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
+	lines := append([]string{f.Title + "; " + f.Observed + "; " + f.Why, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
 	for _, step := range f.Steps {
 		lines = append(lines, "["+string(step.Action)+"]")
 	}
-	for _, related := range f.Related {
+	for _, related := range f.Evidence {
 		lines = append(lines, "see: "+related.Message)
+		if related.Nodeset != nil {
+			lines = append(lines, "nodeset "+related.Nodeset.String())
+		}
 	}
 	return strings.Join(lines, "\n") + "\n"
 }
@@ -337,12 +340,12 @@ func findingText(f lint.Finding) string {
 func checkFindingComplete(t *testing.T, f lint.Finding) {
 	t.Helper()
 	switch {
-	case f.Title == "" || f.Message == "" || f.Expected == "" && f.Observed == "":
-		t.Errorf("%s: title, message, observed or expected is missing: %+v", f.Fingerprint, f)
+	case f.Title == "" || f.Expected == "" && f.Observed == "":
+		t.Errorf("%s: title, observed or expected is missing: %+v", f.Fingerprint, f)
 	case f.Pos.File == "" || f.Pos.Line == 0 || f.Pos.Column == 0:
 		t.Errorf("%s: it has no source position: %+v", f.Fingerprint, f.Pos)
-	case strings.Contains(f.Title, "\n") || strings.HasSuffix(f.Title, ".") || strings.Contains(f.Message, "%!"):
-		t.Errorf("%s: bad text: %q", f.Fingerprint, f.Message)
+	case strings.Contains(f.Title, "\n") || strings.HasSuffix(f.Title, ".") || strings.Contains(findingText(f), "%!"):
+		t.Errorf("%s: bad text: %q", f.Fingerprint, findingText(f))
 	}
 	for i := range f.Steps {
 		switch step := f.Steps[i].Text(); {
@@ -356,8 +359,8 @@ func checkFindingComplete(t *testing.T, f lint.Finding) {
 			t.Errorf("%s: it writes metadata by hand, or has to be cut before it can be pasted: %s", f.Fingerprint, step.Command)
 		}
 	}
-	for _, related := range f.Related {
-		if related.Message == "" || related.Pos.Line == 0 {
+	for _, related := range f.Evidence {
+		if related.Message == "" && !related.IsExample() || related.Pos.Line == 0 {
 			t.Errorf("%s: related position without message or line: %+v", f.Fingerprint, related)
 		}
 	}
@@ -519,20 +522,19 @@ func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list
 	return list
 }
 
-// A thoroughly corrupt chain repeats one segment index. Its finding still has every position, in
-// the order of the logs and of their chains.
-func TestReportSegments_KeepsRepeatedSegments(t *testing.T) {
+// A thoroughly corrupt chain repeats one segment index. Its finding has the first position in each log.
+func TestMetadataCorrupt_CountsRepeatedSegmentOnce(t *testing.T) {
 	const segments = 300
 	chain := strings.Repeat(`,[]`, segments)[1:]
 	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}]]}`, chain)
 	result, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
-	occurrences := slices.Collect(result.Findings[0].Occurrences())
-	if len(result.Findings) != 1 || len(occurrences) != 2*segments {
-		t.Fatalf("got %d findings, the first with %d occurrences", len(result.Findings), len(occurrences))
+	examples := result.Findings[0].Examples()
+	if len(result.Findings) != 1 || len(examples) != 2 {
+		t.Fatalf("got %d findings, the first with %d examples", len(result.Findings), len(examples))
 	}
-	for i, o := range occurrences {
-		if want := fmt.Sprintf("/logs/%d/1/chain/%d", 1-i/segments, i%segments); !strings.HasPrefix(o.Pos.Pointer, want) {
-			t.Errorf("occurrence %d is at %s, not %s", i, o.Pos.Pointer, want)
+	for i, o := range examples {
+		if want := fmt.Sprintf("/logs/%d/1/chain/0", 1-i); !strings.HasPrefix(o.Pos.Pointer, want) {
+			t.Errorf("example %d is at %s, not %s", i, o.Pos.Pointer, want)
 		}
 	}
 }

@@ -38,7 +38,7 @@ var _ = register(lint.Rule{
 		pass.Require(s.Document(documents.LiveConfig) != nil || len(s.Configs) > 0, documents.LiveConfig)
 		for _, config := range s.Configs {
 			if config.Get(setting) == true {
-				f.Severity, f.Phrase = lint.Warning, "is a maintenance option that stops all invocations"
+				f.Severity, f.Title = lint.Warning, config.Spelling(setting)+" is a maintenance option that stops all invocations"
 				f.Needs = advise(remediation.EditConfiguration, "Remove {} before you start a node with this configuration.", config.Spelling(setting))
 				reportSetting(pass, config, setting, f)
 			}

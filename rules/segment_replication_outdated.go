@@ -51,28 +51,27 @@ var _ = register(lint.Rule{
 				}
 			}
 		}
-		report := func(segments noderefs.Segments, f lint.Finding, phrase, why string) {
-			reportSegments(pass, f, segments, func(segment noderefs.Segment) lint.Finding {
-				return lint.Finding{
-					Phrase:   phrase,
-					Observed: fmt.Sprintf("replication %v", segment.Metadata().Placement.Replication),
-					Expected: "the default replication " + wanted.String(),
-					Why:      "Restate never copies old records to other nodes. " + why,
-					Pos:      segment.Log.ReplicationPos(segment.ChainIndex),
-					Related:  lint.RelatedAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted),
-				}
-			})
+		report := func(segments noderefs.Segments, f lint.Finding, singular, plural, why string) {
+			if len(segments) == 0 {
+				return
+			}
+			first := segments[0]
+			f.Title = segmentsTitle(segmentSet(segments), singular, plural)
+			f.Observed, f.Expected = fmt.Sprintf("replication %v", first.Metadata().Placement.Replication), "the default replication "+wanted.String()
+			f.Pos, f.Why = first.Log.ReplicationPos(first.ChainIndex), "Restate never copies old records to other nodes. "+why
+			f.AddEvidence(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted)
+			pass.Report(withSegments(pass, f, segments))
 		}
 		for id, segments := range sortedEntries(byOnlyMember) {
-			report(segments, lint.Finding{Subject: lint.Subject{Node: &id}, PluralPhrase: "have their only copy on " + id.String()},
-				"has its only copy on "+id.String(),
+			report(segments, lint.Finding{Subject: lint.Subject{Node: &id}},
+				"has its only copy on "+id.String(), "have their only copy on "+id.String(),
 				fmt.Sprintf("While %v is down, no new replica can start. If its disk fails, the records are lost.", id))
 		}
 		const narrow = " on fewer nodes or in fewer zones than the replication now requires"
-		report(tooFew, lint.Finding{PluralPhrase: "are" + narrow}, "is"+narrow,
+		report(tooFew, lint.Finding{}, "is"+narrow, "are"+narrow,
 			"A failure that new records survive can leave these unreadable.")
 		const weak = " written with less replication than the cluster now requires"
-		report(weaker, lint.Finding{Severity: lint.Note, Subject: lint.Subject{Part: "weaker"}, PluralPhrase: "were" + weak}, "was"+weak,
+		report(weaker, lint.Finding{Severity: lint.Note, Subject: lint.Subject{Part: "weaker"}}, "was"+weak, "were"+weak,
 			"The nodeset has enough members, but a record that was written while one of them was down has fewer copies.")
 	},
 })

@@ -39,30 +39,34 @@ var _ = register(lint.Rule{
 				}
 			}
 		}
-		describe := func(segment noderefs.Segment) lint.Finding { return describeUnderReplicated(pass, segment) }
-		reportSegments(pass, lint.Finding{Severity: lint.Error, PluralPhrase: "have no usable copy left"}, lost, describe)
-		reportSegments(pass, lint.Finding{PluralPhrase: "are under-replicated"}, weakened, describe)
+		for _, segments := range []noderefs.Segments{lost, weakened} {
+			if len(segments) > 0 {
+				pass.Report(underReplicatedFinding(pass, segments))
+			}
+		}
 	},
 })
 
-// describeUnderReplicated describes a segment whose intact members cannot satisfy its replication.
-func describeUnderReplicated(pass *lint.Pass, segment noderefs.Segment) lint.Finding {
+// underReplicatedFinding returns the finding for segments whose intact members cannot satisfy their
+// replication. Either all or none of them must have an intact member.
+func underReplicatedFinding(pass *lint.Pass, segments noderefs.Segments) lint.Finding {
+	segment, set := worstSegment(segments), segmentSet(segments)
 	placement := segment.Metadata().Placement
 	members := membersOf(pass, segment)
 	left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
 	have, want := formatShortfalls(cluster.NewChecker(left, placement.Replication).Shortfalls())
 	f := lint.Finding{
-		Phrase:   "is under-replicated",
+		Title:    segmentsTitle(set, "is under-replicated", "are under-replicated"),
 		Observed: have + " with the segment's records",
 		Expected: "at least " + want,
 		Why: fmt.Sprintf("The segment needs replication %v. Losing another disk may destroy the last copy of a record.",
 			placement.Replication),
-		Pos:     segment.Log.ReplicationPos(segment.ChainIndex),
-		Related: relatedMembers(pass, members, cluster.Member.IsLost),
+		Pos:      segment.Log.ReplicationPos(segment.ChainIndex),
+		Evidence: relatedMembers(pass, members, cluster.Member.IsLost),
 	}
 	if len(left) == 0 {
-		f.Phrase = "has no usable copy left"
+		f.Severity, f.Title = lint.Error, segmentsTitle(set, "has no usable copy left", "have no usable copy left")
 		f.Why = "The segment's records are lost, unless its partition has already applied all of them."
 	}
-	return f
+	return withSegments(pass, f, segments)
 }

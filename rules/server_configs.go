@@ -55,7 +55,7 @@ func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
 
 // reportSetting reports the finding f about a setting of a server. Servers can share files and
 // variables, so each position is reported only once. It sets the subject, and fills in defaults for
-// an empty position, title, explanation or list of needs.
+// an empty position, explanation or list of needs.
 func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
 	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
 	if pass.ReportedPositions[f.Pos] {
@@ -64,7 +64,6 @@ func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string,
 	pass.ReportedPositions[f.Pos] = true
 	written := config.Spelling(setting)
 	f.Subject = lint.SettingSubject(subjectPart(setting))
-	f.Title = cmp.Or(f.Title, written+" "+f.Phrase)
 	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
 	if f.Needs == nil {
 		f.Needs = advise(remediation.EditConfiguration, "Set {} to {}.", written, f.Expected)

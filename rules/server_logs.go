@@ -36,7 +36,7 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 	}
 	f.Why = strings.TrimSpace(fmt.Sprintf("The server log of %v shows the cause, since %s UTC: %v. %s", p.Snapshot.WriterOf(t),
 		t.Time.UTC().Format(time.DateTime), cause, f.Why))
-	f.AddRelated(t.Source.Pos(t.Offset, ""), "the error in the server log")
+	f.AddEvidence(t.Source.Pos(t.Offset, ""), "the error in the server log")
 	if t.Kind == serverlog.FatalError { // the steps that start a node already respond to its error
 		return
 	}
@@ -81,15 +81,13 @@ func reportRepositoryErrors(pass *lint.Pass) {
 		if m.Kind == serverlog.SnapshotFailed {
 			phrase = "cannot write to the snapshot repository"
 		}
-		pass.Report(lint.Finding{
-			Severity:     lint.Warning,
-			Subject:      nodeSubject(node),
-			Phrase:       phrase,
-			PluralPhrase: phrase,
-			Observed:     fmt.Sprintf("%d failures since %s UTC: %v", m.Count, m.Time.UTC().Format(time.DateTime), m.Reason),
-			Expected:     "a snapshot repository that all workers can read and write",
-			Why:          "While the repository fails, no snapshot is created, and a new replica of a trimmed log cannot start.",
-			Pos:          m.Source.Pos(m.Offset, ""),
+		pass.ReportAs(lint.Predicate{One: phrase, Many: phrase}, lint.Finding{
+			Severity: lint.Warning,
+			Subject:  nodeSubject(node),
+			Observed: fmt.Sprintf("%d failures since %s UTC: %v", m.Count, m.Time.UTC().Format(time.DateTime), m.Reason),
+			Expected: "a snapshot repository that all workers can read and write",
+			Why:      "While the repository fails, no snapshot is created, and a new replica of a trimmed log cannot start.",
+			Pos:      m.Source.Pos(m.Offset, ""),
 			Needs: append(advise(remediation.Inspect, "Check the credentials, permissions and network access for worker.snapshots.destination."),
 				createSnapshot(cluster.PartitionID(m.ID))),
 		})

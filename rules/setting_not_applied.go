@@ -65,16 +65,18 @@ var _ = register(lint.Rule{
 						"If the value still does not change, an environment variable or flag overrides it.",
 						id, file)
 				}
-				pass.Report(lint.Finding{
-					Subject:      lint.Subject{Node: &id, NodeName: config.NodeName},
-					Phrase:       "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
-					PluralPhrase: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
-					Observed:     id.String() + " runs with a different value of " + wording.JoinAnd(settings),
-					Expected:     "the values in " + config.Source.Name.String(),
-					Why:          "The server has not reloaded the file, or reads a different file.",
-					Pos:          config.Pos(settings[0]),
-					Related:      lint.RelatedAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
-					Needs:        lint.Needs{{Action: remediation.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
+				says := lint.Predicate{
+					One:  "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
+					Many: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
+				}
+				pass.ReportAs(says, lint.Finding{
+					Subject:  lint.Subject{Node: &id, NodeName: config.NodeName},
+					Observed: id.String() + " runs with a different value of " + wording.JoinAnd(settings),
+					Expected: "the values in " + config.Source.Name.String(),
+					Why:      "The server has not reloaded the file, or reads a different file.",
+					Pos:      config.Pos(settings[0]),
+					Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
+					Needs:    lint.Needs{{Action: remediation.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
 				})
 			}
 		}

@@ -44,7 +44,7 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 		if known := serverconfig.LookupSetting(setting); config.HasInvalidValue(setting) && known.IsReadBy(release) {
 			expected := cmp.Or(known.SuggestValue(value, !config.IsSetInFile(setting)), known.ExpectedValues())
 			reportSetting(pass, config, setting,
-				addStoreFallbackWarning(config, setting, lint.Finding{Phrase: "must be " + expected, Expected: expected}))
+				addStoreFallbackWarning(config, setting, lint.Finding{Title: config.Spelling(setting) + " must be " + expected, Expected: expected}))
 		}
 	}
 	if config.Container != nil && config.Container.HasExternalSettings {
@@ -54,7 +54,11 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 	for _, setting := range slices.Sorted(maps.Keys(missing)) {
 		if serverconfig.IgnoredPrefix(setting, release) == "" {
 			names := wording.JoinAnd(mapSlice(missing[setting], func(name string) string { return config.SpellingLike(name, setting) }))
-			f := lint.Finding{Phrase: "needs " + names, Expected: names + " as well", Needs: advise(remediation.EditConfiguration, "Set {} as well.", names)}
+			f := lint.Finding{
+				Title:    config.Spelling(setting) + " needs " + names,
+				Expected: names + " as well",
+				Needs:    advise(remediation.EditConfiguration, "Set {} as well.", names),
+			}
 			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, f))
 		}
 	}
@@ -70,7 +74,7 @@ var externalStoreSettingPattern = regexp.MustCompile(`^metadata-client\.(?:type|
 func addStoreFallbackWarning(config *serverconfig.Server, setting string, f lint.Finding) lint.Finding {
 	if externalStoreSettingPattern.MatchString(setting) && usesExternalMetadataStore(config) &&
 		config.Get(snapshots.SettingMetadataClientType) != "etcd" {
-		f.Phrase += ", or the server stores metadata on its own disk"
+		f.Title += ", or the server stores metadata on its own disk"
 		f.Why = "The server silently ignores " + snapshots.SettingMetadataClientType + " if a related setting is invalid."
 	}
 	return f
@@ -84,7 +88,7 @@ func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting str
 	for _, text := range config.Strings(setting) {
 		if found := serverconfig.PlaceholderPattern.FindString(text); found != "" {
 			f := lint.Finding{
-				Phrase:   "contains an unexpanded placeholder: " + serverconfig.FormatPlaceholder(found),
+				Title:    config.Spelling(setting) + " contains an unexpanded placeholder: " + serverconfig.FormatPlaceholder(found),
 				Expected: "the real value",
 				Why:      placeholderImpact,
 			}
@@ -101,7 +105,7 @@ func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting str
 			found := exampleDomainPattern.FindString(text)
 			reportSetting(pass, config, setting, lint.Finding{
 				Severity: lint.Warning,
-				Phrase:   "uses " + found + ", a domain that is reserved for examples",
+				Title:    config.Spelling(setting) + " uses " + found + ", a domain that is reserved for examples",
 				Expected: "the real value",
 				Why:      placeholderImpact,
 			})

@@ -50,7 +50,7 @@ func checkContradictions(pass *lint.Pass, config *serverconfig.Server) {
 		if c.setting != "" && config.Has(c.setting) && c.appliesTo(config) {
 			reportSetting(pass, config, c.setting, lint.Finding{
 				Severity: c.severity,
-				Phrase:   c.phrase,
+				Title:    config.Spelling(c.setting) + " " + c.phrase,
 				Expected: c.expected,
 				Why:      cmp.Or(c.why, exitsOnStartup),
 				Needs:    lint.Needs{{Action: remediation.EditConfiguration, Do: c.fix}},

@@ -23,12 +23,14 @@ var _ = register(lint.Rule{
 			if !p.SnapshotAheadOfLog || !pass.Require(integrity.ClusterMismatch(s) == nil, documents.NodesConfig) {
 				continue
 			}
-			pass.Report(lint.Finding{
-				Subject:      lint.Subject{Partition: &p.ID},
-				Phrase:       "has a snapshot that is newer than its log",
-				PluralPhrase: "have snapshots that are newer than their logs",
-				Observed:     fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d", p.SnapshotLSN, p.Log.ID, p.Tail),
-				Expected:     fmt.Sprintf("a snapshot up to LSN %d or less", p.Tail),
+			says := lint.Predicate{
+				One:  "has a snapshot that is newer than its log",
+				Many: "have snapshots that are newer than their logs",
+			}
+			pass.ReportAs(says, lint.Finding{
+				Subject:  lint.Subject{Partition: &p.ID},
+				Observed: fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d", p.SnapshotLSN, p.Log.ID, p.Tail),
+				Expected: fmt.Sprintf("a snapshot up to LSN %d or less", p.Tail),
 				Why: "The cluster was restored from an older backup. Restate discards new snapshots, and a replica that starts " +
 					"from this snapshot mixes two histories and loses acknowledged writes.",
 				Pos:   snapshotPos(s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)),

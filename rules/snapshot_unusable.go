@@ -30,12 +30,12 @@ var _ = register(lint.Rule{
 			pass.Require(s.Document(kind) != nil, kind)
 		}
 		foreign := make(map[cluster.PartitionID]bool)
-		checkOrigin := func(o *repository.Origin, more func() lint.Finding) {
-			f := foreignSnapshotFinding(pass, o)
-			if f.Phrase == "" {
-				f = more()
+		checkOrigin := func(o *repository.Origin, more func() (lint.Predicate, lint.Finding)) {
+			says, f := foreignSnapshotFinding(pass, o)
+			if says.One == "" {
+				says, f = more()
 			}
-			if id := o.Partition; f.Phrase != "" && !foreign[id] {
+			if id := o.Partition; says.One != "" && !foreign[id] {
 				foreign[id] = true
 				if o.HasPathPartition {
 					id = o.PathPartition
@@ -49,96 +49,97 @@ var _ = register(lint.Rule{
 				if name, fingerprint := integrity.OriginMismatch(s, o); name || fingerprint {
 					f.Needs[0] = lint.Need{Action: remediation.ChangeSnapshotDestination}
 				}
-				pass.Report(f)
+				pass.ReportAs(says, f)
 			}
 		}
 		for _, latest := range s.Repository.Latest {
-			checkOrigin(&latest.Origin, func() lint.Finding { return snapshotAheadOfLogFinding(pass, latest) })
+			checkOrigin(&latest.Origin, func() (lint.Predicate, lint.Finding) { return snapshotAheadOfLogFinding(pass, latest) })
 			reportMissingSnapshots(pass, latest)
 			reportRetainedOrder(pass, latest)
 		}
 		for _, stored := range s.Repository.Stored {
-			checkOrigin(&stored.Origin, func() lint.Finding { return keyRangeMismatchFinding(pass, stored) })
+			checkOrigin(&stored.Origin, func() (lint.Predicate, lint.Finding) { return keyRangeMismatchFinding(pass, stored) })
 		}
 	},
 })
 
 // foreignSnapshotFinding returns a finding if a file in the snapshot repository belongs to another
 // cluster, partition or log. Otherwise it returns the zero Finding.
-func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (f lint.Finding) {
+func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (says lint.Predicate, f lint.Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
 	switch name, fingerprint := integrity.OriginMismatch(pass.Snapshot, o); {
 	case name:
-		return lint.Finding{
-			Phrase:       fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
-			PluralPhrase: fmt.Sprintf("have snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
-			Observed:     fmt.Sprintf("cluster name %q", o.ClusterName),
-			Expected:     fmt.Sprintf("cluster name %q", nodes.ClusterName),
-			Pos:          o.ClusterNamePos,
+		says = lint.Predicate{
+			One:  fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
+			Many: fmt.Sprintf("have snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
+		}
+		return says, lint.Finding{
+			Observed: fmt.Sprintf("cluster name %q", o.ClusterName),
+			Expected: fmt.Sprintf("cluster name %q", nodes.ClusterName),
+			Pos:      o.ClusterNamePos,
 		}
 	case fingerprint:
-		return lint.Finding{
-			Phrase:       "has snapshots of another cluster",
-			PluralPhrase: "have snapshots of another cluster",
-			Observed:     fmt.Sprintf("fingerprint %v", o.Fingerprint),
-			Expected:     fmt.Sprintf("fingerprint %v", nodes.Fingerprint),
-			Pos:          o.FingerprintPos,
-			Related:      lint.RelatedAt(nodes.FingerprintPos, "the cluster has the fingerprint %v", nodes.Fingerprint),
+		says = lint.Predicate{One: "has snapshots of another cluster", Many: "have snapshots of another cluster"}
+		return says, lint.Finding{
+			Observed: fmt.Sprintf("fingerprint %v", o.Fingerprint),
+			Expected: fmt.Sprintf("fingerprint %v", nodes.Fingerprint),
+			Pos:      o.FingerprintPos,
+			Evidence: lint.EvidenceAt(nodes.FingerprintPos, "the cluster has the fingerprint %v", nodes.Fingerprint),
 		}
 	case o.HasPathPartition && o.PathPartition != o.Partition:
-		return lint.Finding{
-			Phrase:   fmt.Sprintf("has a snapshot of partition %d", o.Partition),
+		says.One = fmt.Sprintf("has a snapshot of partition %d", o.Partition)
+		return says, lint.Finding{
 			Observed: fmt.Sprintf("partition %d", o.Partition),
 			Expected: fmt.Sprintf("partition %d", o.PathPartition),
 			Pos:      lint.DocumentPos(o.Document),
 		}
 	case partition != nil && o.HasLog && partition.Log != o.Log:
-		return lint.Finding{
-			Phrase:   fmt.Sprintf("has a snapshot that belongs to log %d instead of log %d", o.Log, partition.Log),
+		says.One = fmt.Sprintf("has a snapshot that belongs to log %d instead of log %d", o.Log, partition.Log)
+		return says, lint.Finding{
 			Observed: fmt.Sprintf("log %d", o.Log),
 			Expected: fmt.Sprintf("log %d", partition.Log),
 			Pos:      o.LogPos,
-			Related:  lint.RelatedAt(partition.Pos, "the entry in the partition table"),
+			Evidence: lint.EvidenceAt(partition.Pos, "the entry in the partition table"),
 		}
 	}
-	return f
+	return says, f
 }
 
 // keyRangeMismatchFinding returns a finding if the snapshot's key range differs from that of its
 // partition. Otherwise it returns the zero Finding.
-func keyRangeMismatchFinding(pass *lint.Pass, stored *repository.StoredSnapshot) (f lint.Finding) {
+func keyRangeMismatchFinding(pass *lint.Pass, stored *repository.StoredSnapshot) (says lint.Predicate, f lint.Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
 	if partition == nil || !stored.HasRange || partition.Start == stored.Start && partition.End == stored.End ||
 		pass.Snapshot.HasInexactNumbers(stored.Document) || pass.Snapshot.HasInexactNumbers(pass.Snapshot.Partitions.Document) {
-		return f
+		return says, f
 	}
-	return lint.Finding{
-		Phrase:   "has a snapshot with a different key range",
+	says.One = "has a snapshot with a different key range"
+	return says, lint.Finding{
 		Observed: fmt.Sprintf("keys %d to %d", stored.Start, stored.End),
 		Expected: fmt.Sprintf("keys %d to %d", partition.Start, partition.End),
 		Pos:      stored.RangePos,
-		Related:  lint.RelatedAt(partition.Pos, "the entry in the partition table"),
+		Evidence: lint.EvidenceAt(partition.Pos, "the entry in the partition table"),
 	}
 }
 
 // snapshotAheadOfLogFinding returns a finding if the snapshot includes records beyond the end of
 // its sealed log. Otherwise it returns the zero Finding.
-func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapshot) (f lint.Finding) {
+func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapshot) (says lint.Predicate, f lint.Finding) {
 	id := cluster.LogID(latest.Partition) // by default, log and partition have the same id
 	if partition := pass.Snapshot.Partitions.Get(latest.Partition); partition != nil {
 		id = partition.Log
 	}
 	log := pass.Snapshot.Logs.Get(id)
 	if log == nil || log.Tail() == nil || log.Tail().Kind != snapshots.SealMarker || latest.MinAppliedLSN < log.Tail().BaseLSN {
-		return f
+		return says, f
 	}
 	end := log.Tail().BaseLSN
-	return lint.Finding{
-		Phrase:   "has a snapshot that is ahead of its log",
+	says.One = "has a snapshot that is ahead of its log"
+	return says, lint.Finding{
 		Observed: fmt.Sprintf("min_applied_lsn %d", latest.MinAppliedLSN),
 		Expected: fmt.Sprintf("an LSN below %d", end),
 		Pos:      latest.Pos,
-		Related:  lint.RelatedAt(log.SegmentPos(len(log.Segments)-1), "log %d is sealed at LSN %d", log.ID, end),
+		Evidence: lint.EvidenceAt(log.SegmentPos(len(log.Segments)-1), "log %d is sealed at LSN %d", log.ID, end),
 	}
 }
 
@@ -151,16 +152,15 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 		return s.Path != "" && pass.Require(known, documents.SnapshotRepository) && !folder.HasMetadata &&
 			pass.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
 	}
-	finding := func(which, phrase, pluralPhrase string, s *repository.PartitionSnapshot) lint.Finding {
+	finding := func(which, phrase, pluralPhrase string, s *repository.PartitionSnapshot) (lint.Predicate, lint.Finding) {
+		says := lint.Predicate{One: phrase, Many: pluralPhrase}
 		f := lint.Finding{
-			Subject:      lint.Subject{Partition: &latest.Partition, Part: which},
-			Phrase:       phrase,
-			PluralPhrase: pluralPhrase,
-			Observed:     fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
-			Expected:     "the snapshot's directory with its metadata.json",
-			Why:          "A new replica of the partition cannot start from this snapshot.",
-			Pos:          s.Pos,
-			Needs:        lint.Needs{createSnapshot(latest.Partition)},
+			Subject:  lint.Subject{Partition: &latest.Partition, Part: which},
+			Observed: fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
+			Expected: "the snapshot's directory with its metadata.json",
+			Why:      "A new replica of the partition cannot start from this snapshot.",
+			Pos:      s.Pos,
+			Needs:    lint.Needs{createSnapshot(latest.Partition)},
 		}
 		if repo.IsCopy {
 			f.Needs = slices.Insert(f.Needs, 0, lint.Need{
@@ -169,26 +169,26 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 					"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
 			})
 		}
-		return f
+		return says, f
 	}
 	if missing(&latest.PartitionSnapshot) {
-		pass.Report(finding("latest", "is missing its latest snapshot", "are missing their latest snapshots", &latest.PartitionSnapshot))
+		pass.ReportAs(finding("latest", "is missing its latest snapshot", "are missing their latest snapshots", &latest.PartitionSnapshot))
 	} else if of, file, size := repo.FindDamagedFile(latest.Partition, latest.Path); of != nil {
-		f := finding("latest", "has a damaged latest snapshot", "have damaged latest snapshots", &latest.PartitionSnapshot)
+		says, f := finding("latest", "has a damaged latest snapshot", "have damaged latest snapshots", &latest.PartitionSnapshot)
 		f.Observed = fmt.Sprintf("%s has %d bytes", file.Name, size)
 		f.Expected = fmt.Sprintf("%d bytes, according to metadata.json", file.Size)
 		if size == 0 {
 			f.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
 		}
-		f.AddRelated(of.FilesPos, "the files of the snapshot")
-		pass.Report(f)
+		f.AddEvidence(of.FilesPos, "the files of the snapshot")
+		pass.ReportAs(says, f)
 	}
 	for i := range latest.Retained {
 		if s := &latest.Retained[i]; s.Path != latest.Path && missing(s) {
-			f := finding("retained", "is missing an older snapshot", "are missing older snapshots", s)
+			says, f := finding("retained", "is missing an older snapshot", "are missing older snapshots", s)
 			f.Severity = lint.Warning
 			f.Why = "The log is not trimmed beyond this snapshot, although the snapshot cannot be restored."
-			pass.Report(f)
+			pass.ReportAs(says, f)
 			return
 		}
 	}
@@ -199,10 +199,9 @@ func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 		if i == 0 && s.ID == latest.ID || i > 0 && s.MinAppliedLSN <= latest.Retained[i-1].MinAppliedLSN {
 			continue
 		}
-		pass.Report(lint.Finding{
+		pass.ReportAs(lint.Predicate{One: "has its snapshots listed in the wrong order"}, lint.Finding{
 			Severity: lint.Warning,
 			Subject:  lint.Subject{Partition: &latest.Partition, Part: "order"},
-			Phrase:   "has its snapshots listed in the wrong order",
 			Observed: fmt.Sprintf("snapshot %s, up to LSN %d, at position %d", s.ID, s.MinAppliedLSN, i+1),
 			Expected: "snapshots in order from latest to oldest",
 			Why:      "latest.json was edited, or two clusters write to it.",

@@ -23,10 +23,10 @@ var _ = register(lint.Rule{
 				!pass.Require(p.Trimmed.Covered == durability.No, documents.SnapshotRepository) {
 				continue
 			}
-			f := trimGapFinding(pass, model, p)
+			says, f := trimGapFinding(pass, model, p)
 			f.Title = ""
-			f.Phrase = "cannot be recovered if the data directories are lost"
-			f.PluralPhrase = f.Phrase
+			says.One = "cannot be recovered if the data directories are lost"
+			says.Many = says.One
 			f.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, regardless of snapshots."
 			switch {
 			case model.Destinations != durability.NoDestination:
@@ -34,7 +34,7 @@ var _ = register(lint.Rule{
 			case len(model.Workers) == 1:
 				f.Severity, f.Needs = lint.Note, advise(remediation.EditConfiguration, "Back up the data directory regularly. Create snapshots before you add a worker.")
 			}
-			pass.Report(f)
+			pass.ReportAs(says, f)
 		}
 	},
 })

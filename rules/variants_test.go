@@ -159,8 +159,8 @@ func TestTrimGap_ReportsNothingFromTwoClusters(t *testing.T) {
 	}
 }
 
-func TestUnknownNode_IgnoresLeadershipPin(t *testing.T) {
-	got := variantFindings(t, "unknown-node/unknown-leader", `[4,1]`, `[1,1]`,
+func TestAbsentNodeReferenced_IgnoresLeadershipPin(t *testing.T) {
+	got := variantFindings(t, "absent-node-referenced/unknown-leader", `[4,1]`, `[1,1]`,
 		`"next":null`, `"next":null,"leadership_policy":{"affinity":{"Node":4}}`)
 	if len(got) > 0 {
 		t.Errorf("got %+v", got)

@@ -248,7 +248,7 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
 	if full.Health.Service != health.Outage {
 		return false
 	}
-	bare := invariant.Check(t, full.Snapshot, nil, analyze.Options{Skipped: rules.All()})
+	bare := invariant.Check(t, full.Snapshot, nil, analyze.Options{})
 	if len(bare.Findings) > 0 || bare.Verdict.Severity != lint.Error || !slices.Equal(bare.Verdict.Conditions, full.Verdict.Conditions) {
 		t.Errorf("%s: %s\nwithout rules: %s", full.Name, full.Verdict.Text, bare.Verdict.Text)
 	}

@@ -41,14 +41,14 @@ var _ = register(lint.Rule{
 			Observed: wording.Count(len(releases), "release"),
 			Expected: "one release on all nodes",
 			Pos:      first.ReleasePos,
-			Related:  lint.RelatedAt(last.ReleasePos, "%v runs %v", last.ID, newest),
+			Evidence: lint.EvidenceAt(last.ReleasePos, "%v runs %v", last.ID, newest),
 			Needs:    skewNeeds(pass, running),
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
 				oldest, strings.Join(nodes.Features, ", "))
-			f.AddRelated(nodes.FeaturesPos, "the features of the cluster")
+			f.AddEvidence(nodes.FeaturesPos, "the features of the cluster")
 		case newest.Major != oldest.Major || apart > 1:
 			f.Why = "These releases may be incompatible, and older nodes can delete cluster settings."
 		case apart == 1:

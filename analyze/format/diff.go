@@ -141,14 +141,14 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff
 	for _, record := range stored {
 		p.addRecord(&record)
 	}
-	r := &analyze.Result{Findings: findings}
+	problems := analyze.GroupProblems(findings)
 	if kind != statediff.FindingResolved && kind != statediff.FindingSuperseded {
 		p.omitsPlan = true
-		p.addProblems(r.Problems(), TextOptions{ShowSuppressed: true}.visibleSuppressed(r))
+		p.addProblems(problems, TextOptions{ShowSuppressed: true}.visibleSuppressed(findings))
 		return
 	}
-	for _, problem := range r.Problems() {
-		p.addSeverityItem(plainStyle, problem.Severity, combinedTitle(problem.Causes))
+	for _, problem := range problems {
+		p.addSeverityItem(plainStyle, problem.Severity, problem.Title)
 	}
 }
 

@@ -1,9 +1,7 @@
 package format
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -24,12 +22,13 @@ func (p *page) addFullFindings(findings []*lint.Finding) {
 	if !p.isComment {
 		lines = sourceLines(findings)
 	}
-	printed := make(map[*lint.Finding]bool)
+	printed := make(map[[2]string]bool)
 	for _, f := range findings {
-		if !printed[f] {
+		key := [2]string{f.Fingerprint, f.Title} // the suppressed part of a finding has another title
+		if !printed[key] {
 			p.addFinding(f, lines)
 		}
-		printed[f] = true
+		printed[key] = true
 	}
 }
 
@@ -84,8 +83,8 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 		entity = f.Fingerprint
 	}
 	shown := *f
-	shown.Nodeset, shown.Steps = bindLabels(f.Nodeset), nil
-	for _, detail := range append([][2]string{{"entity", entity}}, findingDetails(&shown)...) {
+	shown.Steps = nil
+	for _, detail := range append([][2]string{{"entity", entity}}, findingDetails(&shown, hardSpace)...) {
 		p.addItem(gutter+1, width, label(detail[0]), detail[1])
 	}
 	if len(f.Steps) > 0 {
@@ -104,8 +103,8 @@ func formatSuppression(s *lint.Suppression) string {
 const maxRangeLinesShown = 12
 
 // findingDetails returns the non-empty details of a finding as (label, text) pairs, in display
-// order.
-func findingDetails(f *lint.Finding) (list [][2]string) {
+// order. space separates a nodeset member from its state.
+func findingDetails(f *lint.Finding, space string) (list [][2]string) {
 	add := func(name, text string) {
 		if text != "" {
 			list = append(list, [2]string{name, text})
@@ -122,18 +121,13 @@ func findingDetails(f *lint.Finding) (list [][2]string) {
 		if more := len(lines) - maxRangeLinesShown; more > 0 {
 			add("affects", "… and "+wording.Count(more, "more line")+". The formats line and json list everything.")
 		}
-		if len(f.Examples) > 0 {
-			add("example", f.Examples[0].Title)
-		}
 	}
-	add("nodeset", f.Nodeset)
 	add("observed", f.Observed)
 	add("expected", f.Expected)
-	for _, related := range f.Related {
-		add("related", textIf(related.Pos.File != "", formatPos(&related.Pos)+": ")+related.Message)
-	}
-	for _, o := range f.Examples[min(len(f.Examples), 1):] {
-		add("also", joinNonEmpty(": ", formatPos(&o.Pos), o.Title+"; "+cmp.Or(textIf(o.Nodeset != "", "nodeset "+o.Nodeset), o.Observed)))
+	for _, e := range f.Evidence {
+		if e.Nodeset != nil || e.Message != f.Observed || f.Affected.Len() > 1 {
+			add("evidence", joinNonEmpty(": ", formatPos(&e.Pos), describeEvidence(e, space)))
+		}
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
@@ -177,99 +171,33 @@ func cutExcerpt(line text.Line) (text string, caret int) {
 	return left + right, displayWidth(left)
 }
 
-const maxFindingsPerGroup = 3
-
-// groupByRule groups findings by rule, in the order of each rule's first finding.
-func groupByRule(findings []*lint.Finding) [][]*lint.Finding {
-	return groupFindings(findings, func(f *lint.Finding) string { return f.Rule })
-}
-
-// groupFindings groups the findings with the same key, in order of their first occurrence.
-func groupFindings(findings []*lint.Finding, key func(*lint.Finding) string) (groups [][]*lint.Finding) {
-	index := make(map[string]int)
-	for _, f := range findings {
-		i, seen := index[key(f)]
-		if !seen {
-			i, index[key(f)], groups = len(groups), len(groups), append(groups, nil)
-		}
-		groups[i] = append(groups[i], f)
-	}
-	return groups
-}
-
 // effectLines returns one line for each rule among the effects of a problem, such as
 // "log-not-writable: log 0 and log 1 cannot be written".
 func effectLines(problem *analyze.Problem) (lines []string) {
-	for _, effects := range groupByRule(problem.Effects) {
-		lines = append(lines, effects[0].Rule+": "+combinedTitle(effects))
+	for _, effects := range problem.Effects {
+		lines = append(lines, effects.Findings[0].Rule+": "+effects.Title)
 	}
 	return lines
 }
 
-// combinedTitle returns one title for a non-empty list of findings of one rule: a plural sentence
-// ("N3 and N5 are dead"), a few titles joined, or the first title and a count.
-func combinedTitle(findings []*lint.Finding) string {
-	first, groups := findings[0], groupFindings(findings, func(f *lint.Finding) string { return f.PluralPhrase })
-	numbered := func(f *lint.Finding) bool { return !elementsOf(f).IsZero() }
-	switch {
-	case len(findings) == 1:
-		return first.Title
-	case first.PluralPhrase != "" && len(groups) == 1:
-		return wording.Capitalize(formatSubjects(findings)) + " " + first.PluralPhrase
-	case numbered(first) && len(groups) > 1 && len(groups) <= maxFindingsPerGroup:
-		titles := make([]string, len(groups))
-		for i, group := range groups {
-			titles[i] = combinedTitle(group)
-		}
-		return strings.Join(titles, ". ")
-	case len(findings) > maxFindingsPerGroup || slices.ContainsFunc(findings, numbered):
-		others := slices.DeleteFunc(slices.Clone(findings[1:]), func(f *lint.Finding) bool {
-			return numbered(f) && formatSubjects([]*lint.Finding{f}) == formatSubjects(findings[:1])
-		})
-		if len(others) == 0 {
-			return first.Title + " (and " + wording.Count(len(findings)-1, "similar finding") + ")"
-		}
-		return first.Title + ". Also affected: " + formatSubjects(others)
+// describeEvidence returns e in words, such as "log 0, segment 2: nodeset [N1, N4 (removed)]". space
+// separates a member from its state.
+func describeEvidence(e lint.Evidence, space string) string {
+	nodeset := ""
+	if e.Nodeset != nil {
+		nodeset = "nodeset " + styledNodeset(e.Nodeset, space).String()
 	}
-	var titles []string
-	for _, f := range findings {
-		titles = append(titles, f.Title)
-	}
-	return strings.Join(slices.Compact(titles), ". ")
+	return joinNonEmpty(": ", textIf(e.IsExample(), e.Subject.DisplayName()), joinNonEmpty("; ", nodeset, e.Message))
 }
 
-// elementsOf returns the segments, logs or partitions that the finding f is about: its active set,
-// or its subject. The result is empty for a finding about anything else.
-func elementsOf(f *lint.Finding) lint.Set {
-	if unit, element := f.Subject.Element(); unit != "" {
-		element.Severity = f.Severity
-		return lint.NewSet(unit, element)
+// findingParagraph joins the title of f, its first nodeset, the observed value and the explanation.
+func findingParagraph(f *lint.Finding) string {
+	example := ""
+	if hasNodeset(f) {
+		example = describeEvidence(lint.Evidence{Subject: f.Evidence[0].Subject, Nodeset: f.Evidence[0].Nodeset}, " ")
 	}
-	return f.Active()
+	return joinNonEmpty("; ", f.Title, example, f.Observed, f.Why)
 }
 
-// examplesOf returns a copy of the examples of f, or f itself if it has no set.
-func examplesOf(f *lint.Finding) []lint.Occurrence {
-	if f.Affected.IsZero() {
-		return []lint.Occurrence{f.AsOccurrence()}
-	}
-	return slices.Clone(f.Examples)
-}
-
-// formatSubjects lists the subjects of findings compactly: "logs 0-2 and 7", "partition 3" or "N4
-// (restate-3) and N5".
-func formatSubjects(findings []*lint.Finding) string {
-	sets := make(map[lint.Unit][]lint.Set)
-	var parts, others []string
-	for _, f := range findings {
-		if set := elementsOf(f); !set.IsZero() {
-			sets[set.Unit] = append(sets[set.Unit], set)
-		} else {
-			others = append(others, f.Subject.DisplayName())
-		}
-	}
-	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit, lint.PartitionUnit} {
-		parts = append(parts, lint.Union(sets[unit]...).String())
-	}
-	return joinNonEmpty("; ", append(parts, textIf(len(others) > 0, wording.JoinAnd(slices.Compact(others))))...)
-}
+// hasNodeset reports whether the first example of f has a nodeset.
+func hasNodeset(f *lint.Finding) bool { return len(f.Evidence) > 0 && f.Evidence[0].Nodeset != nil }

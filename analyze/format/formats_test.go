@@ -44,8 +44,7 @@ func comprehensiveReport(t testing.TB) *checkRun {
 	if err != nil {
 		t.Fatal(err)
 	}
-	captured := invariant.Check(t, s, fixedRuleSet(), analyze.Options{})
-	captured.Suppress(func(f *lint.Finding) *lint.Suppression {
+	captured := invariant.Check(t, s, fixedRuleSet(), analyze.Options{Suppress: func(f *lint.Finding) *lint.Suppression {
 		f.Suppress(func(element lint.Subject) *lint.Suppression {
 			if *element.Log != 3 {
 				return nil
@@ -53,10 +52,11 @@ func comprehensiveReport(t testing.TB) *checkRun {
 			return &lint.Suppression{By: lint.ByConfiguration, Reason: "log 3 is being trimmed", Owner: "storage", Expires: "2027-01-31"}
 		})
 		return nil
-	})
+	}})
 	small := smallResult(t)
 	note := smallFinding(small, 1, 0)
 	note.Rule, note.Severity, note.Pos, note.Subject = "role-missing", lint.Note, text.Position{}, lint.Subject{}
+	note.Evidence = note.Evidence[1:]
 	note.Fingerprint = "role-missing@cluster"
 	addFindings(small, smallFinding(small, 0, 0), note)
 	small.Outcomes = append(small.Outcomes,
@@ -104,7 +104,7 @@ func comprehensiveReport(t testing.TB) *checkRun {
 // The list is fixed so that adding a rule changes no golden file.
 func fixedRuleSet() (some []*lint.Rule) {
 	for _, id := range []string{
-		"advertised-address-unreachable", "metadata-corrupt", "nodeset-removed-node", "no-snapshot-repository", "removed-too-early",
+		"advertised-address-unreachable", "metadata-corrupt", "nodeset-removed-node", "no-snapshot-repository",
 		"role-missing", "secrets-in-snapshot", "snapshot-unusable", "trim-gap",
 	} {
 		some = append(some, rules.Find(id))
@@ -119,7 +119,7 @@ var goldenSuffixes = map[string]string{
 }
 
 // documentedRules are the rules whose documentation the SARIF output includes in these tests.
-var documentedRules = []*lint.Rule{rules.Find("metadata-corrupt"), rules.Find("removed-too-early")}
+var documentedRules = []*lint.Rule{rules.Find("metadata-corrupt"), rules.Find("nodeset-removed-node")}
 
 func TestFormats_ComprehensiveReport(t *testing.T) {
 	report := comprehensiveReport(t)
@@ -191,9 +191,9 @@ func hostileReport(t testing.TB, content string) *checkRun {
 			Part:       fmt.Sprint(i),
 		}
 		f.Fingerprint = f.Rule + "@" + f.Subject.Key()
-		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, content, content, content, content
+		f.Title, f.Observed, f.Expected, f.Why = named, content, content, content
 		f.Pos = text.Position{File: text.Untrusted(content), Line: 3, Column: 7, Pointer: "/" + content}
-		f.Related = []lint.Related{{Message: content, Pos: f.Pos}, {Message: content}}
+		f.Evidence = []lint.Evidence{{Subject: f.Subject, Nodeset: lint.Nodeset{{State: content}}}, {Message: content, Pos: f.Pos}, {Message: content}}
 		f.Steps = []lint.Step{{Do: message.Verbatim(content), Command: message.Verbatim(content), Warning: message.Verbatim(content)}}
 		if i == 4 {
 			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: content, Expires: "2027-01-31"}

@@ -72,8 +72,8 @@ func githubLines(options Options, r *analyze.Result, notes []captureNote) (all [
 		if problem.Outage {
 			urgency = outageUrgency
 		}
-		lines := []string{combinedTitle(problem.Causes) + archivePosSuffix(r, f)}
-		for _, detail := range findingDetails(f) {
+		lines := []string{problem.Title + archivePosSuffix(r, f)}
+		for _, detail := range findingDetails(f, " ") {
 			lines = append(lines, detail[0]+": "+detail[1])
 		}
 		for _, line := range effectLines(problem) {

@@ -51,9 +51,9 @@ func gitlabIssues(_ Options, r *analyze.Result, notes []captureNote) (issues []g
 			add(string(n.kind), n.fingerprint, n.severity, n.severity == lint.Error, text.Position{File: n.file}, n.text)
 		}
 	}
-	for _, problem := range r.Problems() {
+	for _, problem := range r.Problems {
 		for _, f := range problem.Causes {
-			text := strings.Join(append([]string{f.Message + archivePosSuffix(r, f)}, effectLines(problem)...), "; effect: ")
+			text := strings.Join(append([]string{findingParagraph(f) + archivePosSuffix(r, f)}, effectLines(problem)...), "; effect: ")
 			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, findingPos(r, f), appendStep(text, firstStepText(f.Steps)))
 		}
 	}

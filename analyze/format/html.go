@@ -58,8 +58,6 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 			hash := sha256.Sum256(fmt.Append(nil, text))
 			return "sha256-" + base64.StdEncoding.EncodeToString(hash[:])
 		},
-		"groupByRule":    groupByRule,
-		"combinedTitle":  combinedTitle,
 		"has":            slices.Contains[[]cluster.NodeID],
 		"chart":          newTimelineChart,
 		"sentence":       wording.Capitalize,
@@ -73,8 +71,8 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"severities":     func() []lint.Severity { return []lint.Severity{lint.Error, lint.Warning, lint.Note} },
 		"splitCodeSpans": splitCodeSpans,
 		"splitHeadline":  splitHeadline,
-		"markMembers":    markMembers,
-		"groupTitle":     groupTitle,
+		"nodeset":        func(n lint.Nodeset) richText { return styledNodeset(n, hardSpace) },
+		"evidence":       func(e lint.Evidence) string { return describeEvidence(e, " ") },
 		"count":          wording.Count,
 	}).Parse(htmlTemplateSource))
 })
@@ -160,7 +158,7 @@ type htmlProblem struct {
 	OmittedFindings int // number of findings beyond maxHTMLFindingsPerProblem
 	// Nodesets are the segments and logs whose nodesets are shown while the problem is collapsed.
 	// OmittedNodesets is the number of the others.
-	Nodesets        []lint.Occurrence
+	Nodesets        []lint.Evidence
 	OmittedNodesets int
 }
 
@@ -254,7 +252,7 @@ const maxHTMLFindingsPerProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
 	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
-	withNodesets := slices.DeleteFunc(slices.Clone(h.Findings), func(f *lint.Finding) bool { return f.Nodeset == "" })
+	withNodesets := slices.DeleteFunc(slices.Clone(h.Findings), func(f *lint.Finding) bool { return !hasNodeset(f) })
 	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit} {
 		rows, rest := new(nodesetLister).next(withNodesets, unit, lint.Note)
 		shown := min(len(rows), maxNodesetsShown-len(h.Nodesets))

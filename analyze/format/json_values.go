@@ -10,7 +10,6 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
-	"restate-lint/snapshots/text"
 )
 
 // convertAll converts each of items. The result is never nil, so it encodes as an array.
@@ -67,21 +66,17 @@ func findingJSON(f *lint.Finding, steps []int) report.Finding {
 		Rule: f.Rule, Severity: f.Severity, Fingerprint: f.Fingerprint, Subject: report.Subject(f.Subject), Title: f.Title, Why: f.Why,
 		Affected: setJSON(f.Affected), CausedBy: f.CausedBy, Steps: steps, Suppressed: (*report.Suppression)(f.Suppressed),
 	}
-	add := func(about lint.Subject, message string, at text.Position) {
+	evidence := f.Evidence
+	if isListed := len(evidence) > 0 && evidence[0].Message == f.Observed; !isListed && (f.Observed != "" || f.Pos.File != "") {
+		evidence = append([]lint.Evidence{{Message: f.Observed, Pos: f.Pos}}, evidence...)
+	}
+	for _, e := range evidence {
 		converted.Evidence = append(converted.Evidence, report.Evidence{
-			Subject:  report.Subject{Log: about.Log, Segment: about.Segment, Partition: about.Partition},
-			Message:  message,
-			Location: report.Location{Source: at.File, Line: at.Line, Column: at.Column, Pointer: at.Pointer},
+			Subject:  report.Subject{Log: e.Subject.Log, Segment: e.Subject.Segment, Partition: e.Subject.Partition},
+			Message:  e.Message,
+			Location: report.Location{Source: e.Pos.File, Line: e.Pos.Line, Column: e.Pos.Column, Pointer: e.Pos.Pointer},
+			Nodeset:  convertAll(e.Nodeset, func(m lint.Member) report.Member { return report.Member(m) }),
 		})
-	}
-	if len(f.Examples) == 0 && (f.Observed != "" || f.Pos.File != "") {
-		add(lint.Subject{}, f.Observed, f.Pos)
-	}
-	for _, example := range f.Examples {
-		add(example.Subject, example.Observed, example.Pos)
-	}
-	for _, related := range f.Related {
-		add(lint.Subject{}, related.Message, related.Pos)
 	}
 	return converted
 }

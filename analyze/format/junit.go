@@ -72,7 +72,7 @@ func junitSuites(options Options, r *analyze.Result, notes []captureNote) []juni
 		}
 		suite.add(test)
 	}
-	problems := r.Problems()
+	problems := r.Problems
 	for i := range r.Outcomes {
 		suite.add(junitRuleCase(r, &r.Outcomes[i], problems, failOn))
 	}
@@ -122,7 +122,7 @@ func junitRuleCase(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Pr
 	case o.State == analyze.Crashed:
 		test.Error = &junitProblem{"crashed", o.Crash, junitText{"this is a bug in restate-lint: please report it\n" + text}}
 	case failing:
-		test.Failure = &junitProblem{problems[i].Severity.String(), combinedTitle(problems[i].Causes), junitText{text}}
+		test.Failure = &junitProblem{problems[i].Severity.String(), problems[i].Title, junitText{text}}
 	case o.State == analyze.Undecided:
 		test.Skipped = &junitProblem{Message: "undecided, missing: " + wording.Join(o.Missing, ", ")}
 	case o.State == analyze.NotApplicable:
@@ -148,7 +148,7 @@ func junitFindings(findings []*lint.Finding) string {
 		if f.Pos.File != "" {
 			fmt.Fprintf(&text, "  at         %s\n", formatPos(&f.Pos))
 		}
-		for _, detail := range findingDetails(f) {
+		for _, detail := range findingDetails(f, " ") {
 			fmt.Fprintf(&text, "  %-10s %s\n", detail[0], detail[1])
 		}
 	}

@@ -3,10 +3,9 @@ package format
 import (
 	"fmt"
 	"io"
-	"iter"
 	"path"
-	"slices"
 	"strings"
+	"sync"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
@@ -14,7 +13,7 @@ import (
 )
 
 // lineFormat writes "file:line:column: severity: message [rule]", as compilers do, for each
-// unsuppressed finding, or for each segment, log or partition that it affects. The line and column
+// unsuppressed finding, or for each segment that it affects. The line and column
 // are omitted where they are unknown, and for a file in an archive. Notes that no finding covers,
 // such as the verdict on an outage or an unreadable document, have the same form.
 var lineFormat = Format{
@@ -40,38 +39,32 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 			add(text.Position{File: n.file}, n.severity, n.text, string(n.kind))
 		}
 	}
-	for f, occurrences := range resolvedOccurrences(r) {
-		for _, o := range occurrences {
-			one := &lint.Finding{Subject: o.Subject, Pos: o.Pos}
-			if o.Severity >= options.Text.MinSeverity {
-				message := Sanitize(o.Title + textIf(o.Nodeset != "", "; nodeset "+o.Nodeset))
-				add(findingPos(r, one), o.Severity, message+archivePosSuffix(r, one), f.Rule)
-			}
+	for _, f := range splitBySegment(r) {
+		if f.Severity >= options.Text.MinSeverity {
+			add(findingPos(r, f), f.Severity, Sanitize(f.Title)+archivePosSuffix(r, f), f.Rule)
 		}
 	}
 	return lines
 }
 
-// resolvedOccurrences yields each unsuppressed finding of r with all its occurrences, whose
-// positions have lines and columns unless their source is unreadable.
-func resolvedOccurrences(r *analyze.Result) iter.Seq2[*lint.Finding, []lint.Occurrence] {
-	all := make(map[*lint.Finding][]lint.Occurrence)
-	var positions []*text.Position
+// splitBySegment returns the unsuppressed findings of r, with one finding for each affected segment.
+// Their positions have lines and columns unless their source is unreadable.
+func splitBySegment(r *analyze.Result) (findings []*lint.Finding) {
+	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(&r.Health.Status) })
 	for f := range r.Unsuppressed {
-		occurrences := slices.Collect(f.Occurrences())
-		for i := range occurrences {
-			positions = append(positions, &occurrences[i].Pos)
+		if f.Affected.Unit != lint.SegmentUnit {
+			findings = append(findings, &lint.Finding{Rule: f.Rule, Severity: f.Severity, Subject: f.Subject, Title: f.Title, Pos: f.Pos})
+			continue
 		}
-		all[f] = occurrences
-	}
-	_, _ = analyze.ResolvePositions(positions) // Prepare has reported unreadable sources
-	return func(yield func(*lint.Finding, []lint.Occurrence) bool) {
-		for f := range r.Unsuppressed {
-			if !yield(f, all[f]) {
-				return
-			}
+		for e := range locator().Examples(f, f.Active()) {
+			findings = append(findings, &lint.Finding{
+				Rule: f.Rule, Severity: f.Affected.Find(&e.Subject).Severity, Subject: e.Subject, Pos: e.Pos,
+				Title: f.Title + "; " + describeEvidence(e, " "),
+			})
 		}
 	}
+	_, _ = analyze.ResolvePositions(analyze.FindingPositions(findings...)) // Prepare has reported unreadable sources
+	return findings
 }
 
 // editorPath returns the path of a file of the capture relative to the working directory, or its

@@ -59,7 +59,7 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 	good, bad := smallResult(t), smallResult(t)
 	addFindings(good, smallFinding(good, 0, 0))
 	addFindings(bad, smallFinding(bad, 0, 0), smallFinding(bad, 1, 0))
-	bad.Findings[1].Severity = 99
+	bad.Findings[1].Severity, bad.Problems[0].Severity = 99, 99
 	report := newReport("1.2.3", good)
 	for _, f := range format.Formats() {
 		var out bytes.Buffer

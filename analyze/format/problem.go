@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/text"
 )
 
 const (
@@ -29,15 +28,15 @@ func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Findi
 		}
 		p.addProblem(problem)
 	}
-	for _, findings := range groupByRule(suppressed) {
-		p.addProblem(&analyze.Problem{Causes: findings, Severity: findings[0].Severity})
+	for _, f := range suppressed {
+		p.addProblem(&analyze.Problem{Title: f.Title, Causes: []*lint.Finding{f}, Severity: f.Severity})
 	}
 }
 
 // addProblem adds a problem's title, rule, position, nodesets, effects and steps.
 func (p *page) addProblem(problem *analyze.Problem) {
 	first := problem.Causes[0]
-	p.addSeverityItem(severityStyles[problem.Severity], problem.Severity, groupTitle(problem.Causes), ruleTag(first))
+	p.addSeverityItem(severityStyles[problem.Severity], problem.Severity, problem.Title, ruleTag(first))
 	if first.Suppressed != nil {
 		p.addIndented(problemIndent, "suppressed "+formatSuppression(first.Suppressed))
 	}
@@ -45,18 +44,12 @@ func (p *page) addProblem(problem *analyze.Problem) {
 		// the title has no room for the other deployments, or the SDK, that the step refers to
 		p.addLabelled(problemIndent, "Found:", first.Observed).labelWidth = stepLabelWidth - 1
 	}
-	posIsListed := slices.ContainsFunc(problem.Effects, func(f *lint.Finding) bool {
-		examples := examplesOf(f)
-		return isNodesetReference(f) && slices.ContainsFunc(examples[:min(len(examples), maxNodesetsShown)], func(o lint.Occurrence) bool {
-			return formatPos(&o.Pos) == formatPos(&first.Pos) && !p.listedNodesets.has(&o)
-		})
-	})
-	if !p.addNodesets(problemIndent, problem.Causes) && !posIsListed && first.Pos.File != "" {
+	if !p.addNodesets(problemIndent, problem.Causes) && first.Pos.File != "" {
 		p.addIndented(problemIndent, faintStyle.span("at "+formatPos(&first.Pos))).noWrap = true
 	}
-	for _, effects := range groupByRule(problem.Effects) {
-		p.addLabelled(problemIndent, "Effect:", groupTitle(effects), ruleTag(effects[0])).labelWidth = stepLabelWidth - 1
-		p.addNodesets(problemIndent+2, effects)
+	for _, effects := range problem.Effects {
+		p.addLabelled(problemIndent, "Effect:", effects.Title, ruleTag(effects.Findings[0])).labelWidth = stepLabelWidth - 1
+		p.addNodesets(problemIndent+2, effects.Findings)
 	}
 	p.addOwnSteps(problem)
 }
@@ -78,18 +71,6 @@ func (p *page) addOwnSteps(problem *analyze.Problem) {
 	}
 }
 
-// groupTitle returns the title above the nodesets of findings, which must be of one rule.
-func groupTitle(findings []*lint.Finding) string {
-	if isNodesetReference(findings[0]) {
-		return wording.Capitalize(strings.Join(lint.MergeClauses(findings), "; "))
-	}
-	return combinedTitle(findings)
-}
-
-// isNodesetReference reports whether the finding f is fully described by its verdict clause and the
-// marked members of its nodeset.
-func isNodesetReference(f *lint.Finding) bool { return f.Nodeset != "" && !f.Clause.IsZero() }
-
 // ruleTag returns the id of the finding's rule in brackets, after a space.
 func ruleTag(f *lint.Finding) richText {
 	return joinSpans(faintStyle.terminalSpan(" ["), styledSpan{Text: " ", Style: plainStyle, markupOnly: true}, codeStyle.span(f.Rule),
@@ -104,7 +85,7 @@ func (p *page) addSeverityItem(s textStyle, severity lint.Severity, title ...any
 // holds the listed segments and logs by unit. The zero value has listed nothing.
 type nodesetLister struct{ listed map[lint.Unit]lint.Set }
 
-func (l *nodesetLister) has(o *lint.Occurrence) bool {
+func (l *nodesetLister) has(o *lint.Evidence) bool {
 	unit, _ := o.Subject.Element()
 	return l.listed[unit].Find(&o.Subject) != nil
 }
@@ -112,17 +93,19 @@ func (l *nodesetLister) has(o *lint.Occurrence) bool {
 // next returns up to maxNodesetsShown examples of findings that are not listed yet, the most severe
 // first, and the elements that remain unlisted. It considers only the elements of the given unit
 // that have at least minSeverity, or the severity of their finding.
-func (l *nodesetLister) next(findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity) (rows []lint.Occurrence, rest lint.Set) {
-	var examples []lint.Occurrence
+func (l *nodesetLister) next(findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity) (rows []lint.Evidence, rest lint.Set) {
+	var examples []lint.Evidence
 	var sets []lint.Set
 	for _, f := range findings {
-		if elements, least := elementsOf(f), min(minSeverity, f.Severity); elements.Unit == unit {
-			examples = append(examples, slices.DeleteFunc(examplesOf(f), func(o lint.Occurrence) bool { return o.Severity < least })...)
+		if elements, least := f.Elements(), min(minSeverity, f.Severity); elements.Unit == unit {
+			examples = append(examples, f.Examples()...)
 			sets = append(sets, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }))
 		}
 	}
-	slices.SortStableFunc(examples, func(a, b lint.Occurrence) int {
-		return cmp.Or(cmp.Compare(b.Severity, a.Severity), lint.CompareSubjects(&a.Subject, &b.Subject))
+	all := lint.Union(sets...)
+	examples = slices.DeleteFunc(examples, func(e lint.Evidence) bool { return all.Find(&e.Subject) == nil })
+	slices.SortStableFunc(examples, func(a, b lint.Evidence) int {
+		return cmp.Or(cmp.Compare(all.Find(&b.Subject).Severity, all.Find(&a.Subject).Severity), lint.CompareSubjects(&a.Subject, &b.Subject))
 	})
 	if l.listed == nil {
 		l.listed = make(map[lint.Unit]lint.Set)
@@ -133,13 +116,13 @@ func (l *nodesetLister) next(findings []*lint.Finding, unit lint.Unit, minSeveri
 			rows, l.listed[unit] = append(rows, *o), lint.Union(l.listed[unit], lint.NewSet(unit, element))
 		}
 	}
-	return rows, lint.Union(sets...).Without(l.listed[unit])
+	return rows, all.Without(l.listed[unit])
 }
 
 // nodesetUnit returns the unit of the first of findings that has a nodeset, or "" if none has.
 func nodesetUnit(findings []*lint.Finding) lint.Unit {
-	if i := slices.IndexFunc(findings, func(f *lint.Finding) bool { return f.Nodeset != "" }); i >= 0 {
-		return elementsOf(findings[i]).Unit
+	if i := slices.IndexFunc(findings, hasNodeset); i >= 0 {
+		return findings[i].Elements().Unit
 	}
 	return ""
 }
@@ -155,16 +138,16 @@ func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
 	rows, rest := p.listedNodesets.next(findings, unit, p.MinSeverity)
 	nameWidth, nodesetWidth := 0, 0
 	for _, o := range rows {
-		nameWidth, nodesetWidth = max(nameWidth, displayWidth(o.Subject.DisplayName())), max(nodesetWidth, displayWidth(o.Nodeset))
+		nameWidth, nodesetWidth = max(nameWidth, displayWidth(o.Subject.DisplayName())), max(nodesetWidth, displayWidth(o.Nodeset.String()))
 	}
 	for _, o := range rows {
 		name := o.Subject.DisplayName()
 		gap := columnGap(":", nameWidth-displayWidth(name))
-		if o.Nodeset != "" {
-			p.addItem(indent, 0, "", name, gap, markMembers(o.Nodeset),
-				columnGap("", nodesetWidth-displayWidth(o.Nodeset)), faintStyle.span(formatPos(&o.Pos)))
+		if o.Nodeset != nil {
+			p.addItem(indent, 0, "", name, gap, styledNodeset(o.Nodeset, hardSpace),
+				columnGap("", nodesetWidth-displayWidth(o.Nodeset.String())), faintStyle.span(formatPos(&o.Pos)))
 		} else { // a sealed log
-			p.addItem(indent, 0, "", name, gap, o.Observed)
+			p.addItem(indent, 0, "", name, gap, o.Message)
 		}
 	}
 	if !rest.IsZero() {
@@ -179,19 +162,16 @@ func columnGap(punctuation string, padding int) richText {
 	return joinSpans(styledSpan{Text: punctuation, markupOnly: true}, plainStyle.terminalSpan(strings.Repeat(hardSpace, padding+1)), " ")
 }
 
-// memberMarkPattern matches a marked member of a nodeset, such as "N4 (removed)". Its group is the
-// mark.
-var memberMarkPattern = text.LazyRegexp(`N[0-9]+ (\([a-z -]+\))`)
-
-// markMembers colours the marks in a nodeset such as "[N1, N4 (removed)]", and keeps each mark on
-// the line of its member.
-func markMembers(nodeset string) (spans richText) {
-	end := 0
-	for _, match := range memberMarkPattern().FindAllStringSubmatchIndex(nodeset, -1) {
-		spans = append(spans, joinSpans(nodeset[end:match[2]-1], hardSpace, boldRedStyle.span(nodeset[match[2]:match[3]]))...)
-		end = match[3]
+// styledNodeset returns "[N1, N4 (removed)]" with the states in colour. space separates a member from
+// its state.
+func styledNodeset(nodeset lint.Nodeset, space string) (spans richText) {
+	plain := []byte("[")
+	for i, member := range nodeset {
+		if plain = append(plain, textIf(i > 0, ", ")+member.Node.String()...); member.State != "" {
+			spans, plain = append(spans, joinSpans(string(plain), space, boldRedStyle.span("("+member.State+")"))...), nil
+		}
 	}
-	return joinSpans(spans, nodeset[end:])
+	return joinSpans(spans, string(plain)+"]")
 }
 
 // fixLabel returns the label of a problem's own step. The step for a warning must not compete with

@@ -18,10 +18,12 @@ import (
 
 // visibleProblems returns the problems of r of at least MinSeverity, without their effects below
 // MinSeverity.
-func (t TextOptions) visibleProblems(r *analyze.Result) []*analyze.Problem {
-	problems := slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool { return p.Severity < t.MinSeverity })
-	for _, p := range problems {
-		p.Effects = slices.DeleteFunc(p.Effects, func(f *lint.Finding) bool { return f.Severity < t.MinSeverity })
+func (t TextOptions) visibleProblems(r *analyze.Result) (problems []*analyze.Problem) {
+	for _, p := range r.Problems {
+		if shown := *p; p.Severity >= t.MinSeverity {
+			shown.Effects = slices.DeleteFunc(slices.Clone(p.Effects), func(g analyze.Group) bool { return g.Findings[0].Severity < t.MinSeverity })
+			problems = append(problems, &shown)
+		}
 	}
 	return problems
 }
@@ -29,16 +31,16 @@ func (t TextOptions) visibleProblems(r *analyze.Result) []*analyze.Problem {
 // notesInVerdict returns the notes of r that give the details of a fault that the verdict states. A
 // reader looks for them among the findings.
 func notesInVerdict(r *analyze.Result) []*analyze.Problem {
-	return slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool {
+	return slices.DeleteFunc(slices.Clone(r.Problems), func(p *analyze.Problem) bool {
 		return p.Severity != lint.Note || !slices.Contains(r.Verdict.Conditions, p.Causes[0].Condition)
 	})
 }
 
 // visibleSuppressed returns the suppressed findings, and the suppressed parts of other findings, of
 // at least MinSeverity. It returns nil unless ShowSuppressed is set.
-func (t TextOptions) visibleSuppressed(r *analyze.Result) (list []*lint.Finding) {
-	for i := 0; t.ShowSuppressed && i < len(r.Findings); i++ {
-		if f := suppressedPart(&r.Findings[i]); f != nil && f.Severity >= t.MinSeverity {
+func (t TextOptions) visibleSuppressed(findings []lint.Finding) (list []*lint.Finding) {
+	for i := 0; t.ShowSuppressed && i < len(findings); i++ {
+		if f := suppressedPart(&findings[i]); f != nil && f.Severity >= t.MinSeverity {
 			list = append(list, f)
 		}
 	}
@@ -55,7 +57,7 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 	if suppressed.IsZero() {
 		return nil
 	}
-	return (&lint.Finding{Rule: f.Rule, Fingerprint: f.Fingerprint, Subject: f.Subject, PluralPhrase: f.PluralPhrase}).Part(suppressed)
+	return (&lint.Finding{Rule: f.Rule, Fingerprint: f.Fingerprint, Subject: f.Subject, Title: f.Title, Affected: f.Affected}).Part(suppressed)
 }
 
 // addResult adds the report on one capture: the verdict, the findings, the remediation plan, and
@@ -64,7 +66,7 @@ func (p *page) addResult(r *analyze.Result) {
 	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
 	p.addInputs(r.Coverage.Inputs)
 	p.mentions = r.Inventory.Mentions()
-	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
+	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r.Findings)
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Health.Steps) > 0
 	if needsAttention || hasFindings {
 		p.addBlankLine()

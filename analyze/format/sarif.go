@@ -94,7 +94,7 @@ func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, pl
 func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	properties := sarifObject{ // fields that have no standard SARIF property
 		"capture": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.Pos.Pointer,
-		"nodeset": f.Nodeset, "observed": f.Observed, "expected": f.Expected, "why": f.Why,
+		"observed": f.Observed, "expected": f.Expected, "why": f.Why,
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })
 	if len(f.Steps) > 0 {
@@ -110,13 +110,19 @@ func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	if len(f.CausedBy) > 0 {
 		properties["causedBy"] = f.CausedBy
 	}
-	message := escapeSARIFMessage(f.Message + archivePosSuffix(r, f))
+	message := escapeSARIFMessage(findingParagraph(f) + archivePosSuffix(r, f))
 	var places []sarifObject
-	allRelated := slices.Clone(f.Related)
-	for _, o := range f.Examples[min(len(f.Examples), 1):] { // the first is the finding's own location
-		allRelated = append(allRelated, lint.Related{Message: "also " + o.Subject.DisplayName(), Pos: o.Pos})
+	evidence := f.Evidence
+	if hasNodeset(f) {
+		properties["nodeset"] = evidence[0].Nodeset.String()
 	}
-	for i, related := range allRelated {
+	if len(evidence) > 0 && evidence[0].IsExample() { // the first example is the finding's own location
+		evidence = evidence[1:]
+	}
+	for i, related := range evidence {
+		if related.IsExample() {
+			related.Message = "also " + related.Subject.DisplayName()
+		}
 		if related.Pos.File == "" {
 			message += "; " + escapeSARIFMessage(related.Message)
 			continue

@@ -28,7 +28,7 @@ type Tally struct {
 // Add adds the findings and rule outcomes of r to the totals.
 func (t *Tally) Add(r *analyze.Result) {
 	t.Summary.Add(r)
-	for _, problem := range r.Problems() {
+	for _, problem := range r.Problems {
 		t.problemsBySeverity[problem.Severity]++
 	}
 	for f := range r.Unsuppressed {

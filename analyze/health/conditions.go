@@ -120,9 +120,6 @@ const (
 	RemovedVoters Kind = "removed-voters"
 	// SequencersIsolated means that Nodes cannot write to log servers that have been healthy.
 	SequencersIsolated Kind = "sequencers-isolated"
-	// Reported means that the rule Name found a fault that the assessment does not know. See
-	// Status.With.
-	Reported Kind = "reported"
 )
 
 // The kinds of condition about data.
@@ -298,7 +295,6 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: ReplicasUnready, topic: TopicFault, service: Degraded, isFault: true,
 		phrase: "{has a replica that is|have replicas that are} not ready", sentence: sayReplicasUnready},
 }, faultKinds(), []kindTraits{
-	{kind: Reported, topic: TopicFault, service: Degraded, sentence: func(_ *Status, c *Condition) message.Message { return c.Text }},
 	{kind: IngressHangs, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayIngressHangs},
 	{kind: NodesStarting, topic: TopicFault, isTransient: true, sentence: say("{nodes} {is|are} still starting.")},
 	{kind: ReplicasCatchingUp, topic: TopicFault, isTransient: true,
@@ -399,21 +395,6 @@ func (st *Status) conclude() {
 		}
 		st.Headline = append(st.Headline, c.Text...)
 	}
-}
-
-// With returns a copy of the status with additional conditions of the kind Reported, each of which
-// must have its Text. They degrade the cluster. The model does not know their effect on a further
-// failure, so the copy does not claim that one is tolerated.
-func (st *Status) With(reported ...Condition) *Status {
-	degraded := *st
-	degraded.Conditions = append(filter(st.Conditions, func(c Condition) bool {
-		return c.Kind != FaultTolerant && c.Kind != AllAvailable
-	}), reported...)
-	if degraded.FaultTolerance == ToleratesAnyNode {
-		degraded.FaultTolerance = ToleranceUnknown
-	}
-	degraded.conclude()
-	return &degraded
 }
 
 // Describe returns the sentence for c, which may be a part of one of the status's conditions, such

@@ -28,8 +28,7 @@ func (r *Rule) isResponsibleFor(c *health.Condition) bool {
 func (r *Rule) ConditionOf(f *Finding, status *health.Status) (kind health.Kind) {
 	for i := range status.Conditions {
 		c := &status.Conditions[i]
-		isOwn := r.Reports[c.Kind] != 0 || slices.Contains(r.Details, c.Kind) ||
-			c.Kind == health.Reported && c.Name == r.ID && f.Severity >= Warning
+		isOwn := r.Reports[c.Kind] != 0 || slices.Contains(r.Details, c.Kind)
 		if !isOwn || !f.isAbout(c) {
 			continue
 		} else if c.IsStated() {
@@ -61,20 +60,17 @@ func (p *Pass) reportRemainingFaults() {
 		if !p.rule.isResponsibleFor(&c) {
 			continue
 		}
-		one := Finding{Phrase: c.Kind.Phrase(1), PluralPhrase: c.Kind.Phrase(2)}
 		switch {
 		case c.Kind.IsAboutNodes():
 			for _, id := range unreported(p, c.Nodes, func(s *Subject) *cluster.NodeID { return s.Node }) {
 				p.reportFault(c.Kind, Finding{Subject: Subject{Node: &id}, Title: p.titleOf(c.ForNode(id))})
 			}
-		case one.Phrase != "":
+		case c.Kind.Phrase(1) != "":
 			for _, id := range unreported(p, c.Partitions, func(s *Subject) *cluster.PartitionID { return s.Partition }) {
-				one.Subject = Subject{Partition: &id}
-				p.reportFault(c.Kind, one)
+				p.reportFault(c.Kind, Finding{Subject: Subject{Partition: &id}})
 			}
 			for _, id := range unreported(p, c.Logs, func(s *Subject) *cluster.LogID { return s.Log }) {
-				one.Subject = Subject{Log: &id}
-				p.reportFault(c.Kind, one)
+				p.reportFault(c.Kind, Finding{Subject: Subject{Log: &id}})
 			}
 		case !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.isAbout(&c) }):
 			p.reportFault(c.Kind, Finding{Subject: Subject{Part: string(c.Kind)}, Title: p.titleOf(c)})
@@ -116,5 +112,5 @@ func (p *Pass) reportFault(kind health.Kind, f Finding) {
 	case p.Snapshot.Manifest != nil && p.Snapshot.Manifest.Source != nil:
 		f.Pos = p.Snapshot.Manifest.Source.Pos(0, "")
 	}
-	p.Report(f)
+	p.ReportAs(Predicate{kind.Phrase(1), kind.Phrase(2)}, f)
 }

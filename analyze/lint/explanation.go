@@ -45,7 +45,7 @@ const (
 	// SameDocument links findings about the same metadata document, or about entities in it.
 	SameDocument
 	// SamePosition links findings that name the same value in a document, either as their own
-	// position or as a related one.
+	// position or as evidence.
 	SamePosition
 	// FixedByRepair links an effect with the causes whose simulated repair makes the effect's
 	// subject available again. See Rule.SimulateRepair.

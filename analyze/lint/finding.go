@@ -15,66 +15,46 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Finding is one diagnostic about one cause. If the cause affects segments, logs or partitions,
-// the finding has the exact set of them in Affected. Nodeset, Observed, Expected, Why, Pos and
-// Related then describe the first of its Examples.
+// A Finding is one diagnostic about one cause. It is a plain value: a rule fills in the first group
+// of fields, and the engine the second.
 type Finding struct {
-	// Rule is the id of the reporting rule. The engine sets it.
-	Rule string
-	// Severity defaults to the rule's severity if the rule leaves it zero.
+	// Severity defaults to the rule's severity. With Affected, it is that of the most severe range.
 	Severity Severity
-	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
-	// cluster. The engine sets it, and appends "#2", "#3" and so on where findings share an entity.
-	Fingerprint string
-	Subject     Subject
-	// Title names the subject and its problem in one line. If the rule leaves it empty, Pass.Report
-	// builds it from the subject and Phrase.
+	Subject  Subject
+	// Title names the subject and its problem in one line. See also Pass.ReportAs.
 	Title string
-	// Phrase is the predicate of the title, such as "is dead".
-	Phrase string
-	// PluralPhrase is Phrase for several subjects, such as "are dead". If it is empty, findings are
-	// not merged into one sentence, nor findings about logs or partitions into one finding.
-	PluralPhrase string
-	// Affected is empty for a finding that concerns only its subject. Change it with SetAffected.
+	// Affected is the exact set of the segments, logs or partitions that the cause affects. It is empty
+	// for a finding that concerns only its subject.
 	Affected Set
-	// Examples describe up to MaxExamples elements of Active, the most severe first.
-	Examples []Occurrence
-	// Clause, if set, stands for the finding in the verdict.
-	Clause Clause
-	// Message repeats the main fields as one paragraph. The engine sets it; see FullMessage.
-	Message string
-	// Nodeset lists the members of the affected nodeset with their classes, if the finding is about
-	// a nodeset.
-	Nodeset string
-	// Observed is the value found in the capture, and Expected is what a healthy cluster would
-	// have.
+	// Observed is the value found at Pos, and Expected is what a healthy cluster would have.
 	Observed string
 	Expected string
+	Pos      text.Position
 	// Why explains the consequences for the cluster and its data.
 	Why string
-	Pos text.Position
-	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
-	// blocks an upgrade only if the target release makes it an error.
-	IsRestartSafe bool
-	// Urgency is copied from the rule by the engine, also when a golden file is decoded.
-	Urgency Urgency
-	// Condition is the kind of the condition of the cluster's status that the finding gives the
-	// details of, or empty. The engine sets it from Rule.Reports and Rule.Details.
-	Condition health.Kind
-	// CausedBy lists the fingerprints of the findings that explain this one. The engine sets it
-	// from Rule.Explains.
-	CausedBy []string
-	// Related lists other positions that support the finding, usually in another document.
-	Related []Related
+	// Evidence lists other values that support the finding, and examples of Affected.
+	Evidence []Evidence
 	// Needs are the actions that resolve the finding. They never have the operator edit metadata by
 	// hand. A rule need not repeat what the finding's Condition or its causes need.
 	Needs Needs
-	// Steps are the finding's part of the remediation plan, in order. The engine sets them.
+	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
+	// blocks an upgrade only if the target release makes it an error.
+	IsRestartSafe bool
+
+	// Rule is the id of the reporting rule.
+	Rule string
+	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
+	// cluster. It ends in "#2", "#3" and so on where findings share an entity.
+	Fingerprint string
+	// Condition is the kind of the condition of the cluster's status that the finding gives the
+	// details of, or empty. See Rule.Reports and Rule.Details.
+	Condition health.Kind
+	// CausedBy lists the fingerprints of the findings that explain this one. See Rule.Explains.
+	CausedBy []string
+	// Steps are the finding's part of the remediation plan, in order.
 	Steps []Step
 	// Suppressed is nil unless the finding, and thus every range of Affected, is suppressed.
 	Suppressed *Suppression
-
-	source *source // nil without Affected, and in a golden file
 }
 
 // Entity returns the part of the fingerprint after the "@", without any "#2". It is the key of the
@@ -97,32 +77,6 @@ func (f *Finding) Identity() string {
 	return f.Fingerprint
 }
 
-// maxRelated limits the related positions of a finding.
-const maxRelated = 10
-
-// fillDefaults derives the title if the rule left it empty, and limits the related positions.
-func (f *Finding) fillDefaults() {
-	if f.Title == "" {
-		f.Title = wording.Capitalize(f.Subject.DisplayName()) + " " + f.Phrase
-	}
-	f.Related = append([]Related{}, f.Related[:min(len(f.Related), maxRelated)]...)
-}
-
-// FullMessage joins the title, the nodeset, the observed value and the explanation into one
-// paragraph.
-func (f *Finding) FullMessage() string {
-	parts := append(make([]string, 0, 9), f.Title)
-	if len(f.Examples) > 1 {
-		parts = append(parts, "; for example, ", f.Examples[0].Subject.DisplayName())
-	}
-	for _, part := range []struct{ before, text string }{{"; nodeset ", f.Nodeset}, {"; ", f.Observed}, {"; ", f.Why}} {
-		if part.text != "" {
-			parts = append(parts, part.before, part.text)
-		}
-	}
-	return strings.Join(parts, "")
-}
-
 // A Need is one action that a finding asks for.
 type Need = remediation.Need
 
@@ -131,12 +85,6 @@ type Needs = remediation.Needs
 
 // A Step is one remediation step for the operator.
 type Step = remediation.Step
-
-// Related is a secondary position of a finding, with a message that describes it.
-type Related struct {
-	Message string
-	Pos     text.Position
-}
 
 // A Suppression records the source of and the reason for suppressing a finding.
 type Suppression struct {
@@ -199,7 +147,8 @@ func (s Subject) WithElement(unit Unit, r Range) Subject {
 	return s
 }
 
-func (s Subject) withoutElement() Subject {
+// WithoutElement returns the subject without its segment, log and partition.
+func (s Subject) WithoutElement() Subject {
 	s.Log, s.Segment, s.Partition = nil, nil, nil
 	return s
 }
@@ -301,16 +250,6 @@ func DocumentSubject(kind documents.Kind, part string) Subject {
 // SettingSubject returns the subject for a server setting, or for a server that is known only from
 // its configuration.
 func SettingSubject(name string) Subject { return Subject{Document: "restate.toml", Part: name} }
-
-// RelatedAt returns a list with one related position, whose message is formatted as by fmt.Sprintf.
-func RelatedAt(pos text.Position, format string, args ...any) []Related {
-	return []Related{{Message: fmt.Sprintf(format, args...), Pos: pos}}
-}
-
-// AddRelated appends a related position, whose message is formatted as by fmt.Sprintf.
-func (f *Finding) AddRelated(pos text.Position, format string, args ...any) {
-	f.Related = append(f.Related, RelatedAt(pos, format, args...)...)
-}
 
 // RestartWarning returns the warning of the first step that forbids restarting nodes, or nil if no
 // step does.

@@ -48,7 +48,7 @@ func TestCheck_ReportsEachUnwritableLogThatRuleOmits(t *testing.T) {
 	diagnosis.Conditions = []health.Condition{{Kind: health.LogsUnwritable, Logs: []cluster.LogID{1, 3}, Text: message.New("Stopped.")}}
 	rule := &lint.Rule{ID: "silent", Reports: map[health.Kind]lint.Severity{health.LogsUnwritable: lint.Error}, Run: func(*lint.Pass) {}}
 	var logs []cluster.LogID
-	for _, f := range rule.Check(s, diagnosis, lint.Request{}).Findings {
+	for _, f := range rule.Check(s, &diagnosis.Status, lint.Request{}).Findings {
 		logs = append(logs, *f.Subject.Log)
 	}
 	if !slices.Equal(logs, []cluster.LogID{1, 3}) {

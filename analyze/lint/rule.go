@@ -4,14 +4,15 @@
 package lint
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -58,9 +59,6 @@ type Rule struct {
 	// Details lists further kinds of condition that the rule's findings give the details of. The
 	// verdict does not repeat such a finding, and its steps include those for the condition.
 	Details []health.Kind
-	// Degrades is true if each warning or error of the rule is a fault that the assessment does not
-	// know. It becomes a condition of the cluster's status, which is then degraded at best.
-	Degrades bool
 	// Explains declares the findings of other rules that this rule's findings cause.
 	Explains []Explanation
 	// SimulateRepair adds to repair the change that resolves the finding f, for explanations with
@@ -161,13 +159,15 @@ type Pass struct {
 	Snapshot *snapshots.Snapshot
 	// Health is the assessed status of the cluster. Rules query it instead of computing quorums
 	// themselves.
-	Health *remediation.Diagnosis
+	Health *health.Status
 
 	rule       *Rule
 	request    Request
 	usedTarget bool
 	// Findings holds the reported findings in order, including those reported before a panic.
 	Findings []Finding
+	// Plurals has Predicate.Many, or "", for each of Findings.
+	Plurals []string
 	// MissingDocuments lists the documents that the rule needed and found absent or incomplete.
 	MissingDocuments []documents.Kind
 	// Crash is the panic message of the rule, or empty if the rule did not panic.
@@ -186,7 +186,7 @@ type Request struct {
 
 // Check runs the rule on a capture and returns the finished pass. status is the capture's assessed
 // health. If the rule panics, the pass records the panic and keeps the earlier findings.
-func (r *Rule) Check(snapshot *snapshots.Snapshot, status *remediation.Diagnosis, request Request) (pass *Pass) {
+func (r *Rule) Check(snapshot *snapshots.Snapshot, status *health.Status, request Request) (pass *Pass) {
 	pass = &Pass{Snapshot: snapshot, Health: status, rule: r, request: request}
 	pass.ReportedPositions = make(map[text.Position]bool)
 	defer func() {
@@ -214,21 +214,38 @@ func (p *Pass) Target() cluster.Release {
 // same for every target.
 func (p *Pass) DependsOnTarget() bool { return p.usedTarget }
 
-// Report adds a finding.
+// Report adds a finding, which must have a title. A rule about segments reports each cause once, with
+// all its segments in Affected. The engine adds their nodesets and positions as examples.
+func (p *Pass) Report(finding Finding) { p.ReportAs(Predicate{}, finding) }
+
+// A Predicate is what a title says about its subject.
+type Predicate struct {
+	// One follows one subject, as in "is down", and Many several, as in "are down". Many may be empty.
+	One, Many string
+}
+
+// maxEvidence limits the evidence that a rule can give for one finding.
+const maxEvidence = MaxExamples
+
+// ReportAs adds a finding. Unless the finding has a title, it gets its subject followed by says.One.
 //
-// A rule about logs or partitions reports each of them, with a PluralPhrase. The engine finds the
-// causes of each, and then merges those that agree into one finding. For segments, see
-// ReportSegments.
-func (p *Pass) Report(finding Finding) {
-	finding.fillDefaults()
-	finding.Message = finding.FullMessage()
-	p.Findings = append(p.Findings, finding)
+// The engine states findings with the same says.Many in one sentence. If they are about single logs
+// or partitions, and have the same causes, it merges them into one finding.
+func (p *Pass) ReportAs(says Predicate, finding Finding) {
+	if finding.Title == "" {
+		finding.Title = wording.Capitalize(finding.Subject.DisplayName()) + " " + says.One
+	}
+	if !finding.Affected.IsZero() {
+		finding.SetAffected(finding.Affected.Map(func(r *Range) { r.Severity = cmp.Or(r.Severity, finding.Severity, p.rule.Severity) }))
+	}
+	finding.Evidence = slices.Clone(finding.Evidence[:min(len(finding.Evidence), maxEvidence)])
+	p.Findings, p.Plurals = append(p.Findings, finding), append(p.Plurals, says.Many)
 }
 
 // maxDetailedFindings is the number of a rule's findings for which WantsDetails is true.
 const maxDetailedFindings = 256
 
-// WantsDetails reports whether the next finding should have needs and more than one example. Rules
+// WantsDetails reports whether the next finding should have needs. Rules
 // whose findings are not bounded by the size of a real cluster ask it, because hostile input can
 // name thousands of unknown nodes. No limit applies to the findings, or to the sets they affect.
 func (p *Pass) WantsDetails() bool { return len(p.Findings) < maxDetailedFindings }

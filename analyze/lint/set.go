@@ -37,6 +37,11 @@ type Range struct {
 	Suppressed *Suppression
 }
 
+// SegmentRange returns the range that has only the segment id.
+func SegmentRange(id cluster.LogletID, severity Severity) Range {
+	return Range{Log: id.Log(), First: uint32(id.Index()), Last: uint32(id.Index()), Severity: severity}
+}
+
 // EffectiveSeverity returns the severity of the range, or 0 if it is suppressed.
 func (r Range) EffectiveSeverity() Severity {
 	if r.Suppressed != nil {
@@ -70,13 +75,10 @@ type Set struct {
 }
 
 // NewSet returns the union of ranges, which may be in any order. Where ranges overlap, the most
-// severe one counts.
-func NewSet(unit Unit, ranges ...Range) Set { return collect(unit, slices.Values(ranges)) }
-
-// collect is NewSet for a sequence. It takes linear time if the ranges are sorted and disjoint.
-func collect(unit Unit, ranges iter.Seq[Range]) Set {
+// severe one counts. It takes linear time if the ranges are sorted and disjoint.
+func NewSet(unit Unit, ranges ...Range) Set {
 	runs := []Set{{Unit: unit}} // each is a maximal run of sorted and disjoint ranges
-	for r := range ranges {
+	for _, r := range ranges {
 		if last := runs[len(runs)-1].Ranges; len(last) > 0 && r.start() <= last[len(last)-1].end() {
 			runs = append(runs, Set{Unit: unit})
 		}

@@ -3,7 +3,6 @@ package lint
 import (
 	"maps"
 	"math"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -97,17 +96,5 @@ func TestSubject_WithElementIsInverseOfElement(t *testing.T) {
 		if gotUnit, got := subject.Element(); gotUnit != unit || got != element {
 			t.Errorf("%s %+v becomes %s", unit, element, subject.Key())
 		}
-	}
-}
-
-func TestMergeClauses_ListsItemsWithoutNodeFirst(t *testing.T) {
-	finding := func(item string, node *cluster.NodeID) *Finding {
-		return &Finding{Subject: Subject{Node: node}, Clause: Clause{Lead: "nodesets reference", Item: item}}
-	}
-	got := MergeClauses([]*Finding{
-		finding("N4", new(cluster.NodeID(4))), finding("N0", new(cluster.NodeID(0))), finding("a removed node", nil), {},
-	})
-	if want := []string{"nodesets reference a removed node, N0 and N4"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -48,14 +48,6 @@ func newDiagnosis(status *health.Status) *Diagnosis {
 	return d
 }
 
-// With returns a copy of the diagnosis whose status has the reported conditions too, as described
-// at health.Status.With. The plan stays the same.
-func (d *Diagnosis) With(reported ...health.Condition) *Diagnosis {
-	degraded := *d
-	degraded.Status = *d.Status.With(reported...)
-	return &degraded
-}
-
 // RequestsBeforeRemoval returns the part of Requests that must be met before the leaving nodes are
 // removed, which may require restarts of other nodes: ruling out a network partition, and repairing
 // the nodes that stay.

@@ -101,6 +101,7 @@ func Compare(before, after *State) *Difference {
 		d.addReusedIDs(before, after)
 	}
 	d.addFindings(before, after)
+	d.addExamples(after)
 	if d.IdentityWarning == "" {
 		d.addLostFeatures(before.storedNodes, after.storedNodes)
 	}

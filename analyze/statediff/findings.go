@@ -150,6 +150,19 @@ func (d *Difference) addFindings(before, after *State) {
 	})
 }
 
+// addExamples gives the changed parts of the findings of after examples of their own.
+func (d *Difference) addExamples(after *State) {
+	var parts []*lint.Finding
+	for _, c := range d.Findings {
+		if c.Finding != nil && !c.Affected.IsZero() && !c.Kind.IsDisappearance() {
+			parts = append(parts, c.Finding)
+		}
+	}
+	if len(parts) > 0 && after.diagnosis != nil {
+		analyze.NewLocator(&after.diagnosis.Status).AddExamples(parts)
+	}
+}
+
 // isUnchecked reports whether the state after may lack the finding f only because it lacks the
 // evidence. A rule knows if a document that it needs is incomplete. But most rules also use
 // optional evidence, so a capture that is less complete in any way resolves only findings about

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -107,11 +108,12 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 	needs := append(remediation.MoveLogWrites.IfAny(message.Logs(open...)), trim)
 	f := &lint.Finding{
 		Rule: reusedIDRule, Subject: lint.Subject{Node: new(node.ID), NodeName: node.Name, Part: "segments"},
-		PluralPhrase: fmt.Sprintf("still reference %v, whose id was reused by another server", node.ID),
-		Observed:     fmt.Sprintf("%v is registered as %v", node.ID, node.Generation),
-		Expected:     "an id that no segment references for a new server",
-		Why:          "Unless the server runs on the disk of its predecessor, it counts as a member without having the older records.",
-		Pos:          node.Pos, Steps: state.diagnosis.Plan(remediation.Request{Needs: needs}).Steps,
+		Title: fmt.Sprintf("%s still %s %v, whose id was reused by another server", wording.Capitalize(segments.String()),
+			wording.Plural(segments.Len(), "references", "reference"), node.ID),
+		Observed: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation),
+		Expected: "an id that no segment references for a new server",
+		Why:      "Unless the server runs on the disk of its predecessor, it counts as a member without having the older records.",
+		Pos:      node.Pos, Steps: state.diagnosis.Plan(remediation.Request{Needs: needs}).Steps,
 	}
 	f.SetAffected(segments)
 	f.Fingerprint = f.Rule + "@" + f.Subject.Key()

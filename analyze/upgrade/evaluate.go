@@ -317,7 +317,7 @@ func isStuckReplica(f *lint.Finding) bool {
 func isWeakness(p *analyze.Problem) bool {
 	isUnsafe := func(f *lint.Finding) bool { return !f.IsRestartSafe }
 	isUnsafeEffect := func(f *lint.Finding) bool { return isUnsafe(f) && f.Severity == lint.Error || isStuckReplica(f) }
-	return !p.Outage && !slices.ContainsFunc(p.Causes, isUnsafe) && !slices.ContainsFunc(p.Effects, isUnsafeEffect)
+	return !p.Outage && !slices.ContainsFunc(p.Causes, isUnsafe) && !slices.ContainsFunc(p.Findings()[len(p.Causes):], isUnsafeEffect)
 }
 
 // checkRules runs the lint rules for the target release. Errors and stuck replicas become blockers,
@@ -326,17 +326,17 @@ func isWeakness(p *analyze.Problem) bool {
 func (e *evaluator) checkRules(target cluster.Release) {
 	atTarget := e.checker.Check(compat.JudgedAs(target))
 	before := make(map[string]lint.Severity)
-	for _, p := range e.report.checked.Problems() {
-		for _, f := range p.Effects {
+	for _, p := range e.report.checked.Problems {
+		for _, f := range p.Findings()[len(p.Causes):] {
 			before[f.Fingerprint] = max(before[f.Fingerprint], f.Severity)
 		}
 		before[p.Causes[0].Fingerprint] = p.Severity
 	}
-	problems := atTarget.Problems()
+	problems := atTarget.Problems
 	requests := atTarget.Requests(problems)
 	for i, p := range problems {
 		f := p.Causes[0]
-		stopsReplica := slices.ContainsFunc(slices.Concat(p.Causes, p.Effects), isStuckReplica)
+		stopsReplica := slices.ContainsFunc(p.Findings(), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
 		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, remedy: needing(nil, requests[i]...)}
 		item.isOptional = isWeakness(p)

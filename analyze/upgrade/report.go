@@ -228,7 +228,7 @@ func LostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Find
 				"No tested repair is known. Ask Restate's developers how to restore the features."),
 		}},
 	}
-	f.Message, f.Fingerprint = f.FullMessage(), f.Rule+"@"+f.Subject.Key()
+	f.Fingerprint = f.Rule + "@" + f.Subject.Key()
 	return f
 }
 

@@ -108,7 +108,7 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		}
 		reported[fault.ID()] = true
 	}
-	pass := &lint.Pass{Snapshot: e.Snapshot, Health: e.status}
+	pass := &lint.Pass{Snapshot: e.Snapshot, Health: &e.status.Status}
 	for _, fault := range knownfaults.OfReleases() {
 		if !fault.Affects(target) {
 			continue

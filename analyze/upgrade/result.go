@@ -26,7 +26,7 @@ func (r *Report) AsResult() *analyze.Result {
 			f := lint.Finding{
 				Rule: reason.Check, Severity: severity, Title: label + strings.TrimSuffix(reason.Message, "."),
 				Subject:  lint.Subject{Document: string(gateCategory), Part: cmp.Or(reason.GateID, reason.Check)},
-				Observed: reason.Observed, Steps: reason.Steps, Related: []lint.Related{},
+				Observed: reason.Observed, Steps: reason.Steps,
 			}
 			if reason.Missing != "" {
 				f.Observed = "missing: " + reason.Missing
@@ -34,7 +34,7 @@ func (r *Report) AsResult() *analyze.Result {
 			if len(reason.Locations) > 0 {
 				f.Pos = reason.Locations[0]
 			}
-			f.Message, f.Fingerprint = f.FullMessage(), f.Rule+"@"+f.Subject.Key()
+			f.Fingerprint = f.Rule + "@" + f.Subject.Key()
 			if occurrences[f.Fingerprint]++; occurrences[f.Fingerprint] > 1 {
 				f.Fingerprint += fmt.Sprint("#", occurrences[f.Fingerprint])
 			}
@@ -55,5 +55,6 @@ func (r *Report) AsResult() *analyze.Result {
 	for _, rule := range slices.Sorted(maps.Keys(outcomes)) {
 		result.Outcomes = append(result.Outcomes, outcomes[rule])
 	}
+	result.Problems = analyze.GroupProblems(result.Findings)
 	return result
 }

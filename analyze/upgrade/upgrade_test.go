@@ -528,7 +528,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		"patched-faults-1.7.12/09-bifrost-bad-index":             {"metadata-corrupt"},
 		"patched-faults-1.7.12/14-nodes_config-name_lookup":      {"node-name-conflict"},
 		"impossible-replication-1.7.12/1-after-config-set":       {"health"},
-		"removed-node-1.7.12/4-tombstone":                        {"health", "removed-too-early"},
+		"removed-node-1.7.12/4-tombstone":                        {"health", "nodeset-removed-node"},
 		"storage-dataloss-1.7.12/3-data-loss-state":              {"health", "log-server-data-loss"},
 		"placement-policies-1.7.12/1-policies":                   {"leadership-frozen"},
 		"healthy-3node-1.7.12":                                   nil,
@@ -671,7 +671,7 @@ func TestIsWeakness_ConsidersEffects(t *testing.T) {
 		"stuck replica":  {lint.Finding{Severity: lint.Warning, IsRestartSafe: true, Rule: "replica-not-ready", Subject: onNode}, false},
 		"no node named":  {lint.Finding{Severity: lint.Warning, Rule: "replica-not-ready"}, true},
 	} {
-		p := &analyze.Problem{Causes: []*lint.Finding{{IsRestartSafe: true}}, Effects: []*lint.Finding{&c.effect}}
+		p := &analyze.Problem{Causes: []*lint.Finding{{IsRestartSafe: true}}, Effects: []analyze.Group{{Findings: []*lint.Finding{&c.effect}}}}
 		if got := isWeakness(p); got != c.want {
 			t.Errorf("%s: got %t", name, got)
 		}

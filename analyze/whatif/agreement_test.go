@@ -177,7 +177,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 // Only the link between N1 and N2 is broken. N3 served requests for all partitions, and N1 did not.
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 	r := invariant.Check(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
-	cause := r.Problems()[0].Causes[0]
+	cause := r.Problems[0].Causes[0]
 	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
 		!strings.Contains(output, "send client requests only to N3") {

@@ -83,7 +83,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'restate_lint_data{state="at-risk"}', values: '0 1 0'}
-      - {series: 'restate_lint_findings{rule="unknown-node", level="error"}', values: '0 0 1'}
+      - {series: 'restate_lint_findings{rule="nodeset-unknown-node", level="error"}', values: '0 0 1'}
       - {series: 'restate_lint_findings{rule="version-skew", level="warning"}', values: '1 1 1'}
     alert_rule_test:
       - eval_time: 0m
@@ -97,5 +97,5 @@ tests:
       - eval_time: 2m
         alertname: RestateNeedsRepair
         exp_alerts:
-          - exp_labels: {rule: unknown-node, level: error, severity: critical}
+          - exp_labels: {rule: nodeset-unknown-node, level: error, severity: critical}
             exp_annotations: {summary: "Data is at risk or lost, or restate-lint found an error."}

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
 	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
 
@@ -24,9 +25,8 @@ func Example() {
 	}
 	rule := []*lint.Rule{rules.Find("nodeset-removed-node")}
 	for _, today := range []string{"2099-01-31", "2099-02-01"} {
-		result := analyze.Check(snapshot, rule, analyze.Options{Settings: file.RuleSettings()})
 		account := config.NewSuppressor(file, today)
-		account.Apply(result)
+		result := account.Check(snapshot, rule, cluster.Release{})
 		var summary analyze.Summary
 		summary.Add(result)
 		fmt.Println(today, summary.Suppressed, "suppressed")

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -54,7 +55,7 @@ func (s *Suppression) coversRuleAndCapture(rule, capture string) bool {
 func (s *Suppression) isExpired(today string) bool { return s.Expires != "" && s.Expires < today }
 
 // A Suppressor applies the suppressions of a configuration file to results, and tracks their use in
-// order to report unused and expired entries. Apply and MarkUnreadable may be called concurrently.
+// order to report unused and expired entries. Check and MarkUnreadable may be called concurrently.
 type Suppressor struct {
 	mu      sync.Mutex
 	file    *File
@@ -94,25 +95,41 @@ func NewSuppressor(file *File, today string) *Suppressor {
 	return a
 }
 
-// Apply marks the findings of result that an unexpired entry matches as suppressed. An entry that
-// matches only some of the segments, logs or partitions of a finding suppresses only those.
-func (a *Suppressor) Apply(result *analyze.Result) {
+// Check is analyze.Check with the rule settings and the unexpired suppressions of the file. An entry
+// that matches only some of the segments, logs or partitions of a finding suppresses only those.
+// target is as in analyze.Options.
+func (a *Suppressor) Check(s *snapshots.Snapshot, selected []*lint.Rule, target cluster.Release) *analyze.Result {
+	options := analyze.Options{Target: target, Settings: a.file.RuleSettings(), Suppress: a.matcher(string(s.Name))}
+	result := analyze.Check(s, selected, options)
+	a.recordOutcomes(result)
+	return result
+}
+
+// matcher returns analyze.Options.Suppress for the named capture.
+func (a *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppression {
 	if len(a.entries) == 0 {
-		return
+		return nil
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
 	entriesByRule := make(map[string][]*trackedSuppression)
-	result.Suppress(func(f *lint.Finding) *lint.Suppression {
+	return func(f *lint.Finding) *lint.Suppression {
+		a.mu.Lock()
+		defer a.mu.Unlock()
 		entries, known := entriesByRule[f.Rule]
 		if !known {
 			entries = slices.DeleteFunc(slices.Clone(a.entries), func(e *trackedSuppression) bool {
-				return !e.coversRuleAndCapture(f.Rule, string(result.Name))
+				return !e.coversRuleAndCapture(f.Rule, capture)
 			})
 			entriesByRule[f.Rule] = entries
 		}
 		return suppress(f, entries)
-	})
+	}
+}
+
+// recordOutcomes records which entries apply to the capture of result, and whether their rules were
+// decided.
+func (a *Suppressor) recordOutcomes(result *analyze.Result) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	rulesByPattern := make(map[string][]*lint.Rule)
 	for _, e := range a.entries {
 		covered, known := rulesByPattern[e.Rule]
@@ -191,7 +208,7 @@ func (a *Suppressor) MarkUnreadable(capture string) {
 }
 
 // Remarks returns a remark for each expired entry, and for each entry that matched no finding
-// although all rules that it covers were decided. Call it after the last Apply.
+// although all rules that it covers were decided. Call it after the last Check.
 func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, e := range a.entries {
 		if strings.HasPrefix(e.Rule, CustomRulePrefix) && len(a.file.customRules) == 0 {

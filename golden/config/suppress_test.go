@@ -17,7 +17,9 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -129,28 +131,41 @@ func newFinding(rule string, segment uint32, node string) lint.Finding {
 	return lint.Finding{Rule: rule, Severity: lint.Warning, Subject: subject, Fingerprint: rule + "@" + subject.Key()}
 }
 
-func newResult(name string, state analyze.OutcomeState, findings ...lint.Finding) *analyze.Result {
-	r := &analyze.Result{Name: text.Untrusted(name), Findings: findings}
-	for _, rule := range rules.All() {
-		o := analyze.Outcome{Rule: rule.ID, State: state}
-		for _, f := range findings {
-			if f.Rule == rule.ID {
-				o.State = analyze.Found
-				o.Findings++
-			}
-		}
-		r.Outcomes = append(r.Outcomes, o)
-	}
-	return r
+// A fakeCapture stands for a capture on which the rules report findings. The other rules end in state.
+type fakeCapture struct {
+	name     string
+	state    analyze.OutcomeState
+	findings []lint.Finding
 }
 
-// suppressionTranscript applies the suppressions of file to results, and returns one line per
+func newCapture(name string, state analyze.OutcomeState, findings ...lint.Finding) fakeCapture {
+	return fakeCapture{name, state, findings}
+}
+
+func (c fakeCapture) check(a *config.Suppressor) *analyze.Result {
+	var selected []*lint.Rule
+	for _, rule := range rules.All() {
+		selected = append(selected, &lint.Rule{ID: rule.ID, Severity: lint.Warning, Run: func(pass *lint.Pass) {
+			for _, f := range c.findings {
+				if f.Rule == rule.ID {
+					pass.Report(f)
+				}
+			}
+			if pass.Require(c.state != analyze.Undecided, documents.NodesConfig); c.state == analyze.Crashed && len(pass.Findings) == 0 {
+				panic("broken")
+			}
+		}})
+	}
+	return a.Check(&snapshots.Snapshot{Name: text.Untrusted(c.name)}, selected, cluster.Release{})
+}
+
+// suppressionTranscript applies the suppressions of file to captures, and returns one line per
 // suppressed finding and one per remark.
-func suppressionTranscript(file *config.File, today string, results ...*analyze.Result) string {
+func suppressionTranscript(file *config.File, today string, captures ...fakeCapture) string {
 	a := config.NewSuppressor(file, today)
 	var lines []string
-	for _, r := range results {
-		a.Apply(r)
+	for _, c := range captures {
+		r := c.check(a)
 		for _, f := range r.Findings {
 			if f.Suppressed != nil {
 				lines = append(lines, fmt.Sprintf("%s %s: %s", r.Name, f.Fingerprint, f.Suppressed.Reason))
@@ -186,32 +201,32 @@ func TestSuppressor(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		today   string
-		results []*analyze.Result
+		results []fakeCapture
 		want    string
 	}{
-		{"the first entry that matches suppresses", "2027-01-31", []*analyze.Result{newResult("s", analyze.Passed, findings()...)}, `
+		{"the first entry that matches suppresses", "2027-01-31", []fakeCapture{newCapture("s", analyze.Passed, findings()...)}, `
 s nodeset-removed-node@log/0/segment/6/node/N4: first
 s nodeset-removed-node@log/0/segment/7/node/N4: first
 s nodeset-removed-node@log/0/segment/7/node/N5: second
 unused third
 expired fifth: 0`},
 		{"an expired entry reports its reactivated findings", "2027-02-01",
-			[]*analyze.Result{newResult("s", analyze.Passed, findings()...)}, `
+			[]fakeCapture{newCapture("s", analyze.Passed, findings()...)}, `
 s nodeset-removed-node@log/0/segment/7/node/N4: second
 s nodeset-removed-node@log/0/segment/7/node/N5: second
 expired first: 1
 unused third
 expired fifth: 0`},
-		{"nothing is unused where a rule was undecided", "2025-01-01", []*analyze.Result{newResult("s", analyze.Undecided)}, ""},
+		{"nothing is unused where a rule was undecided", "2025-01-01", []fakeCapture{newCapture("s", analyze.Undecided)}, ""},
 		{"nor where it was undecided in one of two captures", "2025-01-01",
-			[]*analyze.Result{newResult("s", analyze.Passed), newResult("u", analyze.Undecided)}, ""},
-		{"nothing was found, and everything decided", "2025-01-01", []*analyze.Result{newResult("s", analyze.Passed)}, `
+			[]fakeCapture{newCapture("s", analyze.Passed), newCapture("u", analyze.Undecided)}, ""},
+		{"nothing was found, and everything decided", "2025-01-01", []fakeCapture{newCapture("s", analyze.Passed)}, `
 unused first
 unused second
 unused third
 unused fifth`},
 		{"an entry matches in one of two captures", "2025-01-01",
-			[]*analyze.Result{newResult("s", analyze.Passed), newResult("elsewhere", analyze.Passed, newFinding("trim-gap", 1, ""))}, `
+			[]fakeCapture{newCapture("s", analyze.Passed), newCapture("elsewhere", analyze.Passed, newFinding("trim-gap", 1, ""))}, `
 elsewhere trim-gap@log/0/segment/1: fourth
 unused first
 unused second
@@ -226,13 +241,13 @@ unused third`},
 	}
 	unread := config.NewSuppressor(file, "2025-01-01")
 	var concurrent sync.WaitGroup // for the race detector
-	concurrent.Go(func() { unread.Apply(newResult("s", analyze.Passed)) })
+	concurrent.Go(func() { newCapture("s", analyze.Passed).check(unread) })
 	concurrent.Go(func() { unread.MarkUnreadable("broken") })
 	concurrent.Wait()
 	for _, remark := range unread.Remarks() {
 		t.Errorf("%s, although a capture could not be read", remark.Message)
 	}
-	if got := suppressionTranscript(new(config.File), "", newResult("s", analyze.Passed, findings()...)); got != "" {
+	if got := suppressionTranscript(new(config.File), "", newCapture("s", analyze.Passed, findings()...)); got != "" {
 		t.Errorf("the zero File gives %s", got)
 	}
 }
@@ -247,23 +262,23 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 	states := rapid.SampledFrom([]analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
 	property.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 4).Draw(t, "snapshots")
-		var checked []func() *analyze.Result
+		var checked []func() fakeCapture
 		for i := range n {
 			state := states.Draw(t, "state")
 			segments := rapid.SliceOfN(rapid.Uint32Range(0, 2), 0, 3).Draw(t, "segments")
 			node := rapid.SampledFrom([]string{"N4", "N5"}).Draw(t, "node")
 			name := rapid.SampledFrom([]string{"s", "t"}).Draw(t, "name") + fmt.Sprint(i)
-			checked = append(checked, func() *analyze.Result {
+			checked = append(checked, func() fakeCapture {
 				var list []lint.Finding
 				for _, segment := range segments {
 					list = append(list, newFinding("nodeset-removed-node", segment, node))
 				}
-				return newResult(name, state, list...)
+				return newCapture(name, state, list...)
 			})
 		}
 		today := rapid.SampledFrom([]string{"2027-01-31", "2027-02-01"}).Draw(t, "today")
 		run := func(order []int) string {
-			var results []*analyze.Result
+			var results []fakeCapture
 			for _, i := range order {
 				results = append(results, checked[i]())
 			}
@@ -289,8 +304,7 @@ func indices(n int) (list []int) {
 
 func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 	file := mustParse(t, "suppressions: [{rule: trim-gap, entity: '**', reason: known, owner: me, expires: 2027-01-31}]\n")
-	r := newResult("s", analyze.Passed, newFinding("trim-gap", 1, ""))
-	config.NewSuppressor(file, "2026-01-01").Apply(r)
+	r := newCapture("s", analyze.Passed, newFinding("trim-gap", 1, "")).check(config.NewSuppressor(file, "2026-01-01"))
 	want := lint.Suppression{By: lint.ByConfiguration, Reason: "known", Owner: "me", Expires: "2027-01-31"}
 	if got := r.Findings[0].Suppressed; got == nil || *got != want {
 		t.Errorf("got %+v", got)
@@ -301,7 +315,7 @@ func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 	}
 }
 
-// The documented examples must silence a removed node completely, although several rules report it.
+// The documented examples must silence a removed node completely.
 func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	example, err := os.ReadFile("testdata/example.yaml")
 	if err != nil {
@@ -319,7 +333,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 		if result.Verdict.Severity != lint.Error {
 			t.Fatalf("the verdict without suppressions is %q", result.Verdict.Text)
 		}
-		config.NewSuppressor(mustParse(t, "suppressions:\n"+entries), "2026-01-01").Apply(result)
+		result = config.NewSuppressor(mustParse(t, "suppressions:\n"+entries), "2026-01-01").Check(s, rules.All(), cluster.Release{})
 		for f := range result.Unsuppressed {
 			if f.Severity >= lint.Warning {
 				t.Errorf("%s: %s is not suppressed", name, f.Fingerprint)

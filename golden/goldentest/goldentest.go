@@ -23,7 +23,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
 	"restate-lint/golden/config"
-	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
 
@@ -218,9 +218,7 @@ func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
 	if err != nil {
 		return nil, err
 	}
-	enabled := p.file.EnabledRules(nil)
-	result := analyze.Check(snapshot, enabled, analyze.Options{Settings: p.file.RuleSettings(), Skipped: rules.Except(enabled)})
-	p.suppressor.Apply(result)
+	result := p.suppressor.Check(snapshot, p.file.EnabledRules(nil), cluster.Release{})
 	for _, outcome := range result.Outcomes {
 		if outcome.State == analyze.Crashed {
 			return nil, fmt.Errorf("the rule %s crashed: %s", outcome.Rule, outcome.Crash)

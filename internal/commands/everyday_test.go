@@ -115,14 +115,14 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 		"../testing/testdata/restarts/gate-node-down/capture.tar.gz": {has: []string{
 			`_service{cluster_name="daily",state="degraded"} 1`, `_service{cluster_name="daily",state="available"} 0`,
 			`_partitions{cluster_name="daily",state="no-redundancy"} 4`, `_fault_tolerance{cluster_name="daily",state="none"} 1`,
-			`_complete{cluster_name="daily"} 1`, `rule="unknown-node",level="error"} 0`, `_capture_timestamp_seconds{cluster_name="daily"} 17983`,
+			`_complete{cluster_name="daily"} 1`, `rule="nodeset-unknown-node",level="error"} 0`, `_capture_timestamp_seconds{cluster_name="daily"} 17983`,
 		}},
 		"../testing/testdata/restarts/first-node-alone/capture.tar.gz": {
 			has:   []string{`_service{state="outage"} 1`, `_findings{rule="cluster-not-formed",level="error"} 1`},
-			lacks: []string{"restate_lint_partitions", `rule="unknown-node"`},
+			lacks: []string{"restate_lint_partitions", `rule="nodeset-unknown-node"`},
 		},
 		"../../snapshots/examples": {
-			has:   []string{`_service{cluster_name="orders",state="available"} 0`, `rule="unknown-node",level="error"} 1`},
+			has:   []string{`_service{cluster_name="orders",state="available"} 0`, `rule="nodeset-unknown-node",level="error"} 1`},
 			lacks: []string{"restate_lint_partitions", "restate_lint_capture_timestamp_seconds"},
 		},
 		"absent.tar": {has: []string{"restate_lint_complete 0"}, lacks: []string{"restate_lint_service", "timestamp"}},

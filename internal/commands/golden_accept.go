@@ -128,17 +128,17 @@ func pruneOrphans(run *goldenRun) {
 // rulesWithNewErrors returns the sorted rule ids of the problems (root causes with their effects)
 // that contain an error finding that the golden does not have.
 func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
-	var current analyze.Result
+	var current []lint.Finding
 	isNew := make(map[string]bool)
 	for _, c := range verdict.Findings {
 		if c.Finding != nil {
-			current.Findings = append(current.Findings, *c.Finding)
+			current = append(current, *c.Finding)
 			isNew[c.Fingerprint] = isNew[c.Fingerprint] || verdict.IsNewError(c)
 		} else if verdict.IsNewError(c) { // a pending report does not store causes
 			ids = append(ids, c.Rule)
 		}
 	}
-	for _, problem := range current.Problems() {
+	for _, problem := range analyze.GroupProblems(current) {
 		if slices.ContainsFunc(problem.Findings(), func(f *lint.Finding) bool { return isNew[f.Fingerprint] }) {
 			ids = append(ids, problem.Rule())
 		}

@@ -347,10 +347,10 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 		t.Errorf("it uses the action %d times", used)
 	}
 	code, log, summary := runAction(t, workspace, map[string]string{"captures": "broken"})
-	if code != "1" || !strings.Contains(log, "::error file=broken/metadata/nodes_config.json,line=138,") {
+	if code != "1" || !strings.Contains(log, "::error file=broken/metadata/bifrost_config.json,line=90,") {
 		t.Errorf("exit code %s: %s", code, log)
 	}
-	if !strings.HasPrefix(summary, "# restate-lint: 1 error") || !strings.Contains(summary, "N4 was removed too early") {
+	if !strings.HasPrefix(summary, "# restate-lint: 1 error") || !strings.Contains(summary, "N4 was removed") {
 		t.Errorf("the summary is %s", summary)
 	}
 }

@@ -260,7 +260,7 @@ func TestGoldenReview_OnTerminal(t *testing.T) {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
 	if golden := term.readGolden("a"); !strings.Contains(golden, "nodeset-removed-node@") ||
-		strings.Contains(golden, "removed-too-early@") {
+		strings.Contains(golden, "nodeset-removed-node@") {
 		t.Errorf("goldens:\n%s", golden)
 	}
 	if strings.Contains(term.fullOutput(), "\x1b") {
@@ -314,7 +314,7 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 	if code, signal := term.waitForExit(); signal != syscall.SIGINT {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
-	if term.readGolden("b") != before || !strings.Contains(term.readGolden("a"), "removed-too-early@") {
+	if term.readGolden("b") != before || !strings.Contains(term.readGolden("a"), "nodeset-removed-node@") {
 		t.Errorf("goldens:\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
 	}
 	left, err := os.ReadDir(filepath.Join(dir, "goldens"))

@@ -57,7 +57,7 @@ func BenchmarkCommands(b *testing.B) {
 		{"golden check, all new", "golden check --dir goldens", "broken/large", "healthy/large", 2.5},
 		{"golden accept, first", "golden accept --force --dir goldens", "broken/large", "", 1.5},
 		{"golden accept, unchanged", "golden accept --force --dir goldens", "broken/large", "broken/large", 1.5},
-		{"golden accept --key", "golden accept --force --key removed-too-early --dir goldens", "broken/medium", "healthy/medium", 2},
+		{"golden accept --key", "golden accept --force --key nodeset-removed-node --dir goldens", "broken/medium", "healthy/medium", 2},
 		{"golden check, dated", "golden check --dir goldens", "new/...", "old/...", 2},
 		{"diff", "diff broken/large", "broken/large", "", 2.5},
 		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2},

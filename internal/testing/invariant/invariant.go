@@ -97,9 +97,9 @@ func checkClaims(r *analyze.Result) (violations []string) {
 }
 
 // checkWorstIsNamed requires the verdict to name the cause of the worst error or warning: by the
-// condition that it details, by its clause, or by its title.
+// condition that it details, as an absent member, or by its title.
 func checkWorstIsNamed(r *analyze.Result) []string {
-	problems := r.Problems()
+	problems := r.Problems
 	if len(problems) == 0 || problems[0].Severity < lint.Warning {
 		return nil
 	}
@@ -112,7 +112,8 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 	verdict := normalize(r.Verdict.Text)
 	states := func(text string) bool { return text != "" && strings.Contains(verdict, normalize(text)) }
 	isNamed := func(f *lint.Finding) bool {
-		return states(f.Title) || states(f.Clause.Lead) || !f.Affected.IsZero() && states(f.PluralPhrase) ||
+		return states(f.Title) || states(problems[0].Title) || f.IsAboutMember() && states("nodesets reference") ||
+			f.Affected.Unit == lint.PartitionUnit && len(problems[0].Causes) > 1 && states("partitions") ||
 			slices.ContainsFunc(r.Health.Conditions, func(c health.Condition) bool { return c.Kind == f.Condition && states(c.Text.String()) })
 	}
 	if r.Verdict.Severity < problems[0].Severity || !slices.ContainsFunc(problems[0].Causes, isNamed) {

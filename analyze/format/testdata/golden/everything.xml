@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="restate-lint">
-  <testsuite name="4-tombstone" tests="10" failures="1" errors="0" skipped="4">
+  <testsuite name="4-tombstone" tests="9" failures="1" errors="0" skipped="3">
     <testcase classname="4-tombstone" name="health">
       <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"]]></system-out>
     </testcase>
@@ -10,25 +10,22 @@
       <skipped message="undecided, missing: sql/config"></skipped>
     </testcase>
     <testcase classname="4-tombstone" name="nodeset-removed-node">
-      <skipped message="see the rules that found the cause"></skipped>
-      <system-out><![CDATA[
-error: 4 segments of logs 0-2 still reference N4, which was removed
+      <failure type="error" message="N4 was removed, but 6 log segments still need it"><![CDATA[
+error: N4 was removed, but 6 log segments still need it
   at         metadata/bifrost_config.json:90:110
   affects    log 0 error: 0 8
   affects    log 1 error: 0
   affects    log 2 error: 0
   affects    log 3 error suppressed: 0 5
-  example    Log 0, segment 0 still references N4, which was removed
-  nodeset    [N3, N4 (removed), N1]
-  observed   2 of 3 members left for replication {node: 2}
+  observed   2 of 3 members left for replication {node: 2} in log 0, segment 0
   expected   no removed node in the nodeset of an untrimmed segment
-  related    metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
-  related    restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
-  also       metadata/bifrost_config.json:99:108: Log 0, segment 8 still references N4, which was removed; nodeset [N4 (removed), N3, N1]
-  also       metadata/bifrost_config.json:124:121: Log 1, segment 0 still references N4, which was removed; nodeset [N1, N2, N4 (removed)]
-  also       metadata/bifrost_config.json:22:119: Log 2, segment 0 still references N4, which was removed; nodeset [N3, N4 (removed), N2]
+  evidence   metadata/bifrost_config.json:90:110: log 0, segment 0: nodeset [N3, N4 (removed), N1]
+  evidence   metadata/bifrost_config.json:99:108: log 0, segment 8: nodeset [N4 (removed), N3, N1]
+  evidence   metadata/bifrost_config.json:124:121: log 1, segment 0: nodeset [N1, N2, N4 (removed)]
+  evidence   metadata/bifrost_config.json:22:119: log 2, segment 0: nodeset [N3, N4 (removed), N2]
+  evidence   metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
+  evidence   restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies of records on N4 are lost. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
-  caused by  removed-too-early@node/N4
   fix        Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time.
   fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
   fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
@@ -39,28 +36,6 @@ error: 4 segments of logs 0-2 still reference N4, which was removed
   fix        Run: restatectl snapshots create --trim-log
   fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
   fix        Run: restatectl logs describe
-]]></system-out>
-    </testcase>
-    <testcase classname="4-tombstone" name="removed-too-early">
-      <failure type="error" message="N4 was removed too early: 6 log segments still need it"><![CDATA[
-error: N4 was removed too early: 6 log segments still need it
-  at         metadata/nodes_config.json:138:7
-  observed   still referenced by 6 sealed segments (0_0, 0_8, 1_0, 2_0, 3_0 and 3_5)
-  expected   no references to a node when it is removed
-  related    metadata/bifrost_config.json:90:110: a sealed segment with the node in its nodeset
-  why        The node's copies are lost, so the affected records have fewer copies than configured. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
-  fix        Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time.
-  fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
-  fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
-  fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
-  fix        Run: restatectl snapshots create --trim-log
-  fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
-  fix        Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.
-  fix        Run: restatectl snapshots create --trim-log
-  fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
-  fix        Run: restatectl logs describe
-
-effect: nodeset-removed-node: 4 segments of logs 0-2 still reference N4, which was removed
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>
@@ -83,10 +58,10 @@ effect: nodeset-removed-node: 4 segments of logs 0-2 still reference N4, which w
       <failure type="warning" message="log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster"><![CDATA[
 warning: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster
   at         metadata/bifrost_config.json:4:154
-  nodeset    [N1, N3, N4 (removed)]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:7:9: N4 is a tombstone
+  evidence   metadata/bifrost_config.json:4:154: log 0, segment 0: nodeset [N1, N3, N4 (removed)]
+  evidence   metadata/nodes_config.json:7:9: N4 is a tombstone
   why        the copies N4 held are gone, and Restate computes quorums as if it had never been a member; harmless only if the segment lies below the trim point
   fix        Run: restatectl snapshots create 0 --trim-log
   fix        Run: restatectl logs describe 0
@@ -95,10 +70,9 @@ warning: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed 
     <testcase classname="small" name="role-missing">
       <system-out><![CDATA[
 note: log 1, segment 0 (1_0, sealed): nodeset contains N4, which was removed from the cluster
-  nodeset    [N1, N3, N4 (removed)]
   observed   2 of 3 members left for replication {node: 2}
   expected   no removed node in a segment that is not trimmed
-  related    metadata/nodes_config.json:7:9: N4 is a tombstone
+  evidence   metadata/nodes_config.json:7:9: N4 is a tombstone
   why        the copies N4 held are gone, and Restate computes quorums as if it had never been a member; harmless only if the segment lies below the trim point
   fix        Run: restatectl snapshots create 1 --trim-log
   fix        Run: restatectl logs describe 1

@@ -86,7 +86,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [add-worker, await-partitions-moved, trim-logs, repeat-trim, verify-logs-trimmed]
-    'captures.0.findings.#(rule=="removed-too-early").steps': [1, 2, 3, 4, 5]
+    'captures.0.findings.#(rule=="absent-node-referenced").steps': [1, 2, 3, 4, 5]
 - run: removable N2 removed-worker-never-leaves.tar.gz
   exit: [1]
   json:

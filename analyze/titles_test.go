@@ -1,4 +1,4 @@
-package format
+package analyze
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestCombinedTitle(t *testing.T) {
+func TestTitle_StatesAllFindings(t *testing.T) {
 	for _, test := range []struct{ subjects, titles, together, want string }{
 		{"N3", "N3 (a) is dead", "are dead", "N3 (a) is dead"},
 		{"N3 N5", "N3 is dead|N5 is dead", "are dead", "N3 and N5 are dead"},
@@ -26,11 +26,13 @@ func TestCombinedTitle(t *testing.T) {
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead. Also affected: N1"},
 	} {
 		var findings []*lint.Finding
+		g := grouper{origins: make(map[string]origin)}
 		titles, forms := strings.Split(test.titles, "|"), strings.Split(test.together, "|")
 		for i, subject := range parseSubjects(t, test.subjects) {
-			findings = append(findings, &lint.Finding{Title: titles[i], PluralPhrase: forms[i%len(forms)], Subject: subject})
+			findings = append(findings, &lint.Finding{Title: titles[i], Fingerprint: fmt.Sprint(i), Subject: subject})
+			g.origins[fmt.Sprint(i)] = origin{plural: forms[i%len(forms)]}
 		}
-		if got := combinedTitle(findings); got != test.want {
+		if got := g.title(findings); got != test.want {
 			t.Errorf("%.60s: got %q, want %q", test.titles, got, test.want)
 		}
 	}

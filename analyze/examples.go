@@ -1,0 +1,126 @@
+package analyze
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/pasted"
+)
+
+// maxFindingsWithExamples limits the findings of one rule that get more than one example, because
+// hostile input can name thousands of unknown nodes.
+const maxFindingsWithExamples = 256
+
+func (r *Result) addExamples() {
+	findings := make([]*lint.Finding, len(r.Findings))
+	for i := range r.Findings {
+		findings[i] = &r.Findings[i]
+	}
+	NewLocator(&r.Health.Status).AddExamples(findings)
+}
+
+// A Locator looks up the nodesets and positions of the segments that findings affect.
+type Locator struct {
+	evidence *sim.Evidence
+	pasted   map[cluster.LogletID]*pasted.Loglet
+}
+
+// NewLocator returns a locator for the capture whose assessment is status.
+func NewLocator(status *health.Status) *Locator {
+	l := &Locator{status.Evidence(), make(map[cluster.LogletID]*pasted.Loglet)}
+	for _, loglet := range l.evidence.Snapshot.PastedLoglets() {
+		l.pasted[loglet.ID] = loglet
+	}
+	return l
+}
+
+// AddExamples gives each of findings examples of its unsuppressed elements.
+func (l *Locator) AddExamples(findings []*lint.Finding) {
+	counts := make(map[string]int)
+	for _, f := range findings {
+		limit := lint.MaxExamples
+		if counts[f.Rule]++; counts[f.Rule] > maxFindingsWithExamples {
+			limit = 1
+		}
+		l.setExamples(f, limit)
+	}
+}
+
+// setExamples replaces the examples of f with up to limit elements of f.Active, the most severe
+// first, and moves f.Pos to the first of them. The examples precede all other evidence.
+func (l *Locator) setExamples(f *lint.Finding, limit int) {
+	var examples []lint.Evidence
+	active := f.Active()
+	for severity := lint.Error; severity >= lint.Note && len(examples) < min(limit, active.Len()); severity-- {
+		for example := range l.Examples(f, active.Filter(func(r lint.Range) bool { return r.Severity == severity })) {
+			if examples = append(examples, example); len(examples) == limit {
+				break
+			}
+		}
+	}
+	if len(examples) > 0 {
+		f.Pos, f.Evidence = examples[0].Pos, append(examples, slices.DeleteFunc(slices.Clone(f.Evidence), lint.Evidence.IsExample)...)
+	}
+}
+
+// Examples yields evidence for each element of set, a subset of f.Affected, in ascending order. It
+// prefers the examples that f has. An element that it cannot find has the position of f.
+func (l *Locator) Examples(f *lint.Finding, set lint.Set) iter.Seq[lint.Evidence] {
+	own := make(map[lint.Range]int)
+	for i, e := range slices.Backward(f.Evidence) {
+		if _, element := e.Subject.Element(); e.IsExample() {
+			own[element] = i
+		}
+	}
+	return func(yield func(lint.Evidence) bool) {
+		for element := range set.Elements {
+			example := lint.Evidence{Subject: f.Subject.WithElement(set.Unit, element), Pos: f.Pos}
+			if i, ok := own[lint.Range{Log: element.Log, First: element.First, Last: element.Last}]; ok {
+				example = f.Evidence[i]
+			} else if set.Unit == lint.SegmentUnit {
+				l.locateSegment(&example)
+			}
+			if !yield(example) {
+				return
+			}
+		}
+	}
+}
+
+// locateSegment fills in the nodeset and the position of the segment that is the subject of e. The
+// position is that of the subject's node in the nodeset, or else that of the replication.
+func (l *Locator) locateSegment(e *lint.Evidence) {
+	s, subject := l.evidence.Snapshot, &e.Subject
+	if loglet := l.pasted[cluster.NewLogletID(*subject.Log, *subject.Segment)]; loglet != nil {
+		e.Pos, e.Nodeset = loglet.Pos, make(lint.Nodeset, len(loglet.Nodeset))
+		for i, id := range loglet.Nodeset {
+			if e.Nodeset[i].Node = id; s.Presence(id).IsAbsent() {
+				e.Nodeset[i].State = string(s.Presence(id))
+			}
+		}
+		return
+	}
+	log := cmp.Or(s.Logs.Get(*subject.Log), new(snapshots.Log))
+	i, found := slices.BinarySearchFunc(log.Segments, *subject.Segment, func(segment snapshots.Segment, index cluster.SegmentIndex) int {
+		return cmp.Compare(segment.Index, index)
+	})
+	if !found { // the chain is corrupt
+		return
+	}
+	segment := &log.Segments[i]
+	if e.Pos = log.SegmentPos(i); segment.Placement == nil || s.Nodes == nil {
+		return
+	}
+	e.Nodeset, e.Pos = lint.NodesetOf(l.evidence.Durability.Members(segment)), log.ReplicationPos(i)
+	if subject.Node != nil {
+		if k := slices.Index(segment.Placement.Nodeset, *subject.Node); k >= 0 {
+			e.Pos = log.MemberPos(i, k)
+		}
+	}
+}

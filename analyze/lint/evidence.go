@@ -1,0 +1,75 @@
+package lint
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// Evidence is a value in the capture that supports a finding.
+type Evidence struct {
+	// Subject is zero unless the evidence is an example: one of the segments, logs or partitions that
+	// the finding affects.
+	Subject Subject
+	// Message describes the value. It may be empty for an example.
+	Message string
+	// Nodeset is that of an example's segment or log, or nil.
+	Nodeset Nodeset
+	Pos     text.Position
+}
+
+// IsExample reports whether the evidence is one of the elements that its finding affects.
+func (e Evidence) IsExample() bool { return e.Subject != Subject{} }
+
+// MaxExamples limits the examples of a finding in a result. No limit applies to Finding.Affected.
+const MaxExamples = 12
+
+// Examples returns the part of f.Evidence that consists of examples, the most severe first.
+func (f *Finding) Examples() []Evidence {
+	return slices.DeleteFunc(slices.Clone(f.Evidence), func(e Evidence) bool { return !e.IsExample() })
+}
+
+// EvidenceAt returns a list with the value at pos, whose message is formatted as by fmt.Sprintf.
+func EvidenceAt(pos text.Position, format string, args ...any) []Evidence {
+	return []Evidence{{Message: fmt.Sprintf(format, args...), Pos: pos}}
+}
+
+// AddEvidence appends the value at pos, whose message is formatted as by fmt.Sprintf.
+func (f *Finding) AddEvidence(pos text.Position, format string, args ...any) {
+	f.Evidence = append(f.Evidence, EvidenceAt(pos, format, args...)...)
+}
+
+// A Nodeset lists the members of a segment, in the order of the log metadata.
+type Nodeset []Member
+
+// A Member is a node in a nodeset.
+type Member struct {
+	Node cluster.NodeID
+	// State says why the member may lack its copies, such as "removed", "unknown" or "data-loss". It
+	// is empty for an intact member.
+	State string
+}
+
+// NodesetOf returns members with their states.
+func NodesetOf(members []cluster.Member) Nodeset {
+	nodeset := make(Nodeset, len(members))
+	for i, member := range members {
+		_, state := member.Holding()
+		nodeset[i] = Member{member.Node, state}
+	}
+	return nodeset
+}
+
+// String returns "N1" or "N4 (removed)".
+func (m Member) String() string {
+	if m.State == "" {
+		return m.Node.String()
+	}
+	return m.Node.String() + " (" + m.State + ")"
+}
+
+// String returns "[N1, N4 (removed)]".
+func (n Nodeset) String() string { return "[" + wording.Join(n, ", ") + "]" }

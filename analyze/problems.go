@@ -1,0 +1,159 @@
+package analyze
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+)
+
+// A Problem groups root-cause findings with all findings that they explain.
+type Problem struct {
+	// Title states all of Causes.
+	Title string
+	// Causes are findings of one rule that no other finding explains. There is at least one. Notes
+	// without effects form a separate problem, and so do settings that need different changes.
+	Causes []*lint.Finding
+	// Effects are the findings that the causes explain, directly or indirectly, by rule. An effect
+	// can belong to several problems.
+	Effects  []Group
+	Severity lint.Severity
+	// Outage is true if one of the findings is an error about an unavailable part of the cluster.
+	Outage bool
+}
+
+// Rule returns the id of the rule that reported the causes.
+func (p *Problem) Rule() string { return p.Causes[0].Rule }
+
+// Findings returns the causes, followed by the effects.
+func (p *Problem) Findings() []*lint.Finding {
+	findings := slices.Clone(p.Causes)
+	for _, effects := range p.Effects {
+		findings = append(findings, effects.Findings...)
+	}
+	return findings
+}
+
+// A Group is a non-empty list of findings of one rule, the most severe first, with a title that
+// states them all.
+type Group struct {
+	Title    string
+	Findings []*lint.Finding
+}
+
+// A grouper groups findings into problems, and words their titles. The zero value knows no priorities
+// and no plurals.
+type grouper struct {
+	rules   []*lint.Rule
+	origins map[string]origin // by fingerprint
+}
+
+func (g grouper) pluralOf(f *lint.Finding) string { return g.origins[f.Fingerprint].plural }
+
+func (g grouper) urgencyOf(f *lint.Finding) lint.Urgency {
+	if rule := findRule(g.rules, f.Rule); rule != nil {
+		return rule.Urgency
+	}
+	return lint.Urgency{}
+}
+
+// GroupProblems groups findings that are not those of a Result, such as the new ones of a comparison,
+// by root cause. The problems point into findings, and the most severe come first.
+func GroupProblems(findings []lint.Finding) []*Problem { return grouper{}.problems(findings) }
+
+// problems returns the value of Result.Problems. A finding whose causes are all suppressed becomes a
+// root cause itself.
+func (g grouper) problems(findings []lint.Finding) (problems []*Problem) {
+	effects := newEffectIndex(findings)
+	type group struct {
+		rule         string
+		isolatedNote bool   // a note without effects, which output may hide
+		settingFix   string // the key of the first step, for findings about settings
+	}
+	unsuppressed := make([]int32, 0, len(findings))
+	for i := range findings {
+		if findings[i].Suppressed == nil {
+			unsuppressed = append(unsuppressed, int32(i))
+		}
+	}
+	explained, groups := effects.explainedBy(unsuppressed), make(map[group][]int32)
+	for _, i := range unsuppressed {
+		if _, isEffect := slices.BinarySearch(explained, i); isEffect {
+			continue
+		}
+		f := &findings[i]
+		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.direct[i]) == 0}
+		if f.Subject.Document == "restate.toml" && len(f.Needs) > 0 {
+			key.settingFix = f.Needs[0].Do.Key()
+		}
+		groups[key] = append(groups[key], i)
+	}
+	for _, causes := range groups {
+		p := new(Problem)
+		for _, i := range causes {
+			p.Causes = append(p.Causes, &findings[i])
+		}
+		var explained []*lint.Finding
+		for _, i := range effects.explainedBy(causes) {
+			if findings[i].Suppressed == nil {
+				explained = append(explained, &findings[i])
+			}
+		}
+		p.Title, p.Effects = g.title(p.Causes), g.byRule(explained)
+		for _, f := range p.Findings() {
+			p.Severity = max(p.Severity, f.Severity)
+			p.Outage = p.Outage || f.Severity == lint.Error && g.urgencyOf(f).Topic == health.TopicOutage
+		}
+		problems = append(problems, p)
+	}
+	slices.SortFunc(problems, func(a, b *Problem) int {
+		return cmp.Or(boolToInt(b.Outage)-boolToInt(a.Outage), -cmp.Compare(a.Severity, b.Severity),
+			-cmp.Compare(g.urgencyOf(a.Causes[0]).Priority, g.urgencyOf(b.Causes[0]).Priority), cmp.Compare(a.Rule(), b.Rule()),
+			cmp.Compare(a.Causes[0].Fingerprint, b.Causes[0].Fingerprint))
+	})
+	return problems
+}
+
+// An effectIndex finds the effects of findings, all by index.
+type effectIndex struct {
+	direct  [][]int32 // for each finding, the findings that it directly explains
+	reached []bool    // scratch space of explainedBy, all false between calls
+}
+
+func newEffectIndex(findings []lint.Finding) effectIndex {
+	byCause := make(map[string][]int32)
+	for i := range findings {
+		for _, cause := range findings[i].CausedBy {
+			byCause[cause] = append(byCause[cause], int32(i))
+		}
+	}
+	effects := effectIndex{direct: make([][]int32, len(findings)), reached: make([]bool, len(findings))}
+	for i := range findings {
+		effects.direct[i] = byCause[findings[i].Fingerprint]
+	}
+	return effects
+}
+
+// explainedBy returns the findings that the given causes explain, directly or indirectly, in
+// ascending order.
+func (effects effectIndex) explainedBy(causes []int32) (explained []int32) {
+	addEffectsOf := func(cause int32) {
+		for _, i := range effects.direct[cause] {
+			if !effects.reached[i] {
+				explained, effects.reached[i] = append(explained, i), true
+			}
+		}
+	}
+	for _, cause := range causes {
+		addEffectsOf(cause)
+	}
+	for next := 0; next < len(explained); next++ {
+		addEffectsOf(explained[next])
+	}
+	for _, i := range explained {
+		effects.reached[i] = false
+	}
+	slices.Sort(explained)
+	return explained
+}
