@@ -98,7 +98,7 @@ func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })
 	if len(f.Steps) > 0 {
-		steps := slices.Clone(f.Steps)
+		steps := convertAll(f.Steps, stepJSON)
 		for i := range steps { // the arguments can list thousands of logs, which the command has as ranges
 			steps[i].Args = message.Args{}
 		}

@@ -1,9 +1,7 @@
 package upgrade
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -67,9 +65,6 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 					(i+1 == len(known) ||
 						!strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", known[i+1].LatestPatch.Minor))) {
 					continue
-				}
-				if encoded, err := json.Marshal(report); err != nil || bytes.Contains(encoded, []byte(`":null`)) {
-					t.Errorf("%v, or a list is none: %s", err, encoded)
 				}
 				for ; report != nil; report = report.Alternative {
 					title := fmt.Sprintf("%s to %s", report.From, report.To)

@@ -317,7 +317,8 @@ func (t *trial) measureCheck() []byte {
 		productFault("a healthy cluster is reported as %s", reported.Service)
 	}
 	for _, id := range reported.Unresponsive {
-		isCertain := !slices.Contains(reported.PossiblyRunning, id) && !slices.Contains(reported.Impaired, struct{ Node cluster.NodeID }{id})
+		isCertain := !slices.Contains(reported.PossiblyRunning, id) &&
+			!slices.ContainsFunc(reported.Impaired, func(impaired health.Impairment) bool { return impaired.Node == id })
 		if isCertain && slices.Contains(t.running(), t.node(int(id))) {
 			productFault("%s is running, but reported as down", id)
 		}
