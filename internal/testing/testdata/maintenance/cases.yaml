@@ -47,7 +47,7 @@
   json:
     captures.0.health.partitions.unavailable: []
     captures.0.health.service: available
-    'captures.0.findings.#(rule=="nodeset-removed-node")': null
+    'captures.0.findings.#(rule=="absent-node-referenced")': null
     'captures.0.findings.#(rule=="nodeset-removed-node")': null
 
 # Done: The two removed nodes start again with their old disks: N4 with force-node-id, the other
