@@ -78,7 +78,7 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	}
 	const width = len("= caused by")
 	entity := f.Entity()
-	// a finding read from a golden file has only part of its subject
+	// several findings share the entity, or it was redacted
 	if f.Fingerprint != f.Rule+"@"+entity {
 		entity = f.Fingerprint
 	}

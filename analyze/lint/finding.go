@@ -67,16 +67,6 @@ func (f *Finding) Entity() string {
 	return f.Subject.Key()
 }
 
-// Identity returns the key by which the findings of two captures are compared. It is the
-// fingerprint, except that findings with a set lose their "#2": a partition is affected by the
-// same problem even if another cause or another detail moves it to another finding.
-func (f *Finding) Identity() string {
-	if i := strings.LastIndexByte(f.Fingerprint, '#'); i >= 0 && !f.Affected.IsZero() {
-		return f.Fingerprint[:i]
-	}
-	return f.Fingerprint
-}
-
 // A Need is one action that a finding asks for.
 type Need = remediation.Need
 

@@ -187,7 +187,7 @@ func (m *minimizer) stillReproduces() bool {
 
 // isPartOf reports whether the finding f is whole, or a part of its set with unchanged severities.
 func isPartOf(f, whole *lint.Finding) bool {
-	if f.Identity() != whole.Identity() || f.Affected.IsZero() {
+	if f.Rule != whole.Rule || f.Entity() != whole.Entity() || f.Affected.IsZero() {
 		return f.Fingerprint == whole.Fingerprint && f.Severity == whole.Severity
 	}
 	return slices.Equal(whole.Affected.Intersect(f.Affected).Ranges, f.Affected.Ranges)
