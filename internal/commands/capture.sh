@@ -182,8 +182,9 @@ record() {
 
 # run_into FILE COMMAND... writes the output of COMMAND to FILE, and sets $at, $started, $code and
 # $error. A node keeps sending a share of its requests to an etcd member that is down, so a read that
-# fails in the node's etcd client is tried up to 12 times, for up to 10 seconds. $first_error then
-# has the first error.
+# fails in the node's etcd client is tried up to 12 times, for up to 10 seconds. A busy node can drop
+# its part of a query ("No such scanner"), which is then repeated once. $first_error has the error
+# that caused the first repetition.
 run_into() {
 	output=$1 first_error='' attempts=0 last_attempt=$(($(date +%s) + 10))
 	shift
@@ -194,6 +195,7 @@ run_into() {
 		rm -f "$output.error"
 		case $code:$error in
 		124:* | 143:*) error="no answer within $timeout_seconds seconds" && return ;;
+		0:*'partial results'*'No such scanner'*) if [ "$attempts" != 1 ]; then return; fi ;;
 		0:* | *'too large'*) return ;;
 		*'grpc request error'*) if [ "$attempts" = 12 ] || [ "$(date +%s)" -ge "$last_attempt" ]; then return; fi ;;
 		*) return ;;
