@@ -196,9 +196,6 @@ func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *sim.Repair {
 		if f.Subject.Node != nil {
 			repair.Nodes = append(repair.Nodes, *f.Subject.Node)
 		}
-		if f.Subject.Partition != nil {
-			repair.Unfrozen = append(repair.Unfrozen, *f.Subject.Partition)
-		}
 		if simulate := findRule(rules, f.Rule).SimulateRepair; simulate != nil {
 			simulate(f, repair)
 		}

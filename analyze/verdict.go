@@ -154,6 +154,9 @@ func (r *Result) conclude(g grouper) Verdict {
 		v.Severity = lint.Note
 	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Health.Steps) == 0:
 		v = Verdict{Label: noProblemsLabel, Text: noProblemsLabel + " in the metadata."}
+		for _, c := range conditionsBesideProblems(status) {
+			v.Text, v.Conditions = v.Text+" "+c.Text.String(), append(v.Conditions, c.Kind)
+		}
 	case isAssumedAvailable(status):
 		v = newVerdict(noProblemsLabel, status.Headline.String())
 	}
@@ -222,11 +225,11 @@ func problemLabel(status *health.Status, problems []*Problem) string {
 
 // conditionsBesideProblems returns the conditions that a verdict states together with errors or
 // warnings. Reassurance does not belong next to a problem, and without liveness data or a fault,
-// the findings say all.
+// only an assumption about the metadata store adds to the findings.
 func conditionsBesideProblems(status *health.Status) []health.Condition {
 	return slices.DeleteFunc(statedConditions(status), func(c health.Condition) bool {
 		reassures := c.Kind == health.FaultTolerant || c.Kind == health.SingleNode || c.Kind == health.AllAvailable
-		return isAssumedAvailable(status) || reassures && status.Service == health.ServiceAvailable
+		return isAssumedAvailable(status) && c.Kind != health.ExternalStoreAssumed || reassures && status.Service == health.ServiceAvailable
 	})
 }
 

@@ -17,7 +17,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Explains: []lint.Explanation{lint.Explain(lint.SameAddress, "node-dead", "ghost-node")},
+	Explains: []lint.Explanation{lint.Explain(lint.SameAddress, "node-dead")},
 	Run: func(pass *lint.Pass) {
 		endpointOf := func(node *snapshots.Node) cluster.Endpoint {
 			address, _ := cluster.ParseEndpoint(node.Address)

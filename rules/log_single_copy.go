@@ -76,8 +76,12 @@ var _ = register(lint.Rule{
 			})
 		// an unreadable log may still write to a local segment
 		case len(local) > 0 && pass.IsComplete(documents.BifrostConfig):
+			severity := lint.Warning
+			if len(registeredNodes(pass)) < 2 {
+				severity = lint.Note // no other node needs the segments yet
+			}
 			report("history", local, false, lint.Finding{
-				Severity: lint.Warning,
+				Severity: severity,
 				Title:    "Old log segments are stored on the disk of only one node",
 				Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
 				Needs:    lint.Needs{remediation.TrimNeed(pass.Snapshot, local.Logs()...)},

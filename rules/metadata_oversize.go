@@ -12,7 +12,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
-	"restate-lint/snapshots/stores"
 )
 
 const (
@@ -88,10 +87,10 @@ func sizeLimits(pass *lint.Pass) []sizeLimit {
 		bytes: cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Snapshot)), name: "the message size limit",
 		why: "Above the limit, Restate can neither write the document nor send it to the nodes.", maxSeverity: lint.Error,
 	}}
-	switch {
-	case usesEtcd(pass.Snapshot):
+	switch pass.Snapshot.MetadataStore.Type {
+	case snapshots.Etcd:
 		limits = append(limits, etcdLimits(pass)...)
-	case hasStoreType(pass.Snapshot, "dynamo-db"):
+	case snapshots.DynamoDB:
 		limits = append(limits, sizeLimit{
 			bytes: dynamoDBItemLimit, name: "DynamoDB's item size limit", maxSeverity: lint.Error,
 			why: "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
@@ -154,21 +153,6 @@ func messageSizeLimit(s *snapshots.Snapshot) int64 {
 		return slices.Min(configured)
 	}
 	return defaultMessageLimit
-}
-
-// usesEtcd reports whether the capture shows that the metadata store is etcd.
-func usesEtcd(s *snapshots.Snapshot) bool {
-	return hasStoreType(s, "etcd") ||
-		len(s.Live.SettingsOf(snapshots.SettingMetadataClientType)) == 0 && slices.ContainsFunc(s.Stores, (*stores.Store).IsEtcd)
-}
-
-// hasStoreType reports whether metadata-client.type has the given value on a running node or, if no
-// node reports it, in a configuration file.
-func hasStoreType(s *snapshots.Snapshot, value string) bool {
-	if reported := s.Live.SettingsOf(snapshots.SettingMetadataClientType); len(reported) > 0 {
-		return slices.ContainsFunc(reported, func(setting *snapshots.Setting) bool { return setting.Value == value })
-	}
-	return slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Get(snapshots.SettingMetadataClientType) == value })
 }
 
 // exceedsEtcdDefault reports whether a stored document proves that etcd's request limit was raised.

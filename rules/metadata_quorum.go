@@ -63,6 +63,9 @@ var _ = register(lint.Rule{
 		lacking := filter(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) })
 		if len(lacking) > 0 && !slices.ContainsFunc(nodeIDs(members), pass.Health.IsUnresponsive) {
 			f.Needs = adviseRestart(lacking, "Add metadata-server to the roles of each member that lacks it, and restart those members.")
+			if pass.Health.Basis == health.MetadataOnly {
+				f.Needs[0].Warning = message.New("If the metadata was migrated to an external store, do not add the role: check a full capture instead.")
+			}
 		}
 		pass.Report(f)
 	},

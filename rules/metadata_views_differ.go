@@ -50,18 +50,24 @@ func reportOutdatedViews(pass *lint.Pass) {
 	}
 }
 
+// maxRacingVersions is how often Restate is assumed to change a document between two manual reads.
+// Captures of healthy clusters show differences of up to 3 versions.
+const maxRacingVersions = 3
+
 // maxRecordsOfNewSegment is the number of records up to which a segment may have been opened while
 // the capture was taken.
 const maxRecordsOfNewSegment = 100
 
-// mayHaveChangedDuringCapture reports whether a document may have changed while the capture script
-// read it. A table that was queried at the same time then has an older version. The log metadata
+// mayHaveChangedDuringCapture reports whether a document may have changed while the capture was
+// taken. A table that was queried at the same time then has an older version. The log metadata
 // has no timestamp, so its change is older than the capture only if a segment that the cached copy
 // lacks has many records.
 func mayHaveChangedDuringCapture(s *snapshots.Snapshot, kind documents.Kind) bool {
 	switch {
-	case s.Manifest == nil || s.Manifest.CapturedAt.IsZero() || s.IsUndecodable(kind):
+	case s.IsUndecodable(kind):
 		return false
+	case s.Manifest == nil || s.Manifest.CapturedAt.IsZero(): // the times of the reads are unknown
+		return kind != documents.PartitionTable && s.Document(kind).Version-s.Live.ReportedVersion(kind).Version <= maxRacingVersions
 	case s.ChangedDuringCapture(kind):
 		return true
 	case kind == documents.NodesConfig && s.Nodes != nil:

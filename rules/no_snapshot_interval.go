@@ -57,6 +57,11 @@ func destinationsWithoutInterval(pass *lint.Pass) []*snapshots.Setting {
 		_, isWorker := slices.BinarySearch(workers, destination.Node)
 		records := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalRecords)
 		time := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalTime)
-		return isWorker && records != nil && records.IsDisabled() && (time == nil || time.IsDisabled())
+		if !isWorker || records == nil || !records.IsDisabled() {
+			return false
+		} else if time == nil {
+			return pass.Require(!pass.Snapshot.LacksRows(documents.LiveConfig, destination.Node), documents.LiveConfig)
+		}
+		return time.IsDisabled()
 	})
 }

@@ -8,11 +8,15 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
+
+// leaderPinPart is the part of the subject that tells a finding about a pin from one about a freeze.
+const leaderPinPart = "affinity"
 
 var _ = register(lint.Rule{
 	ID:       "policy-frozen",
@@ -25,6 +29,11 @@ var _ = register(lint.Rule{
 	Explains: []lint.Explanation{
 		lint.Explain(lint.FixedByRepair, "partition-not-working"),
 		lint.Explain(lint.SamePosition, "replication-drift"),
+	},
+	SimulateRepair: func(f *lint.Finding, repair *sim.Repair) {
+		if f.Subject.Partition != nil && f.Subject.Part != leaderPinPart { // a pin stops no partition
+			repair.Unfrozen = append(repair.Unfrozen, *f.Subject.Partition)
+		}
 	},
 	Run: func(pass *lint.Pass) {
 		for _, epoch := range pass.Snapshot.Epochs {
@@ -69,7 +78,7 @@ var _ = register(lint.Rule{
 			}
 			if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
 				pass.ReportAs(lint.Predicate{One: fmt.Sprintf("has its leader pinned to %v, where it has no replica", pin)}, lint.Finding{
-					Subject:  lint.Subject{Partition: &id, Part: "affinity"},
+					Subject:  lint.Subject{Partition: &id, Part: leaderPinPart},
 					Observed: "replicas on " + formatNodeIDs(replicas),
 					Expected: "a pin that matches a replica",
 					Why:      "The pin has no effect: any replica can become the leader.",

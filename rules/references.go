@@ -53,7 +53,7 @@ func describeOtherUses(refs *noderefs.NodeRefs) (uses string, at text.Position) 
 func formatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) string {
 	count, noun := n.Nodesets.Count(noderefs.Untrimmed), "log segment"
 	if count == 0 {
-		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.PinnedLeaderOf), len(n.FrozenLeaderOf)),
+		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.FrozenLeaderOf)),
 			n.SequencerOf.Count(noderefs.Open))
 		noun = "partition"
 	}

@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 			return
 		}
 		nodes := collectNodeSettings(pass)
-		pass.Require(len(nodes) > 0, documents.LiveConfig)
+		pass.Require(len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n nodeSettings) bool { return n.isPartial }), documents.LiveConfig)
 		compareSettings(pass, nodes)
 	},
 })
@@ -65,8 +65,9 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 }
 
 // groupBySettingValue groups the nodes by their value of the setting key, sorted by value. Nodes
-// that lack the setting form the first group.
+// that lack the setting form the first group, unless their settings are partial.
 func groupBySettingValue(nodes []nodeSettings, key string) [][]nodeSettings {
+	nodes = filter(nodes, func(n nodeSettings) bool { return n.values[key] != "" || !n.isPartial })
 	groups := groupBy(nodes, func(n nodeSettings) string { return n.values[key] })
 	slices.SortFunc(groups, func(a, b []nodeSettings) int { return cmp.Compare(a[0].values[key], b[0].values[key]) })
 	return groups
@@ -79,7 +80,7 @@ func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
 		return
 	}
 	if len(groupBySettingValue(nodes, "metadata-client.path")) < 2 &&
-		!isBuiltinMetadataStore(provisioners[0].values[snapshots.SettingMetadataClientType]) {
+		(pass.Snapshot.MetadataStore.Type != "" || !isBuiltinMetadataStore(provisioners[0].values[snapshots.SettingMetadataClientType])) {
 		return // nodes that share an etcd or a bucket form one cluster in any start order
 	}
 	written := cmp.Or(provisioners[0].autoProvisionName, autoProvisionSetting)
@@ -118,6 +119,8 @@ type nodeSettings struct {
 	name     string
 	values   map[string]string
 	position func(key string) text.Position // computed on demand, because the lookup is slow
+	// isPartial is true if the query lost rows of the node, so that an absent setting may be set.
+	isPartial bool
 	// shared is true if several nodes use this configuration.
 	shared bool
 	// autoProvisionName is the spelling of auto-provision in the configuration. It is empty if the
@@ -149,7 +152,10 @@ func collectNodeSettings(pass *lint.Pass) (nodes []nodeSettings) {
 			place = len(nodes)
 			indexByNode[setting.Node] = place
 			at := func(key string) text.Position { return liveSetting(pass, setting.Node, key).Pos() }
-			nodes = append(nodes, nodeSettings{name: setting.Node.String(), values: make(map[string]string), position: at})
+			nodes = append(nodes, nodeSettings{
+				name: setting.Node.String(), values: make(map[string]string), position: at,
+				isPartial: s.LacksRows(documents.LiveConfig, setting.Node),
+			})
 		}
 		if isComparedSetting(setting.Key) {
 			nodes[place].values[setting.Key] = cmp.Or(setting.Value, strconv.FormatUint(setting.Hash, 16))
@@ -162,7 +168,7 @@ func collectNodeSettings(pass *lint.Pass) (nodes []nodeSettings) {
 func collectConfigSettings(configs []*serverconfig.Server) (nodes []nodeSettings) {
 	for _, config := range configs {
 		name, several := describeServers(config)
-		node := nodeSettings{name, make(map[string]string), config.Pos, several, config.Spelling(autoProvisionSetting)}
+		node := nodeSettings{name, make(map[string]string), config.Pos, false, several, config.Spelling(autoProvisionSetting)}
 		for key := range config.All() {
 			if isComparedSetting(key) {
 				node.values[key] = config.FormatValue(key)

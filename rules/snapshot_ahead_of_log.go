@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -20,6 +21,10 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		for _, p := range pass.Health.Evidence().Durability.Partitions() {
+			if archived := s.Live.LatestArchived(p.ID); !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
+				// only a later status tells a new snapshot from one that predates a restore
+				pass.Require(archived.SampledLSN > 0 || archived.ReplayStatus != cluster.ReplayActive, documents.ProgressSample)
+			}
 			if !p.SnapshotAheadOfLog || !pass.Require(integrity.ClusterMismatch(s) == nil, documents.NodesConfig) {
 				continue
 			}

@@ -133,6 +133,9 @@ func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapsho
 	if log == nil || log.Tail() == nil || log.Tail().Kind != snapshots.SealMarker || latest.MinAppliedLSN < log.Tail().BaseLSN {
 		return says, f
 	}
+	if pass.Snapshot.ChangedDuringCapture(documents.BifrostConfig) {
+		return says, f // the log may have got a new segment before the repository was read
+	}
 	end := log.Tail().BaseLSN
 	says.One = "has a snapshot that is ahead of its log"
 	return says, lint.Finding{

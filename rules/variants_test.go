@@ -12,9 +12,11 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/serverlog"
 )
@@ -341,18 +343,6 @@ func TestLogRecordsLost_ReportsNothingFromTwoClusters(t *testing.T) {
 	}
 }
 
-// N4 is unused and was started once. N5, which registered later, was started three times.
-func TestGhostNode_UnknownGenerationIsNoEvidence(t *testing.T) {
-	for id, want := range map[cluster.NodeID]int{3: 1, 4: 0} {
-		got := changedFindings(t, "ghost-node", "ghost-node/seldom-started", func(s *snapshots.Snapshot) {
-			s.Nodes.Get(id).Generation.Generation = 0
-		})
-		if len(got) != want {
-			t.Errorf("the generation of %v is unknown: %+v", id, got)
-		}
-	}
-}
-
 // N3 is down, and N1 is running.
 func TestRoleStateMismatch_RestartCannotBringBackDisabledLogServer(t *testing.T) {
 	for id, want := range map[cluster.NodeID]string{1: "cannot restart", 3: "cannot be brought back"} {
@@ -426,6 +416,52 @@ func TestSinglePointOfFailure_ListsAtMostEightImpacts(t *testing.T) {
 		}, cluster.Release{Major: 1, Minor: 8}, nil)
 		if got := result.Findings; len(got) != 1 || !strings.HasSuffix(got[0].Observed, suffix) {
 			t.Errorf("%d nodes: %+v", nodes, got)
+		}
+	}
+}
+
+// A frozen election keeps a partition without a leader. All leaders are also pinned to an absent node.
+func TestPolicyFrozen_PinExplainsNoOutage(t *testing.T) {
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/gray/leadership-frozen.txtar")
+	for _, epoch := range s.Epochs {
+		epoch.Affinity = &snapshots.Affinity{Node: 9, Pos: lint.DocumentPos(epoch.Document)}
+	}
+	result := invariant.Check(t, s, rules.All(), analyze.Options{})
+	pins := 0
+	for _, problem := range result.Problems {
+		for _, f := range problem.Causes {
+			if f.Subject.Part != "affinity" {
+				continue
+			}
+			if pins++; problem.Severity != lint.Note || f.Condition != "" {
+				t.Errorf("%s is part of a problem of severity %v, with the condition %q", f.Fingerprint, problem.Severity, f.Condition)
+			}
+		}
+	}
+	if pins == 0 {
+		t.Error("no pin is reported")
+	}
+}
+
+// No partition starts. All nodes record Restate 1.7.12, and the capture has no cluster marker.
+func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
+	newer := cluster.Release{Major: 1, Minor: 8, Patch: 1}
+	for name, addEvidence := range map[string]func(*snapshots.Snapshot){
+		"none": nil,
+		"node": func(s *snapshots.Snapshot) { s.Nodes.Get(1).Release = newer },
+		"marker": func(s *snapshots.Snapshot) {
+			s.Markers = []*disks.Marker{{Document: s.Nodes.Document, CurrentRelease: s.Release(), MaxRelease: newer}}
+		},
+	} {
+		series := testcapture.FindAll(t, "../internal/testing/testdata/series/faults-1.8.1.txtar")
+		s := series[slices.IndexFunc(series, func(s *snapshots.Snapshot) bool { return strings.HasSuffix(string(s.Name), "rollback-outage") })]
+		if addEvidence != nil {
+			addEvidence(s)
+		}
+		steps := invariant.Check(t, s, []*lint.Rule{rules.Find("partition-not-working")}, analyze.Options{}).Health.Steps
+		advised := slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == remediation.UndoDowngrade })
+		if advised != (addEvidence != nil) {
+			t.Errorf("evidence: %s; advises a newer release: %t", name, advised)
 		}
 	}
 }

@@ -273,6 +273,10 @@ func compareSamples(earlier, later *progressSample, id cluster.PartitionID, log 
 		progress.Trend = Advancing
 	case !isFresh || after.applied < before.applied:
 		return LeaderProgress{}
+	// A slow query can read the tails long after it began, but not within minSampleInterval of the
+	// later sample. An older status may predate the record.
+	case stored > after.applied && !after.reported.IsZero() && later.time.Sub(after.reported) >= minSampleInterval:
+		return LeaderProgress{}
 	case stored > after.applied:
 		progress.Trend, progress.Backlog = Stalled, stored-after.applied
 	}

@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"slices"
 	"time"
 
 	"restate-lint/snapshots/cluster"
@@ -59,19 +60,35 @@ func (l *LiveState) addSampleRow(c *rowCells) bool {
 	return true
 }
 
-// adoptSampledLSNs sets the SampledLSN of each leader, and raises its ArchivedLSN to the highest
-// that a sample shows. Statuses are cached for seconds, so the table partition_state can miss a
-// snapshot although loglet_workers already shows the trim that followed it (seen with Restate
-// 1.8.1).
+// adoptSampledLSNs completes the status of each leader from the progress samples.
 func (l *LiveState) adoptSampledLSNs() {
-	for _, series := range l.progress.series {
-		for _, sample := range series {
-			for i := range l.Processors {
-				p := &l.Processors[i]
+	var samples []leaderSample
+	for i := range l.Processors {
+		p := &l.Processors[i]
+		samples = samples[:0]
+		for _, series := range l.progress.series {
+			for _, sample := range series {
 				if leader, sampled := sample.leaders[p.Partition]; sampled && leader.node == p.Node {
-					p.SampledLSN, p.ArchivedLSN = max(p.SampledLSN, leader.applied), max(p.ArchivedLSN, leader.archived)
+					samples = append(samples, leader)
 				}
 			}
+		}
+		if len(samples) > 0 {
+			p.adoptSamples(samples)
+		}
+	}
+}
+
+// adoptSamples sets the fields that come from samples of the processor, of which there must be at
+// least one. It also raises ArchivedLSN: statuses are cached for seconds, so the table
+// partition_state can miss a snapshot although loglet_workers already shows the trim that followed
+// it (seen with Restate 1.8.1).
+func (p *ProcessorStatus) adoptSamples(samples []leaderSample) {
+	last := slices.MaxFunc(samples, func(a, b leaderSample) int { return a.reported.Compare(b.reported) }).reported
+	for _, sample := range append(samples, leaderSample{reported: p.ReportTime, archived: p.ArchivedLSN}) {
+		p.SampledLSN, p.ArchivedLSN = max(p.SampledLSN, sample.applied), max(p.ArchivedLSN, sample.archived)
+		if !sample.reported.IsZero() && sample.reported.Before(last) {
+			p.EarlierArchivedLSN = max(p.EarlierArchivedLSN, sample.archived)
 		}
 	}
 }

@@ -42,6 +42,7 @@ func TestProgress_OfLeader(t *testing.T) {
 		"one sample":           {[]string{first, pending}, snapshots.NotCompared, 0},
 		"too close":            {[]string{first, pending, leaderRow("N1", 2, 12.9, 12.5, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
 		"outdated status":      {[]string{first, pending, leaderRow("N1", 2, 13, 10.9, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
+		"slow query of tails":  {[]string{first, pending, leaderRow("N1", 2, 18, 14, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
 		"two observers":        {[]string{first, leaderRow("N2", 2, 13, 12.5, "N1:1", 2, 111)}, snapshots.NotCompared, 0},
 		"new epoch":            {[]string{first, leaderRow("N1", 2, 13, 12.5, "N1:1", 3, 111)}, snapshots.NotCompared, 0},
 		"replaced leader":      {[]string{first, pending, unchanged, leaderRow("N2", 2, 13, 13, "N2:1", 3, 112)}, snapshots.NotCompared, 0},

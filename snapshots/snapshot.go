@@ -46,6 +46,9 @@ type Snapshot struct {
 	Nodes      *NodesConfiguration
 	Logs       *Logs
 	Partitions *Partitions
+	// MetadataStore is the store that the cluster uses. It is meaningful only if Nodes is set, or its
+	// Type is known.
+	MetadataStore MetadataStore
 	// Epochs is the epoch metadata of the partitions, sorted by partition id.
 	Epochs []*Epoch
 	Schema *documents.Document
@@ -174,6 +177,7 @@ func (s *Snapshot) finalize() {
 	if s.Nodes != nil && s.Logs != nil {
 		s.Pasted = nil
 	}
+	s.setMetadataStore()
 }
 
 // pruneGaps removes the gaps that are consequences of another gap, and sets CompactSchema.

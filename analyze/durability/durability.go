@@ -32,7 +32,8 @@
 //   - durable_log_lsn bounds only the snapshots that the same replica created. Healthy followers
 //     can be at 0, below the trim point.
 //   - A replica that is parked as ahead_of_log proves that its log has lost records.
-//   - A snapshot beyond the tail of its log proves that the cluster was restored from a backup.
+//   - A snapshot beyond the tail of its log proves that the cluster was restored from a backup,
+//     unless the snapshot may have been created after the tail was read.
 package durability
 
 import (

@@ -62,7 +62,7 @@ func TestInferences(t *testing.T) {
 			*truth = *healthyGroundTruth(1, "", true) // its trimming would otherwise be by design
 			withRepository(truth)
 		}, foreignSnapshot},
-		{"snapshot-ahead-of-log", durability.AtRisk, func(truth *groundTruth) { truth.archived = 200 }, nil},
+		{"snapshot-ahead-of-log", durability.AtRisk, func(truth *groundTruth) { truth.archived = 500 }, nil},
 		{"replica-ahead-of-log", durability.AtRisk, nil,
 			func(s *snapshots.Snapshot) { s.Live.Processors[1].BrokenReason = "ahead_of_log" }},
 		{"former-replica", durability.AtRisk, func(truth *groundTruth) {

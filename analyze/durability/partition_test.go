@@ -71,7 +71,7 @@ func TestStartOn_NeedsReadableSnapshot(t *testing.T) {
 		"no repository on the node":    {destination("null", 3), 3, durability.No},
 		"other repository on the node": {destination("s3://other", 3), 3, durability.No},
 		"other repository on a peer":   {destination("s3://other", 2), 3, durability.Yes},
-		"the snapshot is ahead of log": {func(s *snapshots.Snapshot) { s.Live.Processors[0].ArchivedLSN = 200 }, 3, durability.No},
+		"the snapshot is ahead of log": {func(s *snapshots.Snapshot) { s.Live.Processors[0].ArchivedLSN = 500 }, 3, durability.No},
 		"the node's replica is parked": {func(s *snapshots.Snapshot) {
 			s.Live.Processors[1].BrokenReason = "ahead_of_log"
 		}, 2, durability.No},

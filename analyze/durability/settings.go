@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A Mode is a value of worker.durability-mode, which determines how far Restate trims a log.
@@ -95,7 +96,8 @@ func (m *Model) haveDifferentEndpoints() bool {
 		endpointOf[setting.Node] = strings.ToLower(normalizeURL(setting))
 	}
 	for node, destination := range m.destinationOf {
-		if strings.HasPrefix(strings.ToLower(destination), "s3:") {
+		isKnown := endpointOf[node] != "" || !m.capture.LacksRows(documents.LiveConfig, node)
+		if isKnown && strings.HasPrefix(strings.ToLower(destination), "s3:") {
 			distinct[endpointOf[node]] = true
 		}
 	}

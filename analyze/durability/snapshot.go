@@ -14,17 +14,35 @@ import (
 func (p *Partition) readSnapshot() {
 	s := p.model.capture
 	latest, archived := s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)
-	takenBeforeTail := true
+	takenBeforeTail := slices.ContainsFunc(p.processors, p.isArchivedBeyondLog)
 	switch {
 	case latest != nil && integrity.FindSnapshotDefect(s, latest) == "":
 		p.SnapshotLSN = latest.MinAppliedLSN
 		// The repository may have been captured later than the tables.
-		takenBeforeTail = archived != nil && archived.ArchivedLSN > p.Tail ||
+		takenBeforeTail = takenBeforeTail ||
 			s.Live != nil && !latest.CreatedAt.IsZero() && s.Live.Time.Sub(latest.CreatedAt) > maxClockDifference
 	case latest == nil && archived != nil && !p.isAbsentFromRepository():
 		p.SnapshotLSN = archived.ArchivedLSN
 	}
 	p.SnapshotAheadOfLog = p.SnapshotLSN > p.Tail && takenBeforeTail && p.isTailCurrent()
+}
+
+// In the seconds by which a status can be outdated, a log is assumed to at most double its length,
+// within these bounds in records. A log that was idle for minIdleTime is assumed not to grow.
+const (
+	minUnseenRecords = 100
+	maxUnseenRecords = 50_000
+	minIdleTime      = 10 * time.Second
+)
+
+// isArchivedBeyondLog reports whether a replica knows of a snapshot beyond Tail that cannot simply
+// be newer than the statuses from which Tail comes.
+func (p *Partition) isArchivedBeyondLog(replica snapshots.ProcessorStatus) bool {
+	if replica.ArchivedLSN <= p.Tail {
+		return false
+	}
+	isIdle := replica.IdleDuration >= minIdleTime && replica.LastAppliedLSN == p.Tail && replica.SampledLSN == cluster.InvalidLSN
+	return replica.EarlierArchivedLSN > p.Tail || isIdle || replica.ArchivedLSN-p.Tail > min(max(p.Tail, minUnseenRecords), maxUnseenRecords)
 }
 
 // maxClockDifference is the margin for comparing timestamps that different nodes produced.
@@ -189,5 +207,7 @@ func (p *Partition) mayHaveCreatedSnapshot(replica *snapshots.ProcessorStatus, l
 	if replica.BrokenReason != "" || p.opening[replica.Node.ID] || p.isOutdated(replica) {
 		return true // the replica reports no current LSNs
 	}
-	return replica.DurableLSN >= lsn && (replica.ArchivedLSN == 0 || !p.model.retainsOneSnapshot)
+	// Without a sample, the status may be older than the end of the upload and the trim after it.
+	mayBeUnreported := replica.SampledLSN == cluster.InvalidLSN && replica.MayBeUploadingSnapshot()
+	return replica.DurableLSN >= lsn && (replica.ArchivedLSN == 0 || !p.model.retainsOneSnapshot || mayBeUnreported)
 }

@@ -262,7 +262,7 @@ func (a *assessor) missingNodes() []cluster.NodeID {
 		runsPartitions := n.HasRole(cluster.RoleWorker) && (n.WorkerState.IsActive() || !n.WorkerState.Known())
 		storesRecords := n.IsNodesetCandidate() || n.StorageState.IsDraining() || n.StorageState.AwaitsRepair()
 		return a.unresponsive[n.ID] && (n.HasRole(cluster.RoleLogServer) && storesRecords || runsPartitions ||
-			n.IsMetadataMember() || !drainable)
+			n.IsMetadataMember() || !drainable && n.Lifecycle() != snapshots.Decommissioned)
 	})
 }
 
@@ -333,20 +333,6 @@ func (a *assessor) hasOnlyDataDirs() bool {
 		slices.ContainsFunc(a.snapshot.Stores, func(s *stores.Store) bool {
 			return s.Kind == stores.MetadataServer || s.Kind == stores.LogServer
 		})
-}
-
-// externalStoreNames maps the configured types of external metadata stores to display names.
-var externalStoreNames = map[string]string{"etcd": "etcd", "object-store": "an object store", "dynamo-db": "DynamoDB"}
-
-// externalStoreName returns the display name of the external metadata store, or "" if the store is
-// built in or its type is unknown.
-func (a *assessor) externalStoreName() string {
-	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.SettingMetadataClientType) {
-		if name, known := externalStoreNames[setting.Value]; known {
-			return name
-		}
-	}
-	return ""
 }
 
 // wholeZoneName returns the name of the zone that consists of exactly the given nodes. It returns

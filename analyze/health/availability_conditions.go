@@ -39,7 +39,7 @@ func (a *assessor) addOutages() {
 		case st.HasStoreDefect(integrity.StoreLostEncoding):
 			c.Cause = causeStoreUnreadable
 		default:
-			c.Cause, c.Name = causeStoreUnresponsive, a.externalStoreName()
+			c.Cause, c.Name = causeStoreUnresponsive, a.snapshot.MetadataStore.Type.Name()
 		}
 		st.add(c)
 	}

@@ -159,6 +159,8 @@ const (
 	// ClaimsUnknown means that the capture does not show whether data is safe, or which failures
 	// the cluster tolerates.
 	ClaimsUnknown Kind = "claims-unknown"
+	// ExternalStoreAssumed is described at snapshots.MetadataStore.IsAssumed. No gate passes with it.
+	ExternalStoreAssumed Kind = "external-store-assumed"
 	// LivenessUnknown means that every registered node is assumed to be up.
 	LivenessUnknown Kind = "liveness-unknown"
 	// AllAvailable means that the cluster was observed, and that no other condition applies.
@@ -323,6 +325,8 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: FaultTolerant, topic: TopicRedundancy, sentence: sayFaultTolerant},
 
 	{kind: ClaimsUnknown, topic: TopicScope, sentence: sayClaimsUnknown},
+	{kind: ExternalStoreAssumed, topic: TopicScope, sentence: say(
+		"No member has the metadata-server role, so this report assumes that the metadata was migrated to an external store.")},
 	{kind: AllAvailable, topic: TopicScope, sentence: say("All logs are writable and all partitions are available.")},
 	{kind: LivenessUnknown, topic: TopicScope, yields: true, sentence: say("The capture does not show which nodes are running.")},
 })
@@ -346,6 +350,9 @@ func (k Kind) traits() kindTraits {
 
 // Topic returns the urgency of conditions of this kind.
 func (k Kind) Topic() Topic { return k.traits().topic }
+
+// Degrades reports whether a cluster with a condition of this kind is at best Degraded.
+func (k Kind) Degrades() bool { return k.traits().service == Degraded }
 
 // IsFault reports whether conditions of this kind are defects in their own right, which a rule has
 // to report. The other kinds are consequences, advice, or limits of the capture.

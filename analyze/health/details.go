@@ -61,9 +61,6 @@ type Details struct {
 	DisabledSchedulers []cluster.NodeID
 	// UnreadableDocuments are the documents in the metadata store that no server can decode.
 	UnreadableDocuments []documents.Kind
-	// ExternalStore names the metadata store outside the cluster, such as "etcd". It is empty if
-	// the store is built in, or its type is unknown.
-	ExternalStore string
 	// UnjoinedPeers are the addresses of the other metadata servers that a self-provisioned single
 	// node was configured with. See Status.SelfProvisioned.
 	UnjoinedPeers []string
@@ -190,7 +187,6 @@ func (a *assessor) recordDetails() {
 	d.BackoffLogs = a.backoffLogs()
 	d.DisabledSchedulers = a.disabledSchedulers()
 	d.UnreadableDocuments = a.unreadableDocuments()
-	d.ExternalStore = a.externalStoreName()
 	d.UnjoinedPeers = a.unjoinedPeerAddresses()
 	d.ForeignSnapshots = a.hasForeignSnapshots()
 	d.HealthyDataDirs = a.status.Service == ServiceAvailable && a.hasOnlyDataDirs()

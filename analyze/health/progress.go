@@ -155,9 +155,12 @@ func (a *assessor) lacksOnlyOwnRows(lost *LostEvidence) bool {
 }
 
 // isUnaffectedBy reports whether the state of partition id holds without the rows of lost, for
-// which lacksOnlyOwnRows must be true.
+// which lacksOnlyOwnRows must be true. These rows could only show a disabled scheduler. A leader that
+// was seen to work is not suspected of that, unless another node has the option.
 func (a *assessor) isUnaffectedBy(id cluster.PartitionID, lost *LostEvidence) bool {
-	return a.advancesWithScheduler(id, lost) || a.isLedByOthers(id, lost.MissingNodes)
+	wasSeenToWork := a.evidence.ObservedAvailability(id) == sim.Yes || a.evidence.RespondedToRead(id)
+	return wasSeenToWork && len(a.snapshot.Live.EnabledSettings(snapshots.SettingDisableScheduler)) == 0 ||
+		a.advancesWithScheduler(id, lost) || a.isLedByOthers(id, lost.MissingNodes)
 }
 
 // concernsNoLeader reports whether lost lacks only rows that the state of no partition depends on.

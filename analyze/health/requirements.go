@@ -193,8 +193,7 @@ var Requirements = []Requirement{
 		Sources: []documents.Kind{snapshots.StoreProbe},
 		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
 			node := st.evidence.Node(failed.Through)
-			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable &&
-				!slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool { return n.IsMetadataMember() })
+			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable && st.evidence.Snapshot.MetadataStore.IsExternal
 		},
 	},
 	{

@@ -79,7 +79,7 @@ func (a *assessor) faultTolerance() FaultTolerance {
 	case slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return st.impacts[id].certain }):
 		return ToleratesNone
 	case len(critical) > 0, st.LacksEvidence(ClaimFaultTolerant), st.RedundancyIncomplete, len(st.HangingIngresses()) > 0,
-		st.Has(PossiblyWiped), st.Has(OnlyDataDirs), a.isPlacementUnobserved():
+		st.Has(PossiblyWiped), st.Has(OnlyDataDirs), a.isPlacementUnobserved(), a.snapshot.MetadataStore.IsAssumed:
 		return ToleranceUnknown
 	}
 	return toleranceByAnswer[st.readsAfterAnyFailure()]
@@ -154,6 +154,9 @@ func (a *assessor) addScope() {
 		if st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe) || st.LacksEvidence(ClaimFaultTolerant) && len(unproven) > 0 {
 			st.add(Condition{Kind: ClaimsUnknown, Cause: causeLostEvidence, Nodes: unproven})
 		}
+	}
+	if a.snapshot.MetadataStore.IsAssumed {
+		st.add(Condition{Kind: ExternalStoreAssumed})
 	}
 	if st.Basis == MetadataOnly {
 		st.add(Condition{Kind: LivenessUnknown})

@@ -28,7 +28,7 @@ func (r *Rule) isResponsibleFor(c *health.Condition) bool {
 func (r *Rule) ConditionOf(f *Finding, status *health.Status) (kind health.Kind) {
 	for i := range status.Conditions {
 		c := &status.Conditions[i]
-		isOwn := r.Reports[c.Kind] != 0 || slices.Contains(r.Details, c.Kind)
+		isOwn := r.Reports[c.Kind] != 0 || f.Severity >= Warning && slices.Contains(r.Details, c.Kind)
 		if !isOwn || !f.isAbout(c) {
 			continue
 		} else if c.IsStated() {

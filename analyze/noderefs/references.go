@@ -85,10 +85,11 @@ func (index *Index) Lookup(id cluster.NodeID) *NodeRefs {
 }
 
 // IsNeeded reports whether the cluster depends on the node. Membership in a trimmed segment and
-// being the sequencer of a sealed segment do not count.
+// being the sequencer of a sealed segment do not count. Neither does a leader pin: with Restate
+// 1.8.1, another worker leads in place of an absent node.
 func (n *NodeRefs) IsNeeded() bool {
 	return n.Nodesets.Count(Untrimmed)+n.SequencerOf.Count(Open)+len(n.CurrentReplicaOf)+
-		len(n.NextReplicaOf)+len(n.PinnedLeaderOf)+len(n.FrozenLeaderOf) > 0
+		len(n.NextReplicaOf)+len(n.FrozenLeaderOf) > 0
 }
 
 // IsInUse reports whether the node is needed, or is still listed in a trimmed segment that the next

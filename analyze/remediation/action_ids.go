@@ -292,7 +292,7 @@ const (
 	// DiagnoseUnreadyReplicas applies to Args.Nodes, which host replicas that are needed and do not
 	// become ready.
 	DiagnoseUnreadyReplicas ActionID = "diagnose-unready-replicas"
-	// UndoDowngrade applies when no node can start a partition, possibly because of a downgrade.
+	// UndoDowngrade applies when no node can start a partition, and the cluster has run a newer release.
 	UndoDowngrade ActionID = "undo-downgrade"
 	// DiagnosePartitionStart applies to Args.Partitions, which no node can start.
 	DiagnosePartitionStart ActionID = "diagnose-partition-start"
@@ -334,6 +334,9 @@ const (
 	// RemoveMetadataMember applies to the metadata servers Args.Nodes, which are being removed, or
 	// lost their data or their role.
 	RemoveMetadataMember ActionID = "remove-metadata-member"
+	// DropMetadataRole applies to Args.Nodes, which have been stopped since the metadata was migrated
+	// to an external store, and are still registered with the metadata-server role.
+	DropMetadataRole ActionID = "drop-metadata-role"
 	// DrainLogServer makes the log servers Args.Nodes read-only.
 	DrainLogServer ActionID = "drain-log-server"
 	// DrainFormerLogServer is DrainLogServer for nodes without the log-server role, for which

@@ -979,6 +979,14 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, quorumSurvivesRemoval), effect: leavesMetadataStore, isDone: haveLeftMetadataStore,
 	},
 	{
+		id: DropMetadataRole, phase: phaseDrain,
+		do: "Start {nodes} once without the metadata-server role, and with the metadata-client settings of the other nodes. " +
+			"If no other role is left, use http-ingress.",
+		verification: "`restatectl nodes list` shows {nodes} without the metadata-server role.",
+
+		requires: requires(metadataIsWritable), effect: confirms,
+	},
+	{
 		id: DrainLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",

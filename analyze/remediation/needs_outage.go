@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverlog"
 )
@@ -132,10 +133,17 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) Needs {
 	}
 	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
 	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != durability.Yes
-	if !neverStarted && !reportsCause && !mayLackRecords { // a downgrade is the cause that leaves no trace
+	if !neverStarted && !reportsCause && !mayLackRecords && showsNewerRelease(s) {
 		needs = append(needs, Need{Action: UndoDowngrade})
 	}
 	return needs
+}
+
+// showsNewerRelease reports whether a node or a cluster marker records a newer release than the
+// oldest one that a node runs. Otherwise nothing suggests a downgrade.
+func showsNewerRelease(s *snapshots.Snapshot) bool {
+	return len(s.Nodes.Registered(func(n *snapshots.Node) bool { return n.Release.Compare(s.Release()) > 0 })) > 0 ||
+		slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.MaxRelease.Compare(m.CurrentRelease) > 0 })
 }
 
 // restoreLeaders returns the needs for those of the stopped partitions that are stalled or whose

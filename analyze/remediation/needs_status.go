@@ -191,8 +191,8 @@ func (p *triage) restoreMetadataStore() Needs {
 		len(p.missing.startable) + len(p.missing.dataLost) + len(p.status.Impaired)
 	switch {
 	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // StoreRepairNeeds has the step
-	case p.details.ExternalStore != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
-		needs = append(needs, RestoreMetadataStore.For(message.Args{Text: p.details.ExternalStore}))
+	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
+		needs = append(needs, RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
 	case knownCauses == 0:
 		needs = append(needs, Need{Action: FindOfflineNodes})
 	}

@@ -171,7 +171,7 @@ func TestQueryRules(t *testing.T) {
 			s.Snapshot.Live.Settings = []snapshots.Setting{{Node: 1, Key: snapshots.SettingSnapshotIntervalRecords, Value: "10"}}
 			s.Snapshot.Observations, s.state.Replicas = nil, nodes{s.state.Leader}
 			// snapshots are overdue
-			s.LeaderStatus(0).ArchivedLSN, s.LeaderStatus(0).DurableLSN = 1, 1000
+			s.LeaderStatus(0).ArchivedLSN, s.LeaderStatus(0).DurableLSN = 1, 5000
 			return nodes{s.state.Leader}
 		}},
 		{ruleLocalLoglet, Unknown, func(s subject) nodes { replaceTail(s, snapshots.Segment{Kind: snapshots.Local}); return s.others[:1] }},

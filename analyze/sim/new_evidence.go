@@ -33,7 +33,7 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 		}
 	}
 	// a removed node can still be a Raft member
-	if reported := s.Observations.MetadataMembers(); len(reported) > 0 {
+	if reported := s.Observations.MetadataMembers(); len(reported) > 0 && !s.MetadataStore.IsExternal {
 		e.metadataMembers = reported
 	}
 	e.Durability = durability.New(s, func(id cluster.PartitionID, node cluster.NodeID) bool {
@@ -114,7 +114,7 @@ func (e *Evidence) inferRoleStates() {
 		if node.Voting == Unknown {
 			e.doubts = addReason(e.doubts, ruleRoleState, node.ID)
 		}
-		node.MetadataStoreUnreachable = len(e.metadataMembers) == 0 &&
+		node.MetadataStoreUnreachable = e.Snapshot.MetadataStore.IsExternal &&
 			slices.Contains(e.Snapshot.Manifest.NodesWithoutStoreAccess(), node.ID)
 		node.LacksLogServerRole = hasLogServers && len(node.Roles) > 0 && !node.HasRole(cluster.RoleLogServer)
 		node.AcceptsRecords = !node.Starting && !e.Snapshot.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole

@@ -165,8 +165,14 @@ func (e *Evidence) mayBeElecting(p *snapshots.ProcessorStatus) bool {
 // time of the placement and the capture lacks it.
 func IsReplicaStartOverdue(s *snapshots.Snapshot, id cluster.PartitionID, node cluster.NodeID) (late, known bool) {
 	uptime, placed := s.Observations.Uptime(node), time.Duration(0)
-	if epoch := s.Epoch(id); epoch != nil && epoch.Current != nil && !epoch.Current.ModifiedAt.IsZero() && !s.Live.Time.IsZero() {
-		placed = max(s.Live.Time.Sub(epoch.Current.ModifiedAt), 1)
+	if epoch := s.Epoch(id); epoch != nil && epoch.Current != nil {
+		placedAt := epoch.Current.ModifiedAt
+		if epoch.Next != nil && slices.Contains(epoch.Next.ReplicaSet, node) && !slices.Contains(epoch.Current.ReplicaSet, node) {
+			placedAt = epoch.Next.ModifiedAt
+		}
+		if !placedAt.IsZero() && !s.Live.Time.IsZero() {
+			placed = max(s.Live.Time.Sub(placedAt), 1)
+		}
 	}
 	early := uptime > 0 && uptime < replicaStartTimeout || placed > 0 && placed < replicaStartTimeout
 	return !early, early || uptime > 0 && placed > 0

@@ -12,22 +12,18 @@ import (
 type roster struct {
 	// logServers are the candidates for a new nodeset, and workers those for a new replica set.
 	logServers, workers candidatePool
-	// hasIngressRole and hasMetadataServerRole are true if some registered node has that role.
-	hasIngressRole, hasMetadataServerRole bool
+	// hasIngressRole is true if some registered node has the http-ingress role.
+	hasIngressRole bool
 	// unreadable and allListed are the results of NodesConfiguration.UnreadableIDs.
 	unreadable []cluster.NodeID
 	allListed  bool
 }
 
 func (e *Evidence) newRoster() *roster {
-	anyHasRole := func(role cluster.Role) bool {
-		return slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(role) })
-	}
 	r := &roster{
-		logServers:            e.newCandidatePool((*snapshots.Node).IsNodesetCandidate),
-		workers:               e.newCandidatePool(e.EffectiveNodes.ReplicaCandidateFilter()),
-		hasIngressRole:        anyHasRole(cluster.RoleHTTPIngress),
-		hasMetadataServerRole: anyHasRole(cluster.RoleMetadataServer),
+		logServers:     e.newCandidatePool((*snapshots.Node).IsNodesetCandidate),
+		workers:        e.newCandidatePool(e.EffectiveNodes.ReplicaCandidateFilter()),
+		hasIngressRole: slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleHTTPIngress) }),
 	}
 	r.unreadable, r.allListed = e.EffectiveNodes.UnreadableIDs()
 	return r

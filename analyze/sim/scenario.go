@@ -319,9 +319,8 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 		return No
 	case !listed || quorumOfAll != (c.voters+living > (len(s.evidence.metadataMembers)+living)/2):
 		return Unknown
-	// the metadata may be in an external store such as etcd
 	case len(s.evidence.metadataMembers) == 0:
-		return tristateOf(!s.evidence.roster.hasMetadataServerRole)
+		return tristateOf(s.evidence.Snapshot.MetadataStore.IsExternal)
 	}
 	return tristateOf(quorumOfAll)
 }

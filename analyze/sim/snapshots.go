@@ -48,6 +48,11 @@ func (e *Evidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 // due while it was down.
 const snapshotGracePeriod = 2 * time.Minute
 
+// maxRecordsPastInterval is how many records a partition may apply before Restate begins a snapshot
+// that is due. On healthy clusters of Restate 1.8.1 with an interval of 60 records, snapshots were
+// up to 500 records apart.
+const maxRecordsPastInterval = 1000
+
 // OverdueSnapshot returns the status of the partition's leader if Restate should have created a
 // newer snapshot by now, with the number of records that no snapshot covers. It returns nil and 0
 // if snapshots are up to date or the capture is inconclusive.
@@ -79,6 +84,9 @@ func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *snapshots.Pr
 			return nil, 0
 		}
 		last = leader.LastAppliedLSN
+	}
+	if leader.MayBeUploadingSnapshot() {
+		maxLag += maxRecordsPastInterval
 	}
 	const maxIdleRecords = 10 // records that even an idle partition may accumulate
 	if newest == cluster.InvalidLSN || last <= newest+max(maxLag, maxIdleRecords) {

@@ -117,8 +117,8 @@ func TestTraitsOf_CoversEveryFieldOfANode(t *testing.T) {
 	if traitsOf(Node{Node: new(snapshots.Node), Flaky: true}) == plain {
 		t.Error("nodes that differ in their inferred state count as interchangeable")
 	}
-	// No query reads these. Tombstones are not in Evidence.NodeStates.
-	identity := []string{"ID", "Removed", "Name", "Generation", "Address"}
+	// No query reads these. Tombstones are not in Evidence.NodeStates, and all nodes use one store.
+	identity := []string{"ID", "Removed", "Name", "Generation", "Address", "usesExternalStore"}
 	for field := range reflect.TypeFor[snapshots.Node]().Fields() {
 		if slices.Contains(identity, field.Name) || strings.HasSuffix(field.Name, "Pos") {
 			continue

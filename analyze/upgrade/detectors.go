@@ -193,7 +193,7 @@ func nodesMissingVqueuesSetting(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 	missing := make(map[cluster.NodeID]bool)
 	if s.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
 		for _, node := range registeredNodes(s) {
-			if !node.Release.Has(cluster.VqueuesByDefault) {
+			if !node.Release.Has(cluster.VqueuesByDefault) && !s.LacksRows(documents.LiveConfig, node.ID) {
 				missing[node.ID] = true
 			}
 		}

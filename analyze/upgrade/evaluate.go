@@ -35,7 +35,9 @@ type evaluator struct {
 	status  *remediation.Diagnosis
 	request Request
 	report  *Report
-	nodes   []*snapshots.Node
+	// nodes are the registered nodes that take part in the change: all but the unneeded ones.
+	nodes    []*snapshots.Node
+	unneeded []cluster.NodeID // the result of findUnneededNodes
 	// members has the release of each of nodes, in ascending order of releases.
 	members  []Node
 	features []usage // the result of featureUsages
@@ -60,12 +62,14 @@ type evaluator struct {
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
 	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
 	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
-		request: request, nodes: registeredNodes(s), report: &Report{
+		request: request, report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
 			Running:     []ReleaseGroup{}, Steps: []remediation.Step{},
 			Blockers: []Reason{}, Unknown: []Reason{}, Warnings: []Reason{}, Undecided: []Reason{},
 		}}
+	e.unneeded = e.findUnneededNodes()
+	e.nodes = s.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(e.unneeded, n.ID) })
 	e.determineReleases()
 	if e.oldest.IsZero() {
 		return nil, ErrUnknownRelease
@@ -210,8 +214,8 @@ func (e *evaluator) finishChecks() {
 	}
 }
 
-// checkClusterStatus blocks a rolling restart while nodes are down or impaired, data is at risk, or
-// a partition's leadership is frozen.
+// checkClusterStatus blocks a rolling restart while needed nodes are down, nodes are impaired, data
+// is at risk, or a partition's leadership is frozen.
 func (e *evaluator) checkClusterStatus() {
 	now := e.status
 	item := Reason{
@@ -221,15 +225,29 @@ func (e *evaluator) checkClusterStatus() {
 		remedy:   needing(nil, now.Requests()...),
 		Evidence: "Restate documentation, upgrading: a rolling upgrade needs the other nodes",
 	}
+	if len(e.unneeded) > 0 {
+		appendReason(&e.report.Warnings, Reason{
+			Check: upgradeBlockedID, GateID: unneededNodesID,
+			Message: message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
+				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.", e.Nodes).String(),
+		})
+	}
+	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool { return c.Kind.Degrades() && c.Kind != health.NodesDown })
 	switch {
 	case e.upgradeEndsOutage:
-	case now.Service == health.Outage, len(now.Unresponsive)+len(now.Impaired) > 0, now.Data == health.AtRisk, now.Data == health.Lost:
+	case now.Service == health.Outage, len(now.Unresponsive) > len(e.unneeded), len(now.Impaired) > 0,
+		now.Data == health.AtRisk, now.Data == health.Lost:
 		appendReason(&e.report.Blockers, item)
 	case now.MustWait():
 		item.GateID, item.Message = "wait", "Wait, and capture again. "+item.Message
 		appendReason(&e.report.Blockers, item)
 	case now.LacksEvidence(health.ClaimRestartable):
 		appendReason(&e.report.Unknown, item) // its steps repeat the failed requests
+	case now.Has(health.ExternalStoreAssumed):
+		item.Message, item.Evidence = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
+		item.remedy = needing(remediation.Needs{remediation.CaptureAgain.Described(
+			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")})
+		appendReason(&e.report.Unknown, item)
 	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
 		item.remedy = needing(captureAgain, now.Requests()...)
 		appendReason(&e.report.Unknown, item)
@@ -239,7 +257,7 @@ func (e *evaluator) checkClusterStatus() {
 	case len(e.nodes) == 1: // a rule reports other single points of failure
 		item.Message = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
 		appendReason(&e.report.Warnings, item)
-	case now.Service == health.Degraded && slices.ContainsFunc(e.nodes, func(n *snapshots.Node) bool { return now.IsCritical(n.ID) }):
+	case hasOtherFault && slices.ContainsFunc(e.nodes, func(n *snapshots.Node) bool { return now.IsCritical(n.ID) }):
 		// a cluster designed without redundancy is not degraded; a rule warns about its restarts
 		appendReason(&e.report.Blockers, item)
 	case now.RedundancyIncomplete:
@@ -413,7 +431,9 @@ func (e *evaluator) evaluateUpgrade() {
 	schedule(remediation.Repair, slices.Concat(e.report.Blockers, e.report.Unknown))
 	switch {
 	case e.isComplete(): // no node restarts, so the warnings do not apply
-		e.report.Warnings = slices.DeleteFunc(e.report.Warnings, func(r Reason) bool { return r.GateID != newerPatchID })
+		e.report.Warnings = slices.DeleteFunc(e.report.Warnings, func(r Reason) bool {
+			return r.GateID != newerPatchID && r.GateID != unneededNodesID
+		})
 		return
 	case e.upgradeEndsOutage:
 		e.changes = e.status.Requests()

@@ -62,7 +62,7 @@ func (e *evaluator) checkEvidence() {
 	})
 }
 
-// unreportedReplicas finds the replicas on responsive nodes that have no row in a captured table
+// unreportedReplicas finds the replicas on responsive workers that have no row in a captured table
 // partition_state. If the replica set of a partition was not captured, it compares the number of
 // rows with the replication.
 func (e *evaluator) unreportedReplicas() (a detection) {
@@ -79,7 +79,7 @@ func (e *evaluator) unreportedReplicas() (a detection) {
 			reported[p.Node.ID] = true
 		}
 		for _, id := range epoch.Current.ReplicaSet {
-			if !reported[id] && !e.status.IsUnresponsive(id) {
+			if !reported[id] && (e.Nodes == nil || e.Nodes.Get(id).HasRole(cluster.RoleWorker)) && !e.status.IsUnresponsive(id) {
 				byNode[id] = append(byNode[id], epoch.Partition)
 			}
 		}

@@ -74,7 +74,7 @@ func Decide(before, after *health.Status, forbidden bool) Decision {
 		return Decision{No, DataAtRisk}
 	case forbidden:
 		return Decision{No, RestartForbidden}
-	case after.Service == health.ServiceUnknown || before.PartitionsUnobserved && before.Inconclusive:
+	case after.Service == health.ServiceUnknown || before.PartitionsUnobserved && before.Inconclusive, before.Has(health.ExternalStoreAssumed):
 		return Decision{Unknown, UnknownAvailability}
 	case lacksEvidence(before) || lacksEvidence(after) || analyze.WhyUnchecked(before.Evidence().Snapshot) != nil:
 		return Decision{Unknown, LostEvidence}

@@ -159,6 +159,10 @@ func (r *removalChecker) recordMissingEvidence() {
 	if r.status.Inconclusive && !r.status.LacksEvidence(health.ClaimRemovable) {
 		r.undecided.Add("live state", "the capture does not show whether the cluster is available")
 	}
+	if s.MetadataStore.IsAssumed {
+		r.undecided.Add("metadata store", "no member has the metadata-server role, and the capture does not show whether the metadata "+
+			"was migrated to an external store", documents.LiveConfig)
+	}
 	if integrity.ClusterMismatch(s) != nil {
 		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)

@@ -32,6 +32,7 @@ const (
 	BlockedByDefaultProvider    BlockerKind = "default-provider"
 	BlockedByLocalLoglet        BlockerKind = "local-loglet"
 	BlockedByMetadataMembership BlockerKind = "metadata-member"
+	BlockedByMetadataRole       BlockerKind = "metadata-role"
 	BlockedByReplicaSet         BlockerKind = "replica-set"
 	BlockedByNextReplicaSet     BlockerKind = "next-replica-set"
 	BlockedByLeaderPin          BlockerKind = "leadership-pin"
@@ -108,13 +109,17 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !mayBeDown,
 			BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
 		b.addIf(r.isVoter(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
+		b.addIf(r.snapshot.MetadataStore.IsExternal && isRefusedAsMember(node), BlockedByMetadataRole,
+			"the metadata store is external, but restatectl refuses to remove a former member with the metadata-server role")
 	}
 	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Filter(noderefs.Open), "the node is in the nodeset of", "open segment")
 	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Filter(noderefs.Sealed), "the node is in the nodeset of", "sealed segment")
 	b.addLoglets(BlockedBySequencer, refs.SequencerOf.Filter(noderefs.Open), "the node is the sequencer of", "open segment")
 	b.addPartitions(BlockedByReplicaSet, refs.CurrentReplicaOf, "the node is in the replica set of")
 	b.addPartitions(BlockedByNextReplicaSet, refs.NextReplicaOf, "the node is in the pending replica set of")
-	b.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "the node is pinned as the leader of")
+	if registered { // a pin on an absent node has no effect
+		b.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "the node is pinned as the leader of")
+	}
 	b.addPartitions(BlockedByLeadershipFreeze, refs.FrozenLeaderOf, "the node is the frozen leader of")
 	if !registered {
 		return b
@@ -150,6 +155,9 @@ func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSu
 		for _, role := range node.Roles {
 			left[role] = left[role] || !leaving.Has(node.ID)
 		}
+	}
+	if r.snapshot.MetadataStore.IsExternal {
+		delete(left, cluster.RoleMetadataServer)
 	}
 	roles := slices.DeleteFunc(slices.Sorted(maps.Keys(left)), func(role cluster.Role) bool { return left[role] || !role.Known() })
 	b.addIf(len(roles) > 0, BlockedByLastOfRole, "no other node has these roles: "+wording.Join(roles, ", "))

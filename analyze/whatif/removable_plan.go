@@ -78,6 +78,8 @@ func (r *removalChecker) drainNeeds(node *snapshots.Node, blockers []Blocker) re
 			}
 		case BlockedByWorkerState:
 			needs = append(needs, remediation.DrainWorker.For(thisNode))
+		case BlockedByMetadataRole:
+			needs = append(needs, remediation.DropMetadataRole.For(thisNode))
 		case BlockedByMetadataMembership:
 			needs = append(needs, remediation.RemoveMetadataMember.For(thisNode))
 		}

@@ -68,11 +68,16 @@ func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.
 	case !r.snapshot.IsFullyCaptured(documents.BifrostConfig) || r.references.UndecodableSegments > 0:
 		accepts.Accepts = nil
 	}
-	// restatectl ignores the membership of a node without the role, which then stays a voter
-	if node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer) {
+	if isRefusedAsMember(node) {
 		return answer(false, ReasonMetadataMember, "metadata server is an active member")
 	}
 	return accepts
+}
+
+// isRefusedAsMember reports whether restatectl takes node for an active metadata server. It ignores
+// which store the cluster uses, and the state of a node without the role, which then stays a voter.
+func isRefusedAsMember(node *snapshots.Node) bool {
+	return node.HasMemberState() && node.HasRole(cluster.RoleMetadataServer)
 }
 
 // logletRefusals returns restatectl's error message for each log that blocks the removal.

@@ -23,20 +23,20 @@ const fullConfig = `# everything that can be said
 version: 1
 profile: nightly
 rules:
-  ghost-node: off
+  node-flaky: off
   deployment-address-local: note
   log-not-trimmed:
     severity: error
     options: {max-segments: 100}
-  node-keeps-restarting:
+  replica-not-ready:
     options:
-      times-others: 5
-      min-starts: 7
+      # a comment
+      max-minutes: 7
 profiles:
 - name: nightly
   summary: what the job looks at
   rules: ["*"]
-  skip: [node-keeps-restarting, snapshot-*]
+  skip: [replica-not-ready, snapshot-*]
   documents: [nodes_config, pp_epoch_N]
   fail_on: never
   show: warning
@@ -66,20 +66,20 @@ func TestParse(t *testing.T) {
 		Version: 1,
 		Profile: config.Located[string]{Value: "nightly", Position: at(3, 10)},
 		Rules: map[string]config.Located[config.RuleConfig]{
-			"ghost-node":               {Position: at(5, 15), Value: config.RuleConfig{Severity: "off"}},
+			"node-flaky":               {Position: at(5, 15), Value: config.RuleConfig{Severity: "off"}},
 			"deployment-address-local": {Position: at(6, 29), Value: config.RuleConfig{Severity: "note"}},
 			"log-not-trimmed": {
 				Position: at(8, 5),
 				Value:    config.RuleConfig{Severity: "error", Options: map[string]int64{"max-segments": 100}},
 			},
-			"node-keeps-restarting": {
+			"replica-not-ready": {
 				Position: at(11, 5),
-				Value:    config.RuleConfig{Options: map[string]int64{"min-starts": 7, "times-others": 5}},
+				Value:    config.RuleConfig{Options: map[string]int64{"max-minutes": 7}},
 			},
 		},
 		Profiles: []config.Located[analyze.Profile]{
 			{Position: at(15, 3), Value: analyze.Profile{Name: "nightly", Summary: "what the job looks at",
-				Rules: []string{"*"}, Skip: []string{"node-keeps-restarting", "snapshot-*"},
+				Rules: []string{"*"}, Skip: []string{"replica-not-ready", "snapshot-*"},
 				Documents: []documents.Kind{documents.NodesConfig, documents.EpochMetadata}, FailOn: "never",
 				Show: "warning", RequireComplete: true}},
 			{Position: at(23, 3), Value: analyze.Profile{Name: "plain", Summary: "everything", FailOn: "error", Show: "note"}},
@@ -107,13 +107,13 @@ func TestParse(t *testing.T) {
 		t.Error("a profile is not found, or one that is not there")
 	}
 	settings := file.RuleSettings()
-	if s := settings["node-keeps-restarting"]; s.Severity != 0 || s.Options["min-starts"] != 7 || s.Options["times-others"] != 5 {
+	if s := settings["replica-not-ready"]; s.Severity != 0 || s.Options["max-minutes"] != 7 {
 		t.Errorf("got %+v", s)
 	}
 	if s := settings["log-not-trimmed"]; s.Severity != lint.Error {
 		t.Errorf("got %+v", s)
 	}
-	if !file.IsRuleDisabled("ghost-node") || file.IsRuleDisabled("log-not-trimmed") || file.IsRuleDisabled("trim-gap") {
+	if !file.IsRuleDisabled("node-flaky") || file.IsRuleDisabled("log-not-trimmed") || file.IsRuleDisabled("trim-gap") {
 		t.Error("the wrong rules are off")
 	}
 }

@@ -8,7 +8,7 @@ version: 1
 
 # Severities (error, warning, note, off) and options of rules. "restate-lint explain RULE" lists the options.
 rules:
-  # ghost-node: off
+  # node-flaky: off
   # deployment-address-local: note
   # log-not-trimmed:
   #   severity: error
@@ -19,7 +19,7 @@ rules:
 profiles:
   # - name: nightly
   #   summary: the checks of the nightly job
-  #   skip: [node-keeps-restarting, "snapshot-*"]
+  #   skip: [replica-not-ready, "snapshot-*"]
   #   documents: [nodes_config, bifrost_config, partition_table]
   #   fail_on: warning         # error, warning, note or never
   #   show: warning            # note, warning or error

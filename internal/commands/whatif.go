@@ -61,7 +61,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
-		c.raiseExitCodeIf(a.Before.Inconclusive || a.Before.LacksEvidence(health.ClaimFaultTolerant), exitUnknown)
+		c.raiseExitCodeIf(a.Before.Inconclusive || a.Before.LacksEvidence(health.ClaimFaultTolerant) || s.MetadataStore.IsAssumed, exitUnknown)
 		return answer(format.Survey(a), a.Before.Service == health.Outage, whatif.HasUndecidedParts(a.Before))
 	}
 	a, err := whatif.NewWhatIf(Version, s, rules.All(), selectors)

@@ -1,6 +1,6 @@
 version: 1
 rules:
-  ghost-node: off
+  node-flaky: off
   log-not-trimmed:
     severity: error
     options: {max-segments: 100}
