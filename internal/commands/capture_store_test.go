@@ -14,7 +14,7 @@ import (
 // forwardedRestatectl is a shell script that imitates restatectl behind a forwarded port: only
 // http://forwarded:5122/ responds, and it reaches the metadata store only with --single-address. It
 // serves the capture in the directory $CAPTURE. From its second read on, bifrost_config has the
-// version 999.
+// version 999. Every query for settings is partial, and returns how many there have been.
 const forwardedRestatectl = `#!/bin/sh
 if [ "$1" = --connect-timeout ]; then shift 4; fi
 single=''
@@ -32,6 +32,9 @@ case "$*" in
 "metadata get --key bifrost_config")
 	if mkdir first-read 2>/dev/null; then cat "$CAPTURE/metadata/$4.json"; else printf '{\n  "version": 999,\n  "logs": []\n}\n'; fi ;;
 "metadata get --key "*) cat "$CAPTURE/metadata/$4.json" 2>/dev/null || { echo "Error: key $4 does not exist" >&2; exit 1; } ;;
+*"AS value FROM config")
+	echo >>queries && grep -c '' queries
+	echo 'WARNING (partial results): N1: Internal error: No such scanner.' >&2 ;;
 *) echo '[]' ;;
 esac`
 
@@ -78,6 +81,11 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 			if got, err := os.ReadFile(filepath.Join(capture, "metadata", name)); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%s was captured as %.80q: %v", name, got, err)
 			}
+		}
+	})
+	t.Run("repeats a partial query once", func(t *testing.T) {
+		if count, err := os.ReadFile(filepath.Join(capture, "restatectl", "sql-config.json")); string(count) != "2\n" {
+			t.Errorf("the capture has the result of query %q: %v", count, err)
 		}
 	})
 	t.Run("reads the versions again", func(t *testing.T) {
