@@ -984,7 +984,7 @@ var catalog = []action{
 			"If no other role is left, use http-ingress.",
 		verification: "`restatectl nodes list` shows {nodes} without the metadata-server role.",
 
-		requires: requires(metadataIsWritable), effect: confirms,
+		requires: requires(metadataIsWritable), effect: confirms, isUntested: true,
 	},
 	{
 		id: DrainLogServer, phase: phaseDrain,

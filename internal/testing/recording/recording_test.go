@@ -109,7 +109,7 @@ var provedUnrecorded = strings.Fields(`
 	rejoin-metadata-store remove-metadata-member remove-nodes remove-stand-in renew-generation reopen-logs
 	repeat-trim replicate-logs restart-nodes restart-with-change restore-node-name restore-old-disk
 	restore-writable set-partition-count share-snapshot-repository start-empty start-newer-release start-stand-in
-	stop-nodes trim-logs undo-downgrade unfreeze-leadership unfreeze-placement unpin-leader use-all-log-servers drop-metadata-role`)
+	stop-nodes trim-logs undo-downgrade unfreeze-leadership unfreeze-placement unpin-leader use-all-log-servers`)
 
 // An action with preconditions must have been run on a cluster, or else its steps must say that it is
 // untested. With -v, the test lists all actions without proof, apart from checks.
