@@ -39,6 +39,8 @@ func (p *page) addProblem(problem *analyze.Problem) {
 	p.addSeverityItem(severityStyles[problem.Severity], problem.Severity, problem.Title, ruleTag(first))
 	if first.Suppressed != nil {
 		p.addIndented(problemIndent, "suppressed "+formatSuppression(first.Suppressed))
+	} else if part := suppressedPart(first); part != nil {
+		p.addIndented(problemIndent, "suppressed for "+part.Affected.String())
 	}
 	if first.Subject.Deployment != "" && first.Observed != "" {
 		// the title has no room for the other deployments, or the SDK, that the step refers to

@@ -66,9 +66,11 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 }
 
 // addRestartPermission states that the selected nodes can be restarted, and under which conditions.
-// It adds nothing if one of them is unhealthy, or if the capture has no live state.
+// It adds nothing if one of them is unhealthy or absent, or if the capture has no live state.
 func (p *page) addRestartPermission(r *whatif.WhatIf) {
-	isUnhealthy := func(id cluster.NodeID) bool { return r.Before.IsUnresponsive(id) || r.Before.IsImpaired(id) }
+	isUnhealthy := func(id cluster.NodeID) bool {
+		return r.Before.IsUnresponsive(id) || r.Before.IsImpaired(id) || r.Before.Evidence().EffectiveNodes.Class(id) != cluster.Registered
+	}
 	if slices.ContainsFunc(r.AssumedDown, isUnhealthy) || r.Before.Basis != health.Observed || whatif.HasUndecidedParts(r.After) {
 		return
 	}

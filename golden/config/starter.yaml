@@ -28,7 +28,7 @@ profiles:
 # Findings to exclude from the exit code. They remain in the report, marked. Quote a pattern that starts with *.
 suppressions:
   # - rule: "*"                         # a rule id or a pattern; "*" covers every rule that reports the entity
-  #   entity: N4                        # a node, or the fingerprint after the @, such as log/*/segment/*/node/N4
+  #   entity: N4                        # a node, the fingerprint after the @, or affected elements: log/3/**
   #   capture: production-*             # optional: the name of the capture
   #   reason: N4 was drained before it was removed, and its segments are being trimmed
   #   owner: storage team               # optional
