@@ -8,6 +8,33 @@ import (
 	"restate-lint/analyze/remediation"
 )
 
+// A RequestList collects the requests for one plan, and records which findings they resolve. The zero
+// value is an empty list.
+type RequestList struct {
+	requests  []remediation.Request
+	byFinding map[*lint.Finding][]int // indexes of requests
+}
+
+// Add appends a request that resolves the given findings, of which there may be none.
+func (list *RequestList) Add(request remediation.Request, resolved ...*lint.Finding) {
+	if list.byFinding == nil {
+		list.byFinding = make(map[*lint.Finding][]int)
+	}
+	for _, f := range resolved {
+		list.byFinding[f] = append(list.byFinding[f], len(list.requests))
+	}
+	list.requests = append(list.requests, request)
+}
+
+// Plan plans the requests for the cluster d, and sets the Steps of each finding to its part.
+func (list *RequestList) Plan(d *remediation.Diagnosis) *remediation.Plan {
+	plan := d.Plan(list.requests...)
+	for f, own := range list.byFinding {
+		f.Steps = plan.Part(own...)
+	}
+	return plan
+}
+
 // plan replaces the remediation plan of r with one for its conditions and findings, and gives each
 // finding its part.
 //
@@ -15,24 +42,21 @@ import (
 // for suppressed findings, and those that can be done at any time, stay with their findings.
 func (r *Result) plan() {
 	index := newRequestIndex(r)
-	plan := r.Health.Plan(index.requests...)
-	if index.addRemainders(r, plan) {
-		plan = r.Health.Plan(index.requests...)
+	plan := index.Plan(r.Health)
+	if index.addRemainders(r) {
+		plan = index.Plan(r.Health)
 	}
 	diagnosis := *r.Health // other results may share r.Health
 	diagnosis.Steps, diagnosis.LaterSteps = plan.Steps, plan.LaterSteps
 	r.Health = &diagnosis
-	for i := range r.Findings {
-		r.Findings[i].Steps = plan.Part(index.of(&r.Findings[i])...)
-	}
 }
 
-// addRemainders adds a request for each rule with an error for which plan has no step, so that the
+// addRemainders adds a request for each rule with an error that has no step, so that the
 // next plan says that the error remains. It reports whether it added one.
-func (index *requestIndex) addRemainders(r *Result, plan *remediation.Plan) bool {
+func (index *requestIndex) addRemainders(r *Result) bool {
 	byRule := make(map[string]int)
 	for f := range r.Unsuppressed {
-		if f.Severity < lint.Error || len(plan.Part(index.of(f)...)) > 0 {
+		if f.Severity < lint.Error || len(f.Steps) > 0 {
 			continue
 		}
 		if _, known := byRule[f.Rule]; !known {
@@ -44,11 +68,10 @@ func (index *requestIndex) addRemainders(r *Result, plan *remediation.Plan) bool
 	return len(byRule) > 0
 }
 
-// Requests returns what the planner is asked for on behalf of each of the problems, which must be
-// those of r.
-func (r *Result) Requests(problems []*Problem) [][]remediation.Request {
-	index, requests := newRequestIndex(r), make([][]remediation.Request, len(problems))
-	for i, problem := range problems {
+// Requests returns what the planner is asked for on behalf of each of r.Problems.
+func (r *Result) Requests() [][]remediation.Request {
+	index, requests := newRequestIndex(r), make([][]remediation.Request, len(r.Problems))
+	for i, problem := range r.Problems {
 		var own []int
 		for _, f := range problem.Causes {
 			own = append(own, index.of(f)...)
@@ -63,10 +86,8 @@ func (r *Result) Requests(problems []*Problem) [][]remediation.Request {
 
 // A requestIndex holds the requests of the conditions and the findings of one result.
 type requestIndex struct {
+	RequestList
 	diagnosis *remediation.Diagnosis
-	requests  []remediation.Request
-	// byFinding caches the results of the method of.
-	byFinding map[*lint.Finding][]int
 	// unsuppressed maps fingerprints to findings.
 	unsuppressed map[string]*lint.Finding
 	// severities has the severity of the problem for each finding that is part of one.
@@ -77,7 +98,7 @@ type requestIndex struct {
 
 func newRequestIndex(r *Result) *requestIndex {
 	index := &requestIndex{
-		diagnosis: r.Health, requests: r.Health.Requests(), byFinding: make(map[*lint.Finding][]int, len(r.Findings)),
+		diagnosis: r.Health, RequestList: RequestList{r.Health.Requests(), make(map[*lint.Finding][]int, len(r.Findings))},
 		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
 		mixesClusters: integrity.ClusterMismatch(r.Snapshot) != nil,
 	}

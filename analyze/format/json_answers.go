@@ -68,23 +68,17 @@ func upgradeJSON(r *upgrade.Report) any {
 	if r == nil {
 		return nil
 	}
-	type reason struct {
-		upgrade.Reason
-		Steps []report.Step `json:"steps"`
-	}
-	reasons := func(list []upgrade.Reason) []reason {
-		return convertAll(list, func(r upgrade.Reason) reason { return reason{r, convertAll(r.Steps, stepJSON)} })
-	}
+	plan := stepIndex{convertAll(r.Steps, stepJSON), make(map[string]int)}
+	findings := convertAll(r.Findings, func(f upgrade.Finding) report.UpgradeFinding {
+		return report.UpgradeFinding{
+			Class: f.Class.String(), Gate: f.Gate, Source: f.Source, Missing: f.Missing,
+			Finding: findingJSON(&f.Finding, convertAll(f.Steps, plan.idOf)),
+		}
+	})
 	return struct {
 		*upgrade.Report
-		Blockers    []reason      `json:"blockers"`
-		Unknown     []reason      `json:"unknown"`
-		Warnings    []reason      `json:"warnings"`
-		Undecided   []reason      `json:"undecided"`
-		Steps       []report.Step `json:"steps"`
-		Alternative any           `json:"alternative,omitempty"`
-	}{
-		r, reasons(r.Blockers), reasons(r.Unknown), reasons(r.Warnings), reasons(r.Undecided),
-		convertAll(r.Steps, stepJSON), upgradeJSON(r.Alternative),
-	}
+		Findings    []report.UpgradeFinding `json:"findings"`
+		Plan        []report.Step           `json:"plan"`
+		Alternative any                     `json:"alternative,omitempty"`
+	}{r, findings, plan.steps, upgradeJSON(r.Alternative)}
 }

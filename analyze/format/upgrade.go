@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
@@ -56,7 +57,7 @@ func upgradeVerdict(r *upgrade.Report) richText {
 		colour = boldRedStyle
 	case r.Verdict == upgrade.VerdictUnknown:
 		colour = boldMagentaStyle
-	case len(r.Undecided) > 0:
+	case r.Has(upgrade.Undecided):
 		verdict += ", as far as the capture shows"
 	}
 	request := ": upgrade to " + r.To.String()
@@ -78,40 +79,46 @@ func (p *page) addUpgradeDetails(r *upgrade.Report) {
 		}
 		p.addParagraph("All nodes already run ", target.String(), beyond, ".")
 	}
-	for _, item := range r.Blockers {
+	for _, item := range r.OfClass(upgrade.Blocker) {
 		item.Steps = nil // the steps of blockers are listed below
 		p.addUpgradeItem(boldRedStyle.span("blocker"), item)
 	}
-	for _, item := range r.Unknown {
+	for _, item := range r.OfClass(upgrade.Unknown) {
 		item.Steps = nil
 		p.addUpgradeItem(boldMagentaStyle.span("unknown"), item)
 	}
 	p.addStepsSection("Steps", r.Steps)
-	for _, item := range r.Warnings {
+	for _, item := range r.OfClass(upgrade.Warning) {
 		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool { return step.Number > 0 })
 		p.addUpgradeItem(boldMagentaStyle.span("warning"), item)
 	}
-	for i, item := range r.Undecided {
+	for i, item := range r.OfClass(upgrade.Undecided) {
 		if i == 0 {
 			p.addSection("Not checked")
 		}
-		p.addItem(2, 0, "", item.Message)
+		p.addItem(2, 0, "", item.Title)
 		p.addLabelled(4, "missing:", item.Missing)
 	}
 }
 
-func (p *page) addUpgradeItem(word styledSpan, item upgrade.Reason) {
+func (p *page) addUpgradeItem(word styledSpan, item upgrade.Finding) {
 	indent := len(word.Text) + 2
 	p.addBlankLine()
-	p.addItem(0, indent-1, word, item.Message)
+	p.addItem(0, indent-1, word, item.Title)
 	if item.Observed != "" {
 		p.addIndented(indent, item.Observed)
 	}
-	for i := range item.Locations {
-		p.addIndented(indent, "at ", formatPos(&item.Locations[i])).noWrap = true
+	positions := analyze.FindingPositions(&item.Finding)
+	if item.Gate == "" {
+		positions = positions[:1] // check prints the evidence of a rule
+	}
+	for _, at := range positions {
+		if at.File != "" {
+			p.addIndented(indent, "at ", formatPos(at)).noWrap = true
+		}
 	}
 	for _, step := range item.Steps {
 		p.addBlock(block{Kind: stepsBlock, indent: indent, Label: joinSpans(plainStyle.terminalSpan("-")), Steps: []remediation.Step{step}})
 	}
-	p.addIndented(indent, codeStyle.span(item.Check), parenthesize(item.Evidence))
+	p.addIndented(indent, codeStyle.span(item.Rule), parenthesize(item.Source))
 }

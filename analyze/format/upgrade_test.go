@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
@@ -70,11 +71,11 @@ func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	var text bytes.Buffer
 	text.WriteString(format.TextOptions{}.Render(format.Upgrade(&upgrade.Report{
 		Verdict: upgrade.VerdictNoGo, To: cluster.Release{Major: 1, Minor: 7},
-		Warnings: []upgrade.Reason{{
-			Check:   "c",
-			Message: "m",
-			Steps:   []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}},
-		}}, Steps: step,
+		Findings: []upgrade.Finding{{Class: upgrade.Warning, Finding: lint.Finding{
+			Rule:  "c",
+			Title: "m",
+			Steps: []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}},
+		}}}, Steps: step,
 	})))
 	if strings.Count(text.String(), command+"\n") != 2 {
 		t.Errorf("a command is broken:\n%s", text.String())

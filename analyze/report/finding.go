@@ -23,6 +23,16 @@ type Finding struct {
 	Suppressed *Suppression `json:"suppressed,omitempty"`
 }
 
+// An UpgradeFinding is a finding about an upgrade or a rollback. See upgrade.Finding.
+type UpgradeFinding struct {
+	// Class is "blocker", "unknown", "warning" or "undecided".
+	Class string `json:"class"`
+	Gate  string `json:"gate,omitempty"`
+	Finding
+	Source  string `json:"source,omitempty"`
+	Missing string `json:"missing,omitempty"`
+}
+
 // A Change is a finding that differs between two states. See statediff.FindingChange.
 type Change struct {
 	Kind        string        `json:"kind"`

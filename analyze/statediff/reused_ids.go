@@ -116,6 +116,6 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 		Pos:      node.Pos, Steps: state.diagnosis.Plan(remediation.Request{Needs: needs}).Steps,
 	}
 	f.SetAffected(segments)
-	f.Fingerprint = f.Rule + "@" + f.Subject.Key()
+	analyze.AssignFingerprints(f)
 	return f
 }

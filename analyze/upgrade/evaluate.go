@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -49,7 +48,7 @@ type evaluator struct {
 	// upgradeEndsOutage is set if the cluster is down because its releases cannot read the schema
 	// registry, and the target release can.
 	upgradeEndsOutage bool
-	// changes are the requests of the upgrade or rollback itself, as opposed to those of its reasons.
+	// changes are the requests of the upgrade or rollback itself, as opposed to those of its findings.
 	changes []remediation.Request
 }
 
@@ -66,7 +65,6 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
 			Running:     []ReleaseGroup{}, Steps: []remediation.Step{},
-			Blockers: []Reason{}, Unknown: []Reason{}, Warnings: []Reason{}, Undecided: []Reason{},
 		}}
 	e.unneeded = e.findUnneededNodes()
 	e.nodes = s.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(e.unneeded, n.ID) })
@@ -173,6 +171,7 @@ func (e *evaluator) evaluate() {
 	e.report.To, e.report.RollbackTo, e.changes = to, rollbackTo, nil
 	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(e.oldest) && e.CanReadSchema(to) &&
 		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
+	e.checkNewerPatches()
 	e.checkClusterStatus()
 	e.checkEvidence()
 	e.checkOptionVariables()
@@ -183,34 +182,34 @@ func (e *evaluator) evaluate() {
 	} else {
 		e.evaluateUpgrade()
 	}
+	analyze.AssignFingerprints(e.report.lintFindings()...)
 	e.plan()
 	switch {
-	case len(e.report.Blockers) > 0:
+	case e.report.Has(Blocker):
 		e.report.Verdict = VerdictNoGo
-	case len(e.report.Unknown) > 0:
+	case e.report.Has(Unknown):
 		e.report.Verdict = VerdictUnknown
 	default:
 		e.report.Verdict = VerdictGo
 	}
 }
 
-// finishChecks runs the checks that depend on all others. Call it before adding steps.
-func (e *evaluator) finishChecks() {
-	var judgements []Reason
+// checkNewerPatches warns of each release involved that is judged as an older patch.
+func (e *evaluator) checkNewerPatches() {
 	for _, release := range slices.Compact([]cluster.Release{e.request.RollbackTo, e.newest, e.request.To}) {
 		if judged := compat.JudgedAs(release); judged != release {
-			appendReason(&judgements, Reason{
-				Check: upgradeBlockedID, GateID: newerPatchID,
-				Message: fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, plus any risks that are "+
-					"already known for later patches, so read its release notes.", release, judged),
-			})
+			e.report.add(Warning, newFinding(upgradeBlockedID, newerPatchID,
+				fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, plus any risks that are "+
+					"already known for later patches, so read its release notes.", release, judged)))
 		}
 	}
-	e.report.Warnings = slices.Insert(e.report.Warnings, 0, judgements...)
-	if e.request.RequireComplete && len(e.report.Undecided) > 0 {
-		appendReason(&e.report.Unknown, Reason{
-			Check: upgradeBlockedID, GateID: "incomplete", Message: "--require-complete is set, and some checks lack evidence.",
-		})
+}
+
+// checkCompleteness applies Request.RequireComplete. Call it after all other checks, and before
+// adding steps.
+func (e *evaluator) checkCompleteness() {
+	if e.request.RequireComplete && e.report.Has(Undecided) {
+		e.report.add(Unknown, newFinding(upgradeBlockedID, "incomplete", "--require-complete is set, and some checks lack evidence."))
 	}
 }
 
@@ -218,51 +217,43 @@ func (e *evaluator) finishChecks() {
 // is at risk, or a partition's leadership is frozen.
 func (e *evaluator) checkClusterStatus() {
 	now := e.status
-	item := Reason{
-		Check:    upgradeBlockedID,
-		GateID:   "health",
-		Message:  now.Headline.String(),
-		remedy:   needing(nil, now.Requests()...),
-		Evidence: "Restate documentation, upgrading: a rolling upgrade needs the other nodes",
-	}
+	item := newFinding(upgradeBlockedID, "health", now.Headline.String())
+	item.requests, item.Source = now.Requests(), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
 	if len(e.unneeded) > 0 {
-		appendReason(&e.report.Warnings, Reason{
-			Check: upgradeBlockedID, GateID: unneededNodesID,
-			Message: message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
-				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.", e.Nodes).String(),
-		})
+		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
+			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
+				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.", e.Nodes).String()))
 	}
 	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool { return c.Kind.Degrades() && c.Kind != health.NodesDown })
 	switch {
 	case e.upgradeEndsOutage:
 	case now.Service == health.Outage, len(now.Unresponsive) > len(e.unneeded), len(now.Impaired) > 0,
 		now.Data == health.AtRisk, now.Data == health.Lost:
-		appendReason(&e.report.Blockers, item)
+		e.report.add(Blocker, item)
 	case now.MustWait():
-		item.GateID, item.Message = "wait", "Wait, and capture again. "+item.Message
-		appendReason(&e.report.Blockers, item)
+		item.Gate, item.Title = "wait", "Wait, and capture again. "+item.Title
+		e.report.add(Blocker, item)
 	case now.LacksEvidence(health.ClaimRestartable):
-		appendReason(&e.report.Unknown, item) // its steps repeat the failed requests
+		e.report.add(Unknown, item) // its steps repeat the failed requests
 	case now.Has(health.ExternalStoreAssumed):
-		item.Message, item.Evidence = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
-		item.remedy = needing(remediation.Needs{remediation.CaptureAgain.Described(
-			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")})
-		appendReason(&e.report.Unknown, item)
+		item.Title, item.Source = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
+		item.requests, item.Needs = nil, remediation.Needs{remediation.CaptureAgain.Described(
+			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")}
+		e.report.add(Unknown, item)
 	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
-		item.remedy = needing(captureAgain, now.Requests()...)
-		appendReason(&e.report.Unknown, item)
+		item.Needs = captureAgain
+		e.report.add(Unknown, item)
 	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
-		item.Missing = "sql/nodes, sql/partition_state"
-		appendReason(&e.report.Undecided, item)
+		e.report.addUndecided(item, "sql/nodes, sql/partition_state")
 	case len(e.nodes) == 1: // a rule reports other single points of failure
-		item.Message = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
-		appendReason(&e.report.Warnings, item)
+		item.Title = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
+		e.report.add(Warning, item)
 	case hasOtherFault && slices.ContainsFunc(e.nodes, func(n *snapshots.Node) bool { return now.IsCritical(n.ID) }):
 		// a cluster designed without redundancy is not degraded; a rule warns about its restarts
-		appendReason(&e.report.Blockers, item)
+		e.report.add(Blocker, item)
 	case now.RedundancyIncomplete:
-		item.Message = "The cluster is too large to simulate the restart of every node."
-		appendReason(&e.report.Warnings, item)
+		item.Title = "The cluster is too large to simulate the restart of every node."
+		e.report.add(Warning, item)
 	}
 	var frozen detection
 	var partitions []cluster.PartitionID
@@ -284,44 +275,43 @@ func (e *evaluator) checkClusterStatus() {
 	}
 }
 
-// appendReason appends item to items. It drops locations without a file, and makes their list
-// non-nil, so that it encodes as a JSON array.
-func appendReason(items *[]Reason, item Reason) {
-	item.Locations = slices.DeleteFunc(append([]text.Position{}, item.Locations...), func(p text.Position) bool { return p.File == "" })
-	item.remedy = cmp.Or(item.remedy, needing(nil))
-	*items = append(*items, item)
-}
-
-// newReason returns the reason for a gate, with the observations of a.
-func newReason(g *gate, check string, a detection) Reason {
+// finding returns the finding of the gate under the given rule id, with the observations of a and
+// the first position in each of their files.
+func (g *gate) finding(rule string, a detection) Finding {
+	f := newFinding(rule, g.id, g.message)
+	f.Observed, f.Needs, f.Source = wording.JoinAnd(a.observed), g.needs, g.evidence
+	f.oldestAllowed, f.isFollowUp = g.oldestAllowed, g.isFollowUp
 	files := slices.CompactFunc(slices.Clone(a.positions), func(a, b text.Position) bool { return a.File == b.File })
-	return Reason{
-		Check: check, GateID: g.id, Message: g.message, remedy: needing(g.needs), Evidence: g.evidence,
-		Observed: wording.JoinAnd(a.observed), Locations: files[:min(len(files), maxLocations)],
-		oldestAllowed: g.oldestAllowed, isFollowUp: g.isFollowUp,
+	for _, at := range files[:min(len(files), maxLocations)] {
+		if f.Pos.File == "" {
+			f.Pos = at
+		} else if at.File != "" {
+			f.Evidence = append(f.Evidence, lint.Evidence{Message: "also observed here", Pos: at})
+		}
 	}
+	return f
 }
 
 // reportGate reports a gate as a blocker or warning if the detection has observations, and as
 // undecided if a blocking gate or a rollback gate lacks evidence.
 func (e *evaluator) reportGate(g *gate, check string, a detection) {
-	item := newReason(g, check, a)
+	item := g.finding(check, a)
 	switch {
 	case len(a.observed) > 0 && g.isBlocker:
-		appendReason(&e.report.Blockers, item)
+		e.report.add(Blocker, item)
 	case len(a.observed) > 0:
-		appendReason(&e.report.Warnings, item)
+		e.report.add(Warning, item)
 	case a.missing != "" && (g.isBlocker || check == noRollbackID):
-		item.Missing, item.remedy = a.missing, nil
-		appendReason(&e.report.Undecided, item)
+		item.Needs = nil
+		e.report.addUndecided(item, a.missing)
 	}
 }
 
 // reportUnknown reports a gate as unknown if the detection has observations, unless the report
 // already has the same message.
 func (e *evaluator) reportUnknown(check string, a detection, g *gate) {
-	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.Unknown, func(r Reason) bool { return r.Message == g.message }) {
-		appendReason(&e.report.Unknown, newReason(g, check, a))
+	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.OfClass(Unknown), func(f Finding) bool { return f.Title == g.message }) {
+		e.report.add(Unknown, g.finding(check, a))
 	}
 }
 
@@ -350,30 +340,30 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 		before[p.Causes[0].Fingerprint] = p.Severity
 	}
-	problems := atTarget.Problems
-	requests := atTarget.Requests(problems)
-	for i, p := range problems {
+	requests := atTarget.Requests()
+	for i, p := range atTarget.Problems {
 		f := p.Causes[0]
 		stopsReplica := slices.ContainsFunc(p.Findings(), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
-		item := Reason{Check: f.Rule, Message: f.Title, Observed: f.Observed, Locations: []text.Position{f.Pos}, remedy: needing(nil, requests[i]...)}
-		item.isOptional = isWeakness(p)
+		item := Finding{Finding: *f, requests: requests[i], isOptional: isWeakness(p)}
+		item.Needs = nil // the requests include them
 		if more := len(p.Causes) - 1; more > 0 {
-			item.Message += fmt.Sprintf(" (restate-lint check lists %d more)", more)
+			item.Title += fmt.Sprintf(" (restate-lint check lists %d more)", more)
 		}
 		switch {
 		// resolved by the restarts, or reported by a gate
 		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema &&
 			(e.CanReadSchema(target) || e.request.To.IsZero()):
-		case p.Outage && len(e.report.Blockers) > 0: // already reported by checkClusterStatus
+		case p.Outage && e.report.Has(Blocker): // already reported by checkClusterStatus
 		case p.Severity == lint.Error && item.isOptional && !worse:
-			appendReason(&e.report.Warnings, item)
+			e.report.add(Warning, item)
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
-			item.isOptional, item.remedy = false, needing(captureAgain, slices.Concat(e.status.Requests(), requests[i])...) // as in the plan of check
-			appendReason(&e.report.Blockers, item)
+			item.isOptional, item.Needs = false, captureAgain
+			item.requests = slices.Concat(e.status.Requests(), requests[i]) // as in the plan of check
+			e.report.add(Blocker, item)
 		case p.Severity == lint.Warning && worse:
-			appendReason(&e.report.Warnings, item)
+			e.report.add(Warning, item)
 		}
 	}
 	unchecked := make(map[string][]string) // rule ids, keyed by the documents that they lack
@@ -388,12 +378,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 	}
 	for _, missing := range slices.Sorted(maps.Keys(unchecked)) {
-		appendReason(&e.report.Undecided, Reason{
-			Check:   upgradeBlockedID,
-			GateID:  "rules",
-			Message: wording.JoinAnd(unchecked[missing]),
-			Missing: missing,
-		})
+		e.report.addUndecided(newFinding(upgradeBlockedID, "rules", wording.JoinAnd(unchecked[missing])), missing)
 	}
 }
 
@@ -427,31 +412,27 @@ func (e *evaluator) evaluateUpgrade() {
 	if !e.request.RollbackTo.IsZero() {
 		e.checkRollback()
 	}
-	e.finishChecks()
-	schedule(remediation.Repair, slices.Concat(e.report.Blockers, e.report.Unknown))
+	e.checkCompleteness()
+	e.schedule(remediation.Repair, (*Finding).preventsGo)
 	switch {
 	case e.isComplete(): // no node restarts, so the warnings do not apply
-		e.report.Warnings = slices.DeleteFunc(e.report.Warnings, func(r Reason) bool {
-			return r.GateID != newerPatchID && r.GateID != unneededNodesID
+		e.report.Findings = slices.DeleteFunc(e.report.Findings, func(f Finding) bool {
+			return f.Class == Warning && f.Gate != newerPatchID && f.Gate != unneededNodesID
 		})
 		return
 	case e.upgradeEndsOutage:
 		e.changes = e.status.Requests()
 	// partitions might not start on that release
-	case !e.CanReadSchema(next), len(e.report.Unknown) > 0:
+	case !e.CanReadSchema(next), e.report.Has(Unknown):
 		return
 	default:
 		if !compat.IsSameMinor(e.oldest, next) {
 			e.addChange(remediation.Prepare, preparations[next.Minor]...)
 		}
-		warnings := func(isFollowUp bool) []Reason {
-			return slices.DeleteFunc(slices.Clone(e.report.Warnings), func(r Reason) bool {
-				return r.Check == noRollbackID || r.isFollowUp != isFollowUp
-			})
-		}
-		schedule(remediation.Prepare, warnings(false))
+		isUpgradeWarning := func(f *Finding) bool { return f.Class == Warning && f.Rule != noRollbackID }
+		e.schedule(remediation.Prepare, func(f *Finding) bool { return isUpgradeWarning(f) && !f.isFollowUp })
 		e.addRestartStep(next)
-		schedule(remediation.FollowUp, warnings(true))
+		e.schedule(remediation.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.isFollowUp })
 	}
 	if next != to {
 		e.addChange(remediation.FollowUp, remediation.Need{
@@ -500,21 +481,21 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 	}, upgradeBlockedID, refused)
 }
 
-// schedule makes what items require part of a stage of the plan. If any rollback gate only restricts
-// the target release, the strictest such gate replaces all rollback gates.
-func schedule(stage remediation.Stage, items []Reason) {
-	var strictest Reason
-	for _, b := range items {
-		if b.Check == noRollbackID && b.oldestAllowed.Compare(strictest.oldestAllowed) > 0 {
-			strictest = b
+// schedule puts the steps of the matching findings into a stage of the plan. If any rollback gate only
+// restricts the target release, the strictest such gate replaces all rollback gates.
+func (e *evaluator) schedule(stage remediation.Stage, match func(*Finding) bool) {
+	var strictest *Finding
+	var oldest cluster.Release
+	for i := range e.report.Findings {
+		if f := &e.report.Findings[i]; match(f) && f.Rule == noRollbackID && f.oldestAllowed.Compare(oldest) > 0 {
+			strictest, oldest = f, f.oldestAllowed
 		}
 	}
-	for _, b := range items {
-		if b.Check == noRollbackID && !strictest.oldestAllowed.IsZero() {
-			b = strictest
-		}
-		if !b.isOptional {
-			b.remedy.stage = stage
+	for i := range e.report.Findings {
+		f := &e.report.Findings[i]
+		isReplaced := f.Rule == noRollbackID && strictest != nil && f != strictest
+		if match(f) && !f.isOptional && !isReplaced {
+			f.stage = stage
 		}
 	}
 }
@@ -524,25 +505,22 @@ func (e *evaluator) addChange(stage remediation.Stage, needs ...remediation.Need
 	e.changes = append(e.changes, remediation.Request{Needs: needs, Stage: stage})
 }
 
-// plan fills in the steps of the report and of its reasons.
+// plan has the engine plan the change together with the findings, each in its stage.
 func (e *evaluator) plan() {
-	requests, own := slices.Clone(e.changes), make(map[*Reason][]int)
-	for _, items := range [][]Reason{e.report.Blockers, e.report.Unknown, e.report.Warnings, e.report.Undecided} {
-		for i := range items {
-			own[&items[i]] = nil
-			for _, request := range items[i].remedy.requests {
-				request.Stage = items[i].remedy.stage
-				own[&items[i]], requests = append(own[&items[i]], len(requests)), append(requests, request)
-			}
+	var list analyze.RequestList
+	for _, request := range e.changes {
+		list.Add(request)
+	}
+	for i := range e.report.Findings {
+		f := &e.report.Findings[i]
+		for _, request := range append(slices.Clip(f.requests), remediation.Request{Needs: f.Needs}) {
+			request.Stage = f.stage
+			list.Add(request, &f.Finding)
 		}
 	}
-	plan := e.status.Plan(requests...)
-	e.report.Steps = plan.Steps
-	for item, indexes := range own {
-		item.Steps = plan.Part(indexes...)
-	}
+	e.report.Steps = list.Plan(e.status).Steps
 	// the loop does not pause for a check between the stop and the start of a node
-	if slices.ContainsFunc(plan.Steps, func(step remediation.Step) bool { return step.Action == remediation.CheckVqueues }) {
+	if slices.ContainsFunc(e.report.Steps, func(step remediation.Step) bool { return step.Action == remediation.CheckVqueues }) {
 		e.report.RestartLoop = nil
 	}
 }
@@ -553,11 +531,10 @@ func (e *evaluator) evaluateRollback() {
 	e.checkRollback()
 	e.planRestarts(target)
 	e.checkKnownFaults(target)
-	e.finishChecks()
-	obstacles := slices.Concat(e.report.Blockers, e.report.Unknown)
-	schedule(remediation.Repair, obstacles)
-	if len(obstacles) == 0 && !e.isComplete() {
-		schedule(remediation.Prepare, e.report.Warnings)
+	e.checkCompleteness()
+	e.schedule(remediation.Repair, (*Finding).preventsGo)
+	if !e.report.Has(Blocker) && !e.report.Has(Unknown) && !e.isComplete() {
+		e.schedule(remediation.Prepare, func(f *Finding) bool { return f.Class == Warning })
 		e.addChange(remediation.Change, e.vqueuesNeeds(target)...)
 		e.addRestartStep(target)
 	}
@@ -673,10 +650,10 @@ func (e *evaluator) rollbackOutlook() string {
 	trial.request.RollbackTo, trial.report = target, &Report{Running: e.report.Running}
 	trial.checkRollback()
 	switch {
-	case len(trial.report.Blockers) > 0:
-		return fmt.Sprintf("not possible to %d.%d. %s", target.Major, target.Minor, trial.report.Blockers[0].Message)
-	case len(trial.report.Unknown) > 0:
-		return fmt.Sprintf("unknown for %v. %s", target, trial.report.Unknown[0].Message)
+	case trial.report.Has(Blocker):
+		return fmt.Sprintf("not possible to %d.%d. %s", target.Major, target.Minor, trial.report.OfClass(Blocker)[0].Title)
+	case trial.report.Has(Unknown):
+		return fmt.Sprintf("unknown for %v. %s", target, trial.report.OfClass(Unknown)[0].Title)
 	}
 	return fmt.Sprintf("possible to %v%s", target, rollbackConditions[to.Minor])
 }

@@ -243,7 +243,7 @@ func (e *evaluator) hasFeature(name string) bool {
 }
 
 // checkCompatibility requires that target is known to support every feature and experimental option
-// in use. newest is the newest release that will have run before target does. Reasons are reported
+// in use. newest is the newest release that will have run before target does. Findings are reported
 // under the rule id check.
 func (e *evaluator) checkCompatibility(check string, target, newest cluster.Release) {
 	for _, u := range slices.Concat(e.features, e.optionUsages(newest)) {
@@ -271,7 +271,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 		case support == compat.Unsupported:
 			g.isBlocker = true
 			g.message = strings.TrimSpace(fmt.Sprintf("Restate %v does not support %v. %s", target, u, u.limit.Consequence))
-			if !slices.ContainsFunc(e.report.Blockers, func(r Reason) bool { return r.GateID == g.id }) {
+			if !slices.ContainsFunc(e.report.OfClass(Blocker), func(f Finding) bool { return f.Gate == g.id }) {
 				e.reportGate(&g, check, u.detection)
 			}
 		// the release itself is a blocker
@@ -288,11 +288,10 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 			}
 			e.reportUnknown(check, u.detection, &g)
 		case u.kind == compat.Option && !u.limit.IsDocumented() && !serverconfig.LookupSetting(u.names[0]).IsReadBy(target):
-			appendReason(&e.report.Undecided, Reason{
-				Check: check, GateID: g.id, Evidence: g.evidence, Missing: "a test of the rollback with your own workload",
-				Message: fmt.Sprintf("Data that only %s creates. The rollback was measured with state, promises and plain invocations.",
-					u.names[0]),
-			})
+			f := newFinding(check, g.id,
+				fmt.Sprintf("Data that only %s creates. The rollback was measured with state, promises and plain invocations.", u.names[0]))
+			f.Source = g.evidence
+			e.report.addUndecided(f, "a test of the rollback with your own workload")
 		}
 	}
 }
@@ -316,7 +315,7 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 }
 
 // checkOptionStarts blocks a change to target if target itself was measured to fail with an enabled
-// option, unless all partitions already have the option's features. Reasons are reported under the
+// option, unless all partitions already have the option's features. Findings are reported under the
 // rule id check.
 func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
 	options := enabledOptions(e.Snapshot)
@@ -365,7 +364,7 @@ func (e *evaluator) listUncapturedUsages() {
 		return
 	}
 	add := func(id, subject, missing string) {
-		appendReason(&e.report.Undecided, Reason{Check: upgradeBlockedID, GateID: id, Message: subject, Missing: missing})
+		e.report.addUndecided(newFinding(upgradeBlockedID, id, subject), missing)
 	}
 	if e.newestEver.Has(cluster.FeatureFlags) && (e.Nodes == nil || e.IsFromCache(documents.NodesConfig)) {
 		add("cluster-features", "The features of the cluster.", string(documents.NodesConfig))
@@ -397,12 +396,10 @@ func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isP
 		}
 	}
 	if len(names) > 0 {
-		appendReason(&e.report.Undecided, Reason{
-			Check: check, GateID: "earlier-options",
-			Message: fmt.Sprintf("Whether one of these options was ever enabled, which can make the data unusable for Restate %v: %s.",
-				target, strings.Join(names, ", ")),
-			Missing: fmt.Sprintf("--uses %s if so, otherwise --uses %s", strings.Join(ids, ","), NoFeature),
-		})
+		title := fmt.Sprintf("Whether one of these options was ever enabled, which can make the data unusable for Restate %v: %s.",
+			target, strings.Join(names, ", "))
+		missing := fmt.Sprintf("--uses %s if so, otherwise --uses %s", strings.Join(ids, ","), NoFeature)
+		e.report.addUndecided(newFinding(check, "earlier-options", title), missing)
 	}
 }
 

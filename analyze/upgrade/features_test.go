@@ -96,11 +96,11 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 					report, _ := Evaluate("test", s, nil, request)
 					for ; report != nil; report = report.Alternative {
 						changed[place]++
-						isNamed := slices.ContainsFunc(report.Unknown, func(r Reason) bool {
-							return strings.Contains(r.Message, plainName)
+						isNamed := slices.ContainsFunc(report.OfClass(Unknown), func(f Finding) bool {
+							return strings.Contains(f.Title, plainName)
 						})
 						if report.Verdict == VerdictGo || !isNamed {
-							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.Unknown)
+							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.OfClass(Unknown))
 						}
 					}
 				}
@@ -164,10 +164,10 @@ func TestEvaluate_JudgesFeaturesOptionsAndMarkers(t *testing.T) {
 		files[c.file] = c.content
 		report := mustEvaluate(t, files, c.to, c.back)
 		hasReason := func(r *Report) bool {
-			return slices.Contains(reasonIDs(slices.Concat(r.Blockers, r.Unknown)), c.reason)
+			return slices.Contains(findingIDs(r.OfClass(Blocker, Unknown)), c.reason)
 		}
 		if report.Verdict != c.want || c.reason != "" && (!hasReason(report) || hasReason(without)) {
-			t.Errorf("%+v: %s, blockers %q, unknown %q", c, report.Verdict, reasonIDs(report.Blockers), reasonIDs(report.Unknown))
+			t.Errorf("%+v: %s, blockers %q, unknown %q", c, report.Verdict, findingIDs(report.OfClass(Blocker)), findingIDs(report.OfClass(Unknown)))
 		}
 	}
 }
@@ -269,9 +269,9 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		reasons := reasonIDs(slices.Concat(report.Blockers, report.Unknown))
+		reasons := findingIDs(report.OfClass(Blocker, Unknown))
 		if report.Verdict == VerdictGo {
-			reasons = reasonIDs(report.Undecided)
+			reasons = findingIDs(report.OfClass(Undecided))
 		}
 		if report.Verdict != c.want || c.reason != "" && !slices.Contains(reasons, c.reason) {
 			t.Errorf("%s: %s because of %q, want %s because of %q", name, report.Verdict, reasons, c.want, c.reason)
@@ -307,10 +307,10 @@ func TestUnreportedReplicas_CountsRowsWithoutReplicaSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := slices.ContainsFunc(report.Unknown, func(r Reason) bool {
-			return strings.HasSuffix(r.Observed, "fewer rows than replicas for partition 0")
+		if got := slices.ContainsFunc(report.OfClass(Unknown), func(f Finding) bool {
+			return strings.HasSuffix(f.Observed, "fewer rows than replicas for partition 0")
 		}); got != isTooFew {
-			t.Errorf("with replication %v: %+v", s.Partitions.Replication, report.Unknown)
+			t.Errorf("with replication %v: %+v", s.Partitions.Replication, report.OfClass(Unknown))
 		}
 	}
 }
@@ -331,7 +331,7 @@ func TestEvaluate_VariableValueIsKnownOnlyFromEnvironment(t *testing.T) {
 		files := singleNodeFiles("1.6.2")
 		files["env-names.txt"], files[c.file] = variable+"\n", c.content
 		report := mustEvaluate(t, files, "1.7", "")
-		if unknown := reasonIDs(report.Unknown); report.Verdict != c.want ||
+		if unknown := findingIDs(report.OfClass(Unknown)); report.Verdict != c.want ||
 			slices.Contains(unknown, "option-value-unknown") != (c.want == VerdictUnknown) {
 			t.Errorf("%+v: %s because of %q", c, report.Verdict, unknown)
 		}
@@ -353,11 +353,11 @@ func TestRollback_MeasuredOptionNeedsOwnTest(t *testing.T) {
 		files := singleNodeFiles("1.7.12")
 		files["restate.toml"] = "cluster-name = \"c\"\nexperimental-enable-" + c.option + " = true\n"
 		report := mustEvaluate(t, files, "", c.back)
-		got := slices.ContainsFunc(report.Undecided, func(r Reason) bool {
-			return strings.Contains(r.Missing, "your own workload") && strings.Contains(r.Message, c.option)
+		got := slices.ContainsFunc(report.OfClass(Undecided), func(f Finding) bool {
+			return strings.Contains(f.Missing, "your own workload") && strings.Contains(f.Title, c.option)
 		})
 		if got != c.want || report.Verdict != VerdictGo {
-			t.Errorf("%+v: %s, undecided is %+v", c, report.Verdict, report.Undecided)
+			t.Errorf("%+v: %s, undecided is %+v", c, report.Verdict, report.OfClass(Undecided))
 		}
 	}
 }

@@ -90,20 +90,20 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 // cluster status, which have their own golden files.
 func summarizeReport(r *Report, now *remediation.Diagnosis, withProse bool) string {
 	var text strings.Builder
-	for mark, items := range [][]Reason{r.Blockers, r.Warnings, r.Unknown} {
+	for mark, items := range [][]Finding{r.OfClass(Blocker), r.OfClass(Warning), r.OfClass(Unknown)} {
 		for _, item := range items {
-			if item.GateID == "skips-release" || item.GateID == "too-far-back" || mark == 1 && item.GateID == "health" {
-				item.Observed = item.Message // only these messages vary between captures
+			if item.Gate == "skips-release" || item.Gate == "too-far-back" || mark == 1 && item.Gate == "health" {
+				item.Observed = item.Title // only these messages vary between captures
 			}
-			fmt.Fprintf(&text, "  %s %s", []string{"blocker", "warning", "unknown"}[mark], cmp.Or(item.GateID, item.Check))
+			fmt.Fprintf(&text, "  %s %s", []string{"blocker", "warning", "unknown"}[mark], cmp.Or(item.Gate, item.Rule))
 			if withProse {
 				fmt.Fprintf(&text, ": %s", item.Observed)
 			}
 			text.WriteString("\n")
 		}
 	}
-	if len(r.Undecided) > 0 {
-		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(reasonIDs(r.Undecided)), ", "))
+	if r.Has(Undecided) {
+		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(findingIDs(r.OfClass(Undecided))), ", "))
 	}
 	if !withProse {
 		return text.String() + strings.TrimRight("  steps: "+facts.OfSteps(r.Steps), " ") + "\n"

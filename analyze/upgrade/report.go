@@ -64,7 +64,7 @@ const (
 	VerdictUnknown Verdict = "unknown"
 )
 
-// A Report is the verdict on an upgrade or rollback, with its reasons and steps. Its JSON form
+// A Report is the verdict on an upgrade or rollback, with its findings and steps. Its JSON form
 // contains neither the time of the run nor absolute paths.
 type Report struct {
 	SchemaVersion int            `json:"schema_version"`
@@ -85,16 +85,12 @@ type Report struct {
 	Done      []Node `json:"done"`
 	Remaining []Node `json:"remaining"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
-	RollbackOutlook string   `json:"rollback_outlook,omitempty"`
-	Blockers        []Reason `json:"blockers"`
-	// Unknown lists what prevents a "go" without being known to fail.
-	Unknown  []Reason `json:"unknown"`
-	Warnings []Reason `json:"warnings"`
-	// Undecided lists the checks whose evidence was never captured. They do not affect the verdict.
-	Undecided []Reason `json:"undecided"`
+	RollbackOutlook string `json:"rollback_outlook,omitempty"`
+	// Findings are sorted by class.
+	Findings []Finding `json:"-"`
 	// Steps are the operator's actions in order: first those that clear the blockers, then the
 	// restarts. The list is empty if there is nothing to do.
-	Steps []remediation.Step `json:"steps"`
+	Steps []remediation.Step `json:"-"`
 	// RestartLoop has the lines of a shell script for the restarts. It is nil unless several nodes
 	// can be restarted now, and none is known to cause downtime.
 	RestartLoop []string `json:"restart_loop,omitempty"`
@@ -144,51 +140,12 @@ func (r ReleaseGroup) String() string {
 // MarshalText encodes the group as its String form.
 func (r ReleaseGroup) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// A Reason is one blocker, unknown, warning or undecided check in a Report.
-type Reason struct {
-	// Check is the id of a lint rule, or of one of GateRules. In the latter case, GateID identifies
-	// the specific gate.
-	Check   string `json:"check"`
-	GateID  string `json:"gate_id,omitempty"`
-	Message string `json:"message"`
-	// Observed is the evidence from the capture. For an undecided check, Missing names the
-	// documents that would decide it.
-	Observed  string             `json:"observed,omitempty"`
-	Missing   string             `json:"missing,omitempty"`
-	Locations []text.Position    `json:"locations"`
-	Steps     []remediation.Step `json:"steps"`
-	Evidence  string             `json:"evidence,omitempty"`
-
-	// remedy is shared by the copies of the reason.
-	remedy        *remedy
-	isOptional    bool            // the steps are advice, and no part of the change
-	isFollowUp    bool            // the steps are taken after the restarts
-	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
-}
-
-// A remedy holds what a Reason needs, and the stage of the plan that meets it.
-type remedy struct {
-	requests []remediation.Request
-	stage    remediation.Stage
-}
-
-// needing returns a remedy for needs that is not yet part of the plan.
-func needing(needs remediation.Needs, requests ...remediation.Request) *remedy {
-	return &remedy{append(slices.Clip(requests), remediation.Request{Needs: needs}), remediation.Aside}
-}
-
 // Locate resolves the line and column of every location in the report and its Alternative. It
 // returns the errors of reading the sources.
 func (r *Report) Locate() error {
 	var all []*text.Position
 	for ; r != nil; r = r.Alternative {
-		for _, items := range [][]Reason{r.Blockers, r.Unknown, r.Warnings, r.Undecided} {
-			for i := range items {
-				for k := range items[i].Locations {
-					all = append(all, &items[i].Locations[k])
-				}
-			}
-		}
+		all = append(all, analyze.FindingPositions(r.lintFindings()...)...)
 	}
 	_, err := analyze.ResolvePositions(all)
 	return err
@@ -228,7 +185,7 @@ func LostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Find
 				"No tested repair is known. Ask Restate's developers how to restore the features."),
 		}},
 	}
-	f.Fingerprint = f.Rule + "@" + f.Subject.Key()
+	analyze.AssignFingerprints(f)
 	return f
 }
 

@@ -100,11 +100,11 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		return
 	}
 	reported := make(map[string]bool)
-	warn := func(fault *knownfaults.Fault, release cluster.Release, item Reason) {
-		item.Check, item.GateID, item.Evidence = knownFaultID, fault.ID(), fault.Source()
-		item.Message = fault.Title(release) + ". " + fault.Why
+	warn := func(fault *knownfaults.Fault, release cluster.Release, item Finding) {
+		item.Rule, item.Gate, item.Source = knownFaultID, fault.ID(), fault.Source()
+		item.Title = fault.Title(release) + ". " + fault.Why
 		if !reported[fault.ID()] {
-			appendReason(&e.report.Warnings, item)
+			e.report.add(Warning, item)
 		}
 		reported[fault.ID()] = true
 	}
@@ -118,13 +118,13 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 			needs = append(remediation.Needs{remediation.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, needs...)
 		}
 		if observed := fault.Exposure(pass); observed != "" {
-			warn(fault, target, Reason{Observed: observed, remedy: needing(needs), isOptional: true})
+			warn(fault, target, Finding{Finding: lint.Finding{Observed: observed, Needs: needs}, isOptional: true})
 		}
 	}
 	for _, fault := range knownfaults.OfMixedReleases() {
 		if workers := e.exposedWorkers(fault, target); len(workers) > 0 && (fault.Exposure == nil || fault.Exposure(pass) != "") {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
-			warn(fault, workers[0].Release, Reason{Observed: observed, remedy: needing(fault.Workaround)})
+			warn(fault, workers[0].Release, Finding{Finding: lint.Finding{Observed: observed, Needs: fault.Workaround}})
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	e.addChange(remediation.Change, remediation.Need{
 		Action: remediation.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: message.New("restatectl status"),
 	})
-	if e.status.FaultTolerance != health.ToleratesNone && len(e.report.Blockers) == 0 {
+	if e.status.FaultTolerance != health.ToleratesNone && !e.report.Has(Blocker) {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
 	}
 }

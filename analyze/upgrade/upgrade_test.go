@@ -82,13 +82,13 @@ func mustEvaluate(t testing.TB, files map[string]string, to, back string) *Repor
 	return report
 }
 
-// reasonIDs returns the gate id of each item, or its rule id if it has no gate.
-func reasonIDs(items []Reason) (names []string) {
+// findingIDs returns the gate id of each item, or its rule id if it has no gate.
+func findingIDs(items []Finding) (names []string) {
 	for _, item := range items {
-		if item.GateID == "" {
-			item.GateID = item.Check
+		if item.Gate == "" {
+			item.Gate = item.Rule
 		}
-		names = append(names, item.GateID)
+		names = append(names, item.Gate)
 	}
 	return names
 }
@@ -126,8 +126,8 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
 		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)
-		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(reasonIDs(report.Blockers), c.blocker) {
-			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, reasonIDs(report.Blockers))
+		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(findingIDs(report.OfClass(Blocker)), c.blocker) {
+			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, findingIDs(report.OfClass(Blocker)))
 		}
 		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == VerdictGo && text != "" {
 			t.Errorf("%s: the steps are\n%s\nwithout %q", name, text, c.step)
@@ -170,9 +170,9 @@ func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "faults-1.8.1-20-rollback-outage")
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, "sql-") })
 	report := mustEvaluate(t, files, "1.7", "")
-	if !slices.Equal(reasonIDs(report.Blockers), []string{"schema-unreadable"}) ||
-		!slices.ContainsFunc(report.Blockers[0].Steps, func(step remediation.Step) bool { return step.Action == remediation.StartNewerRelease }) {
-		t.Errorf("%s because of %q:\n%s", report.Verdict, reasonIDs(report.Blockers), stepsText(report))
+	if !slices.Equal(findingIDs(report.OfClass(Blocker)), []string{"schema-unreadable"}) ||
+		!slices.ContainsFunc(report.OfClass(Blocker)[0].Steps, func(step remediation.Step) bool { return step.Action == remediation.StartNewerRelease }) {
+		t.Errorf("%s because of %q:\n%s", report.Verdict, findingIDs(report.OfClass(Blocker)), stepsText(report))
 	}
 }
 
@@ -243,7 +243,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		if i >= len(upgradeGates) {
 			running, there, past = h.since, Request{RollbackTo: older}, Request{RollbackTo: older, From: older}
 		}
-		met := func(running cluster.Release, request Request, with bool) *Reason {
+		met := func(running cluster.Release, request Request, with bool) *Finding {
 			files := singleNodeFiles(running.String())
 			// without a partition table, some gates assume a pending migration
 			if document == table {
@@ -261,11 +261,11 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			items := report.Warnings
+			items := report.OfClass(Warning)
 			if h.isBlocker {
-				items = report.Blockers
+				items = report.OfClass(Blocker)
 			}
-			if i := slices.Index(reasonIDs(items), h.id); i >= 0 {
+			if i := slices.Index(findingIDs(items), h.id); i >= 0 {
 				return &items[i]
 			}
 			return nil
@@ -276,9 +276,12 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 				met(past.From, past, true))
 			continue
 		}
-		fmt.Fprintf(&text, "== %s: %s\nfrom %v to %v: %s", h.id, item.Message, running,
+		fmt.Fprintf(&text, "== %s: %s\nfrom %v to %v: %s", h.id, item.Title, running,
 			maxRelease(there.To, there.RollbackTo), item.Observed)
-		for _, at := range item.Locations {
+		for _, at := range analyze.FindingPositions(&item.Finding) {
+			if at.File == "" {
+				continue
+			}
 			fmt.Fprintf(&text, " (%s:%d%s)", at.File, at.Line, at.Pointer)
 		}
 		fmt.Fprintf(&text, "\n  %s\n", strings.Join(remediation.FormatSteps(item.Steps, "- "), "\n  "))
@@ -305,9 +308,9 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 		files := singleNodeFiles(c.running)
 		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
 		report := mustEvaluate(t, files, c.to, c.back)
-		found := slices.ContainsFunc(report.Blockers, func(i Reason) bool { return c.want != "" && strings.Contains(i.Message, c.want) })
+		found := slices.ContainsFunc(report.OfClass(Blocker), func(i Finding) bool { return c.want != "" && strings.Contains(i.Title, c.want) })
 		if found != (c.want != "") || (report.Verdict == VerdictNoGo) != found {
-			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.Blockers)
+			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.OfClass(Blocker))
 		}
 	}
 }
@@ -339,7 +342,7 @@ func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\nexperimental_enable_vqueues = true\n[common]\nexperimental-enable-vqueues = true\n"
 	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != VerdictGo {
-		t.Errorf("%q", reasonIDs(report.Blockers))
+		t.Errorf("%q", findingIDs(report.OfClass(Blocker)))
 	}
 }
 
@@ -372,7 +375,7 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		to, back, _ := strings.Cut(c.to, "back ")
 		report := mustEvaluate(t, singleNodeFiles(c.running), strings.TrimSpace(to), back)
 		if text := strings.ReplaceAll(stepsText(report), ".\nrestatectl status", "\nrestatectl status"); report.Verdict != c.want || !strings.HasPrefix(text, c.step) {
-			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, reasonIDs(report.Blockers), text)
+			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, findingIDs(report.OfClass(Blocker)), text)
 		}
 	}
 }
@@ -392,8 +395,8 @@ func TestEvaluate_UnknownReleaseIsUnknown(t *testing.T) {
 			for _, r := range []*Report{report, report.Alternative} {
 				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" ||
 					r.To.IsZero() && running > "1.9") &&
-					(r.Verdict == VerdictGo || !slices.Contains(reasonIDs(r.Unknown), "unknown-release")) {
-					t.Errorf("%s to %s, or back to %s: unknown is %q", running, r.To, r.RollbackTo, reasonIDs(r.Unknown))
+					(r.Verdict == VerdictGo || !slices.Contains(findingIDs(r.OfClass(Unknown)), "unknown-release")) {
+					t.Errorf("%s to %s, or back to %s: unknown is %q", running, r.To, r.RollbackTo, findingIDs(r.OfClass(Unknown)))
 				}
 			}
 		}
@@ -450,8 +453,8 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 	for value, want := range map[string]string{"50": "50 on N1", "1000": "", "24000": ""} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"worker.invoker.concurrent-invocations-limit","value":%q}]`, value)
 		observed := ""
-		for _, warning := range mustEvaluate(t, files, "1.8", "").Warnings {
-			if warning.GateID == "invocations-limit" {
+		for _, warning := range mustEvaluate(t, files, "1.8", "").OfClass(Warning) {
+			if warning.Gate == "invocations-limit" {
 				observed = warning.Observed
 			}
 		}
@@ -489,8 +492,8 @@ func TestRollback_SettingsUndecidedUntilEveryNodeHasConfig(t *testing.T) {
 		for i, name := range c.names {
 			files[fmt.Sprintf("config/%d/restate.toml", i)] = fmt.Sprintf("cluster-name = \"c\"\nnode-name = %q\n", name)
 		}
-		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(reasonIDs(report.Undecided), "options") == c.known {
-			t.Errorf("with those of %q: undecided is %q", c.names, reasonIDs(report.Undecided))
+		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(findingIDs(report.OfClass(Undecided)), "options") == c.known {
+			t.Errorf("with those of %q: undecided is %q", c.names, findingIDs(report.OfClass(Undecided)))
 		}
 	}
 }
@@ -512,8 +515,8 @@ func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
 		}
-		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "options") {
-			t.Errorf("%+v: %q", c.request, reasonIDs(report.Undecided))
+		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(findingIDs(report.OfClass(Undecided)), "options") {
+			t.Errorf("%+v: %q", c.request, findingIDs(report.OfClass(Undecided)))
 		}
 	}
 }
@@ -542,7 +545,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := reasonIDs(report.Blockers); !slices.Equal(got, want) {
+		if got := findingIDs(report.OfClass(Blocker)); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", capture, got, want)
 		}
 		for _, violation := range invariant.CheckSteps(&report.checked.Health.Status, report.Steps) {
@@ -572,9 +575,9 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 			to, back = "1.6", ""
 		}
 		report, got := mustEvaluate(t, capturedFiles(t, capture), to, back), ""
-		for _, warning := range report.Warnings {
-			if strings.Contains(strings.ToLower(warning.Message), "restart") {
-				got += warning.Message + ": " + warning.Observed
+		for _, warning := range report.OfClass(Warning) {
+			if strings.Contains(strings.ToLower(warning.Title), "restart") {
+				got += warning.Title + ": " + warning.Observed
 			}
 		}
 		if report.Verdict != VerdictGo || got != want {
@@ -592,8 +595,8 @@ func TestUpgrade_MergesSimilarProblemsIntoOneBlocker(t *testing.T) {
 	files["partition_table.json"] = `{"version":1,"num_partitions":3,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":9}}],
 [1,{"log_id":1,"key_range":{"start":8,"end":20}}],[2,{"log_id":2,"key_range":{"start":19,"end":18446744073709551615}}]]}`
 	report := mustEvaluate(t, files, "1.8", "")
-	if len(report.Blockers) != 1 || !strings.HasSuffix(report.Blockers[0].Message, "(restate-lint check lists 1 more)") {
-		t.Errorf("%+v", report.Blockers)
+	if len(report.OfClass(Blocker)) != 1 || !strings.HasSuffix(report.OfClass(Blocker)[0].Title, "(restate-lint check lists 1 more)") {
+		t.Errorf("%+v", report.OfClass(Blocker))
 	}
 }
 
@@ -621,11 +624,11 @@ func TestRollback_DeclarationTriggersItsGate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := reasonIDs(report.Blockers); !slices.Equal(got, want) {
+		if got := findingIDs(report.OfClass(Blocker)); !slices.Equal(got, want) {
 			t.Errorf("--uses %s: the blockers are %q, want %q", declared, got, want)
 		}
-		if warns := slices.Contains(reasonIDs(report.Warnings), "kafka-clusters"); warns != (declared == "kafka-clusters") {
-			t.Errorf("--uses %s: the warnings are %q", declared, reasonIDs(report.Warnings))
+		if warns := slices.Contains(findingIDs(report.OfClass(Warning)), "kafka-clusters"); warns != (declared == "kafka-clusters") {
+			t.Errorf("--uses %s: the warnings are %q", declared, findingIDs(report.OfClass(Warning)))
 		}
 	}
 }
@@ -650,8 +653,8 @@ func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
 		e := &evaluator{Snapshot: s, status: remediation.Diagnose(s), nodes: registeredNodes(s), report: new(Report)}
 		e.status.RedundancyIncomplete = isIncomplete
 		e.checkClusterStatus()
-		warns := slices.ContainsFunc(e.report.Warnings, func(r Reason) bool { return strings.Contains(r.Message, "too large to simulate") })
-		if warns != isIncomplete || len(e.report.Blockers) > 0 {
+		warns := slices.ContainsFunc(e.report.OfClass(Warning), func(f Finding) bool { return strings.Contains(f.Title, "too large to simulate") })
+		if warns != isIncomplete || e.report.Has(Blocker) {
 			t.Errorf("the simulation is incomplete: %t, got %+v", isIncomplete, e.report)
 		}
 	}

@@ -29,7 +29,27 @@ func TestPlan_IsTheSameInAllCommands(t *testing.T) {
 	if got := commandsAt(t, []string{"removable", "N4", capture}, "nodes.0.steps"); !slices.Equal(got, want) {
 		t.Errorf("removable has the commands %q, and check %q", got, want)
 	}
-	if got := commandsAt(t, []string{"upgrade", "--to", "1.8", capture}, "steps"); !slices.Equal(got, want) {
+	if got := commandsAt(t, []string{"upgrade", "--to", "1.8", capture}, `plan.#(stage==~false)#|@this`); !slices.Equal(got, want) {
 		t.Errorf("upgrade has the commands %q, and check %q", got, want)
+	}
+}
+
+// The error that blocks an upgrade is the finding of check, and refers to the same commands.
+func TestUpgrade_ReportsTheFindingOfCheck(t *testing.T) {
+	const capture, finding = "../testing/testdata/repairs/upgrade-step-order.tar.gz", `findings.#(rule=="nodeset-removed-node").`
+	facts := func(report gjson.Result) []string {
+		all := []string{report.Get(finding + "fingerprint").Str, report.Get(finding + "affected.count").Raw}
+		for _, id := range report.Get(finding + "steps").Array() {
+			if command := report.Get("plan.#(id==" + id.Raw + ").command").Str; command != "" {
+				all = append(all, command)
+			}
+		}
+		return all
+	}
+	_, checked, _ := runCLI(t, nil, "check", "--format", "json", capture)
+	_, gated, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "json", capture)
+	got, want := facts(gjson.Parse(gated)), facts(gjson.Get(checked, "captures.0"))
+	if class := gjson.Get(gated, finding+"class").Str; class != "blocker" || len(want) < 3 || !slices.Equal(got, want) {
+		t.Errorf("upgrade has a %q with %q, and check has %q", class, got, want)
 	}
 }

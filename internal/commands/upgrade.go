@@ -84,8 +84,8 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	return c.writeUpgradeReport(report, root)
 }
 
-// writeUpgradeReport writes report to all outputs. The formats for CI systems receive its reasons
-// as findings.
+// writeUpgradeReport writes report to all outputs. The formats for CI systems receive only its
+// findings.
 func (c *invocation) writeUpgradeReport(report *upgrade.Report, root string) error {
 	options := format.Options{Tool: toolInfo, Text: c.textStyle(), Rules: slices.Concat(rules.All(), upgrade.GateRules())}
 	options.Text.MinSeverity = lint.Note

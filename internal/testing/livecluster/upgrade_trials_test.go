@@ -19,22 +19,22 @@ const changesPerSeed = 8
 
 // A gateAnswer is the part of the upgrade command's JSON that a trial acts on.
 type gateAnswer struct {
-	Verdict             string
-	Blockers, Undecided []gateReason
-	Steps               []struct{ Do string }
-	Remaining           []struct{ ID cluster.NodeID }
-	Alternative         *gateAnswer
+	Verdict     string
+	Findings    []gateFinding
+	Plan        []struct{ Do, Stage string }
+	Remaining   []struct{ ID cluster.NodeID }
+	Alternative *gateAnswer
 }
 
 // requiresVqueues reports whether a step sets the option for vqueues.
 func (a *gateAnswer) requiresVqueues() bool {
-	return slices.ContainsFunc(a.Steps, func(s struct{ Do string }) bool { return strings.HasPrefix(s.Do, "Set "+vqueuesOption+" = true") })
+	return slices.ContainsFunc(a.Plan, func(s struct{ Do, Stage string }) bool {
+		return s.Stage != "separate" && strings.HasPrefix(s.Do, "Set "+vqueuesOption+" = true")
+	})
 }
 
-type gateReason struct {
-	GateID  string `json:"gate_id"`
-	Check   string
-	Message string
+type gateFinding struct {
+	Class, Gate, Rule, Title string
 }
 
 // askGate captures the node and asks whether it may change from one release to another. It waits up
@@ -50,7 +50,9 @@ func (w *workload) askGate(from, to cluster.Release) (answer gateAnswer) {
 		if err := json.Unmarshal([]byte(output), &answer); err != nil {
 			w.t.Fatalf("%v: %s", err, output)
 		}
-		isStarting := slices.ContainsFunc(answer.Blockers, func(r gateReason) bool { return r.GateID == "health" || r.GateID == "" })
+		isStarting := slices.ContainsFunc(answer.Findings, func(f gateFinding) bool {
+			return f.Class == "blocker" && (f.Gate == "health" || f.Gate == "")
+		})
 		if !isStarting || time.Now().After(end) {
 			return answer
 		}
@@ -92,10 +94,10 @@ func runUpgradeTrial(t *testing.T, h history, target cluster.Release, disableFir
 	w.Stop(1)
 	result = w.verifyWithReplay(target.String(), options...)
 
-	isAnnounced := disableFirst && slices.ContainsFunc(answer.Undecided, func(r gateReason) bool {
-		return slices.ContainsFunc(used, func(option string) bool { return strings.Contains(r.Message, option) })
+	isAnnounced := disableFirst && slices.ContainsFunc(answer.Findings, func(f gateFinding) bool {
+		return f.Class == "undecided" && slices.ContainsFunc(used, func(option string) bool { return strings.Contains(f.Title, option) })
 	})
-	t.Logf("the answer is %s, and %v %s; blockers: %v", answer.Verdict, target, result, answer.Blockers)
+	t.Logf("the answer is %s, and %v %s; findings: %v", answer.Verdict, target, result, answer.Findings)
 	if answer.Verdict == "go" && result != replays && !isAnnounced {
 		t.Errorf("the gate allowed the change, and did not list its cause as not checked: %+v", answer)
 	}

@@ -1,0 +1,100 @@
+package upgrade
+
+import (
+	"slices"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Class states what a finding means for the verdict.
+type Class int
+
+// The classes, in the order in which a report lists them.
+const (
+	Blocker   Class = iota // makes the verdict "no-go"
+	Unknown                // prevents a "go" without being known to fail
+	Warning                // does not affect the verdict
+	Undecided              // a check whose evidence was never captured; does not affect the verdict
+)
+
+// classes describes each class. Blockers and unknowns are errors, so that only "go" passes in CI.
+var classes = [...]struct {
+	name     string
+	severity lint.Severity
+	label    string // precedes the title in formats that have no classes
+}{
+	Blocker:   {"blocker", lint.Error, "no-go: "},
+	Unknown:   {"unknown", lint.Error, "unknown: "},
+	Warning:   {"warning", lint.Warning, ""},
+	Undecided: {"undecided", lint.Note, "not checked: "},
+}
+
+// String returns the name of the class in lower case, such as "blocker".
+func (c Class) String() string { return classes[c].name }
+
+// A Finding is the finding of a gate or of a lint rule, with its class, which determines its
+// severity.
+type Finding struct {
+	lint.Finding
+	Class Class
+	// Gate is the id of the gate or the known fault. It is empty for the finding of a lint rule.
+	Gate string
+	// Source names the document or the measurement on which the gate rests. It may be empty.
+	Source string
+	// Missing names the evidence that would decide a finding of the class Undecided.
+	Missing string
+
+	requests      []remediation.Request // those that check makes for the same fault; Needs adds to them
+	stage         remediation.Stage
+	isOptional    bool            // the steps are advice, and no part of the change
+	isFollowUp    bool            // the steps are taken after the restarts
+	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
+}
+
+// newFinding returns a finding of the gate with the given id, which is reported under rule.
+func newFinding(rule, id, title string) Finding {
+	return Finding{Gate: id, Finding: lint.Finding{Rule: rule, Title: title}}
+}
+
+// preventsGo reports whether f is a blocker or an unknown.
+func (f *Finding) preventsGo() bool { return f.Class == Blocker || f.Class == Unknown }
+
+// OfClass returns copies of the findings that have one of the given classes, in report order.
+func (r *Report) OfClass(wanted ...Class) []Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !slices.Contains(wanted, f.Class) })
+}
+
+// Has reports whether a finding has the given class.
+func (r *Report) Has(class Class) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Class == class })
+}
+
+// add inserts f as the last finding of class. Its steps stay outside the plan until it is scheduled.
+func (r *Report) add(class Class, f Finding) {
+	f.Class, f.stage = class, remediation.Aside
+	if f.Gate != "" {
+		f.Subject = lint.Subject{Document: string(gateCategory), Part: f.Gate}
+	}
+	f.SetSeverity(func(lint.Severity) lint.Severity { return classes[class].severity })
+	i := len(r.Findings)
+	for i > 0 && r.Findings[i-1].Class > class {
+		i--
+	}
+	r.Findings = slices.Insert(r.Findings, i, f)
+}
+
+// addUndecided adds f as a check that the evidence missing would decide.
+func (r *Report) addUndecided(f Finding, missing string) {
+	f.Missing, f.Observed = missing, "missing: "+missing
+	r.add(Undecided, f)
+}
+
+// lintFindings returns a pointer to the lint.Finding in each of r.Findings.
+func (r *Report) lintFindings() (all []*lint.Finding) {
+	for i := range r.Findings {
+		all = append(all, &r.Findings[i].Finding)
+	}
+	return all
+}
