@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 )
 
@@ -130,7 +130,7 @@ func merge(members []*lint.Finding, plural string) *lint.Finding {
 // mergedNeeds returns the needs of members. The planner merges them across logs and partitions,
 // unless they have their own wording. Those are taken from the first member alone, and others are
 // the elements of the remaining members.
-func mergedNeeds(members []*lint.Finding, others lint.Set) lint.Needs {
+func mergedNeeds(members []*lint.Finding, others lint.Set) actions.Needs {
 	first := members[0]
 	needs, wordingDiffers := slices.Clone(first.Needs), false
 	for _, f := range members[1:] {
@@ -143,7 +143,7 @@ func mergedNeeds(members []*lint.Finding, others lint.Set) lint.Needs {
 		}
 	}
 	if wordingDiffers {
-		needs = append(needs, remediation.Inspect.Described("These steps are for {}. Repeat them for {}.",
+		needs = append(needs, actions.Inspect.Described("These steps are for {}. Repeat them for {}.",
 			first.Subject.DisplayName(), others.String()))
 	}
 	return needs

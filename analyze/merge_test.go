@@ -9,7 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
@@ -28,11 +28,12 @@ func checkLogRules(t *testing.T, suppress func(*lint.Finding) *lint.Suppression)
 	reportLogs := func(count cluster.LogID) func(*lint.Pass) {
 		return func(pass *lint.Pass) {
 			for log := range count {
-				need := remediation.Inspect.Described("Repair log {}.", log)
+				need := actions.Inspect.Described("Repair log {}.", log)
 				if log == 5 {
 					need.Do = message.New("Do not repair log {}.", log)
 				}
-				pass.ReportAs(lint.Predicate{One: "is bad", Many: "are bad"}, lint.Finding{Subject: lint.Subject{Log: &log}, Needs: lint.Needs{need}})
+				pass.ReportAs(lint.Predicate{One: "is bad", Many: "are bad"},
+					lint.Finding{Subject: lint.Subject{Log: &log}, Needs: actions.Needs{need}})
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 )
 
 // A RequestList collects the requests for one plan, and records which findings they resolve. The zero
@@ -60,8 +61,8 @@ func (index *requestIndex) addRemainders(r *Result) bool {
 			continue
 		}
 		if _, known := byRule[f.Rule]; !known {
-			remains := remediation.NoKnownRepair.Described("No step repairs the error {}.", f.Rule)
-			byRule[f.Rule], index.requests = len(index.requests), append(index.requests, remediation.Request{Needs: lint.Needs{remains}})
+			remains := actions.NoKnownRepair.Described("No step repairs the error {}.", f.Rule)
+			byRule[f.Rule], index.requests = len(index.requests), append(index.requests, remediation.Request{Needs: actions.Needs{remains}})
 		}
 		index.byFinding[f] = []int{byRule[f.Rule]}
 	}
@@ -132,9 +133,9 @@ func (index *requestIndex) of(f *lint.Finding) (own []int) {
 	if len(own) == 0 {
 		needs := f.Needs
 		if index.mixesClusters { // a command could change the wrong one
-			needs = lint.Needs{{Action: remediation.CaptureSeparately}}
+			needs = actions.Needs{{Action: actions.CaptureSeparately}}
 		}
-		if own = index.ofCondition(f); len(needs) > 0 && (len(own) == 0 || !needs.AreIndependent()) {
+		if own = index.ofCondition(f); len(needs) > 0 && (len(own) == 0 || !remediation.AreIndependent(needs)) {
 			own = append(own, len(index.requests))
 			index.requests = append(index.requests, remediation.Request{Needs: needs, Stage: stageOf(needs, index.severities[f])})
 		}
@@ -156,10 +157,10 @@ func (index *requestIndex) ofCondition(f *lint.Finding) []int {
 
 // stageOf returns the stage for the needs of a finding that is part of a problem with the given
 // severity. That is 0 if the finding is suppressed.
-func stageOf(needs lint.Needs, severity lint.Severity) remediation.Stage {
-	forbidsRestarts := slices.ContainsFunc(needs, func(need lint.Need) bool { return need.Risk == remediation.RiskRestart })
+func stageOf(needs actions.Needs, severity lint.Severity) remediation.Stage {
+	forbidsRestarts := slices.ContainsFunc(needs, func(need actions.Need) bool { return need.Risk == actions.RiskRestart })
 	switch {
-	case severity < lint.Warning || needs.AreIndependent():
+	case severity < lint.Warning || remediation.AreIndependent(needs):
 		return remediation.Aside
 	case severity == lint.Error || forbidsRestarts:
 		return remediation.Repair

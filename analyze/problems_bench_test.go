@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 )
 
 // A report can have any number of problems, so Problems must scale linearly: 20 times as many
@@ -24,7 +24,7 @@ func BenchmarkManyProblems(b *testing.B) {
 					Rule:        "setting-ignored",
 					Fingerprint: cause,
 					Subject:     lint.Subject{Document: "restate.toml"},
-					Needs:       lint.Needs{remediation.EditConfiguration.Described("Take {} out.", i)},
+					Needs:       actions.Needs{actions.EditConfiguration.Described("Take {} out.", i)},
 				},
 				lint.Finding{Rule: "node-dead", Fingerprint: fmt.Sprint("node-dead@", i), CausedBy: []string{cause}})
 		}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
@@ -92,7 +92,7 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 	for _, step := range h.Steps {
 		args := step.Args
 		// the command takes one of several equal nodes
-		if step.Action == remediation.RecreateLostNode {
+		if step.Action == actions.RecreateLostNode {
 			args.Nodes, args.OtherNodes = slices.Concat(args.Nodes, args.OtherNodes), nil
 		}
 		lines = append(lines, fmt.Sprint("step ", step.Action, " ", nodes(args.Nodes...), nodes(args.OtherNodes...),
@@ -104,8 +104,8 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 // usesOrderAsAge reports whether a result rests on the fact that Restate assigns ids in ascending
 // order: of two nodes at one address the newer one is the renamed server.
 func usesOrderAsAge(r *analyze.Result) bool {
-	return slices.ContainsFunc(slices.Concat(r.Health.Steps, r.Health.LaterSteps), func(step remediation.Step) bool {
-		return step.Action == remediation.RestoreNodeName || step.Action == remediation.RemoveLeftoverNode
+	return slices.ContainsFunc(slices.Concat(r.Health.Steps, r.Health.LaterSteps), func(step actions.Step) bool {
+		return step.Action == actions.RestoreNodeName || step.Action == actions.RemoveLeftoverNode
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -37,7 +38,7 @@ func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression, origins m
 }
 
 // activeNeeds returns the needs of the unsuppressed part of f.
-func activeNeeds(s *snapshots.Snapshot, f *lint.Finding, from origin) (needs lint.Needs) {
+func activeNeeds(s *snapshots.Snapshot, f *lint.Finding, from origin) (needs actions.Needs) {
 	active := f.Active()
 	if from.members != nil {
 		isSuppressed := func(member *lint.Finding) bool { return active.Find(&member.Subject) == nil }

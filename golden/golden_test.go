@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
@@ -176,7 +177,7 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 		Outcomes:    []analyze.Outcome{{Rule: "r", State: analyze.Found}},
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
-			Observed: hostile, Steps: []lint.Step{{
+			Observed: hostile, Steps: []actions.Step{{
 				Do:      message.Verbatim(hostile),
 				Command: message.Verbatim(hostile),
 				Warning: message.Verbatim(hostile),

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -36,8 +37,8 @@ var _ = register(lint.Rule{
 				Expected: "a unique address for every node",
 				Why:      "Only one node can respond at this address.",
 				Pos:      same[0].AddressPos,
-				Needs: lint.Needs{
-					{Action: remediation.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+				Needs: actions.Needs{
+					{Action: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
 					restart(message.New("Give each of these nodes its own advertised-address, and restart those that you changed."), same...),
 				},
 			}
@@ -53,7 +54,7 @@ var _ = register(lint.Rule{
 				f.Title = fmt.Sprintf("%s is a leftover from running the server of %s under another name",
 					down[0].String(), oldest.String())
 				f.Why = "No server will start under that name again."
-				f.Needs = lint.Needs{remediation.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
+				f.Needs = actions.Needs{actions.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
 			}
 			for _, other := range truncateList(same)[1:] {
 				f.AddEvidence(other.AddressPos, "%s has the same address", other.String())

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/repository"
@@ -13,11 +14,11 @@ import (
 )
 
 // protectData returns the needs of a partition that cannot be rebuilt.
-func protectData(pass *lint.Pass, p *durability.Partition) lint.Needs {
+func protectData(pass *lint.Pass, p *durability.Partition) actions.Needs {
 	if needs := remediation.ProtectDataNeeds(pass.Health.Evidence(), p.ID); len(needs) > 0 {
 		return needs
 	}
-	return advise(remediation.Inspect, "Look for the old disk of a node that had a replica of the partition.")
+	return advise(actions.Inspect, "Look for the old disk of a node that had a replica of the partition.")
 }
 
 // describeHolders returns one or two sentences that name the records of gap and the disks that have

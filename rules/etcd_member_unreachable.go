@@ -5,7 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
@@ -39,8 +39,8 @@ var _ = register(lint.Rule{
 			Why: "Restate keeps sending a share of its requests to that member, and does not retry them on another. " +
 				"Registering a service then fails intermittently.",
 			Pos: failures[0].Pos,
-			Needs: lint.Needs{{
-				Action: remediation.Inspect,
+			Needs: actions.Needs{{
+				Action: actions.Inspect,
 				Do: message.New("Find the member of etcd that is down or unreachable, and bring it back. " +
 					"If it is permanently lost, remove it from metadata-client.addresses on all nodes."),
 				Command: message.New("etcdctl endpoint health --cluster"),

@@ -5,7 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
@@ -61,9 +61,9 @@ var _ = register(lint.Rule{
 				Why:      "The data directory comes from another cluster, or from an earlier cluster with the same name.",
 				Pos:      first.FingerprintPos,
 				Evidence: lint.EvidenceAt(own.FingerprintPos, "the fingerprint of this cluster"),
-				Needs: lint.Needs{
-					{Action: remediation.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
-					{Action: remediation.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +
+				Needs: actions.Needs{
+					{Action: actions.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
+					{Action: actions.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +
 						"Do not delete it: it may be the only copy of that cluster's data.")},
 				},
 			}

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -50,7 +51,7 @@ var _ = register(lint.Rule{
 			Expected: fmt.Sprintf("at most %d segments", maxSegments),
 			Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
 			Pos:      long[0].Pos(),
-			Needs:    append(lint.Needs{trim}, remediation.CompactNeeds(pass.Snapshot, trim)...),
+			Needs:    append(actions.Needs{trim}, remediation.CompactNeeds(pass.Snapshot, trim)...),
 		})
 	},
 })
@@ -69,8 +70,8 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 			Expected: "a snapshot after the configured interval",
 			Why:      "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
 			Pos:      leader.Pos(),
-			Needs: lint.Needs{
-				{Action: remediation.Inspect, Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
+			Needs: actions.Needs{
+				{Action: actions.Inspect, Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
 					"Look for the error in its server log.",
 					leader.Node.ID)},
 				createSnapshot(partition.ID),
@@ -110,7 +111,7 @@ func reportStaleSnapshots(pass *lint.Pass) {
 			Expected: "about " + median.UTC().Format(time.RFC3339),
 			Why:      "The log cannot be trimmed further, and a new replica has many records to replay.",
 			Pos:      latest.Pos,
-			Needs:    lint.Needs{createSnapshot(latest.Partition)},
+			Needs:    actions.Needs{createSnapshot(latest.Partition)},
 		})
 	}
 }

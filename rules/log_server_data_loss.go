@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -45,7 +46,7 @@ var _ = register(lint.Rule{
 					f.Severity = lint.Warning // no untrimmed record had a copy on the node
 				}
 				f.Why = "Every segment with the node in its nodeset has lost a copy."
-				f.Needs = append(remediation.RetireNeeds(pass.Snapshot, named), remediation.RecheckRemovable.For(message.Nodes(node.ID)))
+				f.Needs = append(remediation.RetireNeeds(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 			case state.AwaitsRepair():
 				f.Needs = remediation.LostDataNeeds(pass.Health, remediation.RetireNeeds(pass.Snapshot, named), node.ID)
 			default:
@@ -55,7 +56,7 @@ var _ = register(lint.Rule{
 				f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 					"If another node fails now, records can be lost.",
 					wording.Count(len(segments), "log segment"))
-				f.Needs = lint.Needs{remediation.TrimNeed(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
+				f.Needs = actions.Needs{remediation.TrimNeed(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
 			}
 			pass.ReportAs(says, f)
 		}

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -53,12 +54,12 @@ var _ = register(lint.Rule{
 				f.Pos = first.Log.SegmentPos(first.ChainIndex)
 			}
 			if logs := open.Logs(); len(logs) > 0 {
-				f.Needs = slices.Concat(f.Needs, remediation.MoveLogWrites.IfAny(message.Logs(logs...)))
+				f.Needs = slices.Concat(f.Needs, actions.MoveLogWrites.IfAny(message.Logs(logs...)))
 			}
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
-		toReplicated := lint.Needs{remediation.ReplicateLogsNeed(len(writers))}
+		toReplicated := actions.Needs{remediation.ReplicateLogsNeed(len(writers))}
 		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
 			Title: "Logs are stored only in the memory of one node",
 			Why:   "Every restart loses all records. The in-memory provider is only for tests.",
@@ -84,14 +85,14 @@ var _ = register(lint.Rule{
 				Severity: severity,
 				Title:    "Old log segments are stored on the disk of only one node",
 				Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
-				Needs:    lint.Needs{remediation.TrimNeed(pass.Snapshot, local.Logs()...)},
+				Needs:    actions.Needs{remediation.TrimNeed(pass.Snapshot, local.Logs()...)},
 			})
 		}
 		if len(writers) > 1 {
 			f := lint.Finding{Title: "Each record has only one copy", Why: "If a log server's disk fails, its records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
-				f.Needs = lint.Needs{remediation.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
+				f.Needs = actions.Needs{actions.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
 				if len(writers) == 2 {
 					f.Needs[0].Do = message.New("Start a third node, then raise the replication to two copies.")
 					f.Needs[0].Warning = message.New("Do not raise the replication with only two nodes: every write would need both of them.")

@@ -6,7 +6,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/documents"
 )
 
@@ -29,7 +29,7 @@ var _ = register(lint.Rule{
 				Expected: "the sequencer that the log metadata names, which never changes",
 				Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",
 				Pos:      row.Pos(),
-				Needs:    lint.Needs{remediation.StopForeignNodes.For(message.Nodes(id))},
+				Needs:    actions.Needs{actions.StopForeignNodes.For(message.Nodes(id))},
 			})
 		}
 	},

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -49,7 +50,7 @@ var _ = register(lint.Rule{
 				Expected: "the addresses of all metadata servers",
 				Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
 				Pos:      setting.Pos(),
-				Needs: lint.Needs{restart(
+				Needs: actions.Needs{restart(
 					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
 						wording.JoinAnd(others), node), node)},
 			}

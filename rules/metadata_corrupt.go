@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -46,15 +47,15 @@ func reportInvalidValues(pass *lint.Pass) {
 		case text.InvalidValue:
 			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
 			f.Why = "No server can decode this document. Running servers keep using their cached older version."
-			f.Needs = lint.Needs{{Action: remediation.Recapture, Command: recaptureCommand(anomaly.Document)},
+			f.Needs = actions.Needs{{Action: actions.Recapture, Command: recaptureCommand(anomaly.Document)},
 				forbidRestarts(unrepairable("The metadata is corrupt."), nil)}
 		case text.UnknownValue:
 			f.Severity = lint.Warning
 			f.Title = what + " is " + anomaly.Value + ", which is an unknown value"
 			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
-			f.Needs = lint.Needs{
-				{Action: remediation.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
-				{Action: remediation.Recapture, Command: recaptureCommand(anomaly.Document)},
+			f.Needs = actions.Needs{
+				{Action: actions.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
+				{Action: actions.Recapture, Command: recaptureCommand(anomaly.Document)},
 			}
 		default:
 			return
@@ -78,12 +79,12 @@ func reportNodeIDZero(pass *lint.Pass) {
 		Expected: "node ids of 1 or higher",
 		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
 		Pos:      nodes.Get(0).Pos,
-		Needs:    lint.Needs{recaptureNodes, forbidRestarts(unrepairable("The metadata is corrupt."), nil)},
+		Needs:    actions.Needs{recaptureNodes, forbidRestarts(unrepairable("The metadata is corrupt."), nil)},
 	}
 	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
 		f.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
-		f.Needs = advise(remediation.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
+		f.Needs = advise(actions.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
 	pass.Report(f)
 }
@@ -144,9 +145,9 @@ func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expe
 
 // chainRepairNeeds returns the remediation for a corrupt log chain. It depends on whether the
 // servers have already loaded the corrupt version.
-func chainRepairNeeds(s *snapshots.Snapshot) lint.Needs {
+func chainRepairNeeds(s *snapshots.Snapshot) actions.Needs {
 	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
-		return lint.Needs{unrepairable("The log metadata is corrupt.")}
+		return actions.Needs{unrepairable("The log metadata is corrupt.")}
 	}
 	return remediation.RepairDocumentNeeds(documents.BifrostConfig)
 }

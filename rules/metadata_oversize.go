@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
@@ -67,7 +68,7 @@ type sizeLimit struct {
 	// maxSeverity is the severity from sizeErrorPercent on.
 	maxSeverity lint.Severity
 	// needs follow those that shrink the document.
-	needs lint.Needs
+	needs actions.Needs
 }
 
 // severityAt returns the severity of a document of size bytes, or 0 if it is well below the limit.
@@ -115,8 +116,8 @@ func etcdLimits(pass *lint.Pass) (limits []sizeLimit) {
 		request.bytes, request.name = defaultEtcdRequestLimit, "etcd's default request limit"
 	}
 	if request.bytes > 0 && request.bytes < integrity.EtcdReadLimit {
-		request.needs = lint.Needs{{
-			Action:  remediation.EditConfiguration,
+		request.needs = actions.Needs{{
+			Action:  actions.EditConfiguration,
 			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
 			Warning: message.New("Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
 		}}
@@ -186,12 +187,12 @@ func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact b
 	}
 	switch d.Kind {
 	case documents.SchemaRegistry:
-		f.Needs = lint.Needs{
-			{Action: remediation.Inspect, Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
-			{Action: remediation.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
+		f.Needs = actions.Needs{
+			{Action: actions.Inspect, Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
+			{Action: actions.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
 		}
 	case documents.BifrostConfig:
-		f.Needs = lint.Needs{remediation.TrimNeed(pass.Snapshot)}
+		f.Needs = actions.Needs{remediation.TrimNeed(pass.Snapshot)}
 	}
 	f.Needs = append(f.Needs, limit.needs...)
 	return f

@@ -7,7 +7,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -40,7 +40,7 @@ var _ = register(lint.Rule{
 			Expected: "a quorum of members that respond",
 			Why:      "No cluster metadata can be changed. If a partition leader fails now, it is not replaced.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
-			Needs:    lint.Needs{{Action: remediation.Inspect, Command: message.New("restatectl metadata-server list-servers")}},
+			Needs:    actions.Needs{{Action: actions.Inspect, Command: message.New("restatectl metadata-server list-servers")}},
 		}
 		if len(members) > 0 {
 			f.Pos = members[0].MetadataServerStatePos
@@ -57,7 +57,7 @@ var _ = register(lint.Rule{
 			f.Title = "No metadata server is a member of the metadata store"
 			f.Pos = nodes[0].MetadataServerStatePos
 			if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
-				f.Needs = lint.Needs{remediation.AddMetadataMember.For(message.Nodes(server.ID))}
+				f.Needs = actions.Needs{actions.AddMetadataMember.For(message.Nodes(server.ID))}
 			}
 		}
 		lacking := filter(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) })

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/documents"
 )
 
@@ -41,12 +42,12 @@ var _ = register(lint.Rule{
 			if defect.Document == documents.EpochMetadata {
 				readAgain = message.New("Read the document again. Its epoch must be at least {}.", defect.Used)
 			}
-			f.Needs = lint.Needs{{
-				Action:  remediation.Recapture,
+			f.Needs = actions.Needs{{
+				Action:  actions.Recapture,
 				Do:      readAgain,
 				Command: metadataGetCommand(defect.Key),
 				Warning: message.New("Do not restart any node until you have checked the version."),
-				Risk:    remediation.RiskRestart,
+				Risk:    actions.RiskRestart,
 			}}
 			pass.Report(f)
 		}

@@ -3,7 +3,7 @@ package rules
 import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/documents"
 )
 
@@ -25,11 +25,11 @@ var _ = register(lint.Rule{
 			Expected: "at least one partition",
 			Why:      "Services can be registered, but no request gets a response.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Partitions.Document),
-			Needs:    lint.Needs{{Action: remediation.SetPartitionCount}},
+			Needs:    actions.Needs{{Action: actions.SetPartitionCount}},
 		}
 		// The count cannot be changed again, and the cluster may have had partitions before.
 		if pass.Health.Evidence().MigratingMetadata || len(pass.Health.StoreDefects) > 0 {
-			f.Needs = advise(remediation.EditConfiguration, "Finish restoring or migrating the metadata store. Do not set the number of partitions before that.")
+			f.Needs = advise(actions.EditConfiguration, "Finish restoring or migrating the metadata store. Do not set the number of partitions before that.")
 		}
 		pass.Report(f)
 	},

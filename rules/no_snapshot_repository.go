@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -45,9 +45,9 @@ var _ = register(lint.Rule{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
 			Expected: "the same snapshot destination on all workers",
 			Pos:      slices.Concat(without, with)[0].Pos(),
-			Needs: lint.Needs{
-				{Action: remediation.ShareSnapshotRepository},
-				{Action: remediation.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
+			Needs: actions.Needs{
+				{Action: actions.ShareSnapshotRepository},
+				{Action: actions.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
 			},
 		}
 		switch {

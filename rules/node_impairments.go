@@ -6,7 +6,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 )
@@ -85,7 +85,7 @@ func reportHangingIngresses(pass *lint.Pass, expected string) {
 			Expected: expected,
 			Why:      "Client requests take the same route as the test requests of the capture.",
 			Pos:      node.Pos,
-			Needs:    lint.Needs{remediation.ConnectIngresses.For(message.Nodes(node.ID))},
+			Needs:    actions.Needs{actions.ConnectIngresses.For(message.Nodes(node.ID))},
 		})
 	}
 }

@@ -5,7 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 )
 
 // reportPastedDataLoss reports the nodes that pasted restatectl output shows in the storage state
@@ -38,8 +38,8 @@ func reportPastedDownNodes(pass *lint.Pass) {
 			Expected: "a node that is up",
 			Why:      "Pasted output does not show whether the cluster is available without the node.",
 			Pos:      observation.Pos(),
-			Needs: lint.Needs{{
-				Action:  remediation.Recapture,
+			Needs: actions.Needs{{
+				Action:  actions.Recapture,
 				Do:      message.New("Take a full capture, and run `restate-lint check` on it. Do not restart any node until then."),
 				Command: message.Verbatim("restate-lint capture | sh").RedirectTo("capture.tar"),
 			}},

@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -60,21 +60,21 @@ var pastedAbsences = map[pasted.Presence]lint.Predicate{
 // exportMetadata returns the needs that export the documents for which pasted output stands
 // in. The nodes configuration comes last, so that it includes every node that the log metadata
 // references.
-func exportMetadata(s *snapshots.Snapshot) lint.Needs {
+func exportMetadata(s *snapshots.Snapshot) actions.Needs {
 	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
 	if s.Logs != nil {
-		return lint.Needs{{
-			Action:  remediation.Recapture,
+		return actions.Needs{{
+			Action:  actions.Recapture,
 			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
 			Command: metadataGetCommand(documents.NodesConfig),
 		}}
 	}
-	return lint.Needs{{
-		Action:  remediation.Recapture,
+	return actions.Needs{{
+		Action:  actions.Recapture,
 		Do:      message.New("Export the log metadata. " + reason),
 		Command: metadataGetCommand(documents.BifrostConfig),
 	}, {
-		Action:  remediation.Recapture,
+		Action:  actions.Recapture,
 		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
 		Command: metadataGetCommand(documents.NodesConfig),
 	}}

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -63,7 +64,7 @@ func withUnknownNodeNeeds(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Findi
 	if document := s.Document(documents.NodesConfig); document != nil &&
 		(view == nil || view.Version > document.Version) && refs.ID > s.Nodes.MaxID() {
 		f.Why += " The node may also have joined after the nodes configuration was captured."
-		f.Needs = lint.Needs{recaptureNodes}
+		f.Needs = actions.Needs{recaptureNodes}
 	}
 	if segments := slices.Concat(refs.Nodesets, refs.SequencerOf); len(segments) == 0 {
 		f.Needs = append(f.Needs, listPartitions)

@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -36,7 +36,7 @@ var _ = register(lint.Rule{
 				Subject:  lint.Subject{Partition: &partition.ID},
 				Expected: "exactly one working leader",
 				Pos:      partition.Pos,
-				Needs:    lint.Needs{listPartitions},
+				Needs:    actions.Needs{listPartitions},
 			}
 			if len(processors) > 0 {
 				f.Pos = processors[0].Pos()
@@ -107,9 +107,9 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		says.Many = "are unavailable: some records of their logs can no longer be read"
 		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
 			partition.Log)
-		f.Needs = lint.Needs{
-			remediation.PreservePartitionStores.For(message.Args{Nodes: processorNodeIDs(processors), Partitions: []cluster.PartitionID{partition.ID}}),
-			{Action: remediation.NoKnownRepair, Args: message.Partitions(partition.ID)},
+		f.Needs = actions.Needs{
+			actions.PreservePartitionStores.For(message.Args{Nodes: processorNodeIDs(processors), Partitions: []cluster.PartitionID{partition.ID}}),
+			{Action: actions.NoKnownRepair, Args: message.Partitions(partition.ID)},
 		}
 	case pass.Snapshot.RejectedWrite(partition.Log) != nil:
 		rejected := pass.Snapshot.RejectedWrite(partition.Log)
@@ -121,16 +121,16 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
 		says.One, says.Many = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
-		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: describeLogCommand(partition.Log)}}
+		f.Needs = actions.Needs{{Action: actions.Inspect, Command: describeLogCommand(partition.Log)}}
 	case pass.Health.MayLackTail(partition.Log):
 		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
-		f.Needs = lint.Needs{{Action: remediation.Inspect, Command: describeLogCommand(partition.Log)}}
+		f.Needs = actions.Needs{{Action: actions.Inspect, Command: describeLogCommand(partition.Log)}}
 	case len(processors) == 0:
 	case allMatch(processors, isStarting):
 		f.Why += " All its replicas are still starting."
-		f.Needs = lint.Needs{readLog(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
+		f.Needs = actions.Needs{readLog(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
 	case epoch != nil && epoch.LeadershipFreeze != nil:
-		f.Needs = lint.Needs{remediation.UnfreezeLeadership.For(message.Partitions(partition.ID))}
+		f.Needs = actions.Needs{actions.UnfreezeLeadership.For(message.Partitions(partition.ID))}
 	default:
 		f.Needs = stalledPartitionNeeds(processorNodeIDs(processors)...)
 	}
@@ -139,6 +139,6 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 
 // stalledPartitionNeeds returns the needs of a partition that has replicas on the given nodes but no
 // working leader.
-func stalledPartitionNeeds(ids ...cluster.NodeID) lint.Needs {
-	return append(lint.Needs{{Action: remediation.AwaitNewLeaders}}, remediation.RestartNodes.IfAny(message.Nodes(sortedUnion(ids)...))...)
+func stalledPartitionNeeds(ids ...cluster.NodeID) actions.Needs {
+	return append(actions.Needs{{Action: actions.AwaitNewLeaders}}, actions.RestartNodes.IfAny(message.Nodes(sortedUnion(ids)...))...)
 }

@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 					Expected: "a log for every partition",
 					Why:      "All requests to the partition hang.",
 					Pos:      partition.Pos,
-					Needs:    lint.Needs{{Action: remediation.Recapture, Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), unrepairable("The log metadata lacks the log of a partition.")},
+					Needs:    actions.Needs{{Action: actions.Recapture, Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), unrepairable("The log metadata lacks the log of a partition.")},
 				})
 			}
 		}
@@ -47,7 +47,7 @@ var _ = register(lint.Rule{
 					Expected: "a log for every partition",
 					Why:      "Each of these partitions would apply the records of the others.",
 					Pos:      table.Get(ids[0]).Pos,
-					Needs:    lint.Needs{unrepairable("The partition table gives several partitions the same log.")},
+					Needs:    actions.Needs{unrepairable("The partition table gives several partitions the same log.")},
 				})
 			}
 		}
@@ -56,10 +56,10 @@ var _ = register(lint.Rule{
 })
 
 // stopWorkers returns the need that keeps the workers from creating a missing log anew.
-func stopWorkers(pass *lint.Pass) lint.Need {
+func stopWorkers(pass *lint.Pass) actions.Need {
 	workers := pass.Health.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
-	need := lint.Need{
-		Action: remediation.StopWorkers,
+	need := actions.Need{
+		Action: actions.StopWorkers,
 		Do:     message.New("Stop the workers before they write to an empty log."),
 	}
 	if !pass.Health.Details().Assessed || len(workers) == 0 { // nothing can be simulated
@@ -94,6 +94,6 @@ func reportOrphanedLogs(pass *lint.Pass) {
 		Expected: "a partition for every log",
 		Why:      "A log without a partition is never trimmed, so the nodes in its nodesets cannot be removed.",
 		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
-		Needs:    lint.Needs{{Action: remediation.Recapture, Command: metadataGetCommand(documents.PartitionTable)}},
+		Needs:    actions.Needs{{Action: actions.Recapture, Command: metadataGetCommand(documents.PartitionTable)}},
 	})
 }

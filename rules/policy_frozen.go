@@ -7,7 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -43,7 +43,7 @@ var _ = register(lint.Rule{
 			}
 			var says lint.Predicate
 			if freeze := epoch.PlacementFreeze; freeze != nil {
-				f := freezeFinding(id, freeze, "placement-freeze", remediation.UnfreezePlacement)
+				f := freezeFinding(id, freeze, "placement-freeze", actions.UnfreezePlacement)
 				says.One = "is pinned to its current nodes, because its placement is frozen"
 				says.Many = "are pinned to their current nodes, because their placement is frozen"
 				f.Why = "Lost replicas are not replaced."
@@ -62,7 +62,7 @@ var _ = register(lint.Rule{
 				pass.ReportAs(says, f)
 			}
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
-				f := freezeFinding(id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
+				f := freezeFinding(id, freeze, "leadership-freeze", actions.UnfreezeLeadership)
 				says.One, says.Many = "has a frozen leader election", "have a frozen leader election"
 				f.Why = "If the leader fails, no other node can take over."
 				if why := leaderLossReason(pass, epoch); why != "" {
@@ -83,7 +83,7 @@ var _ = register(lint.Rule{
 					Expected: "a pin that matches a replica",
 					Why:      "The pin has no effect: any replica can become the leader.",
 					Pos:      pin.Pos,
-					Needs:    lint.Needs{remediation.UnpinLeader.For(message.Partitions(id))},
+					Needs:    actions.Needs{actions.UnpinLeader.For(message.Partitions(id))},
 				})
 			}
 		}
@@ -92,13 +92,13 @@ var _ = register(lint.Rule{
 
 // freezeFinding returns the fields that findings about placement and leadership freezes share.
 // unfreeze is the action that lifts the freeze.
-func freezeFinding(id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze remediation.ActionID) lint.Finding {
+func freezeFinding(id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze actions.ID) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Partition: &id, Part: part},
 		Observed: fmt.Sprintf("frozen with the reason %q", freeze.Reason),
 		Expected: "no freeze outside of maintenance",
 		Pos:      freeze.Pos,
-		Needs:    lint.Needs{unfreeze.For(message.Partitions(id))},
+		Needs:    actions.Needs{unfreeze.For(message.Partitions(id))},
 	}
 }
 

@@ -57,11 +57,11 @@ func formatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) str
 			n.SequencerOf.Count(noderefs.Open))
 		noun = "partition"
 	}
-	actions := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
+	phrase := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
 	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {
-		return "at least " + actions
+		return "at least " + phrase
 	}
-	return actions
+	return phrase
 }
 
 // describeReferences summarizes the segments and partitions that reference a node, and returns the

@@ -8,7 +8,7 @@
 //
 // A finding states its Needs as actions of package remediation, and the planner turns them into
 // steps. Advice that only one rule gives is written in that rule's file, as a general action with a
-// constant template: advise(remediation.EditConfiguration, "Set {} to 2.", setting).
+// constant template: advise(actions.EditConfiguration, "Set {} to 2.", setting).
 package rules
 
 import (

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -35,7 +36,7 @@ var _ = register(lint.Rule{
 			f := lint.Finding{
 				Subject: lint.Subject{Partition: &id}, Observed: observed,
 				Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
-				Needs: lint.Needs{listPartitions},
+				Needs: actions.Needs{listPartitions},
 			}
 			if node != 0 {
 				f.Subject.Node = new(node)

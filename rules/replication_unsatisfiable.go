@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -60,11 +61,11 @@ func checkLogReplication(pass *lint.Pass) {
 	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)
 	selection := selectNodeset(pass, replication)
 	candidates := nodesetCandidates(pass)
-	needs := lint.Needs{{Action: remediation.AddLogServer}}
+	needs := actions.Needs{{Action: actions.AddLogServer}}
 	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
-		needs = remediation.RestoreWritable.IfAny(message.Nodes(servers...))
+		needs = actions.RestoreWritable.IfAny(message.Nodes(servers...))
 	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
-		needs = lint.Needs{remediation.LowerLogReplication.For(message.Args{Replication: lower})}
+		needs = actions.Needs{actions.LowerLogReplication.For(message.Args{Replication: lower})}
 	}
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
@@ -101,7 +102,7 @@ func checkLogReplication(pass *lint.Pass) {
 		unlocated := filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(selection.Unlocated, n.ID) })
 		located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(unlocated, n) })
 		if cluster.SelectNodeset(located, replication, 0).Possible() {
-			f.Needs = remediation.DrainUnlocatedServers.IfAny(message.Nodes(selection.Unlocated...))
+			f.Needs = actions.DrainUnlocatedServers.IfAny(message.Nodes(selection.Unlocated...))
 		} else {
 			f.Needs = adviseRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", formatNodeIDs(selection.Unlocated))
 		}
@@ -129,7 +130,7 @@ func checkNodesetRejection(pass *lint.Pass) {
 		Expected: "a replication that every selected nodeset satisfies",
 		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
 		Pos:      provider.Pos,
-		Needs:    lint.Needs{remediation.LowerLogReplication.For(message.Args{Replication: reliable})},
+		Needs:    actions.Needs{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
 	}
 	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
 		f.Severity = lint.Error

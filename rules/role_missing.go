@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
 				Pos:      nodes[0].RolesPos,
-				Needs:    lint.Needs{{Action: remediation.EndMetadataMigration}},
+				Needs:    actions.Needs{{Action: actions.EndMetadataMigration}},
 			})
 			return
 		}

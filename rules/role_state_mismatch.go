@@ -4,7 +4,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -25,7 +25,7 @@ var _ = register(lint.Rule{
 		}
 		workers := hasWorkerStates(pass)
 		for _, node := range nodes {
-			report := func(phrase, observed, why string, at text.Position, needs lint.Needs) {
+			report := func(phrase, observed, why string, at text.Position, needs actions.Needs) {
 				pass.ReportAs(lint.Predicate{One: phrase}, lint.Finding{
 					Subject:  nodeSubject(node),
 					Observed: observed,
@@ -37,8 +37,8 @@ var _ = register(lint.Rule{
 				})
 			}
 			logServer := node.HasRole(cluster.RoleLogServer)
-			read := advise(remediation.Inspect, "Look in the server log of {} for the reason why the role does not start.", node)
-			restartNode := func(sentence message.Template) lint.Needs {
+			read := advise(actions.Inspect, "Look in the server log of {} for the reason why the role does not start.", node)
+			restartNode := func(sentence message.Template) actions.Needs {
 				return adviseRestart([]*snapshots.Node{node}, sentence, node)
 			}
 			// A node leaves the provisioning state when it starts, so node-dead covers one that is down.
@@ -61,17 +61,17 @@ var _ = register(lint.Rule{
 				}
 				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",
-					node.StorageStatePos, advise(remediation.EditConfiguration, "Remove log-server from the roles of {} before its next restart.", node))
+					node.StorageStatePos, advise(actions.EditConfiguration, "Remove log-server from the roles of {} before its next restart.", node))
 			case !logServer && node.StorageState.IsActive():
 				report("lacks the log-server role, but Restate still selects it for nodesets", "storage state read-write",
 					"The node never responds to log server requests.",
-					node.StorageStatePos, lint.Needs{remediation.AddLogServerRole.For(message.Nodes(node.ID))})
+					node.StorageStatePos, actions.Needs{actions.AddLogServerRole.For(message.Nodes(node.ID))})
 			}
 			// Up to Restate 1.4, which records no release, every node has the state member by default.
 			if pass.Health.Evidence().IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero() {
 				report("lacks the metadata-server role, but still counts toward the metadata quorum", "metadata server state member",
 					"The node never votes, so the metadata store tolerates one failure fewer. Removing the node does not change that.",
-					node.MetadataServerStatePos, lint.Needs{remediation.RemoveMetadataMember.For(message.Nodes(node.ID))})
+					node.MetadataServerStatePos, actions.Needs{actions.RemoveMetadataMember.For(message.Nodes(node.ID))})
 			}
 			if isWorker(node) && node.WorkerState.IsProvisioning() && workers && mayBeUp {
 				report(provisioning, "worker state provisioning",

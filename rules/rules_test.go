@@ -20,7 +20,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/internal/wording"
@@ -322,7 +322,7 @@ func checkRestartsDeclared(t *testing.T, f lint.Finding) {
 // findingText returns all user-visible text of a finding, and the id of each of its actions in
 // brackets.
 func findingText(f lint.Finding) string {
-	lines := append([]string{f.Title + "; " + f.Observed + "; " + f.Why, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
+	lines := append([]string{f.Title + "; " + f.Observed + "; " + f.Why, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, actions.FormatSteps(f.Steps, "# ")...)
 	for _, step := range f.Steps {
 		lines = append(lines, "["+string(step.Action)+"]")
 	}
@@ -547,7 +547,7 @@ func TestRules_StepsMatchGolden(t *testing.T) {
 	for _, c := range loadCases(t) {
 		result, _ := c.run(t)
 		for _, f := range result.Findings {
-			steps := strings.Join(remediation.FormatSteps(f.Steps, "- "), "\n  ")
+			steps := strings.Join(actions.FormatSteps(f.Steps, "- "), "\n  ")
 			if alike := c.rule + numbers.ReplaceAllString(steps, ""); steps != "" && !seen[alike] {
 				seen[alike] = true
 				fmt.Fprintf(&text, "== %s: %s\n  %s\n", c.rule, f.Title, steps)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
@@ -27,7 +27,7 @@ var _ = register(lint.Rule{
 				Expected: "a capture without secrets",
 				Why:      "Anyone who receives the capture can read the secret.",
 				Pos:      secrets[0].Pos,
-				Needs: advise(remediation.EditConfiguration, "Remove the secret before you share the capture. "+
+				Needs: advise(actions.EditConfiguration, "Remove the secret before you share the capture. "+
 					"If you have already shared the capture, rotate the secret."),
 			})
 		}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
@@ -66,7 +66,7 @@ func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string,
 	f.Subject = lint.SettingSubject(subjectPart(setting))
 	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
 	if f.Needs == nil {
-		f.Needs = advise(remediation.EditConfiguration, "Set {} to {}.", written, f.Expected)
+		f.Needs = advise(actions.EditConfiguration, "Set {} to {}.", written, f.Expected)
 	}
 	pass.Report(f)
 }

@@ -9,7 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
@@ -17,8 +17,8 @@ import (
 
 // readLog returns the need to read a node's server log. hint, which may be nil, is appended as a
 // second sentence.
-func readLog(node fmt.Stringer, hint message.Message) lint.Need {
-	return lint.Need{Action: remediation.Inspect, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
+func readLog(node fmt.Stringer, hint message.Message) actions.Need {
+	return actions.Need{Action: actions.Inspect, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
 }
 
 // addLogEvidence extends f with the cause and the start time of a failure, if a captured server log
@@ -42,15 +42,15 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 	}
 	switch writer := p.Snapshot.WriterOf(t); {
 	case t.Subject != "":
-		f.Needs = remediation.KillInvocation.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Invocations: []string{t.Subject}})
+		f.Needs = actions.KillInvocation.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Invocations: []string{t.Subject}})
 	case t.Reason == serverlog.ReasonForeignSnapshots:
-		f.Needs = lint.Needs{{Action: remediation.ChangeSnapshotDestination}}
+		f.Needs = actions.Needs{{Action: actions.ChangeSnapshotDestination}}
 	case t.Reason == serverlog.ReasonDiskFull:
-		f.Needs = remediation.FreeDiskSpace.IfAny(message.Nodes(writer))
+		f.Needs = actions.FreeDiskSpace.IfAny(message.Nodes(writer))
 	case t.Reason == serverlog.ReasonNewerMetadata:
-		f.Needs = lint.Needs{{Action: remediation.UndoDowngrade}}
+		f.Needs = actions.Needs{{Action: actions.UndoDowngrade}}
 	case partition != nil:
-		f.Needs = remediation.FixReplicaError.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Nodes: []cluster.NodeID{writer}})
+		f.Needs = actions.FixReplicaError.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Nodes: []cluster.NodeID{writer}})
 	}
 }
 
@@ -88,7 +88,7 @@ func reportRepositoryErrors(pass *lint.Pass) {
 			Expected: "a snapshot repository that all workers can read and write",
 			Why:      "While the repository fails, no snapshot is created, and a new replica of a trimmed log cannot start.",
 			Pos:      m.Source.Pos(m.Offset, ""),
-			Needs: append(advise(remediation.Inspect, "Check the credentials, permissions and network access for worker.snapshots.destination."),
+			Needs: append(advise(actions.Inspect, "Check the credentials, permissions and network access for worker.snapshots.destination."),
 				createSnapshot(cluster.PartitionID(m.ID))),
 		})
 	}

@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -76,7 +76,7 @@ var _ = register(lint.Rule{
 					Why:      "The server has not reloaded the file, or reads a different file.",
 					Pos:      config.Pos(settings[0]),
 					Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
-					Needs:    lint.Needs{{Action: remediation.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
+					Needs:    actions.Needs{{Action: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
 				})
 			}
 		}

@@ -12,7 +12,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
@@ -53,7 +53,7 @@ func checkContradictions(pass *lint.Pass, config *serverconfig.Server) {
 				Title:    config.Spelling(c.setting) + " " + c.phrase,
 				Expected: c.expected,
 				Why:      cmp.Or(c.why, exitsOnStartup),
-				Needs:    lint.Needs{{Action: remediation.EditConfiguration, Do: c.fix}},
+				Needs:    actions.Needs{{Action: actions.EditConfiguration, Do: c.fix}},
 			})
 		}
 	}
@@ -323,7 +323,7 @@ func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
 				Expected: l.healthPath + " on port " + probe.Port,
 				Why:      "The container never becomes healthy, so it is restarted repeatedly or receives no traffic.",
 				Pos:      config.Source.Pos(probe.Offset, ""),
-				Needs:    advise(remediation.EditConfiguration, "Point the health probe at {} on port {}.", l.healthPath, probe.Port),
+				Needs:    advise(actions.EditConfiguration, "Point the health probe at {} on port {}.", l.healthPath, probe.Port),
 			})
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -42,12 +42,12 @@ var _ = register(lint.Rule{
 				}
 				f.Subject = lint.Subject{Partition: &id}
 				f.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
-				f.Needs = lint.Needs{
-					{Action: remediation.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
+				f.Needs = actions.Needs{
+					{Action: actions.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
 					createSnapshot(id),
 				}
 				if name, fingerprint := integrity.OriginMismatch(s, o); name || fingerprint {
-					f.Needs[0] = lint.Need{Action: remediation.ChangeSnapshotDestination}
+					f.Needs[0] = actions.Need{Action: actions.ChangeSnapshotDestination}
 				}
 				pass.ReportAs(says, f)
 			}
@@ -163,11 +163,11 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 			Expected: "the snapshot's directory with its metadata.json",
 			Why:      "A new replica of the partition cannot start from this snapshot.",
 			Pos:      s.Pos,
-			Needs:    lint.Needs{createSnapshot(latest.Partition)},
+			Needs:    actions.Needs{createSnapshot(latest.Partition)},
 		}
 		if repo.IsCopy {
-			f.Needs = slices.Insert(f.Needs, 0, lint.Need{
-				Action: remediation.Recapture,
+			f.Needs = slices.Insert(f.Needs, 0, actions.Need{
+				Action: actions.Recapture,
 				Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
 					"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
 			})
@@ -209,7 +209,7 @@ func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 			Expected: "snapshots in order from latest to oldest",
 			Why:      "latest.json was edited, or two clusters write to it.",
 			Pos:      s.Pos,
-			Needs:    lint.Needs{createSnapshot(latest.Partition)},
+			Needs:    actions.Needs{createSnapshot(latest.Partition)},
 		})
 		return
 	}

@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
@@ -132,21 +132,21 @@ func TestLogNotWritable_PermanentSealIsErrorWithoutRepair(t *testing.T) {
 		got := changedFindings(t, "log-not-writable", "snapshot-unusable/ahead", func(s *snapshots.Snapshot) {
 			s.Logs.Get(1).Seal.Permanent = permanent
 		})
-		if len(got) != 1 || got[0].Severity != want || needs(got[0], remediation.NoKnownRepair) != permanent {
+		if len(got) != 1 || got[0].Severity != want || needs(got[0], actions.NoKnownRepair) != permanent {
 			t.Errorf("permanent %t: %+v", permanent, got)
 		}
 	}
 }
 
-func needs(f lint.Finding, action remediation.ActionID) bool {
-	return slices.ContainsFunc(f.Needs, func(n lint.Need) bool { return n.Action == action })
+func needs(f lint.Finding, action actions.ID) bool {
+	return slices.ContainsFunc(f.Needs, func(n actions.Need) bool { return n.Action == action })
 }
 
 // The number of partitions can be set only once, and the old table may still be migrated.
 func TestNoPartitions_DoesNotSetCountDuringMigration(t *testing.T) {
 	normal := variantFindings(t, "no-partitions/zero")
 	migrating := variantFindings(t, "no-partitions/zero", `"worker","log-server"]`, `"metadata-server"]`)
-	if !needs(normal[0], remediation.SetPartitionCount) || needs(migrating[0], remediation.SetPartitionCount) {
+	if !needs(normal[0], actions.SetPartitionCount) || needs(migrating[0], actions.SetPartitionCount) {
 		t.Errorf("got %+v, and during a migration %+v", normal[0].Needs, migrating[0].Needs)
 	}
 }
@@ -179,11 +179,11 @@ func logged(m serverlog.Message) func(*snapshots.Snapshot) {
 }
 
 func TestPartitionNotWorking_LoggedErrorSelectsRemediation(t *testing.T) {
-	for reason, want := range map[serverlog.Reason]remediation.ActionID{
-		serverlog.ReasonDiskFull:         remediation.FreeDiskSpace,
-		serverlog.ReasonNewerMetadata:    remediation.UndoDowngrade,
-		serverlog.ReasonForeignSnapshots: remediation.ChangeSnapshotDestination,
-		"":                               remediation.FixReplicaError,
+	for reason, want := range map[serverlog.Reason]actions.ID{
+		serverlog.ReasonDiskFull:         actions.FreeDiskSpace,
+		serverlog.ReasonNewerMetadata:    actions.UndoDowngrade,
+		serverlog.ReasonForeignSnapshots: actions.ChangeSnapshotDestination,
+		"":                               actions.FixReplicaError,
 	} {
 		got := changedFindings(t, "partition-not-working", "partition-not-working/starting",
 			logged(serverlog.Message{Kind: serverlog.ProcessorFailed, Reason: reason, Quote: "the quote"}))
@@ -205,7 +205,7 @@ func TestSnapshotUnusable_DistinguishesFailedReadFromFailedWrite(t *testing.T) {
 }
 
 // onlyNeed returns the single need of the single finding, and fails the test if there are others.
-func onlyNeed(t *testing.T, findings []lint.Finding) lint.Need {
+func onlyNeed(t *testing.T, findings []lint.Finding) actions.Need {
 	t.Helper()
 	if len(findings) != 1 || len(findings[0].Needs) != 1 {
 		t.Fatalf("want one finding with one need: %+v", findings)
@@ -226,11 +226,11 @@ func findingsWithFiles(t *testing.T, rule, name string, contents map[string]stri
 
 // Restate 1.7.3 removed `restatectl partitions reconfigure`, and adds missing replicas by itself.
 func TestReplicationDrift_AdvisesReconfigureOnlyBefore173(t *testing.T) {
-	for release, want := range map[string]remediation.ActionID{
-		"1.7.2": remediation.ReconfigurePartitions, "1.7.3": remediation.CaptureAgain, "1.8.1": remediation.CaptureAgain,
+	for release, want := range map[string]actions.ID{
+		"1.7.2": actions.ReconfigurePartitions, "1.7.3": actions.CaptureAgain, "1.8.1": actions.CaptureAgain,
 	} {
 		got := onlyNeed(t, variantFindings(t, "replication-drift/fewer-replicas", `"roles"`, `"binary_version":"`+release+`","roles"`))
-		if got.Action != want || want == remediation.ReconfigurePartitions && !slices.Equal(got.Args.Partitions, []cluster.PartitionID{0, 2}) {
+		if got.Action != want || want == actions.ReconfigurePartitions && !slices.Equal(got.Args.Partitions, []cluster.PartitionID{0, 2}) {
 			t.Errorf("Restate %s: got %+v, want %s", release, got, want)
 		}
 	}
@@ -258,15 +258,15 @@ func logsConfig(replication string) string {
 func TestReplicationUnsatisfiable_ReactivatesThenLowersThenAddsWorker(t *testing.T) {
 	for _, test := range []struct {
 		workers string
-		action  remediation.ActionID
+		action  actions.ID
 		nodes   []cluster.NodeID
 		copies  int
 	}{
-		{"active disabled draining", remediation.ReactivateWorker, []cluster.NodeID{2, 3}, 0},
-		{"active active draining", remediation.ReactivateWorker, []cluster.NodeID{3}, 0},
-		{"active active", remediation.LowerPartitionReplication, nil, 2},
-		{"active", remediation.LowerPartitionReplication, nil, 1},
-		{"active draining", remediation.AddWorker, nil, 0},
+		{"active disabled draining", actions.ReactivateWorker, []cluster.NodeID{2, 3}, 0},
+		{"active active draining", actions.ReactivateWorker, []cluster.NodeID{3}, 0},
+		{"active active", actions.LowerPartitionReplication, nil, 2},
+		{"active", actions.LowerPartitionReplication, nil, 1},
+		{"active draining", actions.AddWorker, nil, 0},
 	} {
 		got := onlyNeed(t, findingsWithFiles(t, "replication-unsatisfiable", "replication-unsatisfiable/workers-are-drained",
 			map[string]string{"nodes_config.json": nodesConfig(strings.Fields(test.workers)...), "bifrost_config.json": logsConfig("{node: 1}")}))
@@ -289,8 +289,8 @@ func logReplicationFindings(t *testing.T, replication string, locations ...strin
 }
 
 func TestReplicationUnsatisfiable_DrainsServerWithoutZoneOnlyIfOthersSuffice(t *testing.T) {
-	for replication, want := range map[string]remediation.ActionID{
-		"{zone: 2}": remediation.DrainUnlocatedServers, "{node: 3, zone: 2}": remediation.RestartWithChange,
+	for replication, want := range map[string]actions.ID{
+		"{zone: 2}": actions.DrainUnlocatedServers, "{node: 3, zone: 2}": actions.RestartWithChange,
 	} {
 		got := onlyNeed(t, logReplicationFindings(t, replication, "eu.a", "eu.b", ""))
 		if got.Action != want || !slices.Equal(got.Args.Nodes, []cluster.NodeID{3}) {
@@ -310,7 +310,7 @@ func TestReplicationUnsatisfiable_DropsZonesFromReplicationThatMayBeRejected(t *
 	} {
 		findings := logReplicationFindings(t, test.replication, strings.Fields(test.locations)...)
 		got := onlyNeed(t, findings)
-		if got.Action != remediation.LowerLogReplication || got.Args.Replication != test.want ||
+		if got.Action != actions.LowerLogReplication || got.Args.Replication != test.want ||
 			findings[0].Severity != lint.Warning || !hasText(findings, test.zones) {
 			t.Errorf("%s: got %+v", test.replication, findings)
 		}
@@ -372,7 +372,7 @@ func TestSettingNotApplied_UnnamedFileMayBelongToNodeWithItsValue(t *testing.T) 
 // cannot rule out a snapshot, the data is not known to be lost.
 func TestLogRecordsLost_LooksForOldDiskIfNoReplicaHasRecords(t *testing.T) {
 	const rows = `"applied_log_lsn":150,"durable_log_lsn":120`
-	for lsn, want := range map[string]remediation.ActionID{"100": remediation.CreateMissingSnapshots, "99": remediation.Inspect} {
+	for lsn, want := range map[string]actions.ID{"100": actions.CreateMissingSnapshots, "99": actions.Inspect} {
 		got := onlyNeed(t, variantFindings(t, "log-records-lost/end-of-segment", rows, `"applied_log_lsn":`+lsn+`,"durable_log_lsn":`+lsn))
 		if got.Action != want {
 			t.Errorf("replicas at LSN %s: got %+v, want %s", lsn, got, want)
@@ -459,7 +459,7 @@ func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
 			addEvidence(s)
 		}
 		steps := invariant.Check(t, s, []*lint.Rule{rules.Find("partition-not-working")}, analyze.Options{}).Health.Steps
-		advised := slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == remediation.UndoDowngrade })
+		advised := slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == actions.UndoDowngrade })
 		if advised != (addEvidence != nil) {
 			t.Errorf("evidence: %s; advises a newer release: %t", name, advised)
 		}

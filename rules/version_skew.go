@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -60,8 +60,8 @@ var _ = register(lint.Rule{
 			f.Why = "A node without a release runs Restate 1.5 or older, " +
 				"or a node with Restate 1.5 was the last to write the nodes configuration."
 			f.Pos = unversioned[0].ReleasePos
-			f.Needs = lint.Needs{{
-				Action:  remediation.Inspect,
+			f.Needs = actions.Needs{{
+				Action:  actions.Inspect,
 				Do:      message.New("Check the release on each of these nodes."),
 				Command: message.New("restate-server --version"),
 			}}
@@ -74,7 +74,7 @@ var _ = register(lint.Rule{
 
 // skewNeeds returns the needs that bring the oldest of the running nodes one release closer to the
 // newest. running must be sorted by release.
-func skewNeeds(pass *lint.Pass, running []*snapshots.Node) lint.Needs {
+func skewNeeds(pass *lint.Pass, running []*snapshots.Node) actions.Needs {
 	oldest, newest := running[0].Release, running[len(running)-1].Release
 	next := compat.NextRelease(oldest, newest)
 	behind := filter(running, func(n *snapshots.Node) bool { return n.Release.Compare(next) < 0 })
@@ -86,10 +86,10 @@ func skewNeeds(pass *lint.Pass, running []*snapshots.Node) lint.Needs {
 	sentence := message.New("Upgrade {} to {}{}.{}", wording.JoinAnd(behind), next, rollingRestartSuffix(behind), caution)
 	upgrade := restart(sentence, behind...)
 	if next == newest {
-		return lint.Needs{upgrade}
+		return actions.Needs{upgrade}
 	}
-	return lint.Needs{upgrade, {
-		Action:  remediation.CaptureAgain,
+	return actions.Needs{upgrade, {
+		Action:  actions.CaptureAgain,
 		Do:      message.New("Leave the newer nodes as they are. Capture the cluster again, and check the next upgrade."),
 		Command: message.New("restate-lint upgrade --to {} CAPTURE", newest),
 	}}

@@ -26,6 +26,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
@@ -194,7 +195,7 @@ func hostileReport(t testing.TB, content string) *checkRun {
 		f.Title, f.Observed, f.Expected, f.Why = named, content, content, content
 		f.Pos = text.Position{File: text.Untrusted(content), Line: 3, Column: 7, Pointer: "/" + content}
 		f.Evidence = []lint.Evidence{{Subject: f.Subject, Nodeset: lint.Nodeset{{State: content}}}, {Message: content, Pos: f.Pos}, {Message: content}}
-		f.Steps = []lint.Step{{Do: message.Verbatim(content), Command: message.Verbatim(content), Warning: message.Verbatim(content)}}
+		f.Steps = []actions.Step{{Do: message.Verbatim(content), Command: message.Verbatim(content), Warning: message.Verbatim(content)}}
 		if i == 4 {
 			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: content, Expires: "2027-01-31"}
 		}

@@ -18,7 +18,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -62,7 +62,7 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"chart":          newTimelineChart,
 		"sentence":       wording.Capitalize,
 		"stateClass":     stateClass,
-		"heading":        remediation.Heading,
+		"heading":        actions.Heading,
 		"laterTitle":     laterTitle,
 		"odd":            func(i int) bool { return i%2 == 1 },
 		"percent":        func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
@@ -228,7 +228,7 @@ func undecidedBlocks(r *analyze.Result) []*block {
 		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + r.CaptureFile()
 		p.addBlock(block{
 			Kind: stepsBlock,
-			Steps: []remediation.Step{{
+			Steps: []actions.Step{{
 				Do:      message.New("Capture the cluster again to include the missing input."),
 				Command: message.Verbatim(command),
 			}},

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 )
@@ -107,7 +108,7 @@ func ChangesJSON(changes []statediff.FindingChange) []report.Change {
 	})
 }
 
-func stepJSON(s remediation.Step) report.Step {
+func stepJSON(s actions.Step) report.Step {
 	s.Args.Count, s.Args.Total, s.Args.Text = 0, 0, "" // they only fill in the wording
 	return report.Step{
 		ID: s.Number, Action: string(s.Action), Args: s.Args, Branch: string(s.Branch), When: s.When.String(), Do: s.Do.String(),
@@ -134,7 +135,7 @@ type stepIndex struct {
 }
 
 // idOf returns the id of a step of a finding, and adds the step if it is new.
-func (index *stepIndex) idOf(s remediation.Step) int {
+func (index *stepIndex) idOf(s actions.Step) int {
 	if s.Number > 0 {
 		return s.Number
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
@@ -49,7 +49,7 @@ func markdownBlock(b *block) (lines []string) {
 	case stepsBlock:
 		for i, step := range b.Steps {
 			parts := step.Text()
-			if heading := remediation.Heading(b.Steps, i); heading != "" {
+			if heading := actions.Heading(b.Steps, i); heading != "" {
 				lines = append(lines, "", markdownInline(joinSpans(boldStyle.span(heading)), "**"), "")
 			}
 			parts.Do = joinNonEmpty(" ", b.LabelOf(i), wording.Capitalize(parts.Do))
@@ -105,7 +105,7 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 
 // markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
 // for each part. The warning precedes the command.
-func markdownStep(mark string, step remediation.StepText) (lines []string) {
+func markdownStep(mark string, step actions.StepText) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
 			return

@@ -6,7 +6,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/text"
 )
 
@@ -88,7 +88,7 @@ func appendStep(text, step string) string {
 
 // firstStepText returns the first remediation step as one paragraph, including the first warning of
 // any step. It returns "" if there are no steps.
-func firstStepText(steps []remediation.Step) string {
+func firstStepText(steps []actions.Step) string {
 	if len(steps) == 0 {
 		return ""
 	}

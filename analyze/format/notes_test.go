@@ -13,7 +13,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -108,10 +108,10 @@ func TestText_ShowsOnlyNoticeOfBundledConfiguration(t *testing.T) {
 // The step for a warning must not compete with the first step of a remediation plan.
 func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
 	for _, severity := range []lint.Severity{lint.Warning, lint.Error} {
-		for _, plan := range [][]remediation.Step{nil, {{Do: message.New("Start N2.")}}} {
+		for _, plan := range [][]actions.Step{nil, {{Do: message.New("Start N2.")}}} {
 			r := smallResult(t)
 			f := smallFinding(r, 0, 0)
-			f.Severity, f.Steps = severity, []remediation.Step{{Do: message.New("Trim the log.")}}
+			f.Severity, f.Steps = severity, []actions.Step{{Do: message.New("Trim the log.")}}
 			addFindings(r, f)
 			r.Health.Steps = plan
 			got, later := string(renderTextReport(t, format.TextOptions{}, r)), severity == lint.Warning && plan != nil

@@ -10,7 +10,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/wording"
 )
@@ -51,7 +51,7 @@ type page struct {
 	// omitsPlan is true if the page lists problems without the plan that has their steps.
 	omitsPlan bool
 	// listedSteps are the steps under the problems so far, by problem.
-	listedSteps [][]remediation.Step
+	listedSteps [][]actions.Step
 	// mentions keeps the blocks from repeating the names of nodes. It is nil on a page that is not
 	// about one cluster.
 	mentions *wording.NodeMentions
@@ -85,7 +85,7 @@ type block struct {
 	Header               []string
 	Rows                 [][]string
 	StatusRows           []statusRow
-	Steps                []remediation.Step
+	Steps                []actions.Step
 	Numbered             bool
 	InstructionLabel     string // precedes the instruction of each step; may be empty
 	Timeline             *timeline.Timeline
@@ -104,7 +104,7 @@ type block struct {
 // stepNumber returns the prefix of the step at index i, such as "1. ", or "" if the block is not
 // numbered. A step of a plan keeps the number that it has there.
 func (b *block) stepNumber(i int) string {
-	switch hasNumbers := slices.ContainsFunc(b.Steps, func(step remediation.Step) bool { return step.Number > 0 }); {
+	switch hasNumbers := slices.ContainsFunc(b.Steps, func(step actions.Step) bool { return step.Number > 0 }); {
 	case !b.Numbered:
 		return ""
 	case !hasNumbers && !b.isPart:
@@ -229,7 +229,7 @@ func (p *page) addField(width int, name, text string) {
 }
 
 // addStepsSection adds a section with numbered remediation steps, unless steps is empty.
-func (p *page) addStepsSection(title string, steps []remediation.Step) {
+func (p *page) addStepsSection(title string, steps []actions.Step) {
 	if len(steps) > 0 {
 		p.addSection(title)
 		p.addBlock(block{Kind: stepsBlock, indent: 2, Steps: steps, Numbered: true})

@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 )
 
@@ -59,14 +59,14 @@ func (p *page) addProblem(problem *analyze.Problem) {
 // addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
 // earlier problem that has the same commands.
 func (p *page) addOwnSteps(problem *analyze.Problem) {
-	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step remediation.Step) bool { return step.Number > 0 && !p.omitsPlan })
-	isListed := func(earlier []remediation.Step) bool { return slices.EqualFunc(earlier, own, remediation.Step.Equal) }
+	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step actions.Step) bool { return step.Number > 0 && !p.omitsPlan })
+	isListed := func(earlier []actions.Step) bool { return slices.EqualFunc(earlier, own, actions.Step.Equal) }
 	switch {
 	case len(own) == 0:
 	case slices.ContainsFunc(p.listedSteps, isListed):
 		p.addLabelled(problemIndent, p.fixLabel(problem), "The same steps as above.").labelWidth = stepLabelWidth - 1
 	default:
-		if slices.ContainsFunc(own, func(step remediation.Step) bool { return step.Command != nil }) {
+		if slices.ContainsFunc(own, func(step actions.Step) bool { return step.Command != nil }) {
 			p.listedSteps = append(p.listedSteps, own)
 		}
 		p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: own, InstructionLabel: p.fixLabel(problem)})

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 )
@@ -108,7 +109,7 @@ func (p *page) addResult(r *analyze.Result) {
 // isUrgent reports whether the plan of c comes before anything else: there is an outage, or a
 // restart would cause harm until its first step is done.
 func isUrgent(c *remediation.Diagnosis) bool {
-	return c.Service == health.Outage || len(c.Steps) > 0 && c.Steps[0].Risk == remediation.RiskRestart
+	return c.Service == health.Outage || len(c.Steps) > 0 && c.Steps[0].Risk == actions.RiskRestart
 }
 
 // addPlan adds the numbered steps of c.

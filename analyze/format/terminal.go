@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/wording"
 )
@@ -38,7 +38,7 @@ func (s *terminalWriter) writeBlock(b *block) {
 		s.writeStatusRows(b.StatusRows)
 	case b.Kind == stepsBlock:
 		for i, step := range b.Steps {
-			if heading := remediation.Heading(b.Steps, i); heading != "" {
+			if heading := actions.Heading(b.Steps, i); heading != "" {
 				s.writeWrapped(prefix, s.Palette.paint(boldStyle, heading))
 			}
 			s.writeStep(prefix+b.stepNumber(i), b.LabelOf(i), step.Text())
@@ -137,7 +137,7 @@ const stepLabelWidth = len("Warning: ")
 
 // writeStep writes a remediation step with a label before each part. instructionLabel may be empty.
 // The warning precedes the command, which is never wrapped.
-func (s *terminalWriter) writeStep(prefix, instructionLabel string, step remediation.StepText) {
+func (s *terminalWriter) writeStep(prefix, instructionLabel string, step actions.StepText) {
 	// nextLine returns the start of the next line. Only the first line has the step's number.
 	nextLine := func(style textStyle, label string) string {
 		start := prefix + textIf(label != "", padRight(s.Palette.paint(style, label), stepLabelWidth))

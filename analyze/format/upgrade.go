@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
 )
@@ -89,7 +89,7 @@ func (p *page) addUpgradeDetails(r *upgrade.Report) {
 	}
 	p.addStepsSection("Steps", r.Steps)
 	for _, item := range r.OfClass(upgrade.Warning) {
-		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool { return step.Number > 0 })
+		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step actions.Step) bool { return step.Number > 0 })
 		p.addUpgradeItem(boldMagentaStyle.span("warning"), item)
 	}
 	for i, item := range r.OfClass(upgrade.Undecided) {
@@ -118,7 +118,7 @@ func (p *page) addUpgradeItem(word styledSpan, item upgrade.Finding) {
 		}
 	}
 	for _, step := range item.Steps {
-		p.addBlock(block{Kind: stepsBlock, indent: indent, Label: joinSpans(plainStyle.terminalSpan("-")), Steps: []remediation.Step{step}})
+		p.addBlock(block{Kind: stepsBlock, indent: indent, Label: joinSpans(plainStyle.terminalSpan("-")), Steps: []actions.Step{step}})
 	}
 	p.addIndented(indent, codeStyle.span(item.Rule), parenthesize(item.Source))
 }

@@ -9,7 +9,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -67,14 +67,14 @@ func TestUpgrade_SanitizesText(t *testing.T) {
 func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	command := "restatectl snapshots create 0-3 --trim-log " + strings.Repeat("--again ", 20) + "."
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
-	step := []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
+	step := []actions.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
 	var text bytes.Buffer
 	text.WriteString(format.TextOptions{}.Render(format.Upgrade(&upgrade.Report{
 		Verdict: upgrade.VerdictNoGo, To: cluster.Release{Major: 1, Minor: 7},
 		Findings: []upgrade.Finding{{Class: upgrade.Warning, Finding: lint.Finding{
 			Rule:  "c",
 			Title: "m",
-			Steps: []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}},
+			Steps: []actions.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}},
 		}}}, Steps: step,
 	})))
 	if strings.Count(text.String(), command+"\n") != 2 {

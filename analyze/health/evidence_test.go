@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
@@ -42,8 +43,8 @@ func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 			t.Errorf("%s: %s\nand with unknown reasons: %s", s.name, known.Headline, c.Headline)
 		}
 		for _, step := range c.Steps {
-			touches := step.Action == remediation.StartNodes || step.Action == remediation.StartAnyNode ||
-				step.Action == remediation.KillHungProcess
+			touches := step.Action == actions.StartNodes || step.Action == actions.StartAnyNode ||
+				step.Action == actions.KillHungProcess
 			if touches && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return !known.IsUnresponsive(id) }) {
 				t.Errorf("%s: with unknown reasons a step is: %s", s.name, step.Do)
 			}
@@ -62,7 +63,7 @@ func TestAssess_TimedOutNodesMayBeRunning(t *testing.T) {
 			return []byte(`"error":"no answer within 5 seconds"`)
 		})
 	}))
-	if !slices.Equal(c.PossiblyRunning, []cluster.NodeID{3, 4}) || c.Steps[0].Action != remediation.ProbeNodes {
+	if !slices.Equal(c.PossiblyRunning, []cluster.NodeID{3, 4}) || c.Steps[0].Action != actions.ProbeNodes {
 		t.Errorf("%v may run: %s", c.PossiblyRunning, renderDiagnosis(c))
 	}
 }
@@ -154,7 +155,7 @@ func TestAssess_FrozenPartitionLosesLeaderOnRestart(t *testing.T) {
 	})
 	c := remediation.Diagnose(newSample(t, path, archive).read(t, false))
 	if len(c.Unresponsive) > 0 || !slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{1, 2, 3}) ||
-		c.Steps[0].Action != remediation.UnfreezeLeadership {
+		c.Steps[0].Action != actions.UnfreezeLeadership {
 		t.Errorf("partitions %v stop: %s", c.Partitions.Unavailable, renderDiagnosis(c))
 	}
 }
@@ -180,7 +181,7 @@ func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 			s.Markers = []*disks.Marker{{}}
 			c := remediation.Diagnose(s)
 			if slices.ContainsFunc(c.Evidence().NodeStates, func(n sim.Node) bool { return n.ClockLead > time.Hour }) ||
-				slices.ContainsFunc(c.Steps, func(step remediation.Step) bool { return step.Action == remediation.CollectDataDirs }) {
+				slices.ContainsFunc(c.Steps, func(step actions.Step) bool { return step.Action == actions.CollectDataDirs }) {
 				t.Errorf("%s without %s: %s", name, table, c.Headline)
 			}
 		}
@@ -208,8 +209,8 @@ func TestDiagnosis_NoRejoinWithMajorityOnStandby(t *testing.T) {
 	c := remediation.Diagnose(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
-	if len(c.Impaired) != 2 || slices.ContainsFunc(c.Steps, func(step remediation.Step) bool {
-		return step.Action == remediation.RejoinMetadataStore
+	if len(c.Impaired) != 2 || slices.ContainsFunc(c.Steps, func(step actions.Step) bool {
+		return step.Action == actions.RejoinMetadataStore
 	}) {
 		t.Errorf("%s %+v", c.Headline, c.Steps)
 	}

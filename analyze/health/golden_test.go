@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/wording"
@@ -100,7 +101,7 @@ func renderAllFailures(s *snapshots.Snapshot, render func(*remediation.Diagnosis
 func renderDiagnosis(c *remediation.Diagnosis) string {
 	text := renderStatus(c, c.Headline.String()+"\n")
 	for _, step := range c.Steps {
-		text += "\n- " + strings.Join(remediation.FormatSteps([]remediation.Step{step}, ""), "\n  ")
+		text += "\n- " + strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n  ")
 	}
 	return text
 }

@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -195,7 +196,7 @@ func TestAssess_SkippedAndTimedOutReads(t *testing.T) {
 		{[]string{`N. 1`, "timed-out"}, "a?AAaa", "through N1, N2 and N3 time out for some"},
 	} {
 		d := remediation.Diagnose(readProgressCapture(t, "healthy", withReads(test.reads...)))
-		restarts := slices.ContainsFunc(d.Steps, func(step remediation.Step) bool { return step.Action == remediation.RestartNodes })
+		restarts := slices.ContainsFunc(d.Steps, func(step actions.Step) bool { return step.Action == actions.RestartNodes })
 		if got := summarizeStates(&d.Status); got != test.states || restarts || !strings.Contains(d.Headline.String(), test.headline) {
 			t.Errorf("%v: %s, restarts: %t: %s", test.reads, got, restarts, d.Headline)
 		}
@@ -231,7 +232,7 @@ func TestPlan_RecommendsOnlyIngressesThatReachedAllLeaders(t *testing.T) {
 		"These responded: partition 0 through N2 and N3; partitions 1-5 through N1.": {`N1 0`, "timed-out", `N[23] [^0]`, "failed"},
 	} {
 		d := remediation.Diagnose(readProgressCapture(t, "healthy", withReads(reads...)))
-		if !slices.ContainsFunc(d.Steps, func(step remediation.Step) bool { return strings.Contains(step.Do.String(), want) }) {
+		if !slices.ContainsFunc(d.Steps, func(step actions.Step) bool { return strings.Contains(step.Do.String(), want) }) {
 			t.Errorf("no step says %q: %+v", want, d.Steps)
 		}
 	}
@@ -247,7 +248,7 @@ func TestPlan_RedirectsByLinksWhereReadsAreMissing(t *testing.T) {
 		Name: "restatectl/ingress-reads.json", Data: []byte(`[{"plain_node_id":"N2","partition_id":0,"ingress_read":"responded"}]`),
 	})
 	d := remediation.Diagnose(testcapture.ReadArchive(t, "broken-link", archive))
-	redirects := slices.ContainsFunc(d.Steps, func(step remediation.Step) bool { return step.Action == remediation.RedirectRequests })
+	redirects := slices.ContainsFunc(d.Steps, func(step actions.Step) bool { return step.Action == actions.RedirectRequests })
 	if len(d.Ingresses) != 1 || !redirects {
 		t.Errorf("ingresses %+v, steps %+v", d.Ingresses, d.Steps)
 	}
@@ -260,19 +261,19 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 		pattern, result string
 		service         health.Service
 		states          string
-		action          remediation.ActionID
+		action          actions.ID
 	}{
 		{`N\d","partition_id":\d`, "not-connected", health.ServiceAvailable, "aAAAaa", ""},
 		{`N\d","partition_id":\d`, "failed", health.ServiceAvailable, "aAAAaa", ""},
-		{`N2","partition_id":0`, "timed-out", health.Degraded, "aAAAaa", remediation.FixNodeReachability},
+		{`N2","partition_id":0`, "timed-out", health.Degraded, "aAAAaa", actions.FixNodeReachability},
 		// N1 is the leader
-		{`N1","partition_id":0`, "timed-out", health.Degraded, "aAAAaa", remediation.ConnectIngresses},
-		{`N\d","partition_id":0`, "timed-out", health.Outage, "UAAAaa", remediation.AwaitNewLeaders},
+		{`N1","partition_id":0`, "timed-out", health.Degraded, "aAAAaa", actions.ConnectIngresses},
+		{`N\d","partition_id":0`, "timed-out", health.Outage, "UAAAaa", actions.AwaitNewLeaders},
 	} {
 		d := remediation.Diagnose(readProgressCapture(t, "healthy", func(_ string, data []byte) []byte {
 			return regexp.MustCompile(`(`+test.pattern+`,"ingress_read":")responded`).ReplaceAll(data, []byte("${1}"+test.result))
 		}))
-		var action remediation.ActionID
+		var action actions.ID
 		if len(d.Steps) > 0 {
 			action = d.Steps[0].Action
 		}
@@ -331,7 +332,7 @@ func TestAssess_TimeoutsThroughFewIngressesAreUnknown(t *testing.T) {
 
 func TestPlan_RedirectsRequestsByReads(t *testing.T) {
 	d := remediation.Diagnose(readProgressCapture(t, "broken-link-1.6.2", unedited))
-	i := slices.IndexFunc(d.Steps, func(step remediation.Step) bool { return step.Action == remediation.UseWorkingIngresses })
+	i := slices.IndexFunc(d.Steps, func(step actions.Step) bool { return step.Action == actions.UseWorkingIngresses })
 	if i < 0 || fmt.Sprint(d.Steps[i].Args.Nodes, d.Steps[i].Args.OtherNodes) != "[N1] [N3]" {
 		t.Errorf("ingresses %+v, steps %+v", d.Ingresses, d.Steps)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -24,8 +25,8 @@ var responderPatterns = map[string]*regexp.Regexp{
 var deadVerdictPattern = regexp.MustCompile(`"seen_by":"(N\d+)","plain_node_id":"(N\d+)","gen_node_id":"[^"]*","state":"dead"`)
 
 // killOrStartActions must never apply to a node that is known to be running.
-var killOrStartActions = []remediation.ActionID{
-	remediation.KillHungProcess, remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited,
+var killOrStartActions = []actions.ID{
+	actions.KillHungProcess, actions.StartNodes, actions.StartAnyNode, actions.StartIfExited,
 }
 
 // A node's own response takes precedence over the verdicts of its peers: the node is running, and

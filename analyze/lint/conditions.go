@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -98,7 +98,7 @@ func (p *Pass) titleOf(c health.Condition) string {
 // details.
 func (p *Pass) reportFault(kind health.Kind, f Finding) {
 	f.Severity = p.rule.Reports[kind]
-	f.Needs = Needs{{Action: remediation.Inspect, Command: message.New("restate-lint explain {}", p.rule.ID)}}
+	f.Needs = actions.Needs{{Action: actions.Inspect, Command: message.New("restate-lint explain {}", p.rule.ID)}}
 	f.Observed, f.Expected = "condition: "+string(kind), "no such condition"
 	nodes := p.Snapshot.EffectiveMetadata().Nodes
 	switch {

@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -36,7 +36,7 @@ type Finding struct {
 	Evidence []Evidence
 	// Needs are the actions that resolve the finding. They never have the operator edit metadata by
 	// hand. A rule need not repeat what the finding's Condition or its causes need.
-	Needs Needs
+	Needs actions.Needs
 	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
 	// blocks an upgrade only if the target release makes it an error.
 	IsRestartSafe bool
@@ -52,7 +52,7 @@ type Finding struct {
 	// CausedBy lists the fingerprints of the findings that explain this one. See Rule.Explains.
 	CausedBy []string
 	// Steps are the finding's part of the remediation plan, in order.
-	Steps []Step
+	Steps []actions.Step
 	// Suppressed is nil unless the finding, and thus every range of Affected, is suppressed.
 	Suppressed *Suppression
 }
@@ -66,15 +66,6 @@ func (f *Finding) Entity() string {
 	}
 	return f.Subject.Key()
 }
-
-// A Need is one action that a finding asks for.
-type Need = remediation.Need
-
-// Needs is a list of needs.
-type Needs = remediation.Needs
-
-// A Step is one remediation step for the operator.
-type Step = remediation.Step
 
 // A Suppression records the source of and the reason for suppressing a finding.
 type Suppression struct {
@@ -245,7 +236,7 @@ func SettingSubject(name string) Subject { return Subject{Document: "restate.tom
 // step does.
 func (f *Finding) RestartWarning() message.Message {
 	for _, step := range f.Steps {
-		if step.Risk == remediation.RiskRestart {
+		if step.Risk == actions.RiskRestart {
 			return step.Warning
 		}
 	}

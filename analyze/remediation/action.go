@@ -4,12 +4,10 @@ import (
 	"cmp"
 
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
-
-// An ActionID identifies an entry in the catalog of actions. Its value appears in JSON reports.
-type ActionID string
 
 // A phase groups the actions of the catalog by urgency. Within a stage of a plan, steps are ordered
 // by phase, except where the precondition of one step needs another earlier.
@@ -44,13 +42,13 @@ const (
 // An action is an entry of the catalog: the wording of a step, its place in a plan, and what it
 // requires of the cluster and does to it.
 type action struct {
-	id    ActionID
+	id    actions.ID
 	phase phase
 	index int // in the catalog
 
 	// do, command, warning and verification are the templates for the parts of the Step.
 	do, command, warning, verification message.Template
-	risk                               Risk
+	risk                               actions.Risk
 	// outputFile, if not empty, is the file to which the output of command is redirected.
 	outputFile message.Template
 	// warnKeepRunning appends the nodes that must keep running to the warning.
@@ -68,13 +66,13 @@ type action struct {
 	// Otherwise that is the case after a step of the same action that covers the arguments.
 	isDone func(*model, message.Args) bool
 	// then, if not nil, returns the needs that complete the action.
-	then           func(*model, message.Args) Needs
+	then           func(*model, message.Args) actions.Needs
 	takesDown      downtimeKind
 	forbidsRestart restartScope
 
 	// isGeneral is true if the need supplies the wording.
 	isGeneral bool
-	// isIndependent is described at Needs.AreIndependent.
+	// isIndependent is described at AreIndependent.
 	isIndependent bool
 	// isSingular is true if a plan has the action only once, for the arguments of its first need.
 	isSingular bool
@@ -104,7 +102,7 @@ const (
 
 // entries maps each id to its entry of the catalog. It is filled by init, because the catalog refers
 // to functions that look actions up.
-var entries = make(map[ActionID]*action)
+var entries = make(map[actions.ID]*action)
 
 func init() {
 	for i := range catalog {
@@ -112,32 +110,32 @@ func init() {
 	}
 }
 
-// entry returns the catalog entry. An id that a custom rule made up counts as Inspect.
-func (id ActionID) entry() *action { return cmp.Or(entries[id], entries[Inspect]) }
+// entryOf returns the catalog entry. An id that a custom rule made up counts as Inspect.
+func entryOf(id actions.ID) *action { return cmp.Or(entries[id], entries[actions.Inspect]) }
 
 // ActionIDs returns the ids of all actions, in the order of the catalog.
-func ActionIDs() (ids []ActionID) {
+func ActionIDs() (ids []actions.ID) {
 	for i := range catalog {
 		ids = append(ids, catalog[i].id)
 	}
 	return ids
 }
 
-// Changes reports whether the action trims, deletes, restarts, forces a state, or changes the
+// ChangesCluster reports whether the action trims, deletes, restarts, forces a state, or changes the
 // membership, the replication or the snapshot destination. The planner checks the preconditions of
 // these actions.
-func (id ActionID) Changes() bool { return len(id.entry().requires) > 0 }
+func ChangesCluster(id actions.ID) bool { return len(entryOf(id).requires) > 0 }
 
 // IsUntested reports whether no test has run the action on a cluster. Its steps say so.
-func (id ActionID) IsUntested() bool { return id.entry().isUntested }
+func IsUntested(id actions.ID) bool { return entryOf(id).isUntested }
 
-// Command returns the command of the action, for a need of another action.
-func (id ActionID) Command(args message.Args) message.Message {
-	return args.Expand(id.entry().command, nil)
+// CommandOf returns the command of the action, for a need of another action.
+func CommandOf(id actions.ID, args message.Args) message.Message {
+	return args.Expand(entryOf(id).command, nil)
 }
 
 // instantiate returns the step for a need of the action, in the cluster m.
-func (a action) instantiate(m *model, need *Need) Step {
+func (a action) instantiate(m *model, need *actions.Need) actions.Step {
 	args, nodes := need.Args, m.nodes()
 	var addition message.Message
 	if a.vary != nil {
@@ -149,7 +147,7 @@ func (a action) instantiate(m *model, need *Need) Step {
 		}
 		return args.Expand(template, names)
 	}
-	step := Step{
+	step := actions.Step{
 		Do:           word(need.Do, a.do, nodes).Append(addition),
 		Command:      word(need.Command, a.command, nil),
 		Warning:      word(need.Warning, a.warning, nodes),
@@ -169,7 +167,7 @@ func (a action) instantiate(m *model, need *Need) Step {
 	if critical := m.status.Details().MustKeepRunning; a.warnKeepRunning && len(critical) > 0 {
 		step.KeepRunning = critical
 		step.Warning = step.Warning.Append(message.Nodes(critical...).Expand(keepRunningWarning, nodes))
-	} else if a.id == VerifyNodesOnline {
+	} else if a.id == actions.VerifyNodesOnline {
 		step.KeepRunning = args.Nodes
 	}
 	m.simulateDowntime(&step)
@@ -177,15 +175,15 @@ func (a action) instantiate(m *model, need *Need) Step {
 }
 
 // downtime returns the nodes that the action takes down if it applies to nodes.
-func (a *action) downtime(m *model, nodes []cluster.NodeID) Downtime {
+func (a *action) downtime(m *model, nodes []cluster.NodeID) actions.Downtime {
 	switch a.takesDown {
 	case restartsNodes:
 		return restartOf(nodes...)
 	case stopsNodes:
-		return Downtime{Nodes: nodes, Permanent: true}
+		return actions.Downtime{Nodes: nodes, Permanent: true}
 	case stopsWorkers:
 		workers := m.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
-		return Downtime{Nodes: nodeIDs(workers), Permanent: true, Together: true}
+		return actions.Downtime{Nodes: nodeIDs(workers), Permanent: true, Together: true}
 	}
-	return Downtime{}
+	return actions.Downtime{}
 }

@@ -1,6 +1,9 @@
 package remediation
 
-import "restate-lint/analyze/message"
+import (
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+)
 
 // Warnings that several actions share.
 const (
@@ -42,38 +45,38 @@ const (
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
 var catalog = []action{
 	{
-		id: CaptureSeparately, phase: phasePreserve,
+		id: actions.CaptureSeparately, phase: phasePreserve,
 		do: "Capture each cluster separately, into its own empty directory.",
 	},
 	{
-		id: SaveCachedMetadata, phase: phasePreserve,
+		id: actions.SaveCachedMetadata, phase: phasePreserve,
 		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
 		command:    "restatectl sql --json 'SELECT * FROM {table}'",
 		outputFile: "{table}.json",
 		warning:    "Do not restart any server until the metadata store is repaired: a restart discards the server's valid copy.",
-		risk:       RiskRestart,
+		risk:       actions.RiskRestart,
 	},
 	{
-		id: RepairStoredDocument, phase: phasePreserve,
+		id: actions.RepairStoredDocument, phase: phasePreserve,
 		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
 			"Send them the saved file and this capture.",
 
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: StopWorkers, phase: phasePreserve, isGeneral: true, isUntested: true,
+		id: actions.StopWorkers, phase: phasePreserve, isGeneral: true, isUntested: true,
 
 		requires: requires(livenessIsKnown), effect: leavesOutcomeOpen, takesDown: stopsWorkers,
 	},
 	{
-		id: saveNodeState, phase: phasePreserve,
+		id: actions.SaveNodeState, phase: phasePreserve,
 		do: "Keep this capture, and back up the metadata store as it is now. " +
 			"The capture holds metadata that may exist nowhere else but in the memory of the running nodes.",
 		warning: "Do not restart any node until the metadata store is repaired. " + neverProvisionWarning,
-		risk:    RiskRestart,
+		risk:    actions.RiskRestart,
 	},
 	{
-		id: reconnectOriginalStore, phase: phasePreserve,
+		id: actions.ReconnectOriginalStore, phase: phasePreserve,
 		do: "Find out whether the metadata store was restored from a backup, replaced or edited. " +
 			"If its latest contents still exist, put them back. Otherwise send this capture to Restate's developers, " +
 			"and ask how to repair the store.",
@@ -82,19 +85,19 @@ var catalog = []action{
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: compactEtcd, phase: phasePreserve,
+		id: actions.CompactEtcd, phase: phasePreserve,
 		do:      "Discard etcd's history. Replace REVISION with the revision that `etcdctl endpoint status -w json` prints.",
 		command: "etcdctl compact REVISION",
 		warning: "Do not restart any node until etcd accepts writes: the node would fail to start.",
-		risk:    RiskRestart,
+		risk:    actions.RiskRestart,
 	},
 	{
-		id: defragmentEtcd, phase: phasePreserve,
+		id: actions.DefragmentEtcd, phase: phasePreserve,
 		do:      "Release the free space on every etcd member.",
 		command: "etcdctl defrag --cluster",
 	},
 	{
-		id: disarmEtcdAlarm, phase: phasePreserve,
+		id: actions.DisarmEtcdAlarm, phase: phasePreserve,
 		do:           "Clear the alarm. An etcd that is restored from a snapshot with the alarm needs this step too.",
 		command:      "etcdctl alarm disarm",
 		verification: "`etcdctl alarm list` prints nothing.",
@@ -102,90 +105,90 @@ var catalog = []action{
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: restoreContentEncoding, phase: phasePreserve,
+		id: actions.RestoreContentEncoding, phase: phasePreserve,
 		do: "Set `Content-Encoding: binary/bilrost+v1` again on each object for which `restatectl metadata get` reports a codec error. " +
 			"Replace OBJECT with its s3:// URL. `s5cmd sync`, `rclone sync` without -M, and any copy through a directory drop this header.",
 		command:      "aws s3 cp OBJECT OBJECT --metadata-directive REPLACE --content-encoding binary/bilrost+v1",
 		warning:      "Do not restart any node until the header is restored: the node would fail to start.",
 		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
-		risk:         RiskRestart,
+		risk:         actions.RiskRestart,
 
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: makeRoomForLogMetadata, phase: phasePreserve,
+		id: actions.MakeRoomForLogMetadata, phase: phasePreserve,
 		do: "If the store is etcd, raise its --max-request-bytes to at most 4000000 on every member. " +
 			"Otherwise, or if that is not enough, shrink the log metadata: trim each log up to its latest snapshot, and never beyond it.",
 		warning:      "Do not restart any Restate node until then: its partitions would get no new leader.",
 		verification: "`restatectl partitions list` shows a leader for each partition.",
-		risk:         RiskRestart,
+		risk:         actions.RiskRestart,
 
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: shrinkStoredDocument, phase: phasePreserve,
+		id: actions.ShrinkStoredDocument, phase: phasePreserve,
 		do: "Reduce the size of the {document} through a node that has been running since it was smaller: " +
 			"remove unused deployments from the schema registry, or trim the logs. If there is no such node, ask Restate's developers.",
 		warning:      "Do not restart any node until the {document} can be read again.",
 		verification: "`restatectl metadata get --key {}` prints the document.",
-		risk:         RiskRestart,
+		risk:         actions.RiskRestart,
 
 		effect: leavesOutcomeOpen,
 	},
 
 	{
-		id: startAllServers, phase: phaseReachCluster,
+		id: actions.StartAllServers, phase: phaseReachCluster,
 		do:      "If the servers are down, start all of them with their existing data directories.",
 		warning: neverEmptyWarning,
 	},
 	{
-		id: killHungServer, phase: phaseReachCluster,
+		id: actions.KillHungServer, phase: phaseReachCluster,
 		do: "Wait a minute, then capture again. If the server still does not respond, " +
 			"kill its process and start it with its existing data directory.",
 		warning: neverEmptyWarning,
 	},
 	{
-		id: captureAtOtherAddress, phase: phaseReachCluster,
+		id: actions.CaptureAtOtherAddress, phase: phaseReachCluster,
 		do: "If the servers are running, capture on one of their machines, or pass the advertised address of a node. " +
 			"The default port is 5122.",
 		command:    "restate-lint capture --address http://HOST:5122/ | sh",
 		outputFile: "capture.tar",
 	},
 	{
-		id: captureThroughSocket, phase: phaseReachCluster,
+		id: actions.CaptureThroughSocket, phase: phaseReachCluster,
 		do:         "Capture on a node, through the Unix socket in its data directory.",
 		command:    "restate-lint capture --address unix:DATA-DIRECTORY/fabric.sock | sh",
 		outputFile: "capture.tar",
 	},
 	{
-		id: joinExistingCluster, phase: phaseReachCluster,
+		id: actions.JoinExistingCluster, phase: phaseReachCluster,
 		do: "If this server belongs to a cluster that is running elsewhere, " +
 			"list all metadata servers of that cluster in the server's metadata-client.addresses. Then restart the server.",
 		warning: "Do not run `restatectl provision` if the cluster already exists.",
 	},
 	{
-		id: startRemainingNodes, phase: phaseReachCluster,
+		id: actions.StartRemainingNodes, phase: phaseReachCluster,
 		do:           "Start the other nodes of the cluster with their existing data directories.",
 		warning:      "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
 		verification: verifyNoneOffline,
 	},
 	{
-		id: ConnectRemainingNodes, phase: phaseReachCluster,
+		id: actions.ConnectRemainingNodes, phase: phaseReachCluster,
 		do: "If the other nodes are running, restore network connectivity to them. " +
 			"Check that metadata-client.addresses of this server lists all metadata servers.",
 	},
 	{
-		id: startPossiblePeers, phase: phaseReachCluster,
+		id: actions.StartPossiblePeers, phase: phaseReachCluster,
 		do:      "If the cluster has other nodes that are down, start them with their existing data directories.",
 		warning: neverEmptyWarning,
 	},
 	{
-		id: configurePeerAddresses, phase: phaseReachCluster,
+		id: actions.ConfigurePeerAddresses, phase: phaseReachCluster,
 		do: "If the other nodes are running, " +
 			"list all metadata servers in metadata-client.addresses of this server. Then restart this server.",
 	},
 	{
-		id: provisionCluster, phase: phaseReachCluster,
+		id: actions.ProvisionCluster, phase: phaseReachCluster,
 		do:           "If the cluster has never been provisioned, provision it now.",
 		command:      "restatectl provision{}",
 		warning:      "This command creates a new, empty cluster. Never run it if the cluster, or any of its data, already exists.",
@@ -194,27 +197,27 @@ var catalog = []action{
 		vary: varyProvision,
 	},
 	{
-		id: joinCluster, phase: phaseReachCluster,
+		id: actions.JoinCluster, phase: phaseReachCluster,
 		do: "To join an existing cluster, list all its metadata servers in metadata-client.addresses, and restart {}. " +
 			"Only if there is no cluster yet, create one with `restatectl provision`.",
 		warning: "Never run `restatectl provision` for an existing cluster, even if an error message suggests it: " +
 			"it creates a new, empty cluster.",
 	},
 	{
-		id: startOtherMembers, phase: phaseReachCluster,
+		id: actions.StartOtherMembers, phase: phaseReachCluster,
 		do: "Start {nodes}, the other {member|members} of the metadata store, with {its|their} existing data {directory|directories}. " +
 			"A StatefulSet needs podManagementPolicy: Parallel for that, because no pod becomes ready without a quorum.",
 		warning: "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
 	},
 	{
-		id: restoreMemberAddresses, phase: phaseReachCluster,
+		id: actions.RestoreMemberAddresses, phase: phaseReachCluster,
 		do: "If the members run and still have no quorum, make a majority of them reachable at the addresses that they advertised " +
 			"before the restart. New addresses in metadata-client.addresses do not help. Afterwards, advertise stable DNS names.",
 		warning: "Do not run `restatectl provision`, even if an error message suggests it.",
 	},
 
 	{
-		id: RecaptureNodes, phase: phaseInvestigate,
+		id: actions.RecaptureNodes, phase: phaseInvestigate,
 		do: "The exported nodes configuration may be outdated. Export it again, and repeat the check with the new file " +
 			"in place of the old one. If the findings change, follow the new report.",
 		command:    "restatectl metadata get -k nodes_config",
@@ -222,10 +225,10 @@ var catalog = []action{
 
 		isDone: areNodesCurrent,
 	},
-	{id: Recapture, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
-	{id: Inspect, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	{id: actions.Recapture, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	{id: actions.Inspect, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
 	{
-		id: CheckNodesOnline, phase: phaseInvestigate,
+		id: actions.CheckNodesOnline, phase: phaseInvestigate,
 		do: "Check that the nodes are online, because the next steps depend on them. " +
 			"If one is offline unexpectedly, capture the running cluster, and follow that report instead.",
 		command: "restatectl status",
@@ -233,7 +236,7 @@ var catalog = []action{
 		effect: confirms,
 	},
 	{
-		id: ProbeNodes, phase: phaseInvestigate,
+		id: actions.ProbeNodes, phase: phaseInvestigate,
 		do: "Check whether {nodes} {is|are} still running: query {it|them} from your own machine and from another node. " +
 			"If {it|one of them} returns a status, it is running but isolated from its peers: restore connectivity first.",
 		command: probeCommand,
@@ -243,11 +246,11 @@ var catalog = []action{
 		effect: probesNodes, isDone: areNodesProbed, forbidsRestart: ofAnyNode,
 	},
 	{
-		id: preserveSnapshots, phase: phaseInvestigate,
+		id: actions.PreserveSnapshots, phase: phaseInvestigate,
 		do: "If all disks of the cluster are lost, no repair is known. Keep these snapshots unchanged.",
 	},
 	{
-		id: CollectDataDirs, phase: phaseInvestigate,
+		id: actions.CollectDataDirs, phase: phaseInvestigate,
 		do: "Add {a copy|copies} of the data {directory|directories} of {nodes} to the directory that you checked, then check it again. " +
 			"If {that disk is|those disks are} permanently lost, no repair is known: keep all remaining disks.",
 
@@ -255,7 +258,7 @@ var catalog = []action{
 	},
 
 	{
-		id: RestoreMetadataStore, phase: phaseRestoreConnectivity,
+		id: actions.RestoreMetadataStore, phase: phaseRestoreConnectivity,
 		do:           "Restore the metadata store ({}), or the network connection to it.",
 		warning:      "Do not restart any node until the metadata store responds: the node would fail to start.",
 		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
@@ -263,7 +266,7 @@ var catalog = []action{
 		effect: leavesOutcomeOpen, forbidsRestart: ofAnyNode,
 	},
 	{
-		id: RestoreNetwork, phase: phaseRestoreConnectivity,
+		id: actions.RestoreNetwork, phase: phaseRestoreConnectivity,
 		do:           "Restore network connectivity. {network partition}",
 		warning:      noRestartWarning,
 		verification: verifyNoneOffline,
@@ -272,14 +275,14 @@ var catalog = []action{
 	},
 
 	{
-		id: EndMetadataMigration, phase: phaseFixConfiguration,
+		id: actions.EndMetadataMigration, phase: phaseFixConfiguration,
 		do: "When the migration is complete, restart the nodes without --metadata-migration-mode.",
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
-		id: SetPartitionCount, phase: phaseFixConfiguration,
+		id: actions.SetPartitionCount, phase: phaseFixConfiguration,
 		do:           "Set the number of partitions. Replace COUNT with that number.",
 		command:      "restatectl config set --num-partitions COUNT",
 		warning:      "The number of partitions cannot be changed afterwards.",
@@ -288,7 +291,7 @@ var catalog = []action{
 		requires: requires(metadataIsWritable), effect: leavesOutcomeOpen,
 	},
 	{
-		id: RestoreNodeName, phase: phaseFixConfiguration,
+		id: actions.RestoreNodeName, phase: phaseFixConfiguration,
 		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
 			"With the data directory of {other nodes} in base-dir, set node-name = {} on {nodes} and restart it, " +
 			"so that it becomes {other nodes} again.",
@@ -297,7 +300,7 @@ var catalog = []action{
 		vary: varyNodeName, requires: restartPreconditions, effect: usesOldDisks, takesDown: restartsNodes,
 	},
 	{
-		id: CheckSnapshotDestination, phase: phaseFixConfiguration,
+		id: actions.CheckSnapshotDestination, phase: phaseFixConfiguration,
 		do: "Check that the nodes can reach the snapshot repository (worker.snapshots.destination): partitions need it to start. " +
 			"Also check whether the repository holds snapshots of another cluster. If so, give this cluster its own repository, and restart the nodes.",
 		warning:      "Do not delete any snapshot: another cluster may need it.",
@@ -307,7 +310,7 @@ var catalog = []action{
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
-		id: ChangeSnapshotDestination, phase: phaseFixConfiguration,
+		id: actions.ChangeSnapshotDestination, phase: phaseFixConfiguration,
 		do:           "Point worker.snapshots.destination to a new bucket or prefix that only this cluster uses. Then restart the nodes.",
 		warning:      "Do not delete any snapshot: the other cluster needs it.",
 		verification: verifyAllHaveLeaders,
@@ -316,28 +319,28 @@ var catalog = []action{
 		requires:  requires(livenessIsKnown, restartIsAllowed), effect: effects(sharesRepository, leavesOutcomeOpen),
 	},
 	{
-		id: RestoreOldDisk, phase: phaseFixConfiguration,
+		id: actions.RestoreOldDisk, phase: phaseFixConfiguration,
 		do: "Restore the data of {nodes}: reattach the {disk|disks}, run the command below, " +
 			"start the {node|nodes}, and check a new capture.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
-		risk:    RiskCommand,
+		risk:    actions.RiskCommand,
 
 		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
 	{
-		id: EnableLogServerReads, phase: phaseFixConfiguration,
+		id: actions.EnableLogServerReads, phase: phaseFixConfiguration,
 		do: "Make the data of {nodes} readable again: run this command, " +
 			"then start the {node with its|nodes with their} existing data {directory|directories}. " +
 			"Keep the {node|nodes} until the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
-		risk:    RiskCommand,
+		risk:    actions.RiskCommand,
 
 		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
 	{
-		id: FixClock, phase: phaseFixConfiguration,
+		id: actions.FixClock, phase: phaseFixConfiguration,
 		do:           "Synchronize the {clock|clocks} of {nodes} with the other nodes, for example with NTP.",
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
@@ -345,7 +348,7 @@ var catalog = []action{
 		effect:          restoresNodes,
 	},
 	{
-		id: DiagnoseDeadVerdict, phase: phaseFixConfiguration,
+		id: actions.DiagnoseDeadVerdict, phase: phaseFixConfiguration,
 		do: "Capture again in a minute. If peers still consider {nodes} dead, compare the clocks of all nodes: " +
 			"an offset of two seconds has this effect. If the clocks agree, look for pauses in the server {log|logs}.",
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
@@ -354,13 +357,13 @@ var catalog = []action{
 		effect:          restoresNodes,
 	},
 	{
-		id: probeOtherServers, phase: phaseFixConfiguration,
+		id: actions.ProbeOtherServers, phase: phaseFixConfiguration,
 		do:      "Check whether the other servers also provisioned their own clusters.",
 		command: probeCommand,
 		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
 	},
 	{
-		id: StopForeignNodes, phase: phaseFixConfiguration,
+		id: actions.StopForeignNodes, phase: phaseFixConfiguration,
 		do: "Stop {nodes}, and keep the data {directory|directories}. Start a node again only with its own data directory. " +
 			"Then ask Restate's developers whether foreign records have reached the logs: no tested repair is known for that.",
 		warning: "Until then, create no snapshot and trim no log: either would make foreign data permanent.",
@@ -368,7 +371,7 @@ var catalog = []action{
 		isExclusive: true,
 	},
 	{
-		id: keepOneCluster, phase: phaseFixConfiguration,
+		id: actions.KeepOneCluster, phase: phaseFixConfiguration,
 		do: "Keep the cluster that has your data. " +
 			"On all other servers, set auto-provision = false and restart with an empty data directory, so that they join that cluster.",
 		warning:      "Back up each data directory before you empty it.",
@@ -377,7 +380,7 @@ var catalog = []action{
 		isExclusive: true,
 	},
 	{
-		id: FixAddressPlaceholder, phase: phaseFixConfiguration,
+		id: actions.FixAddressPlaceholder, phase: phaseFixConfiguration,
 		do: "Correct the advertised-address of {nodes}, then restart the {node|nodes}. " +
 			"The {address contains an unexpanded placeholder|addresses contain unexpanded placeholders}: {}.",
 		verification: verifyNoneOffline,
@@ -386,13 +389,13 @@ var catalog = []action{
 		takesDown:       restartsNodes,
 		requires:        restartPreconditions, effect: restoresNodes,
 	},
-	{id: EditConfiguration, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
-	{id: ManageServices, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
-	{id: ChooseRelease, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
-	{id: CheckVqueues, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{id: actions.EditConfiguration, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{id: actions.ManageServices, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{id: actions.ChooseRelease, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{id: actions.CheckVqueues, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
 
 	{
-		id: ConnectLogServers, phase: phaseFixReachability,
+		id: actions.ConnectLogServers, phase: phaseFixReachability,
 		do: "Restore network connectivity between {nodes} and the log servers. " +
 			"All log servers are running, but too few are reachable to write records.",
 		verification: verifyAllHaveLeaders,
@@ -400,7 +403,7 @@ var catalog = []action{
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: FixNodeReachability, phase: phaseFixReachability,
+		id: actions.FixNodeReachability, phase: phaseFixReachability,
 		do: "Find out why other nodes cannot connect to {nodes}. " +
 			"Check the advertised-address{} and the network link.",
 		verification: verifyNoneOffline,
@@ -409,7 +412,7 @@ var catalog = []action{
 		vary:            varyReachability, effect: restoresNodes,
 	},
 	{
-		id: diagnoseHangingNode, phase: phaseFixReachability,
+		id: actions.DiagnoseHangingNode, phase: phaseFixReachability,
 		do: "Capture the cluster again. If requests to {nodes} still time out, check {that machine|those machines} for a slow disk, " +
 			"low memory or an attached debugger.",
 
@@ -417,7 +420,7 @@ var catalog = []action{
 		effect:          restoresNodes,
 	},
 	{
-		id: DiagnoseFlakyNode, phase: phaseFixReachability,
+		id: actions.DiagnoseFlakyNode, phase: phaseFixReachability,
 		do: "Find out why requests to {nodes} fail intermittently. " +
 			"Check for packet loss, which may affect only large packets, and for an overloaded machine.",
 
@@ -425,7 +428,7 @@ var catalog = []action{
 		effect:          restoresNodes,
 	},
 	{
-		id: ConnectMetadataStore, phase: phaseFixReachability,
+		id: actions.ConnectMetadataStore, phase: phaseFixReachability,
 		do:      "Restore network connectivity between {nodes} and the metadata store.",
 		warning: "Do not restart a node that cannot reach the metadata store: the node would fail to start.",
 
@@ -433,14 +436,14 @@ var catalog = []action{
 		effect:          restoresNodes, forbidsRestart: ofOwnNodes,
 	},
 	{
-		id: ConnectIngresses, phase: phaseFixReachability,
+		id: actions.ConnectIngresses, phase: phaseFixReachability,
 		do: "Find out why {nodes} cannot reach every partition leader. Check for a broken network link and for an overloaded machine.",
 
 		warnKeepRunning: true,
 		effect:          leavesOutcomeOpen,
 	},
 	{
-		id: captureOnNode, phase: phaseFixReachability,
+		id: actions.CaptureOnNode, phase: phaseFixReachability,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
 			"then the problem is the connection from your machine to {it|them}.",
 		command:    "restate-lint capture | ssh NODE sh",
@@ -449,7 +452,7 @@ var catalog = []action{
 		effect: restoresNodes,
 	},
 	{
-		id: readCaptureError, phase: phaseFixReachability,
+		id: actions.ReadCaptureError, phase: phaseFixReachability,
 		do: "Read the error that restatectl reported for {nodes} in capture.json. Then capture again.",
 
 		warnKeepRunning: true,
@@ -457,11 +460,11 @@ var catalog = []action{
 	},
 
 	{
-		id: StopRequests, phase: phaseMitigate,
+		id: actions.StopRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send no client requests to {nodes}: the requests would hang.",
 	},
 	{
-		id: RedirectRequests, phase: phaseMitigate,
+		id: actions.RedirectRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"{link start} and {link end} cannot forward requests to each other, so requests to them may hang.",
 
@@ -469,24 +472,24 @@ var catalog = []action{
 			"{link start} and {link end} cannot forward requests to each other."),
 	},
 	{
-		id: UseWorkingIngresses, phase: phaseMitigate,
+		id: actions.UseWorkingIngresses, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"Test requests through {other nodes} timed out.",
 	},
 	{
-		id: ExpectTimeouts, phase: phaseMitigate,
+		id: actions.ExpectTimeouts, phase: phaseMitigate,
 		do: "Until connectivity is restored, let clients retry through another node. " +
 			"No node is known to reach all partitions. These responded: {}.",
 	},
 	{
-		id: RestoreWritable, phase: phaseMitigate,
+		id: actions.RestoreWritable, phase: phaseMitigate,
 		do:      "{nodes} {is|are} read-only, which now leaves too few writable log servers. Make {nodes} writable again.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
 
 		requires: requires(metadataIsWritable), effect: effects(restoresNodes, matchesLogServers), isDone: areLogServersMatched,
 	},
 	{
-		id: moveToWritableServers, phase: phaseMitigate,
+		id: actions.MoveToWritableServers, phase: phaseMitigate,
 		do:           "Reconfigure {log names}, so that new records go to the writable log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -494,14 +497,14 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
 	},
 	{
-		id: UnfreezeLeadership, phase: phaseMitigate,
+		id: actions.UnfreezeLeadership, phase: phaseMitigate,
 		do:      "Unfreeze leader election for {partition}.",
 		command: "restatectl partitions {} unfreeze{exact partition args}",
 
 		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
 	{
-		id: KillInvocation, phase: phaseMitigate,
+		id: actions.KillInvocation, phase: phaseMitigate,
 		do: "Kill the invocation that repeatedly crashes {partition}, according to a server log. " +
 			"If the command does not respond, stop the invocation's service and retry. " +
 			"If that does not help, send the server log to Restate's developers.",
@@ -514,7 +517,7 @@ var catalog = []action{
 	},
 
 	{
-		id: KillHungProcess, phase: phaseStartNodes,
+		id: actions.KillHungProcess, phase: phaseStartNodes,
 		do: "Check whether {any} is hung: query {it|them} from another node. " +
 			killHungInstruction,
 		command: probeCommand,
@@ -522,7 +525,7 @@ var catalog = []action{
 		vary: varyHungProcess,
 	},
 	{
-		id: stopUnjoinedServer, phase: phaseStartNodes,
+		id: actions.StopUnjoinedServer, phase: phaseStartNodes,
 		do: "{nodes} count as down, but a Restate process is running at their shared address and cannot join the cluster. " +
 			"Stop that process. " +
 			"Then set its node-name to {}, depending on which node's data directory it uses. " +
@@ -532,14 +535,14 @@ var catalog = []action{
 		vary: varyUnjoinedServer,
 	},
 	{
-		id: StartAnyNode, phase: phaseStartNodes,
+		id: actions.StartAnyNode, phase: phaseStartNodes,
 		do:      "Start {any} with its existing data directory. Starting {this node|any one of them} is enough to end the outage.",
 		warning: neverEmptyWarning,
 
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: StartNodes, phase: phaseStartNodes,
+		id: actions.StartNodes, phase: phaseStartNodes,
 		do:      "Start {nodes} with {its|their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
 
@@ -547,7 +550,7 @@ var catalog = []action{
 		effect: effects(restoresNodes, restoresOtherNodes), isDone: areNodesRestored,
 	},
 	{
-		id: AwaitStartup, phase: phaseStartNodes,
+		id: actions.AwaitStartup, phase: phaseStartNodes,
 		do: "Capture again in a minute. If {nodes} {is|are} still starting, " +
 			"look for the cause in {its server log|their server logs}.",
 		warning: "Do not restart a node that is starting.",
@@ -555,7 +558,7 @@ var catalog = []action{
 		effect: leavesOutcomeOpen, forbidsRestart: ofOwnNodes,
 	},
 	{
-		id: FindOfflineNodes, phase: phaseStartNodes,
+		id: actions.FindOfflineNodes, phase: phaseStartNodes,
 		do:      "Find the nodes that are offline, and start them with their existing data directories. Then capture again.",
 		command: "restatectl status",
 		warning: neverEmptyWarning,
@@ -563,41 +566,41 @@ var catalog = []action{
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: StartIfExited, phase: phaseStartNodes,
+		id: actions.StartIfExited, phase: phaseStartNodes,
 		do:      "If the process on {any} has exited, start it with its existing data directory.",
 		warning: neverEmptyWarning,
 
 		effect: restoresNodes, isDone: areNodesRestored,
 	},
 	{
-		id: StartOtherNodes, phase: phaseStartNodes,
+		id: actions.StartOtherNodes, phase: phaseStartNodes,
 		do: "Start any node that is still down.",
 
 		effect: restoresNodes,
 	},
 	{
-		id: freeDiskAndStart, phase: phaseStartNodes,
+		id: actions.FreeDiskAndStart, phase: phaseStartNodes,
 		do:      "Free disk space on {nodes}, then start {it with its|them with their} existing data {directory|directories}.",
 		warning: keepDataDirsWarning,
 
 		vary: quoteExitErrors, effect: restoresNodes,
 	},
 	{
-		id: fixClusterName, phase: phaseStartNodes,
+		id: actions.FixClusterName, phase: phaseStartNodes,
 		do:      "{nodes} {has|have} the wrong cluster name. Set cluster-name to the name of this cluster{}, and start the {node|nodes}.",
 		warning: neverEmptyWarning,
 
 		vary: varyClusterName, effect: restoresNodes,
 	},
 	{
-		id: startPreviousRelease, phase: phaseStartNodes,
+		id: actions.StartPreviousRelease, phase: phaseStartNodes,
 		do:      "Start {nodes} again with the release that {it|they} ran before. Then upgrade one minor release at a time.",
 		warning: neverEmptyWarning,
 
 		vary: varyPreviousRelease, effect: restoresNodes,
 	},
 	{
-		id: setAsideCorruptData, phase: phaseStartNodes,
+		id: actions.SetAsideCorruptData, phase: phaseStartNodes,
 		do:      "Keep a copy of the data {directory|directories} of {nodes}, and replace the {node|nodes}: {its|their} files are damaged.",
 		warning: neverEmptyWarning,
 
@@ -605,7 +608,7 @@ var catalog = []action{
 		vary:   quoteExitErrors,
 	},
 	{
-		id: fixLoggedError, phase: phaseStartNodes,
+		id: actions.FixLoggedError, phase: phaseStartNodes,
 		do: "Fix the error with which {nodes} exited, " +
 			"then start {it with its|them with their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
@@ -613,12 +616,12 @@ var catalog = []action{
 		vary: quoteExitErrors, effect: restoresNodes,
 	},
 	{
-		id: AddMetadataAddresses, phase: phaseStartNodes,
+		id: actions.AddMetadataAddresses, phase: phaseStartNodes,
 		do: "{other nodes} may be unable to rejoin the cluster while {nodes} {is|are} down. " +
 			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}.",
 	},
 	{
-		id: VerifyNodesOnline, phase: phaseStartNodes,
+		id: actions.VerifyNodesOnline, phase: phaseStartNodes,
 		do:      "Check that all nodes are online. If a node exits after you start it, look for the cause in its server log.",
 		command: "restatectl status",
 		warning: "Do not stop {any} until all nodes are back online.",
@@ -627,12 +630,12 @@ var catalog = []action{
 	},
 
 	{
-		id: PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
+		id: actions.PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
 		do:      "Back up the data on {nodes}. Some records of {partition} may exist nowhere else.",
 		warning: keepDataDirsWarning,
 	},
 	{
-		id: RecallDrainedWorker, phase: phaseSnapshotBeforeRestart, isUntested: true,
+		id: actions.RecallDrainedWorker, phase: phaseSnapshotBeforeRestart, isUntested: true,
 		do: "Reactivate {nodes} as {a worker|workers}, so that the partitions resume. " +
 			"{nodes} {was|were} drained, but probably still {has|have} the partition data.",
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
@@ -643,7 +646,7 @@ var catalog = []action{
 	{
 		// Measured with Restate 1.8.1: while workers restarted one at a time, replicas moved to the
 		// others and imported the old snapshots, which lost 21 of 82 acknowledged writes.
-		id: AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
+		id: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
 		do: "Stop using the existing snapshots of {partition}: the logs seem to have been restored from an older backup. " +
 			"Stop all workers gracefully, at the same time. On each, set worker.snapshots.destination to the same new, empty location. " +
 			"Then start them all, and only then create snapshots with this command. The first attempt may fail while the partitions start.",
@@ -656,14 +659,14 @@ var catalog = []action{
 		takesDown: stopsWorkers, forbidsRestart: ofAnyNode,
 	},
 	{
-		id: ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
+		id: actions.ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
 		do:      "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
 		warning: gracefulStopWarning,
 
 		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
 	{
-		id: CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
+		id: actions.CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
 		command:      "restatectl snapshots create{partition args}",
 		warning:      "Keep the nodes that host {partition} running until this command succeeds: they hold the only copies of the data.",
@@ -674,7 +677,7 @@ var catalog = []action{
 	},
 
 	{
-		id: EnableScheduler, phase: phaseRepairNodes,
+		id: actions.EnableScheduler, phase: phaseRepairNodes,
 		do:           "Remove worker.disable-scheduler from the configuration of {nodes}, then restart one node at a time.",
 		verification: "Requests get a response again.",
 
@@ -682,7 +685,7 @@ var catalog = []action{
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
-		id: DiagnoseCrashLoop, phase: phaseRepairNodes,
+		id: actions.DiagnoseCrashLoop, phase: phaseRepairNodes,
 		do: "Look for the cause of the crash loop in the server {log|logs} of {nodes}. " +
 			"If there is no error, look for a second server with the same node id.",
 		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
@@ -691,7 +694,7 @@ var catalog = []action{
 		effect:          restoresNodes,
 	},
 	{
-		id: RenewGeneration, phase: phaseRepairNodes,
+		id: actions.RenewGeneration, phase: phaseRepairNodes,
 		do: "{nodes} {seems|seem} to have been removed earlier, and then started with {its|their} old data. " +
 			"To keep the {node|nodes}, restart {it|them}. Otherwise, remove {it|them} again.",
 		verification: verifyNoneOffline,
@@ -700,7 +703,7 @@ var catalog = []action{
 		requires: restartPreconditions, effect: restoresNodes,
 	},
 	{
-		id: FreeDiskSpace, phase: phaseRepairNodes,
+		id: actions.FreeDiskSpace, phase: phaseRepairNodes,
 		do: "Free disk space on {nodes}, or move the data to a larger disk. Then restart the {node|nodes}: " +
 			"a log server rejects writes until it is restarted.",
 		verification: "`restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers'` shows true for {nodes}.",
@@ -709,7 +712,7 @@ var catalog = []action{
 		requires: restartPreconditions, effect: restoresNodes,
 	},
 	{
-		id: AddLogServerRole, phase: phaseRepairNodes,
+		id: actions.AddLogServerRole, phase: phaseRepairNodes,
 		do:           "Add log-server to the roles of {nodes}, and restart the {node|nodes}.",
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
@@ -717,7 +720,7 @@ var catalog = []action{
 		requires: restartPreconditions, effect: restoresNodes,
 	},
 	{
-		id: RejoinMetadataStore, phase: phaseRepairNodes,
+		id: actions.RejoinMetadataStore, phase: phaseRepairNodes,
 		do: "{nodes} {is|are} still listed as {a member|members} of the metadata store, but {does|do} not vote. " +
 			"Remove that stale membership with this command. {nodes} then {rejoins|rejoin} automatically, as {a voting member|voting members}.",
 		command:      "restatectl metadata-server remove-node {ids}",
@@ -727,13 +730,13 @@ var catalog = []action{
 		requires: requires(metadataIsWritable), effect: restoresNodes, isSingular: true,
 	},
 	{
-		id: RestartWithChange, phase: phaseRepairNodes, isGeneral: true,
+		id: actions.RestartWithChange, phase: phaseRepairNodes, isGeneral: true,
 
 		requires: restartPreconditions, effect: leavesOutcomeOpen, takesDown: restartsNodes,
 	},
 
 	{
-		id: EndSequencerBackoff, phase: phaseResumeWrites,
+		id: actions.EndSequencerBackoff, phase: phaseResumeWrites,
 		do:           "Reconfigure {log names} to resume writes now, or wait up to 75 seconds for the automatic retry.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -742,37 +745,37 @@ var catalog = []action{
 	},
 
 	{
-		id: CopyDataDirs, phase: phaseHandlePermanentLoss,
+		id: actions.CopyDataDirs, phase: phaseHandlePermanentLoss,
 		do:      "If the nodes fail to start, copy all data directories and run `restate-lint check` on the copies.",
 		warning: "Do not change a data directory until you have a copy of it.",
 	},
 	{
-		id: PreserveRemainingData, phase: phaseHandlePermanentLoss,
+		id: actions.PreserveRemainingData, phase: phaseHandlePermanentLoss,
 		do: "If most disks are permanently lost, no repair is known. " +
 			"Keep all remaining disks, and copy their data directories and the snapshots.",
 		warning: "Do not run `restatectl provision`, even if an error message suggests it. " +
 			"It creates a new, empty cluster with the same name.",
 	},
 	{
-		id: RemoveReplacedNode, phase: phaseHandlePermanentLoss,
+		id: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss,
 		do:      "Keep the new node-name, and remove {nodes}. This command prints the steps.",
 		command: removableCommand,
 
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: RemoveLeftoverNode, phase: phaseHandlePermanentLoss,
+		id: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss,
 		do:      "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. This command prints the steps.",
 		command: removableCommand,
 	},
 	{
-		id: RemoveDisabledNode, phase: phaseHandlePermanentLoss,
+		id: actions.RemoveDisabledNode, phase: phaseHandlePermanentLoss,
 		do: "Remove {nodes}: {it|they} cannot start again, because {its log server is|their log servers are} disabled. " +
 			"This command prints the steps.",
 		command: removableCommand,
 	},
 	{
-		id: ReplaceLostNode, phase: phaseHandlePermanentLoss,
+		id: actions.ReplaceLostNode, phase: phaseHandlePermanentLoss,
 		do: "If {any} is permanently lost or its data is corrupt, add a new node to replace it. " +
 			"Then run this command, which prints the steps to remove the old node.",
 		command: removableCommand,
@@ -780,21 +783,21 @@ var catalog = []action{
 		vary: appendIf(hasSeveralNodes, "In the command, list only the nodes that are lost."),
 	},
 	{
-		id: RecreateLostNode, phase: phaseHandlePermanentLoss,
+		id: actions.RecreateLostNode, phase: phaseHandlePermanentLoss,
 		do: "If the disk of {nodes} is permanently lost, recreate the node: " +
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only if the disk is permanently lost. " +
 			"Before you run it, start all other nodes. After the command, a record is permanently lost unless a running node has a copy.",
 		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
-		risk:         RiskCommand,
+		risk:         actions.RiskCommand,
 
 		vary:     appendIf(hasOtherNodes, "The same applies to {other nodes}. Recreate one node at a time, and capture again after each."),
 		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: recreatesNodes, isSingular: true,
 	},
 
 	{
-		id: DrainUnlocatedServers, phase: phaseReopenLogs,
+		id: actions.DrainUnlocatedServers, phase: phaseReopenLogs,
 		do: "Make {nodes} read-only until {it has|they have} a location. " +
 			"Restate cannot select a nodeset while a read-write log server has no zone.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
@@ -802,27 +805,27 @@ var catalog = []action{
 		requires: requires(metadataIsWritable), effect: effects(drainsLogServers, matchesLogServers),
 	},
 	{
-		id: LowerLogReplication, phase: phaseReopenLogs,
+		id: actions.LowerLogReplication, phase: phaseReopenLogs,
 		do:      "Lower the log replication to a value that suits the log servers.",
 		command: "restatectl config set --log-replication {replication}",
 		warning: "New records then have fewer copies. To keep the replication, add log servers instead.",
-		risk:    RiskRedundancy,
+		risk:    actions.RiskRedundancy,
 
 		vary: varyLowerReplication, requires: requires(metadataIsWritable), effect: matchesLogServers, isDone: areLogServersMatched,
 		isSingular: true,
 	},
 	{
-		id: LowerPartitionReplication, phase: phaseReopenLogs,
+		id: actions.LowerPartitionReplication, phase: phaseReopenLogs,
 		do:      "Lower the partition replication to a value that the workers can satisfy.",
 		command: "restatectl config set --partition-replication {replication}",
 		warning: "Each partition then has fewer replicas. To keep the replication, add workers instead.",
-		risk:    RiskRedundancy,
+		risk:    actions.RiskRedundancy,
 
 		vary: varyLowerReplication, requires: requires(metadataIsWritable), effect: matchesWorkers, isDone: areWorkersMatched,
 		isSingular: true,
 	},
 	{
-		id: ReopenLogs, phase: phaseReopenLogs,
+		id: actions.ReopenLogs, phase: phaseReopenLogs,
 		do:           "Optionally, reconfigure {log names} to open a new segment now.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -831,19 +834,19 @@ var catalog = []action{
 	},
 
 	{
-		id: StartNewerRelease, phase: phaseRecoverPartitions,
+		id: actions.StartNewerRelease, phase: phaseRecoverPartitions,
 		do: "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data directories.",
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
-		id: VerifyPartitionsActive, phase: phaseRecoverPartitions,
+		id: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions,
 		do:      "Check that all partitions are active.",
 		command: "restatectl partitions list",
 	},
 	{
-		id: DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
+		id: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
 		do: "Search the server {log|logs} of {nodes} for the error that keeps the replicas from starting. " +
 			"Check in particular that the {node|nodes} can read the snapshot repository (worker.snapshots.destination).",
 		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
@@ -852,21 +855,21 @@ var catalog = []action{
 		effect:          leavesOutcomeOpen,
 	},
 	{
-		id: UndoDowngrade, phase: phaseRecoverPartitions,
+		id: actions.UndoDowngrade, phase: phaseRecoverPartitions,
 		do: "If the servers were downgraded, restart all nodes on the newer release.",
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 	{
-		id: DiagnosePartitionStart, phase: phaseRecoverPartitions,
+		id: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions,
 		do:      "Search the server logs for the error that keeps {partition} from starting.",
 		warning: keepDataDirsWarning,
 
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: FixReplicaError, phase: phaseRecoverPartitions,
+		id: actions.FixReplicaError, phase: phaseRecoverPartitions,
 		do:           "Fix the error that keeps a replica of {partition} from starting.",
 		warning:      keepDataDirsWarning,
 		verification: "`restatectl partitions list` shows all replicas as Active.",
@@ -875,14 +878,14 @@ var catalog = []action{
 		vary:   quoteReplicaErrors,
 	},
 	{
-		id: AwaitNewLeaders, phase: phaseRecoverPartitions,
+		id: actions.AwaitNewLeaders, phase: phaseRecoverPartitions,
 		do:      "Check the partitions again in a minute: a new leader may have taken over by then.",
 		command: "restatectl partitions list",
 
 		effect: leavesOutcomeOpen,
 	},
 	{
-		id: RestartNodes, phase: phaseRecoverPartitions,
+		id: actions.RestartNodes, phase: phaseRecoverPartitions,
 		do:           "If a partition still has no leader that applies records, restart {nodes}.",
 		warning:      "Restart one node at a time, with its existing data directory.",
 		verification: verifyAllHaveLeaders,
@@ -892,7 +895,7 @@ var catalog = []action{
 	},
 
 	{
-		id: ReactivateWorker, phase: phasePrepareRemoval,
+		id: actions.ReactivateWorker, phase: phasePrepareRemoval,
 		do: "Reactivate {nodes} as {a worker|workers}: partitions still depend on {it|them}. " +
 			"If you need to remove the {node|nodes}, start another worker first, then capture again.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
@@ -900,39 +903,39 @@ var catalog = []action{
 		requires: requires(metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
 	},
 	{
-		id: AddNode, phase: phasePrepareRemoval,
+		id: actions.AddNode, phase: phasePrepareRemoval,
 		do: "Add a replacement node: {}.",
 
 		requires: requires(localSegmentsAreTrimmed), effect: effects(matchesLogServers, matchesWorkers), isSingular: true,
 	},
 	{
-		id: AddLogServer, phase: phasePrepareRemoval,
+		id: actions.AddLogServer, phase: phasePrepareRemoval,
 		do: "Add log servers, until there are enough for the log replication. Give them other zones or regions if it constrains those.",
 
 		effect: matchesLogServers, isDone: areLogServersMatched,
 	},
 	{
-		id: AddWorker, phase: phasePrepareRemoval,
+		id: actions.AddWorker, phase: phasePrepareRemoval,
 		do: "Add a worker, or as many as the partition replication needs. Give them other zones or regions if it constrains those.",
 
 		requires: requires(localSegmentsAreTrimmed), effect: matchesWorkers, isDone: areWorkersMatched,
 	},
 	{
-		id: ConfigureSnapshots, phase: phasePrepareRemoval,
+		id: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
 		do: "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
 			"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time.",
 
 		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
 	{
-		id: ReplicateLogs, phase: phasePrepareRemoval,
+		id: actions.ReplicateLogs, phase: phasePrepareRemoval,
 		do:      "Switch to replicated logs.",
 		command: "restatectl config set --log-provider replicated --log-replication {replication}",
 
 		requires: requires(metadataIsWritable), effect: matchesLogServers, isSingular: true,
 	},
 	{
-		id: RaiseReplication, phase: phasePrepareRemoval,
+		id: actions.RaiseReplication, phase: phasePrepareRemoval,
 		do:           "Raise the replication of the logs and the partitions.",
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
 		verification: "After a while, `restatectl logs list` shows the new replication for each log.",
@@ -941,14 +944,14 @@ var catalog = []action{
 		effect:   effects(matchesLogServers, matchesWorkers), isSingular: true,
 	},
 	{
-		id: RaisePartitionReplication, phase: phasePrepareRemoval,
+		id: actions.RaisePartitionReplication, phase: phasePrepareRemoval,
 		do:      "Raise the partition replication.",
 		command: "restatectl config set --partition-replication {replication}",
 
 		requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
 	},
 	{
-		id: ReconfigurePartitions, phase: phasePrepareRemoval, isUntested: true,
+		id: actions.ReconfigurePartitions, phase: phasePrepareRemoval, isUntested: true,
 		do: "On Restate 1.4 to 1.7.2, run this command for each of {partition}, with the restatectl of that release. " +
 			"Later releases do that automatically.",
 		command: "restatectl partitions reconfigure --id {}",
@@ -956,21 +959,21 @@ var catalog = []action{
 		vary: varyFirstPartition, requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
 	},
 	{
-		id: AddMetadataMember, phase: phasePrepareRemoval,
+		id: actions.AddMetadataMember, phase: phasePrepareRemoval,
 		do:      "Add {nodes} to the metadata store.",
 		command: "restatectl metadata-server add-node {ids}",
 
 		requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
 	{
-		id: AddMetadataServer, phase: phasePrepareRemoval,
+		id: actions.AddMetadataServer, phase: phasePrepareRemoval,
 		do: "Start another node with the metadata-server role. The last metadata server cannot be removed.",
 
 		effect: confirms,
 	},
 
 	{
-		id: RemoveMetadataMember, phase: phaseDrain,
+		id: actions.RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
 		warning: "First check that `restatectl status` lists the remaining metadata servers as Member and online. " +
@@ -979,7 +982,7 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, quorumSurvivesRemoval), effect: leavesMetadataStore, isDone: haveLeftMetadataStore,
 	},
 	{
-		id: DropMetadataRole, phase: phaseDrain,
+		id: actions.DropMetadataRole, phase: phaseDrain,
 		do: "Start {nodes} once without the metadata-server role, and with the metadata-client settings of the other nodes. " +
 			"If no other role is left, use http-ingress.",
 		verification: "`restatectl nodes list` shows {nodes} without the metadata-server role.",
@@ -987,42 +990,42 @@ var catalog = []action{
 		requires: requires(metadataIsWritable), effect: confirms, isUntested: true,
 	},
 	{
-		id: DrainLogServer, phase: phaseDrain,
+		id: actions.DrainLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
 
 		requires: requires(metadataIsWritable, logServersSuffice), effect: drainsLogServers,
 	},
 	{
-		id: DrainFormerLogServer, phase: phaseDrain,
+		id: actions.DrainFormerLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only. Without the log-server role, {it is|they are} still selected for new log segments.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 
 		requires: requires(metadataIsWritable, logServersSuffice), effect: drainsLogServers,
 	},
 	{
-		id: DrainWorker, phase: phaseDrain,
+		id: actions.DrainWorker, phase: phaseDrain,
 		do:      "Drain {nodes}, so that {its|their} partitions move to other nodes.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
 		requires: requires(metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, workersSuffice), effect: drainsWorkers,
 	},
 	{
-		id: UnpinLeader, phase: phaseDrain,
+		id: actions.UnpinLeader, phase: phaseDrain,
 		do:      "Unpin the {leader|leaders} of {partition}.",
 		command: "restatectl partitions {} unpin{exact partition args}",
 
 		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
 	{
-		id: UnfreezePlacement, phase: phaseDrain,
+		id: actions.UnfreezePlacement, phase: phaseDrain,
 		do:      "Unfreeze the placement of {partition}, so that the replicas can move to other nodes.",
 		command: "restatectl partitions placement unfreeze{exact partition args}",
 
 		requires: requires(metadataIsWritable), effect: unfreezesPlacement,
 	},
 	{
-		id: AwaitPartitionsMoved, phase: phaseDrain,
+		id: actions.AwaitPartitionsMoved, phase: phaseDrain,
 		do:      "Wait until no partition runs on {nodes}.",
 		command: "restatectl partitions list",
 
@@ -1030,7 +1033,7 @@ var catalog = []action{
 	},
 
 	{
-		id: MoveLogWrites, phase: phaseMoveWrites,
+		id: actions.MoveLogWrites, phase: phaseMoveWrites,
 		do:           "Reconfigure the logs, so that new records go only to writable log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -1040,13 +1043,13 @@ var catalog = []action{
 	},
 
 	{
-		id: locateRecords, phase: phaseTrim,
+		id: actions.LocateRecords, phase: phaseTrim,
 		do: "Check which other nodes have the older log records that {nodes} lacks. " +
 			"{nodes} either was down while these records were written, or lost its disk.",
 		command: "restatectl replicated-loglet digest {}",
 	},
 	{
-		id: StartStandIn, phase: phaseTrim,
+		id: actions.StartStandIn, phase: phaseTrim,
 		do: "Without {nodes}, some segments have no write quorum, so they cannot be trimmed or replaced. " +
 			"Start a stand-in {for it|for each}: a new server with an empty data directory, a new node-name, " +
 			"roles = [\"log-server\"], and force-node-id set to the number in {its|the} id. " +
@@ -1055,42 +1058,42 @@ var catalog = []action{
 		warning: "A stand-in has none of the old records, although Restate counts it as a member. " +
 			"Keep the other log servers and their disks until a later step has trimmed the logs.",
 		verification: "The command lists {nodes} as Alive and read-write.",
-		risk:         RiskRedundancy,
+		risk:         actions.RiskRedundancy,
 
 		vary: varyStandIn, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: restoresNodes,
-		then: followedBy(RemoveStandIn),
+		then: followedBy(actions.RemoveStandIn),
 	},
 	{
-		id: CheckSnapshotRepository, phase: phaseTrim,
+		id: actions.CheckSnapshotRepository, phase: phaseTrim,
 		do: "Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. " +
 			"If they do not, set it on all of them, and restart them one at a time.",
 
 		vary: varyRepositoryCheck, requires: requires(restartIsAllowed), effect: sharesRepository, takesDown: restartsNodes,
 	},
 	{
-		id: TrimLogs, phase: phaseTrim,
+		id: actions.TrimLogs, phase: phaseTrim,
 		do:           "Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.",
 		command:      trimCommand,
 		verification: verifySnapshotted,
 
 		vary: varyTrim, requires: requires(metadataIsWritable, logsAreComplete, trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
-		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, then: followedBy(RepeatTrim, VerifyLogsTrimmed),
+		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, then: followedBy(actions.RepeatTrim, actions.VerifyLogsTrimmed),
 	},
 	{
-		id: RepeatTrim, phase: phaseTrim,
+		id: actions.RepeatTrim, phase: phaseTrim,
 		do:      "Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.",
 		command: trimCommand,
 
 		requires: requires(trimHasWriteQuorums, repositoryIsShared), effect: trimsLogs,
 	},
 	{
-		id: VerifyLogsTrimmed, phase: phaseTrim,
+		id: actions.VerifyLogsTrimmed, phase: phaseTrim,
 		do: "Check that each log has only one segment left. If not, send a few invocations and trim again. " +
 			"This can take several rounds if Restate retains more than one snapshot.",
 		command: "restatectl logs describe{log args}",
 	},
 	{
-		id: CompactStorage, phase: phaseTrim,
+		id: actions.CompactStorage, phase: phaseTrim,
 		do:           "Free the disk space of the trimmed records. A node that gets few writes does not do that by itself.",
 		command:      "restatectl storage compact",
 		verification: "The command prints \"0 failed\".",
@@ -1099,7 +1102,7 @@ var catalog = []action{
 	},
 
 	{
-		id: ReplaceRestoredNode, phase: phaseRejoin,
+		id: actions.ReplaceRestoredNode, phase: phaseRejoin,
 		do: "If the disk of {any} was restored from an older backup, start a new node to replace it, " +
 			"then get the steps to remove the old node. A node that started with an empty disk can stay.",
 		command: "restate-lint capture | sh | restate-lint removable {} -",
@@ -1108,34 +1111,34 @@ var catalog = []action{
 		vary: varyFirstNode,
 	},
 	{
-		id: AllowEmptyDisk, phase: phaseRejoin,
+		id: actions.AllowEmptyDisk, phase: phaseRejoin,
 		do:      "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only after the logs are trimmed. Running it earlier can lose records.",
-		risk:    RiskCommand,
+		risk:    actions.RiskCommand,
 
 		vary: varyEmptyDisk, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: allowsEmptyDisks,
 	},
 	{
-		id: StartEmpty, phase: phaseRejoin,
+		id: actions.StartEmpty, phase: phaseRejoin,
 		do: "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
 
 		vary: varyStartEmpty, requires: requires(mayRejoinEmpty), effect: recreatesNodes, then: rejoinNeeds,
 	},
 	{
-		id: AwaitWritable, phase: phaseRejoin,
+		id: actions.AwaitWritable, phase: phaseRejoin,
 		do:      "Wait until {nodes} {is|are} listed as Alive and read-write.",
 		command: awaitWritableCommand,
 	},
 	{
-		id: JoinMetadataStore, phase: phaseRejoin,
+		id: actions.JoinMetadataStore, phase: phaseRejoin,
 		do:      "Add {nodes} to the metadata store again.",
 		command: "restatectl metadata-server add-node {ids}",
 
 		vary: varyJoin, requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
 	{
-		id: UseAllLogServers, phase: phaseRejoin,
+		id: actions.UseAllLogServers, phase: phaseRejoin,
 		do:           "Reconfigure the logs so that they use all log servers again.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -1146,7 +1149,7 @@ var catalog = []action{
 	{
 		// Measured with Restate 1.8.1: a new replica waited forever for a record that only lost log
 		// servers had. It needs the snapshot of the trim, so this step comes after that.
-		id: AwaitActiveReplicas, phase: phaseRemove,
+		id: actions.AwaitActiveReplicas, phase: phaseRemove,
 		do:           "Wait until all replicas of {partition} are active. A draining worker gives up its replica before the new one has started.",
 		command:      "restatectl partitions list",
 		warning:      keepDataDirsWarning,
@@ -1155,45 +1158,45 @@ var catalog = []action{
 		requires: requires(partitionsCanBeRebuilt), effect: confirms,
 	},
 	{
-		id: ContinueRemoval, phase: phaseRemove,
+		id: actions.ContinueRemoval, phase: phaseRemove,
 		do: "Finish removing {nodes} from the cluster: {it has|they have} already been drained. " +
 			"This command prints the remaining steps. Keep the {disk|disks} until those steps are done.",
 		command: removableCommand,
 	},
 	{
-		id: RemoveStandIn, phase: phaseRemove,
+		id: actions.RemoveStandIn, phase: phaseRemove,
 		do: "Keep {nodes} as {a log server|log servers}, or remove {it|them} again. " +
 			"{It holds|They hold} new records by now, so do not just stop {it|them}. This command prints the steps.",
 		command: removableCommand,
 	},
 	{
-		id: RecheckRemovable, phase: phaseRemove,
+		id: actions.RecheckRemovable, phase: phaseRemove,
 		do: "Capture the cluster and check again. " +
 			"Once {nodes} can be removed safely, the report shows the command for the removal.",
 		command: removableCommand,
 	},
 	{
-		id: StopNodes, phase: phaseRemove,
+		id: actions.StopNodes, phase: phaseRemove,
 		do: "Stop {nodes}.",
 
 		takesDown: stopsNodes,
 		requires:  requires(livenessIsKnown, nodesAreUnused), effect: confirms,
 	},
 	{
-		id: RemoveNodes, phase: phaseRemove,
+		id: actions.RemoveNodes, phase: phaseRemove,
 		do:      "Remove {nodes} from the cluster.",
 		command: "restatectl nodes remove --nodes {ids}",
 
 		requires: requires(metadataIsWritable, nodesAreUnused), effect: confirms,
 	},
 	{
-		id: RepeatRequest, phase: phaseRecapture,
+		id: actions.RepeatRequest, phase: phaseRecapture,
 		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
 		verification: "The command prints neither an error nor \"WARNING (partial results)\".",
 	},
-	{id: CaptureAgain, phase: phaseRecapture, isGeneral: true},
+	{id: actions.CaptureAgain, phase: phaseRecapture, isGeneral: true},
 	{
-		id: NoKnownRepair, phase: phaseRemainder,
+		id: actions.NoKnownRepair, phase: phaseRemainder,
 		do: "No running replica has the missing records of {partition}.",
 
 		vary: varyNoKnownRepair, effect: leavesOutcomeOpen,
@@ -1201,8 +1204,8 @@ var catalog = []action{
 }
 
 // followedBy returns the value of action.then for actions that take the same arguments.
-func followedBy(ids ...ActionID) func(*model, message.Args) Needs {
-	return func(_ *model, args message.Args) (needs Needs) {
+func followedBy(ids ...actions.ID) func(*model, message.Args) actions.Needs {
+	return func(_ *model, args message.Args) (needs actions.Needs) {
 		for _, id := range ids {
 			needs = append(needs, id.For(args))
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -46,10 +47,10 @@ func TestCatalog_RendersSentences(t *testing.T) {
 				Nodes: nodes, Groups: [][]cluster.NodeID{{3, 4}, nodes}, Logs: []cluster.LogID{0},
 				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text", Replication: cluster.Replication{Node: 2},
 			}
-			if a.id == RedirectRequests || a.id == AddMetadataAddresses || a.id == RestoreNodeName {
+			if a.id == actions.RedirectRequests || a.id == actions.AddMetadataAddresses || a.id == actions.RestoreNodeName {
 				args.OtherNodes = []cluster.NodeID{3, 4}
 			}
-			step := a.instantiate(&m, &Need{Action: a.id, Args: args}).Text()
+			step := a.instantiate(&m, &actions.Need{Action: a.id, Args: args}).Text()
 			for _, text := range []string{step.Do, step.Warning, step.Verification} {
 				if text != "" && (!sentences.MatchString(text) || label.MatchString(text)) {
 					t.Errorf("action %s: %q is not a plain sentence", a.id, text)
@@ -65,8 +66,9 @@ func TestCatalog_RendersSentences(t *testing.T) {
 // An action that has the operator stop or restart a node declares that, so that it is simulated.
 func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
-	exempt := []ActionID{joinExistingCluster, configurePeerAddresses, joinCluster, keepOneCluster, stopUnjoinedServer,
-		AddMetadataAddresses, StopForeignNodes}
+	exempt := []actions.ID{actions.JoinExistingCluster, actions.ConfigurePeerAddresses, actions.JoinCluster,
+		actions.KeepOneCluster, actions.StopUnjoinedServer,
+		actions.AddMetadataAddresses, actions.StopForeignNodes}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
 		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.id); !a.isGeneral && want != (a.takesDown != 0) {
@@ -92,14 +94,14 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 }
 
 func TestStep_ForbidsRestartOfOwnNodesOrOfAny(t *testing.T) {
-	for action, want := range map[ActionID][2]bool{ // the node of the step, and another one
-		AwaitStartup:         {true, false},
-		ConnectMetadataStore: {true, false},
-		RestoreNetwork:       {true, true},
-		StartNodes:           {false, false},
+	for action, want := range map[actions.ID][2]bool{ // the node of the step, and another one
+		actions.AwaitStartup:         {true, false},
+		actions.ConnectMetadataStore: {true, false},
+		actions.RestoreNetwork:       {true, true},
+		actions.StartNodes:           {false, false},
 	} {
-		step := Step{Action: action, Args: message.Nodes(1)}
-		if got := [2]bool{step.ForbidsRestartOf(1), step.ForbidsRestartOf(2)}; got != want {
+		step := actions.Step{Action: action, Args: message.Nodes(1)}
+		if got := [2]bool{ForbidsRestartOf(step, 1), ForbidsRestartOf(step, 2)}; got != want {
 			t.Errorf("%s: got %v, want %v", action, got, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
@@ -19,20 +20,20 @@ import (
 var (
 	// startActions start nodes with their existing data. retireActions apply to nodes that must
 	// never start with that data again.
-	startActions  = []remediation.ActionID{remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited}
-	retireActions = []remediation.ActionID{remediation.RemoveDisabledNode, remediation.RemoveLeftoverNode,
-		remediation.ReplaceRestoredNode, remediation.StartEmpty}
+	startActions  = []actions.ID{actions.StartNodes, actions.StartAnyNode, actions.StartIfExited}
+	retireActions = []actions.ID{actions.RemoveDisabledNode, actions.RemoveLeftoverNode,
+		actions.ReplaceRestoredNode, actions.StartEmpty}
 	// restartActions restart running nodes: all of them, if the step names none.
-	restartActions = []remediation.ActionID{
-		remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName,
-		remediation.FixAddressPlaceholder, remediation.RestartNodes, remediation.CheckSnapshotDestination,
-		remediation.ChangeSnapshotDestination,
-		remediation.ConfigureSnapshots, remediation.StartNewerRelease, remediation.UndoDowngrade,
+	restartActions = []actions.ID{
+		actions.FreeDiskSpace, actions.AddLogServerRole, actions.RestoreNodeName,
+		actions.FixAddressPlaceholder, actions.RestartNodes, actions.CheckSnapshotDestination,
+		actions.ChangeSnapshotDestination,
+		actions.ConfigureSnapshots, actions.StartNewerRelease, actions.UndoDowngrade,
 	}
 	// standInActions name nodes that are not registered.
-	standInActions = []remediation.ActionID{remediation.StartStandIn, remediation.RemoveStandIn}
+	standInActions = []actions.ID{actions.StartStandIn, actions.RemoveStandIn}
 	// connectivityActions must be complete before any node restarts.
-	connectivityActions = []remediation.ActionID{remediation.ProbeNodes, remediation.RestoreNetwork, remediation.RestoreMetadataStore}
+	connectivityActions = []actions.ID{actions.ProbeNodes, actions.RestoreNetwork, actions.RestoreMetadataStore}
 )
 
 // Every node, log and partition that a step names exists, and no step contradicts another one.
@@ -70,9 +71,9 @@ func TestPlan_ConnectivityPrecedesRestarts(t *testing.T) {
 // another step.
 func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) {
 	t.Helper()
-	fail := func(step *remediation.Step, why string) {
+	fail := func(step *actions.Step, why string) {
 		t.Errorf("%s without %v: %s: %q\n%s", s.Name, diagnosis.Unresponsive, why, step.Do,
-			strings.Join(remediation.FormatSteps(diagnosis.Steps, "# "), "\n"))
+			strings.Join(actions.FormatSteps(diagnosis.Steps, "# "), "\n"))
 	}
 	for _, violation := range invariant.CheckSteps(&diagnosis.Status, diagnosis.Steps) {
 		t.Errorf("%s without %v: %s", s.Name, diagnosis.Unresponsive, violation)
@@ -90,10 +91,10 @@ func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *remediat
 				haveCommonNode(step.Args.Nodes, other.Args.Nodes):
 				fail(step, "a node starts that must not")
 			case slices.Contains(restartActions, step.Action) && i < k &&
-				other.Action != remediation.VerifyNodesOnline && haveCommonNode(step.Args.Nodes, other.KeepRunning) && len(step.Interruption.Nodes) == 0:
+				other.Action != actions.VerifyNodesOnline && haveCommonNode(step.Args.Nodes, other.KeepRunning) && len(step.Interruption.Nodes) == 0:
 				fail(step, "a node restarts that must keep running")
 			case strings.HasPrefix(step.Command.String(), "restatectl provision") &&
-				(other.Action == remediation.PreserveRemainingData ||
+				(other.Action == actions.PreserveRemainingData ||
 					strings.Contains(other.Warning.String(), "Do not run `restatectl provision`,")):
 				fail(step, "one step provisions the cluster, another forbids it")
 			}
@@ -107,7 +108,7 @@ func haveCommonNode(a, b []cluster.NodeID) bool {
 
 // findUnknownReference returns a node, log or partition that the step names and the capture does
 // not have, or "" if there is none.
-func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *remediation.Step) string {
+func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *actions.Step) string {
 	t.Helper()
 	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes,
 		parseNodeIDs(t, step.Do.String()+step.Warning.String()+step.Command.String())) {
@@ -131,20 +132,20 @@ func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *remediation.S
 
 func TestStep_EqualComparesArguments(t *testing.T) {
 	healthy := new(snapshots.Snapshot)
-	step := func(action remediation.ActionID, args message.Args) remediation.Step {
+	step := func(action actions.ID, args message.Args) actions.Step {
 		steps := stepsFor(remediation.Diagnose(healthy), action.For(args))
 		return steps[len(steps)-1]
 	}
-	reopen, wait := step(remediation.ReopenLogs, message.Logs(1, 2)), step(remediation.EndSequencerBackoff, message.Logs(1, 2))
-	if !reopen.Equal(step(remediation.ReopenLogs, message.Logs(1, 2))) ||
-		reopen.Equal(step(remediation.ReopenLogs, message.Logs(1))) || reopen.Equal(wait) {
+	reopen, wait := step(actions.ReopenLogs, message.Logs(1, 2)), step(actions.EndSequencerBackoff, message.Logs(1, 2))
+	if !reopen.Equal(step(actions.ReopenLogs, message.Logs(1, 2))) ||
+		reopen.Equal(step(actions.ReopenLogs, message.Logs(1))) || reopen.Equal(wait) {
 		t.Error("steps must be equal exactly if their actions and arguments are")
 	}
-	if !reopen.Command.Equal(wait.Command) || reopen.Command.Equal(remediation.ReopenLogs.Command(message.Logs(1))) {
+	if !reopen.Command.Equal(wait.Command) || reopen.Command.Equal(remediation.CommandOf(actions.ReopenLogs, message.Logs(1))) {
 		t.Error("commands are the same if their templates and their arguments are")
 	}
 	// Rendered text lists at most eight nodes.
-	some, others := step(remediation.StartNodes, message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(remediation.StartNodes,
+	some, others := step(actions.StartNodes, message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(actions.StartNodes,
 		message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 10))
 	if some.Text() != others.Text() || some.Do.Equal(others.Do) {
 		t.Errorf("%q and %q read alike, and are about other nodes", some.Do, others.Do)
@@ -152,6 +153,6 @@ func TestStep_EqualComparesArguments(t *testing.T) {
 }
 
 // stepsFor returns the plan for needs alone.
-func stepsFor(d *remediation.Diagnosis, needs ...remediation.Need) []remediation.Step {
+func stepsFor(d *remediation.Diagnosis, needs ...actions.Need) []actions.Step {
 	return d.Plan(remediation.Request{Needs: needs}).Steps
 }

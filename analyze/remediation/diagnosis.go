@@ -1,6 +1,6 @@
 // Package remediation plans the steps that an operator takes to repair a cluster.
 //
-// The conditions of a cluster, the findings of rules and the commands state Needs: actions of a
+// The conditions of a cluster, the findings of rules and the commands state needs: actions of a
 // catalog, with the nodes, logs or partitions that they apply to. Diagnosis.Plan merges and orders
 // them into one Plan, of which each of them gets its part.
 //
@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -24,8 +25,8 @@ type Diagnosis struct {
 	health.Status
 	// Steps and LaterSteps are those of a Plan. Diagnose plans for the conditions of the status, and
 	// package analyze adds the findings.
-	Steps      []Step
-	LaterSteps []Step
+	Steps      []actions.Step
+	LaterSteps []actions.Step
 
 	simulator *simulator // nil until the first plan
 }
@@ -56,8 +57,8 @@ func newDiagnosis(status *health.Status) *Diagnosis {
 // without its vote, and it would join again after being taken out of the store.
 func (d *Diagnosis) RequestsBeforeRemoval(leaving ...cluster.NodeID) (requests []Request) {
 	for _, request := range d.Requests() {
-		requests = append(requests, Request{Needs: filter(request.Needs, func(need Need) bool {
-			return need.Action.entry().forbidsRestart == ofAnyNode || need.Action == RejoinMetadataStore ||
+		requests = append(requests, Request{Needs: filter(request.Needs, func(need actions.Need) bool {
+			return entryOf(need.Action).forbidsRestart == ofAnyNode || need.Action == actions.RejoinMetadataStore ||
 				(repairsFault(need.Action) || remediesExit(need.Action)) && !isSubset(need.Args.Nodes, leaving)
 		})})
 	}

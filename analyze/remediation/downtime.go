@@ -5,43 +5,18 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
 
-// A Downtime describes the nodes that a step takes down. The zero value is for a step that
-// leaves all nodes running.
-type Downtime struct {
-	// Nodes are the nodes that the step stops or restarts. It is ignored if AnyNode is set.
-	Nodes []cluster.NodeID
-	// AnyNode is true if the step restarts all nodes, or nodes that the operator chooses.
-	AnyNode bool
-	// Permanent is true if the nodes are not started again.
-	Permanent bool
-	// Together is true if all of Nodes are stopped and stay down, instead of one at a time.
-	Together bool
-}
-
 // restartOf returns the Downtime of restarting the given nodes, or any node if none is given.
-func restartOf(ids ...cluster.NodeID) Downtime { return Downtime{Nodes: ids, AnyNode: len(ids) == 0} }
-
-// IsZero reports whether no node is taken down.
-func (d Downtime) IsZero() bool { return !d.AnyNode && len(d.Nodes) == 0 }
-
-// An Interruption is what becomes unavailable during a Downtime. The zero value means nothing.
-type Interruption struct {
-	// Nodes are the nodes whose downtime interrupts something, or may, in ascending order.
-	Nodes []cluster.NodeID
-	// Quorum is true if the metadata store loses its quorum.
-	Quorum bool
-	// Partitions become unavailable, in ascending order.
-	Partitions []cluster.PartitionID
-	// Uncertain is true if more may become unavailable, or if the downtime could not be simulated.
-	Uncertain bool
+func restartOf(ids ...cluster.NodeID) actions.Downtime {
+	return actions.Downtime{Nodes: ids, AnyNode: len(ids) == 0}
 }
 
-// add records what is lost while the given nodes are down.
-func (i *Interruption) add(lost loss, nodes ...cluster.NodeID) {
+// addLoss records in i what is lost while the given nodes are down.
+func addLoss(i *actions.Interruption, lost loss, nodes ...cluster.NodeID) {
 	if lost.isCertain() || lost.uncertain {
 		i.Nodes, i.Partitions = append(i.Nodes, nodes...), sortedUnique(append(i.Partitions, lost.partitions...))
 		i.Quorum, i.Uncertain = i.Quorum || lost.quorum, i.Uncertain || lost.uncertain
@@ -239,7 +214,7 @@ func (m *simulator) availabilityAfterMove(
 }
 
 // nodesTakenDown returns the nodes that are running in state and that downtime applies to.
-func (m *simulator) nodesTakenDown(state *clusterState, downtime Downtime) []cluster.NodeID {
+func (m *simulator) nodesTakenDown(state *clusterState, downtime actions.Downtime) []cluster.NodeID {
 	nodes := sortedUnique(downtime.Nodes)
 	if downtime.AnyNode {
 		nodes = nil
@@ -251,7 +226,7 @@ func (m *simulator) nodesTakenDown(state *clusterState, downtime Downtime) []clu
 }
 
 // harm sums the shortfalls while each node of downtime is down. It serves to compare two states.
-func (m *simulator) harm(state *clusterState, downtime Downtime) (sum int) {
+func (m *simulator) harm(state *clusterState, downtime actions.Downtime) (sum int) {
 	for _, id := range m.nodesTakenDown(state, downtime) {
 		sum += m.lossWithout(state, id).shortfall
 	}
@@ -260,7 +235,7 @@ func (m *simulator) harm(state *clusterState, downtime Downtime) (sum int) {
 
 // simulateDowntime adds to a step that takes running nodes down a warning of what becomes
 // unavailable meanwhile.
-func (m *model) simulateDowntime(step *Step) {
+func (m *model) simulateDowntime(step *actions.Step) {
 	if !step.Downtime.IsZero() && m.isAssessed() {
 		state := m.stateAfter(m.progress)
 		step.Interruption = m.interruption(state, step.Downtime)
@@ -269,14 +244,14 @@ func (m *model) simulateDowntime(step *Step) {
 }
 
 // interruption returns the effect of downtime in state.
-func (m *simulator) interruption(state *clusterState, downtime Downtime) (all Interruption) {
+func (m *simulator) interruption(state *clusterState, downtime actions.Downtime) (all actions.Interruption) {
 	nodes := m.nodesTakenDown(state, downtime)
 	if downtime.Together && len(nodes) > 0 {
-		all.add(m.jointLoss(state, nodes), nodes...)
+		addLoss(&all, m.jointLoss(state, nodes), nodes...)
 		return all
 	}
 	for _, id := range nodes {
-		all.add(m.lossWithout(state, id), id)
+		addLoss(&all, m.lossWithout(state, id), id)
 	}
 	return all
 }
@@ -293,7 +268,7 @@ func (m *simulator) jointLoss(state *clusterState, nodes []cluster.NodeID) loss 
 
 // warning describes the effect of the step's downtime in state, or returns nil if there is none. If
 // the repair of other nodes would reduce the effect, the warning begins with that advice.
-func (m *simulator) warning(state *clusterState, step *Step) (warning message.Message) {
+func (m *simulator) warning(state *clusterState, step *actions.Step) (warning message.Message) {
 	downtime := step.Downtime
 	e, nodes := m.status.Evidence(), m.nodesTakenDown(state, downtime)
 	if len(nodes) == 0 {
@@ -306,7 +281,7 @@ func (m *simulator) warning(state *clusterState, step *Step) (warning message.Me
 		return message.New("The cluster has only one node, so this step causes downtime.")
 	}
 	if downtime.Together {
-		return step.Interruption.describeJointly()
+		return describeJointly(step.Interruption)
 	}
 	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {
 		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
@@ -319,7 +294,7 @@ func (m *simulator) warning(state *clusterState, step *Step) (warning message.Me
 
 // describeJointly returns a sentence about the effect of nodes that are down together, or nil if
 // there is none.
-func (i Interruption) describeJointly() message.Message {
+func describeJointly(i actions.Interruption) message.Message {
 	lost := loss{quorum: i.Quorum, partitions: i.Partitions, uncertain: i.Uncertain}
 	effect := message.Template("part of the cluster may be unavailable")
 	if lost.isCertain() {
@@ -354,7 +329,7 @@ func (m *simulator) lacksQuorum(state *clusterState) bool {
 // repairableNodes returns the nodes that are down or impaired in state, and can be repaired before
 // downtime: they have their data, no other server took their place, and downtime does not name
 // them.
-func (m *simulator) repairableNodes(state progress, downtime Downtime) []cluster.NodeID {
+func (m *simulator) repairableNodes(state progress, downtime actions.Downtime) []cluster.NodeID {
 	nodes := slices.Clone(m.status.Details().MissingNodes)
 	for _, impaired := range m.status.Impaired {
 		nodes = append(nodes, impaired.Node)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 )
@@ -18,7 +19,7 @@ func TestJointLoss_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
 		m := Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar")).capturedModel()
 		state := m.stateAfter(m.progress)
 		m.work = work
-		if got := m.interruption(state, Downtime{Nodes: []cluster.NodeID{5}, Together: true}).describeJointly().String(); got != want {
+		if got := describeJointly(m.interruption(state, actions.Downtime{Nodes: []cluster.NodeID{5}, Together: true})).String(); got != want {
 			t.Errorf("after %d units of work: got %q, want %q", work, got, want)
 		}
 	}

@@ -6,34 +6,35 @@ import (
 	"slices"
 
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
 )
 
 // actionByExitReason maps the reasons for which a server exits to their specific remedies.
-var actionByExitReason = map[serverlog.Reason]ActionID{
-	serverlog.ReasonDiskFull:       freeDiskAndStart,
-	serverlog.ReasonClusterName:    fixClusterName,
-	serverlog.ReasonSkippedRelease: startPreviousRelease,
-	serverlog.ReasonCorruptFiles:   setAsideCorruptData,
+var actionByExitReason = map[serverlog.Reason]actions.ID{
+	serverlog.ReasonDiskFull:       actions.FreeDiskAndStart,
+	serverlog.ReasonClusterName:    actions.FixClusterName,
+	serverlog.ReasonSkippedRelease: actions.StartPreviousRelease,
+	serverlog.ReasonCorruptFiles:   actions.SetAsideCorruptData,
 }
 
 // remediesExit reports whether an action is the remedy for a logged fatal error.
-func remediesExit(id ActionID) bool {
-	return id == fixLoggedError || slices.Contains(exitActions, id)
+func remediesExit(id actions.ID) bool {
+	return id == actions.FixLoggedError || slices.Contains(exitActions, id)
 }
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
 // exitErrorNeeds returns the needs for those of the nodes whose server logs end with a fatal error,
 // and the other nodes. The nodes must be down or crash-looping.
-func exitErrorNeeds(s *snapshots.Snapshot, ids []cluster.NodeID) (needs Needs, unexplained []cluster.NodeID) {
-	nodesByAction := make(map[ActionID][]cluster.NodeID)
+func exitErrorNeeds(s *snapshots.Snapshot, ids []cluster.NodeID) (needs actions.Needs, unexplained []cluster.NodeID) {
+	nodesByAction := make(map[actions.ID][]cluster.NodeID)
 	for _, id := range ids {
 		// a preempted process has a twin, for which DiagnoseCrashLoop has the operator search
 		if exit := s.ExitError(id); exit != nil && exit.Reason != serverlog.ReasonPreempted {
-			action := cmp.Or(actionByExitReason[exit.Reason], fixLoggedError)
+			action := cmp.Or(actionByExitReason[exit.Reason], actions.FixLoggedError)
 			nodesByAction[action] = append(nodesByAction[action], id)
 		} else {
 			unexplained = append(unexplained, id)

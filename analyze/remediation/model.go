@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -17,7 +18,7 @@ type model struct {
 	*simulator
 	progress
 	// actions are those of the steps so far.
-	actions []ActionID
+	actions []actions.ID
 	// isOpenEnded is true after a step whose outcome the model cannot predict.
 	isOpenEnded bool
 	// hasRestarted is true after a step that restarts running nodes.
@@ -45,9 +46,9 @@ type model struct {
 	disks []cluster.NodeID
 
 	// starts are the needs of the current stage that start nodes.
-	starts Needs
+	starts actions.Needs
 	// deadEnds are the needs so far that forbid restarts, and for which no repair is known.
-	deadEnds Needs
+	deadEnds actions.Needs
 }
 
 // A selection is a set of ids, or all ids. The zero value is empty.
@@ -79,13 +80,13 @@ func (d *Diagnosis) capturedModel() model {
 func (m *model) expect(queue []queuedNeed) (allowed []queuedNeed) {
 	var mustStayDown []cluster.NodeID
 	for i := range queue {
-		if need := &queue[i].Need; need.Action == NoKnownRepair && need.Risk == RiskRestart {
+		if need := &queue[i].Need; need.Action == actions.NoKnownRepair && need.Risk == actions.RiskRestart {
 			m.deadEnds, mustStayDown = append(slices.Clip(m.deadEnds), *need), append(mustStayDown, need.Args.Nodes...)
 		}
 	}
 	m.starts = nil
 	for _, need := range queue {
-		if nodes := need.Args.Nodes; need.Action.entry().phase == phaseStartNodes {
+		if nodes := need.Args.Nodes; entryOf(need.Action).phase == phaseStartNodes {
 			need.Args.Nodes = excluding(nodes, mustStayDown)
 			if len(need.Args.Nodes) == 0 && len(nodes) > 0 {
 				continue
@@ -98,8 +99,8 @@ func (m *model) expect(queue []queuedNeed) (allowed []queuedNeed) {
 }
 
 // after returns the model once a step for the need has succeeded.
-func (m model) after(need *Need) model {
-	a := need.Action.entry()
+func (m model) after(need *actions.Need) model {
+	a := entryOf(need.Action)
 	m.actions, m.hasRestarted = append(slices.Clip(m.actions), a.id), m.hasRestarted || a.takesDown != 0
 	if a.effect != nil {
 		a.effect(&m, need.Args)
@@ -114,14 +115,14 @@ func (m *model) nodes() *snapshots.NodesConfiguration { return m.snapshot().Effe
 func (m *model) isAssessed() bool { return m.status.Details().Assessed }
 
 // hasDone reports whether a step so far has one of the actions.
-func (m *model) hasDone(ids ...ActionID) bool {
-	return slices.ContainsFunc(ids, func(id ActionID) bool { return slices.Contains(m.actions, id) })
+func (m *model) hasDone(ids ...actions.ID) bool {
+	return slices.ContainsFunc(ids, func(id actions.ID) bool { return slices.Contains(m.actions, id) })
 }
 
 // hasMet reports whether the steps so far have met a need. For an action whose result the model
 // does not record, any step with that action counts.
-func (m *model) hasMet(need *Need) bool {
-	if isDone := need.Action.entry().isDone; isDone != nil {
+func (m *model) hasMet(need *actions.Need) bool {
+	if isDone := entryOf(need.Action).isDone; isDone != nil {
 		return isDone(m, need.Args)
 	}
 	return m.hasDone(need.Action)

@@ -4,89 +4,34 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 )
 
-// A Need is an action that a condition or a finding asks for, with the nodes, logs or partitions
-// that it applies to. It has no position yet: Diagnosis.Plan turns needs into steps.
-type Need struct {
-	Action ActionID
-	Args   message.Args
-	// Branch restricts the need to one outcome of the choice whether an old disk still exists.
-	Branch Branch
-	// Do, Command, Warning and Verification, where not nil, replace the wording of the catalog. A
-	// general action, such as EditConfiguration, has no wording but this.
-	Do, Command, Warning, Verification message.Message
-	// Risk classifies Warning.
-	Risk Risk
-}
-
-// Needs is a list of needs. Its order matters only for independent needs, which keep their position
-// beside the others of the list.
-type Needs []Need
-
-// For returns the need to apply the action to args.
-func (id ActionID) For(args message.Args) Need { return Need{Action: id, Args: args} }
-
-// IfAny returns the need to apply the action to args, or no need if args lists no node, log or
-// partition.
-func (id ActionID) IfAny(args message.Args) Needs {
-	if len(args.Nodes)+len(args.Logs)+len(args.Partitions) == 0 {
-		return nil
-	}
-	return Needs{id.For(args)}
-}
-
-// Described returns the need for the action with an instruction of its own. The values fill the {}
-// placeholders of instruction.
-func (id ActionID) Described(instruction message.Template, values ...any) Need {
-	return Need{Action: id, Do: message.New(instruction, values...)}
-}
-
 // needsFor returns one need without arguments for each of the actions.
-func needsFor(ids ...ActionID) (needs Needs) {
+func needsFor(ids ...actions.ID) (needs actions.Needs) {
 	for _, id := range ids {
-		needs = append(needs, Need{Action: id})
+		needs = append(needs, actions.Need{Action: id})
 	}
 	return needs
-}
-
-// In returns a copy of the needs, restricted to one branch.
-func (needs Needs) In(branch Branch) Needs {
-	needs = slices.Clone(needs)
-	for i := range needs {
-		needs[i].Branch = branch
-	}
-	return needs
-}
-
-// Has reports whether one of the needs is for the action id.
-func (needs Needs) Has(id ActionID) bool {
-	return slices.ContainsFunc(needs, func(n Need) bool { return n.Action == id })
 }
 
 // AreIndependent reports whether the needs can be met at any time, regardless of other steps,
 // because they neither change the running cluster nor depend on it. That is true of no needs.
-func (needs Needs) AreIndependent() bool {
-	return !slices.ContainsFunc(needs, func(n Need) bool { return !n.isIndependent() })
+func AreIndependent(needs actions.Needs) bool {
+	return !slices.ContainsFunc(needs, func(n actions.Need) bool { return !isIndependent(&n) })
 }
 
-func (n *Need) isIndependent() bool { return n.Action.entry().isIndependent && n.Risk == "" }
-
-// IsWorded reports whether the need has wording of its own.
-func (n *Need) IsWorded() bool {
-	return len(n.Do)+len(n.Command)+len(n.Warning)+len(n.Verification) > 0
-}
+func isIndependent(n *actions.Need) bool { return entryOf(n.Action).isIndependent && n.Risk == "" }
 
 // A needKey is equal for needs that one step can meet: those that differ at most in their nodes,
 // logs and partitions. It is the only definition of "the same step".
 type needKey struct {
-	action ActionID
+	action actions.ID
 	rest   string
 }
 
-func (n *Need) key() needKey {
-	if n.Action.entry().isSingular {
+func keyOf(n *actions.Need) needKey {
+	if entryOf(n.Action).isSingular {
 		return needKey{action: n.Action}
 	}
 	rest := n.Args
@@ -99,9 +44,9 @@ func (n *Need) key() needKey {
 
 // mergeNeeds returns one need that covers all of same, which have equal keys. An empty list of
 // logs or partitions means all of them, and prevails.
-func mergeNeeds(same Needs) Need {
+func mergeNeeds(same actions.Needs) actions.Need {
 	merged := same[0]
-	if len(same) == 1 || merged.Action.entry().isSingular {
+	if len(same) == 1 || entryOf(merged.Action).isSingular {
 		return merged
 	}
 	merged.Args.Nodes, merged.Args.Logs, merged.Args.Partitions = nil, nil, nil
@@ -124,8 +69,8 @@ func mergeNeeds(same Needs) Need {
 }
 
 // covers reports whether a step for n meets other too.
-func (n *Need) covers(other *Need) bool {
-	return n.Action == other.Action && n.key() == other.key() && (n.Action.entry().isSingular ||
+func covers(n *actions.Need, other *actions.Need) bool {
+	return n.Action == other.Action && keyOf(n) == keyOf(other) && (entryOf(n.Action).isSingular ||
 		isSubset(other.Args.Nodes, n.Args.Nodes) && includes(n.Args.Logs, other.Args.Logs) &&
 			includes(n.Args.Partitions, other.Args.Partitions))
 }

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/disks"
@@ -14,34 +15,34 @@ import (
 
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
 // are alternatives, each of which states when it applies.
-var actionsByCaptureFailure = map[snapshots.FailureReason][]ActionID{
-	snapshots.ConnectionRefused: {startAllServers, captureAtOtherAddress, CopyDataDirs},
-	snapshots.TimedOut:          {killHungServer, captureAtOtherAddress},
-	snapshots.Unprovisioned:     {joinExistingCluster, provisionCluster},
-	snapshots.Joining:           {startRemainingNodes, ConnectRemainingNodes},
-	snapshots.NotReady:          {startPossiblePeers, configurePeerAddresses, provisionCluster},
-	snapshots.TLSMismatch:       {captureThroughSocket},
-	snapshots.WrongPort:         {captureAtOtherAddress},
-	snapshots.UnknownHost:       {captureAtOtherAddress},
-	snapshots.ConnectionClosed:  {captureAtOtherAddress},
-	snapshots.UnknownReason:     {startAllServers, captureAtOtherAddress},
+var actionsByCaptureFailure = map[snapshots.FailureReason][]actions.ID{
+	snapshots.ConnectionRefused: {actions.StartAllServers, actions.CaptureAtOtherAddress, actions.CopyDataDirs},
+	snapshots.TimedOut:          {actions.KillHungServer, actions.CaptureAtOtherAddress},
+	snapshots.Unprovisioned:     {actions.JoinExistingCluster, actions.ProvisionCluster},
+	snapshots.Joining:           {actions.StartRemainingNodes, actions.ConnectRemainingNodes},
+	snapshots.NotReady:          {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.ProvisionCluster},
+	snapshots.TLSMismatch:       {actions.CaptureThroughSocket},
+	snapshots.WrongPort:         {actions.CaptureAtOtherAddress},
+	snapshots.UnknownHost:       {actions.CaptureAtOtherAddress},
+	snapshots.ConnectionClosed:  {actions.CaptureAtOtherAddress},
+	snapshots.UnknownReason:     {actions.StartAllServers, actions.CaptureAtOtherAddress},
 }
 
 // needsWithoutCluster returns the needs for a capture from which no cluster could be assessed.
-func needsWithoutCluster(s *snapshots.Snapshot, details *health.Details) Needs {
+func needsWithoutCluster(s *snapshots.Snapshot, details *health.Details) actions.Needs {
 	switch offline := message.Nodes(details.OfflineNodes...); {
 	case details.MixedClusters:
-		return needsFor(CaptureSeparately)
+		return needsFor(actions.CaptureSeparately)
 	case details.OnlyRepository:
-		return needsFor(preserveSnapshots)
+		return needsFor(actions.PreserveSnapshots)
 	case len(details.MembersWithoutQuorum) > 0:
 		return quorumNeeds(details.MembersWithoutQuorum)
 	case len(details.UnjoinedServers) > 0:
-		return Needs{joinCluster.For(message.Args{Text: wording.JoinAnd(details.UnjoinedServers)})}
+		return actions.Needs{actions.JoinCluster.For(message.Args{Text: wording.JoinAnd(details.UnjoinedServers)})}
 	case len(offline.Nodes) > 0:
-		return Needs{ProbeNodes.For(offline), StartIfExited.For(offline), {Action: PreserveRemainingData}}
+		return actions.Needs{actions.ProbeNodes.For(offline), actions.StartIfExited.For(offline), {Action: actions.PreserveRemainingData}}
 	case details.CaptureFailure == snapshots.NoControlPlane:
-		return needsFor(startAllServers, captureAtOtherAddress)
+		return needsFor(actions.StartAllServers, actions.CaptureAtOtherAddress)
 	case details.CaptureFailure != "":
 		return failedCaptureNeeds(s, details.CaptureFailure)
 	}
@@ -49,29 +50,29 @@ func needsWithoutCluster(s *snapshots.Snapshot, details *health.Details) Needs {
 }
 
 // quorumNeeds returns the needs of members of the metadata store that wait for a quorum.
-func quorumNeeds(members []serverlog.Member) Needs {
+func quorumNeeds(members []serverlog.Member) actions.Needs {
 	var absent message.Args
 	for _, member := range members {
 		if !member.IsWaiting {
 			absent.Nodes = append(absent.Nodes, member.ID)
 		}
 	}
-	return append(startOtherMembers.IfAny(absent), Need{Action: restoreMemberAddresses})
+	return append(actions.StartOtherMembers.IfAny(absent), actions.Need{Action: actions.RestoreMemberAddresses})
 }
 
 // failedCaptureNeeds returns the needs for a capture that got no metadata for the given reason. An
 // unlisted reason is treated like a refused connection.
-func failedCaptureNeeds(s *snapshots.Snapshot, reason snapshots.FailureReason) Needs {
-	actions, known := actionsByCaptureFailure[reason]
+func failedCaptureNeeds(s *snapshots.Snapshot, reason snapshots.FailureReason) actions.Needs {
+	ids, known := actionsByCaptureFailure[reason]
 	if !known {
-		actions = actionsByCaptureFailure[snapshots.ConnectionRefused]
+		ids = actionsByCaptureFailure[snapshots.ConnectionRefused]
 	}
 	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is
 	// damaged.
 	if slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
-		actions = filter(actions, func(id ActionID) bool { return id != provisionCluster })
+		ids = filter(ids, func(id actions.ID) bool { return id != actions.ProvisionCluster })
 	}
-	return needsFor(actions...)
+	return needsFor(ids...)
 }
 
 // maxRepeatSteps limits the steps for repeatNeeds. If more requests failed, they have a common
@@ -80,7 +81,7 @@ const maxRepeatSteps = 3
 
 // repeatNeeds returns the needs that repeat failed requests. Requests that failed in the same way,
 // or because of a known fault of the cluster, get one step, because they share their cause.
-func repeatNeeds(lost []health.LostEvidence) (needs Needs) {
+func repeatNeeds(lost []health.LostEvidence) (needs actions.Needs) {
 	for i, request := range lost {
 		if len(needs) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
 			return earlier.IsExplainedByFault() && request.IsExplainedByFault() ||
@@ -95,7 +96,7 @@ func repeatNeeds(lost []health.LostEvidence) (needs Needs) {
 		} else if request.OutputLost {
 			description = request.Request + ", whose output is missing or damaged"
 		}
-		need := RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
+		need := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
 		if request.IsExplainedByFault() {
 			need.Do = message.New("After the repair, run {}. When it returns full results, take a new capture.", request.Request)
 		} else if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
@@ -23,7 +24,7 @@ func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
 //
 // A running replica that has the records can create a snapshot. So can a drained worker after it has
 // been recalled. Records that are only in a parked or another former replica can merely be preserved.
-func ProtectDataNeeds(e *sim.Evidence, ids ...cluster.PartitionID) Needs {
+func ProtectDataNeeds(e *sim.Evidence, ids ...cluster.PartitionID) actions.Needs {
 	var needSnapshot, abandoned, stranded []cluster.PartitionID
 	var preserve message.Args
 	var drained []cluster.NodeID
@@ -53,13 +54,13 @@ func ProtectDataNeeds(e *sim.Evidence, ids ...cluster.PartitionID) Needs {
 	}
 	preserve.Nodes = sortedUnique(preserve.Nodes)
 	needs := slices.Concat(
-		PreservePartitionStores.IfAny(preserve),
-		RecallDrainedWorker.IfAny(message.Nodes(sortedUnique(drained)...)),
-		AbandonSnapshots.IfAny(message.Partitions(abandoned...)),
-		CreateMissingSnapshots.IfAny(message.Partitions(needSnapshot...)),
+		actions.PreservePartitionStores.IfAny(preserve),
+		actions.RecallDrainedWorker.IfAny(message.Nodes(sortedUnique(drained)...)),
+		actions.AbandonSnapshots.IfAny(message.Partitions(abandoned...)),
+		actions.CreateMissingSnapshots.IfAny(message.Partitions(needSnapshot...)),
 	)
 	if len(stranded) > 0 {
-		needs = append(needs, Need{Action: NoKnownRepair, Args: message.Partitions(stranded...)})
+		needs = append(needs, actions.Need{Action: actions.NoKnownRepair, Args: message.Partitions(stranded...)})
 	}
 	return needs
 }

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -15,25 +16,25 @@ import (
 )
 
 // actionByFault maps each fault of an impaired node to the action that repairs it.
-var actionByFault = map[health.Fault]ActionID{
-	health.FaultCrashLoop:             DiagnoseCrashLoop,
-	health.FaultGenerationReused:      RenewGeneration,
-	health.FaultConsideredDead:        DiagnoseDeadVerdict,
-	health.FaultClockSkew:             FixClock,
-	health.FaultPartitioned:           RestoreNetwork,
-	health.FaultUnreachable:           FixNodeReachability,
-	health.FaultWritesRejected:        FreeDiskSpace,
-	health.FaultNoLogServerRole:       AddLogServerRole,
-	health.FaultMetadataStandby:       RejoinMetadataStore,
-	health.FaultStoreUnreachable:      ConnectMetadataStore,
-	health.FaultHanging:               diagnoseHangingNode,
-	health.FaultFlaky:                 DiagnoseFlakyNode,
-	health.FaultUnreachableFromClient: captureOnNode,
-	health.FaultUnexplained:           readCaptureError,
+var actionByFault = map[health.Fault]actions.ID{
+	health.FaultCrashLoop:             actions.DiagnoseCrashLoop,
+	health.FaultGenerationReused:      actions.RenewGeneration,
+	health.FaultConsideredDead:        actions.DiagnoseDeadVerdict,
+	health.FaultClockSkew:             actions.FixClock,
+	health.FaultPartitioned:           actions.RestoreNetwork,
+	health.FaultUnreachable:           actions.FixNodeReachability,
+	health.FaultWritesRejected:        actions.FreeDiskSpace,
+	health.FaultNoLogServerRole:       actions.AddLogServerRole,
+	health.FaultMetadataStandby:       actions.RejoinMetadataStore,
+	health.FaultStoreUnreachable:      actions.ConnectMetadataStore,
+	health.FaultHanging:               actions.DiagnoseHangingNode,
+	health.FaultFlaky:                 actions.DiagnoseFlakyNode,
+	health.FaultUnreachableFromClient: actions.CaptureOnNode,
+	health.FaultUnexplained:           actions.ReadCaptureError,
 }
 
 // repairsFault reports whether an action is the remedy for a fault of an impaired node.
-func repairsFault(id ActionID) bool {
+func repairsFault(id actions.ID) bool {
 	return slices.Contains(faultActions, id)
 }
 
@@ -41,7 +42,7 @@ var faultActions = slices.Collect(maps.Values(actionByFault))
 
 // faultNeed returns the need that repairs a fault of the given nodes. A network partition is always
 // repaired as a whole.
-func faultNeed(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) Need {
+func faultNeed(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) actions.Need {
 	args := message.Nodes(nodes...)
 	switch fault {
 	case health.FaultPartitioned:
@@ -53,14 +54,14 @@ func faultNeed(status *health.Status, fault health.Fault, nodes ...cluster.NodeI
 }
 
 // repairImpairedNodes returns the needs for all faults of impaired nodes.
-func (p *triage) repairImpairedNodes() (needs Needs) {
+func (p *triage) repairImpairedNodes() (needs actions.Needs) {
 	for _, fault := range slices.Sorted(maps.Keys(actionByFault)) {
 		switch nodes := p.status.NodesWithFault(fault); {
 		case len(nodes) == 0:
 		case fault == health.FaultCrashLoop:
 			// the others are left to remedyExitErrors
 			_, unexplained := exitErrorNeeds(p.snapshot, nodes)
-			needs = append(needs, DiagnoseCrashLoop.IfAny(message.Nodes(unexplained...))...)
+			needs = append(needs, actions.DiagnoseCrashLoop.IfAny(message.Nodes(unexplained...))...)
 		case fault == health.FaultUnreachable:
 			needs = append(needs, p.repairUnreachableNodes(nodes)...)
 		case fault == health.FaultMetadataStandby:
@@ -77,14 +78,14 @@ func (p *triage) repairImpairedNodes() (needs Needs) {
 
 // remedyExitErrors returns the needs for all nodes that are down or crash-looping and logged a
 // fatal error. Those of startNodes cover only the nodes that are down.
-func (p *triage) remedyExitErrors() Needs {
+func (p *triage) remedyExitErrors() actions.Needs {
 	needs, _ := exitErrorNeeds(p.snapshot, sortedUnique(slices.Concat(p.missing.startable, p.status.NodesWithFault(health.FaultCrashLoop))))
 	return needs
 }
 
 // repairUnreachableNodes returns the needs for nodes to which peers cannot connect: one for all
 // nodes whose address contains an unexpanded placeholder, and the general advice for the others.
-func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (needs Needs) {
+func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (needs actions.Needs) {
 	var unexpanded, unexplained []cluster.NodeID
 	var placeholders []string
 	for _, id := range nodes {
@@ -96,7 +97,7 @@ func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (needs Needs) {
 		unexpanded, placeholders = append(unexpanded, id), append(placeholders, serverconfig.FormatPlaceholder(placeholder))
 	}
 	slices.Sort(placeholders)
-	needs = FixAddressPlaceholder.IfAny(message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
+	needs = actions.FixAddressPlaceholder.IfAny(message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
 	if len(unexplained) > 0 {
 		needs = append(needs, faultNeed(p.status, health.FaultUnreachable, unexplained...))
 	}
@@ -106,7 +107,7 @@ func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (needs Needs) {
 // redirectRequests returns the needs that keep client requests away from broken links. Restate
 // sends a request directly to the leader of its partition, never through a third node.
 // The ingress reads of the capture decide as far as they go, and otherwise the broken links do.
-func (p *triage) redirectRequests() Needs {
+func (p *triage) redirectRequests() actions.Needs {
 	hanging := p.status.HangingIngresses()
 	var working []cluster.NodeID
 	for _, ingress := range p.status.Ingresses {
@@ -120,28 +121,28 @@ func (p *triage) redirectRequests() Needs {
 	minority, majority := split(ingresses, p.evidence.IsInMinority)
 	switch {
 	case len(hanging) > 0 && len(working) > 0:
-		return Needs{UseWorkingIngresses.For(message.Args{Nodes: working, OtherNodes: hanging})}
+		return actions.Needs{actions.UseWorkingIngresses.For(message.Args{Nodes: working, OtherNodes: hanging})}
 	case len(hanging) > 0:
 		if routes := p.describeRoutes(); routes != "" {
-			return Needs{ExpectTimeouts.For(message.Args{Text: routes})}
+			return actions.Needs{actions.ExpectTimeouts.For(message.Args{Text: routes})}
 		}
 		return nil
 	case len(working) > 0 && len(working) == len(majority):
-		return StopRequests.IfAny(message.Nodes(minority...))
+		return actions.StopRequests.IfAny(message.Nodes(minority...))
 	}
 	return p.redirectByLinks(filter(ingresses, func(id cluster.NodeID) bool { return !p.status.IsImpaired(id) }))
 }
 
 // redirectByLinks returns the needs that follow from the broken links alone. ingresses are the
 // nodes with an ingress that are up and not impaired.
-func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (needs Needs) {
+func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (needs actions.Needs) {
 	if len(ingresses) == 0 {
 		return nil
 	}
 	partitioned := p.status.NodesWithFault(health.FaultPartitioned)
 	if len(partitioned) > 0 && !p.status.HasOutageIn(p.details.Scenarios.Without(partitioned...)) {
 		// the others lead all partitions
-		needs = append(needs, StopRequests.For(message.Nodes(partitioned...)))
+		needs = append(needs, actions.StopRequests.For(message.Nodes(partitioned...)))
 	}
 	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool {
 		return !p.evidence.Node(id).Flaky
@@ -151,7 +152,7 @@ func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (needs Needs) {
 	}
 	peers := p.status.UnreachablePeers(unreachable[0])
 	if len(peers) == 0 {
-		return append(needs, StopRequests.For(message.Nodes(unreachable[0])))
+		return append(needs, actions.StopRequests.For(message.Nodes(unreachable[0])))
 	}
 	unaffected := filter(ingresses, func(id cluster.NodeID) bool {
 		return !slices.ContainsFunc(unreachable, func(end cluster.NodeID) bool {
@@ -159,7 +160,7 @@ func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (needs Needs) {
 		})
 	})
 	args := message.Args{Nodes: unaffected, OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
-	return append(needs, RedirectRequests.For(args))
+	return append(needs, actions.RedirectRequests.For(args))
 }
 
 // maxRoutes is the number of groups of partitions that describeRoutes names.
@@ -201,33 +202,34 @@ func (p *triage) describeRoutes() string {
 
 // checkIngressLinks returns the need for ingresses whose reads timed out although no node has a
 // known fault. Only admin nodes report broken links, so the reads are the only sign of the others.
-func (p *triage) checkIngressLinks() Needs {
+func (p *triage) checkIngressLinks() actions.Needs {
 	if len(p.status.Impaired)+len(p.status.Unresponsive) > 0 {
 		return nil
 	}
-	return ConnectIngresses.IfAny(message.Nodes(p.status.HangingIngresses()...))
+	return actions.ConnectIngresses.IfAny(message.Nodes(p.status.HangingIngresses()...))
 }
 
 // handleUnstartableNodes returns the needs for missing nodes that cannot simply be started: those
 // with a disabled log server, and those whose server runs under another name.
-func (p *triage) handleUnstartableNodes() (needs Needs) {
+func (p *triage) handleUnstartableNodes() (needs actions.Needs) {
 	switch disabled := p.missing.disabled; {
 	case len(disabled) == 0:
 	case p.status.Service == health.Outage:
-		needs = append(EnableLogServerReads.IfAny(message.Nodes(disabled...)).In(DiskKept), Needs{recreateNeed(disabled)}.In(DiskLost)...)
+		needs = append(actions.EnableLogServerReads.IfAny(message.Nodes(disabled...)).In(actions.DiskKept),
+			actions.Needs{recreateNeed(disabled)}.In(actions.DiskLost)...)
 	default:
-		needs = RemoveDisabledNode.IfAny(message.Nodes(disabled...)).In(DiskLost)
+		needs = actions.RemoveDisabledNode.IfAny(message.Nodes(disabled...)).In(actions.DiskLost)
 	}
 	if len(p.missing.renamed) > 0 {
 		original := p.node(p.missing.renamed[0])
 		needs = append(needs, RenameNeeds(original, p.status.RenamedNode(original))...)
 	}
-	return append(needs, RemoveLeftoverNode.IfAny(message.Nodes(p.missing.leftover...))...)
+	return append(needs, actions.RemoveLeftoverNode.IfAny(message.Nodes(p.missing.leftover...))...)
 }
 
 // startNodes returns the needs that start the missing nodes that still have their data, and the
 // fallbacks in case they do not start.
-func (p *triage) startNodes() Needs {
+func (p *triage) startNodes() actions.Needs {
 	startable := p.missing.startable
 	if len(startable) == 0 {
 		return nil
@@ -235,27 +237,27 @@ func (p *triage) startNodes() Needs {
 	exited, needs := prepareStart(p.evidence, startable)
 	startOrder := p.startOrder(exited)
 	if len(startOrder.OtherNodes) > 0 {
-		needs = append(needs, AddMetadataAddresses.For(startOrder))
+		needs = append(needs, actions.AddMetadataAddresses.For(startOrder))
 	}
 	if p.status.Service != health.Outage {
-		needs = append(needs, StartNodes.IfAny(startOrder)...)
-		return append(needs, VerifyNodesOnline.For(message.Nodes(p.nodesToKeepRunning()...)),
-			ReplaceLostNode.For(message.Nodes(startable...)))
+		needs = append(needs, actions.StartNodes.IfAny(startOrder)...)
+		return append(needs, actions.VerifyNodesOnline.For(message.Nodes(p.nodesToKeepRunning()...)),
+			actions.ReplaceLostNode.For(message.Nodes(startable...)))
 	}
-	needs = append(needs, Need{Action: VerifyNodesOnline})
+	needs = append(needs, actions.Need{Action: actions.VerifyNodesOnline})
 	if store := p.status.Metadata.State; store == health.Unavailable || store == health.Unknown || len(p.status.Logs.Unavailable) > 0 {
-		needs = append(needs, Need{Action: CopyDataDirs})
+		needs = append(needs, actions.Need{Action: actions.CopyDataDirs})
 	}
 	// startOrder.OtherNodes may be unable to join alone.
 	if sufficient := filter(startOrder.Nodes, p.endsOutageAlone); len(sufficient) > 0 {
-		needs = append(needs, StartAnyNode.For(message.Nodes(sufficient...)))
+		needs = append(needs, actions.StartAnyNode.For(message.Nodes(sufficient...)))
 		// of the nodes that share an address, only one can run
 		if slices.ContainsFunc(startable, func(id cluster.NodeID) bool { return !p.evidence.Node(id).AddressHeldByUnjoinedServer }) {
-			needs = append(needs, StartOtherNodes.For(message.Nodes(exited...)))
+			needs = append(needs, actions.StartOtherNodes.For(message.Nodes(exited...)))
 		}
 		return append(needs, p.handlePermanentLoss(sufficient)...)
 	}
-	return slices.Concat(needs, StartNodes.IfAny(startOrder), p.handlePermanentLoss(startable))
+	return slices.Concat(needs, actions.StartNodes.IfAny(startOrder), p.handlePermanentLoss(startable))
 }
 
 // startOrder returns the arguments of StartNodes. If some node is configured with only one metadata
@@ -313,7 +315,7 @@ func (p *triage) isOutageOverIn(scenarios sim.Scenarios) bool {
 // permanently lost. If too few members of an open segment are left to find its tail, one of candidates
 // has to return with an empty disk. Otherwise a new segment can use a new node. It returns none
 // without a metadata quorum, because nothing can be reconfigured then.
-func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) Needs {
+func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.Needs {
 	if p.status.Metadata.State == health.Unavailable {
 		return nil
 	}
@@ -324,13 +326,13 @@ func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) Needs {
 			continue
 		}
 		if members := filter(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); len(members) > 0 {
-			return Needs{recreateNeed(members)}
+			return actions.Needs{recreateNeed(members)}
 		}
 	}
 	if len(p.status.Logs.Unavailable) == 0 {
 		return nil
 	}
-	return Needs{ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
+	return actions.Needs{actions.ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
 }
 
 // nodesToKeepRunning returns the nodes whose failure would or might cause an outage. The critical

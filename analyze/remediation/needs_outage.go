@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -16,7 +17,7 @@ import (
 // repairRemainingOutage returns the needs for the logs and partitions that stay unavailable even
 // after all missing and impaired nodes are repaired. It assumes that those repairs succeed. If they
 // do not, the next capture results in a different plan.
-func (p *triage) repairRemainingOutage() Needs {
+func (p *triage) repairRemainingOutage() actions.Needs {
 	status := p.status
 	if len(status.Logs.Unavailable)+len(status.Partitions.Unavailable) == 0 &&
 		p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
@@ -37,7 +38,7 @@ func (p *triage) repairRemainingOutage() Needs {
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
 	return slices.Concat(
 		p.repairUnwritableLogs(repaired, stoppedLogs),
-		UnfreezePlacement.IfAny(message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
+		actions.UnfreezePlacement.IfAny(message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
 		kill,
 		p.diagnoseFailedStarts(unexplained),
 		p.restoreLeaders(unexplained),
@@ -46,7 +47,7 @@ func (p *triage) repairRemainingOutage() Needs {
 
 // repairUnwritableLogs returns the need for an unsatisfiable log replication, or for logs that need
 // a new segment although Restate cannot open one. stopped are the logs that are unwritable in the repaired scenarios.
-func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) Needs {
+func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) actions.Needs {
 	if len(p.details.UnreadableDocuments)+len(p.missing.dataLost) > 0 {
 		return nil // the steps for these problems come first
 	}
@@ -64,18 +65,18 @@ func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.
 		})
 		located := filter(logServers, func(m cluster.Member) bool { return m.Location.Zone != "" })
 		if !mayBeRejected && selectFrom(located).Possible() {
-			return DrainUnlocatedServers.IfAny(message.Nodes(selectFrom(logServers).Unlocated...))
+			return actions.DrainUnlocatedServers.IfAny(message.Nodes(selectFrom(logServers).Unlocated...))
 		}
 		if lower, ok := cluster.LowerForLogs(provider.Replication, logServers); ok {
-			return Needs{LowerLogReplication.For(message.Args{Replication: lower})}
+			return actions.Needs{actions.LowerLogReplication.For(message.Args{Replication: lower})}
 		}
-		return needsFor(AddLogServer)
+		return needsFor(actions.AddLogServer)
 	}
 	if repaired.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
 		return nil
 	}
 	unsealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool { return slices.Contains(stopped, id) })
-	return MoveLogWrites.IfAny(message.Logs(unsealable...))
+	return actions.MoveLogWrites.IfAny(message.Logs(unsealable...))
 }
 
 // isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
@@ -86,7 +87,7 @@ func (p *triage) isFrozenOnDownNodes(id cluster.PartitionID) bool {
 
 // killCrashingInvocations returns the need for those of the stopped partitions whose processors an
 // invocation crashes repeatedly, according to a server log. It also returns the other partitions.
-func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (needs Needs, others []cluster.PartitionID) {
+func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (needs actions.Needs, others []cluster.PartitionID) {
 	var crashing []cluster.PartitionID
 	var invocations []string
 	for _, id := range stopped {
@@ -99,12 +100,12 @@ func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (needs N
 		}
 		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].Subject)
 	}
-	return KillInvocation.IfAny(message.Args{Partitions: crashing, Invocations: invocations}), others
+	return actions.KillInvocation.IfAny(message.Args{Partitions: crashing, Invocations: invocations}), others
 }
 
 // diagnoseFailedStarts returns the needs for those of the stopped partitions that no node can
 // start.
-func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) Needs {
+func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Needs {
 	s := p.snapshot
 	failing := filter(stopped, func(id cluster.PartitionID) bool {
 		gap := p.evidence.Durability.Partition(id).LastGap()
@@ -116,25 +117,25 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) Needs {
 	case len(failing) == 0:
 		return nil
 	case !s.CanReadSchema(p.evidence.Release()):
-		return Needs{{Action: StartNewerRelease}, {Action: VerifyPartitionsActive}}
+		return actions.Needs{{Action: actions.StartNewerRelease}, {Action: actions.VerifyPartitionsActive}}
 	case p.details.ForeignSnapshots:
-		return Needs{{Action: ChangeSnapshotDestination}}
+		return actions.Needs{{Action: actions.ChangeSnapshotDestination}}
 	}
 	explained, failing := split(failing, p.hasProcessorError)
-	needs := FixReplicaError.IfAny(message.Partitions(explained...))
+	needs := actions.FixReplicaError.IfAny(message.Partitions(explained...))
 	if len(failing) == 0 {
 		return needs
 	}
-	first, needs := failing[0], append(needs, DiagnosePartitionStart.For(message.Partitions(failing...)))
+	first, needs := failing[0], append(needs, actions.DiagnosePartitionStart.For(message.Partitions(failing...)))
 	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.IsFullyCaptured(documents.BifrostConfig)
 	if neverStarted || s.Repository.HasPartition(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
 		// the partition needs no snapshot, but one may block it
-		needs = append(needs, Need{Action: CheckSnapshotDestination})
+		needs = append(needs, actions.Need{Action: actions.CheckSnapshotDestination})
 	}
 	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
 	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != durability.Yes
 	if !neverStarted && !reportsCause && !mayLackRecords && showsNewerRelease(s) {
-		needs = append(needs, Need{Action: UndoDowngrade})
+		needs = append(needs, actions.Need{Action: actions.UndoDowngrade})
 	}
 	return needs
 }
@@ -148,7 +149,7 @@ func showsNewerRelease(s *snapshots.Snapshot) bool {
 
 // restoreLeaders returns the needs for those of the stopped partitions that are stalled or whose
 // leader election is frozen.
-func (p *triage) restoreLeaders(stopped []cluster.PartitionID) Needs {
+func (p *triage) restoreLeaders(stopped []cluster.PartitionID) actions.Needs {
 	var stalledNodes []cluster.NodeID
 	var frozen []cluster.PartitionID
 	for _, id := range stopped {
@@ -162,9 +163,10 @@ func (p *triage) restoreLeaders(stopped []cluster.PartitionID) Needs {
 			stalledNodes = append(stalledNodes, state.Replicas...)
 		}
 	}
-	needs := UnfreezeLeadership.IfAny(message.Partitions(frozen...))
+	needs := actions.UnfreezeLeadership.IfAny(message.Partitions(frozen...))
 	if len(stalledNodes) > 0 {
-		needs = append(needs, Need{Action: AwaitNewLeaders}, RestartNodes.For(message.Nodes(sortedUnique(stalledNodes)...)))
+		needs = append(needs, actions.Need{Action: actions.AwaitNewLeaders},
+			actions.RestartNodes.For(message.Nodes(sortedUnique(stalledNodes)...)))
 	}
 	return needs
 }

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -24,8 +25,8 @@ func (p *triage) awaitsEmptyStart(node *snapshots.Node) bool {
 }
 
 // resumeProcedures returns the remaining needs of removals and replacements that are under way.
-func (p *triage) resumeProcedures() Needs {
-	needs := ContinueRemoval.IfAny(message.Nodes(p.missing.beingRemoved...))
+func (p *triage) resumeProcedures() actions.Needs {
+	needs := actions.ContinueRemoval.IfAny(message.Nodes(p.missing.beingRemoved...))
 	if len(p.missing.dataLost) > 0 {
 		return needs // restoreLostCopies covers all nodes that start with an empty disk
 	}
@@ -37,7 +38,7 @@ func (p *triage) resumeProcedures() Needs {
 
 // widenNodesets returns the need for logs that have no redundancy only because their open segment
 // was placed while a log server was away.
-func (p *triage) widenNodesets() Needs {
+func (p *triage) widenNodesets() actions.Needs {
 	provider := p.snapshot.Logs.ReplicatedProvider()
 	if p.status.Basis != health.Observed || p.status.Service != health.ServiceAvailable {
 		return nil
@@ -50,20 +51,20 @@ func (p *triage) widenNodesets() Needs {
 			len(placement.Nodeset) == placement.Replication.Copies() &&
 			len(placement.Nodeset) < size
 	})
-	return UseAllLogServers.IfAny(message.Logs(narrow...))
+	return actions.UseAllLogServers.IfAny(message.Logs(narrow...))
 }
 
 // restoreThirdMetadataMember returns the need that adds a healthy standby node to a metadata store
 // of two members. Measured with Restate 1.8.1: a node that was removed from the store and then
 // started with an empty disk stayed on standby until it was added.
-func (p *triage) restoreThirdMetadataMember() Needs {
+func (p *triage) restoreThirdMetadataMember() actions.Needs {
 	if store := p.status.Metadata; p.status.Basis != health.Observed || store.Members != 2 || store.State != health.NoRedundancy {
 		return nil
 	}
 	standby := p.nodesWhere(func(n *sim.Node) bool {
 		return n.CanJoinMetadataStore() && p.status.IsUp(n.ID) && !p.status.IsImpaired(n.ID)
 	})
-	return JoinMetadataStore.IfAny(message.Nodes(standby[:min(1, len(standby))]...))
+	return actions.JoinMetadataStore.IfAny(message.Nodes(standby[:min(1, len(standby))]...))
 }
 
 // ReadOnlyServersNeeded returns the running read-only log servers, if no new log segment can be
@@ -86,7 +87,7 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 // undoDrain returns the needs that make read-only log servers writable again if the logs need them,
 // and that move the stopped logs to them. Without an outage, starting the nodes that are down is
 // the better remedy.
-func (p *triage) undoDrain() Needs {
+func (p *triage) undoDrain() actions.Needs {
 	if p.status.Metadata.State == health.Unavailable || len(p.status.Logs.Unavailable) == 0 && len(p.details.MissingNodes) > 0 {
 		return nil
 	}
@@ -98,5 +99,6 @@ func (p *triage) undoDrain() Needs {
 		placement := p.evidence.TailSegment(id).Placement
 		return p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
 	})
-	return append(Needs{RestoreWritable.For(message.Nodes(servers...))}, moveToWritableServers.IfAny(message.Logs(sealable...))...)
+	return append(actions.Needs{actions.RestoreWritable.For(message.Nodes(servers...))},
+		actions.MoveToWritableServers.IfAny(message.Logs(sealable...))...)
 }

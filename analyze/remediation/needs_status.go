@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -22,7 +23,9 @@ func (d *Diagnosis) Requests() []Request { return slices.Clip(d.capturedModel().
 // and nodes: those that name one of the nodes or, if there are none, those for the topic.
 func (d *Diagnosis) RequestsFor(topic health.Topic, nodes ...cluster.NodeID) []int {
 	var ofTopic, ofNodes []int
-	namesNode := func(n Need) bool { return intersect(nodes, n.Args.Nodes) || intersect(nodes, n.Args.OtherNodes) }
+	namesNode := func(n actions.Need) bool {
+		return intersect(nodes, n.Args.Nodes) || intersect(nodes, n.Args.OtherNodes)
+	}
 	for i, request := range d.Requests() {
 		if slices.ContainsFunc(request.Needs, namesNode) {
 			ofNodes = append(ofNodes, i)
@@ -49,7 +52,7 @@ func (m *simulator) requests() []Request {
 // never nil.
 func statusRequests(status *health.Status) []Request {
 	s, details, requests := status.Evidence().Snapshot, status.Details(), []Request{}
-	add := func(topic health.Topic, lists ...Needs) {
+	add := func(topic health.Topic, lists ...actions.Needs) {
 		for _, needs := range lists {
 			if len(needs) > 0 {
 				requests = append(requests, Request{Needs: needs, topic: topic})
@@ -61,13 +64,14 @@ func statusRequests(status *health.Status) []Request {
 		add(health.TopicUnknown, needsWithoutCluster(s, details))
 	} else {
 		p := newTriage(status)
-		add(health.TopicFault, p.isolateForeignData(), p.startStoppedCluster(), CollectDataDirs.IfAny(message.Nodes(details.MissingDataDirs...)),
+		add(health.TopicFault, p.isolateForeignData(), p.startStoppedCluster(),
+			actions.CollectDataDirs.IfAny(message.Nodes(details.MissingDataDirs...)),
 			p.resumeWork(), p.repairImpairedNodes(), p.checkIngressLinks(), p.redirectRequests(), p.restoreMetadataStore(),
 			p.handleUnstartableNodes(), p.startNodes(), p.remedyExitErrors(), p.resumeLogs(), p.resumeProcedures(), p.undoDrain(),
 			p.repairRemainingOutage(), p.checkReplicas())
 		add(health.TopicData, p.restoreLostCopies(), p.protectPartitions(), p.checkPossiblyWipedNodes())
 		if len(requests) == 0 && status.Basis == health.Observed && len(status.Partitions.Unknown) > 0 && status.LostEvidence == nil {
-			add(health.TopicUnknown, Needs{{Action: AwaitNewLeaders}}) // a failover may be in progress
+			add(health.TopicUnknown, actions.Needs{{Action: actions.AwaitNewLeaders}}) // a failover may be in progress
 		}
 		if status.Service == health.Outage {
 			requests = append(requests, Request{topic: health.TopicOutage}) // see run.planStage
@@ -161,68 +165,69 @@ func (p *triage) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
 // isolateForeignData returns the needs of servers that provisioned their own cluster, or that run on
 // the data of another one. Any other step would put the wrong cluster into service, or spread the
 // foreign records.
-func (p *triage) isolateForeignData() Needs {
+func (p *triage) isolateForeignData() actions.Needs {
 	if p.status.SelfProvisioned() {
 		probe := message.Args{Nodes: p.status.Unresponsive, Text: p.details.UnjoinedPeers[0]}
-		return Needs{probeOtherServers.For(probe), {Action: keepOneCluster}}
+		return actions.Needs{actions.ProbeOtherServers.For(probe), {Action: actions.KeepOneCluster}}
 	}
-	return StopForeignNodes.IfAny(message.Nodes(slices.Sorted(maps.Keys(p.evidence.Durability.LogStores.Foreign))...))
+	return actions.StopForeignNodes.IfAny(message.Nodes(slices.Sorted(maps.Keys(p.evidence.Durability.LogStores.Foreign))...))
 }
 
 // startStoppedCluster returns the needs of a cluster whose data directories show no defect.
-func (p *triage) startStoppedCluster() Needs {
+func (p *triage) startStoppedCluster() actions.Needs {
 	if !p.details.HealthyDataDirs || len(p.status.StoreDefects) > 0 {
 		return nil
 	}
-	return Needs{StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...)), {Action: VerifyNodesOnline}}
+	return actions.Needs{actions.StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...)),
+		{Action: actions.VerifyNodesOnline}}
 }
 
 // restoreMetadataStore returns the needs for an unavailable metadata store, and for nodes that are
 // still starting, which are usually waiting for it.
-func (p *triage) restoreMetadataStore() Needs {
-	needs := AwaitStartup.IfAny(message.Nodes(p.details.StartingNodes...))
+func (p *triage) restoreMetadataStore() actions.Needs {
+	needs := actions.AwaitStartup.IfAny(message.Nodes(p.details.StartingNodes...))
 	if p.status.Metadata.State != health.Unavailable {
 		return needs
 	}
 	if p.status.Metadata.Members > 0 && len(p.missing.withData) > 0 {
-		needs = append(needs, Need{Action: PreserveRemainingData})
+		needs = append(needs, actions.Need{Action: actions.PreserveRemainingData})
 	}
 	knownCauses := len(p.details.StartingNodes) + len(p.details.UnreadableDocuments) +
 		len(p.missing.startable) + len(p.missing.dataLost) + len(p.status.Impaired)
 	switch {
 	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // StoreRepairNeeds has the step
 	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
-		needs = append(needs, RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
+		needs = append(needs, actions.RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
 	case knownCauses == 0:
-		needs = append(needs, Need{Action: FindOfflineNodes})
+		needs = append(needs, actions.Need{Action: actions.FindOfflineNodes})
 	}
 	return needs
 }
 
 // resumeLogs returns the needs for logs that are sealed or whose sequencers are backing off.
-func (p *triage) resumeLogs() Needs {
-	needs := ConnectLogServers.IfAny(message.Nodes(p.details.IsolatedSequencers...))
+func (p *triage) resumeLogs() actions.Needs {
+	needs := actions.ConnectLogServers.IfAny(message.Nodes(p.details.IsolatedSequencers...))
 	if len(needs) == 0 {
-		needs = EndSequencerBackoff.IfAny(message.Logs(p.details.BackoffLogs...))
+		needs = actions.EndSequencerBackoff.IfAny(message.Logs(p.details.BackoffLogs...))
 	}
 	if p.status.Service == health.Degraded {
-		needs = append(needs, ReopenLogs.IfAny(message.Logs(p.status.SealedLogs...))...)
+		needs = append(needs, actions.ReopenLogs.IfAny(message.Logs(p.status.SealedLogs...))...)
 	}
 	return needs
 }
 
 // restoreLostCopies returns the needs that restore the redundancy of records whose copies were
 // lost, and that let nodes without their data rejoin.
-func (p *triage) restoreLostCopies() (needs Needs) {
+func (p *triage) restoreLostCopies() (needs actions.Needs) {
 	if p.status.Metadata.State == health.Unavailable && len(p.missing.startable) > 0 {
 		return nil // no metadata can be changed until those nodes are back
 	}
 	loss, dataLost := &p.details.DataLoss, p.missing.dataLost
 	if len(loss.Logs) > 0 {
-		needs = append(MoveLogWrites.IfAny(message.Logs(loss.OpenLogs...)), TrimNeed(p.snapshot))
+		needs = append(actions.MoveLogWrites.IfAny(message.Logs(loss.OpenLogs...)), TrimNeed(p.snapshot))
 	}
 	restored := filter(loss.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
-	needs = append(needs, ReplaceRestoredNode.IfAny(message.Nodes(restored...))...)
+	needs = append(needs, actions.ReplaceRestoredNode.IfAny(message.Nodes(restored...))...)
 	if len(dataLost) == 0 {
 		return needs
 	}
@@ -235,18 +240,18 @@ func (p *triage) restoreLostCopies() (needs Needs) {
 // protectPartitions returns the needs of partitions that cannot be rebuilt. If a replica is not
 // ready, that includes those whose snapshot is unknown: a restart makes the nodes forget that there
 // is none, and a new snapshot does no harm.
-func (p *triage) protectPartitions() Needs {
+func (p *triage) protectPartitions() actions.Needs {
 	needs := ProtectDataNeeds(p.evidence, atRiskPartitions(p.status)...)
 	if len(p.details.UnreadyNodes) > 0 {
 		unknown := ProtectDataNeeds(p.evidence, p.status.SnapshotCoverage.Unknown...)
-		needs = append(needs, filter(unknown, func(need Need) bool { return need.Action == CreateMissingSnapshots })...)
+		needs = append(needs, filter(unknown, func(need actions.Need) bool { return need.Action == actions.CreateMissingSnapshots })...)
 	}
 	return needs
 }
 
 // checkReplicas returns the needs of partitions whose state was not captured, or whose replicas do
 // not become ready.
-func (p *triage) checkReplicas() (needs Needs) {
+func (p *triage) checkReplicas() (needs actions.Needs) {
 	// A snapshot that no replica reports may exist in a repository that the nodes cannot read.
 	mayBeUnreadable := p.snapshot.Repository == nil && p.evidence.Durability.Destinations == durability.SharedDestination &&
 		slices.ContainsFunc(p.status.SnapshotCoverage.Missing, func(id cluster.PartitionID) bool {
@@ -257,14 +262,14 @@ func (p *triage) checkReplicas() (needs Needs) {
 		needs = p.repairUnreadyReplicas()
 	}
 	if p.status.PartitionsUnobserved && p.status.Service == health.ServiceUnknown && p.status.LostEvidence == nil {
-		needs = append(needs, Need{Action: VerifyPartitionsActive})
+		needs = append(needs, actions.Need{Action: actions.VerifyPartitionsActive})
 	}
 	return needs
 }
 
 // repairUnreadyReplicas returns the needs for the needed replicas that do not become ready: the
 // logged error where a server log has one, and the general advice for the other nodes.
-func (p *triage) repairUnreadyReplicas() Needs {
+func (p *triage) repairUnreadyReplicas() actions.Needs {
 	var explained []cluster.NodeID
 	var partitions []cluster.PartitionID
 	for i := range p.snapshot.UnresolvedErrors {
@@ -275,13 +280,13 @@ func (p *triage) repairUnreadyReplicas() Needs {
 		}
 	}
 	unexplained := filter(p.details.UnreadyNodes, func(id cluster.NodeID) bool { return !slices.Contains(explained, id) })
-	return append(FixReplicaError.IfAny(message.Partitions(sortedUnique(partitions)...)),
-		DiagnoseUnreadyReplicas.IfAny(message.Nodes(unexplained...))...)
+	return append(actions.FixReplicaError.IfAny(message.Partitions(sortedUnique(partitions)...)),
+		actions.DiagnoseUnreadyReplicas.IfAny(message.Nodes(unexplained...))...)
 }
 
 // checkPossiblyWipedNodes returns the needs for log servers that lack the records of older
 // segments. It returns none during an outage, which is more urgent.
-func (p *triage) checkPossiblyWipedNodes() Needs {
+func (p *triage) checkPossiblyWipedNodes() actions.Needs {
 	logletsByNode := p.details.DataLoss.PossiblyWiped
 	if len(logletsByNode) == 0 || p.status.Service == health.Outage {
 		return nil
@@ -293,6 +298,6 @@ func (p *triage) checkPossiblyWipedNodes() Needs {
 			logs = append(logs, loglet.Log())
 		}
 	}
-	locate := locateRecords.For(message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()})
-	return Needs{locate, TrimNeed(p.snapshot, sortedUnique(logs)...)}
+	locate := actions.LocateRecords.For(message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()})
+	return actions.Needs{locate, TrimNeed(p.snapshot, sortedUnique(logs)...)}
 }

@@ -9,11 +9,12 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
 )
 
-func suggestsProvisioning(steps []remediation.Step) bool {
-	return slices.ContainsFunc(steps, func(step remediation.Step) bool { return strings.Contains(step.Command.String(), "provision") })
+func suggestsProvisioning(steps []actions.Step) bool {
+	return slices.ContainsFunc(steps, func(step actions.Step) bool { return strings.Contains(step.Command.String(), "provision") })
 }
 
 // A server that finds no cluster may be new, unless its data directory has belonged to a cluster.
@@ -37,14 +38,14 @@ func TestPlan_NeverProvisionsAUsedCluster(t *testing.T) {
 
 func TestPlan_ForbidsRestartsFirstIfTheStoreLacksADocument(t *testing.T) {
 	d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/metadata-store-unusable/partition-table-absent.txtar"))
-	if len(d.Steps) == 0 || d.Steps[0].Risk != remediation.RiskRestart || suggestsProvisioning(d.Steps) {
+	if len(d.Steps) == 0 || d.Steps[0].Risk != actions.RiskRestart || suggestsProvisioning(d.Steps) {
 		t.Errorf("the steps are %v", d.Steps)
 	}
 }
 
 func TestPlan_EndsMetadataMigration(t *testing.T) {
 	d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/role-missing/metadata-migration.txtar"))
-	if d.Service != health.Outage || findStep(d, remediation.EndMetadataMigration).Do == nil {
+	if d.Service != health.Outage || findStep(d, actions.EndMetadataMigration).Do == nil {
 		t.Errorf("the service is %s, and the steps are %v", d.Service, d.Steps)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
@@ -27,28 +28,28 @@ import (
 )
 
 // repairActions bring nodes back or remove their faults.
-var repairActions = []remediation.ActionID{
-	remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.DiagnoseCrashLoop,
-	remediation.FixNodeReachability, remediation.FreeDiskSpace, remediation.AddLogServerRole,
-	remediation.DiagnoseUnreadyReplicas, remediation.RestartNodes, remediation.StartStandIn,
+var repairActions = []actions.ID{
+	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.DiagnoseCrashLoop,
+	actions.FixNodeReachability, actions.FreeDiskSpace, actions.AddLogServerRole,
+	actions.DiagnoseUnreadyReplicas, actions.RestartNodes, actions.StartStandIn,
 }
 
 // openEndedActions have an outcome that cannot be simulated: the operator has to investigate and
 // capture again.
-var openEndedActions = []remediation.ActionID{
-	remediation.ProbeNodes, remediation.RestoreNetwork, remediation.DiagnosePartitionStart,
-	remediation.NoKnownRepair, remediation.AddLogServer, remediation.CaptureSeparately, remediation.CollectDataDirs, remediation.FindOfflineNodes,
-	remediation.UndoDowngrade, remediation.StartNewerRelease, remediation.RestoreNodeName,
-	remediation.RestoreMetadataStore, remediation.CreateMissingSnapshots, remediation.RestoreOldDisk, remediation.LowerLogReplication,
-	remediation.UnfreezeLeadership, remediation.EnableLogServerReads, remediation.KillInvocation,
-	remediation.AwaitStartup, remediation.SaveCachedMetadata, remediation.RepairStoredDocument,
+var openEndedActions = []actions.ID{
+	actions.ProbeNodes, actions.RestoreNetwork, actions.DiagnosePartitionStart,
+	actions.NoKnownRepair, actions.AddLogServer, actions.CaptureSeparately, actions.CollectDataDirs, actions.FindOfflineNodes,
+	actions.UndoDowngrade, actions.StartNewerRelease, actions.RestoreNodeName,
+	actions.RestoreMetadataStore, actions.CreateMissingSnapshots, actions.RestoreOldDisk, actions.LowerLogReplication,
+	actions.UnfreezeLeadership, actions.EnableLogServerReads, actions.KillInvocation,
+	actions.AwaitStartup, actions.SaveCachedMetadata, actions.RepairStoredDocument,
 }
 
 // repairsWithRestart are the repairs that restart a running node.
-var repairsWithRestart = []remediation.ActionID{remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName}
+var repairsWithRestart = []actions.ID{actions.FreeDiskSpace, actions.AddLogServerRole, actions.RestoreNodeName}
 
 // reconfigureActions give logs a new segment.
-var reconfigureActions = []remediation.ActionID{remediation.ReopenLogs, remediation.EndSequencerBackoff, remediation.MoveLogWrites}
+var reconfigureActions = []actions.ID{actions.ReopenLogs, actions.EndSequencerBackoff, actions.MoveLogWrites}
 
 var nodeIDPattern = regexp.MustCompile(`\bN(\d+)\b`)
 
@@ -127,14 +128,14 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 	repair, isConclusive := sim.Repair{}, true
 	for _, step := range diagnosis.Steps {
 		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
-		if step.Action == remediation.StartAnyNode {
+		if step.Action == actions.StartAnyNode {
 			for _, id := range nodes {
 				if repairedState := applyRepair(sim.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...); !isFullyAvailable(s, repairedState) {
 					t.Errorf("without %v, %s is not enough", diagnosis.Unresponsive, id)
 				}
 			}
 		}
-		if step.Action == remediation.VerifyNodesOnline && len(step.KeepRunning) > 0 {
+		if step.Action == actions.VerifyNodesOnline && len(step.KeepRunning) > 0 {
 			for _, id := range responsiveNodes(s, diagnosis) {
 				if !slices.Contains(step.KeepRunning, id) &&
 					remediation.Diagnose(s, append(slices.Clone(assumedDown), id)...).Service == health.Outage {
@@ -161,7 +162,7 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 			repair.Nodes = append(repair.Nodes, nodes...)
 		case slices.Contains(reconfigureActions, step.Action):
 			repair.Logs = diagnosis.Logs.Unavailable
-		case step.Action == remediation.StartOtherNodes:
+		case step.Action == actions.StartOtherNodes:
 			repair.Nodes = append(repair.Nodes, diagnosis.Unresponsive...)
 		}
 	}
@@ -214,8 +215,8 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 	snapshot := testcapture.ReadArchive(t, path, txtar.Parse(full))
 	simulatePlan(t, snapshot)
 	steps := remediation.Diagnose(snapshot).Steps
-	if len(steps) != 2 || steps[0].Action != remediation.CreateMissingSnapshots || steps[1].Action != remediation.FreeDiskSpace {
-		t.Fatalf("the steps are %q", remediation.FormatSteps(steps, ""))
+	if len(steps) != 2 || steps[0].Action != actions.CreateMissingSnapshots || steps[1].Action != actions.FreeDiskSpace {
+		t.Fatalf("the steps are %q", actions.FormatSteps(steps, ""))
 	}
 	if got := steps[1].Interruption.Partitions; !slices.Equal(got, []cluster.PartitionID{1, 3}) {
 		t.Errorf("the restart of N1 interrupts the partitions %v", got)
@@ -232,7 +233,7 @@ func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
 	older := regexp.MustCompile(`("gen_node_id":"N2:3".*"local_tail":)4(\d\d,.*"sequencer":"N2:2")`).ReplaceAll(data, []byte("${1}1${2}"))
 	for text, want := range map[string]bool{string(data): false, string(older): true} {
 		steps := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse([]byte(text)))).Steps
-		if got := findStep(&remediation.Diagnosis{Steps: steps}, remediation.ReplaceRestoredNode).Do != nil; got != want {
+		if got := findStep(&remediation.Diagnosis{Steps: steps}, actions.ReplaceRestoredNode).Do != nil; got != want {
 			t.Errorf("a step to replace N2: %t, want %t: %+v", got, want, steps)
 		}
 	}
@@ -254,7 +255,7 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 	for id := range emptied {
 		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
 		c := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse(others)))
-		asks := slices.ContainsFunc(c.Steps, func(s remediation.Step) bool {
+		asks := slices.ContainsFunc(c.Steps, func(s actions.Step) bool {
 			return slices.Equal(s.Args.Nodes, []cluster.NodeID{id}) &&
 				strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
 		})
@@ -274,10 +275,10 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	if len(diagnosis.Details().DataLoss.PossiblyWiped) == 0 || len(critical) == 0 {
 		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis.Headline)
 	}
-	if step := findStep(diagnosis, remediation.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
+	if step := findStep(diagnosis, actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
 	}
-	alone := findStep(&remediation.Diagnosis{Steps: stepsFor(diagnosis, remediation.Need{Action: remediation.ConfigureSnapshots})}, remediation.ConfigureSnapshots)
+	alone := findStep(&remediation.Diagnosis{Steps: stepsFor(diagnosis, actions.Need{Action: actions.ConfigureSnapshots})}, actions.ConfigureSnapshots)
 	if !slices.Equal(alone.Interruption.Nodes, critical) {
 		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone.Warning)
 	}
@@ -291,7 +292,7 @@ func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
 		if hasUnknownMembers {
 			status.Details().DataLoss.Logs = []cluster.LogID{0}
 		}
-		trim := findStep(planFor(status), remediation.TrimLogs)
+		trim := findStep(planFor(status), actions.TrimLogs)
 		if trim.Command == nil || (len(trim.Args.Partitions) == 0) != hasUnknownMembers {
 			t.Errorf("unknown members: %t, command: %q", hasUnknownMembers, trim.Command)
 		}
@@ -312,7 +313,7 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 			s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
 		}
 		diagnosis := planFor(status)
-		fix, general := findStep(diagnosis, remediation.FixAddressPlaceholder), findStep(diagnosis, remediation.FixNodeReachability)
+		fix, general := findStep(diagnosis, actions.FixAddressPlaceholder), findStep(diagnosis, actions.FixNodeReachability)
 		if !slices.Equal(fix.Args.Nodes, test.unexpanded) || strings.Count(fix.Do.String(), "$HOST_") != len(test.unexpanded) {
 			t.Errorf("with placeholders on %v, the step for them is %q", test.unexpanded, fix.Do)
 		}
@@ -330,13 +331,13 @@ func planFor(status *health.Status) *remediation.Diagnosis {
 }
 
 // findStep returns the step of the plan with the given action, or the zero Step if there is none.
-func findStep(diagnosis *remediation.Diagnosis, action remediation.ActionID) remediation.Step {
+func findStep(diagnosis *remediation.Diagnosis, action actions.ID) actions.Step {
 	for _, step := range diagnosis.Steps {
 		if step.Action == action {
 			return step
 		}
 	}
-	return remediation.Step{}
+	return actions.Step{}
 }
 
 // Logs that survive any one failure are skipped when a restart is simulated, but not when several
@@ -347,9 +348,9 @@ func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := stepsFor(remediation.Diagnose(s), remediation.RestartWithChange.Described("Restart."), remediation.StopWorkers.Described("Stop."))
+	steps := stepsFor(remediation.Diagnose(s), actions.RestartWithChange.Described("Restart."), actions.StopWorkers.Described("Stop."))
 	diagnosis := &remediation.Diagnosis{Steps: steps}
-	restart, stop := findStep(diagnosis, remediation.RestartWithChange), findStep(diagnosis, remediation.StopWorkers)
+	restart, stop := findStep(diagnosis, actions.RestartWithChange), findStep(diagnosis, actions.StopWorkers)
 	if restart.Do == nil || restart.Warning != nil || !slices.Contains(stop.Interruption.Partitions, 0) {
 		t.Errorf("the warning is %q for one node at a time, and %q for all workers together", restart.Warning, stop.Warning)
 	}
@@ -385,8 +386,8 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 		m.Process.Node.ID = 1
 		s.UnresolvedErrors, status.Details().UnreadyNodes = []serverlog.Message{m}, test.unready
 		d := planFor(status)
-		if !slices.Equal(findStep(d, remediation.FixReplicaError).Args.Partitions, test.explained) ||
-			!slices.Equal(findStep(d, remediation.DiagnoseUnreadyReplicas).Args.Nodes, test.unexplained) {
+		if !slices.Equal(findStep(d, actions.FixReplicaError).Args.Partitions, test.explained) ||
+			!slices.Equal(findStep(d, actions.DiagnoseUnreadyReplicas).Args.Nodes, test.unexplained) {
 			t.Errorf("%s: the steps are %+v", name, d.Steps)
 		}
 	}
@@ -396,7 +397,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 func TestPlan_StartsServersIfNoControlPlaneResponds(t *testing.T) {
 	status := health.Assess(new(snapshots.Snapshot))
 	status.Details().CaptureFailure = snapshots.NoControlPlane
-	if got := actionsOf(planFor(status).Steps); !slices.Equal(got, []remediation.ActionID{"start-all-servers", "capture-at-other-address"}) {
+	if got := actionsOf(planFor(status).Steps); !slices.Equal(got, []actions.ID{"start-all-servers", "capture-at-other-address"}) {
 		t.Errorf("the plan is %v", got)
 	}
 }
@@ -432,7 +433,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		node.StorageState, node.MetadataServerState = cluster.StorageProvisioning, "standby"
 		test.change(node, status)
 		d := planFor(status)
-		if got := slices.ContainsFunc(d.Requests(), func(r remediation.Request) bool { return r.Needs.Has(remediation.StartEmpty) }); got != test.want {
+		if got := slices.ContainsFunc(d.Requests(), func(r remediation.Request) bool { return r.Needs.Has(actions.StartEmpty) }); got != test.want {
 			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d.Headline, d.Service, d.Data, actionsOf(d.Steps))
 		}
 	}
@@ -448,7 +449,7 @@ func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
 		}
 		status := health.Assess(s, 9)
 		status.RedundancyIncomplete = isIncomplete
-		got := findStep(planFor(status), remediation.VerifyNodesOnline).Args.Nodes
+		got := findStep(planFor(status), actions.VerifyNodesOnline).Args.Nodes
 		if slices.Equal(got, []cluster.NodeID{1, 2, 3, 4, 5, 6, 7, 8}) != isIncomplete {
 			t.Errorf("incomplete: %t. The nodes to keep running are %v", isIncomplete, got)
 		}
@@ -481,7 +482,7 @@ func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
 			status.Partitions.Unavailable = []cluster.PartitionID{0}
 		}
 		d := planFor(status)
-		step := findStep(d, remediation.ExpectTimeouts)
+		step := findStep(d, actions.ExpectTimeouts)
 		if len(d.HangingIngresses()) == 0 || (step.Do == nil) != (want == "") || !strings.HasSuffix(step.Args.Text, want) {
 			t.Errorf("%v: requests hang at %v, and the step is %q", reads, d.HangingIngresses(), step.Do)
 		}

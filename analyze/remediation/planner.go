@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 )
 
 // A Request holds the needs of one condition, finding or command.
 type Request struct {
-	Needs Needs
+	Needs actions.Needs
 	Stage Stage
 
 	// topic is that of the conditions that made the request, or 0 for any other request.
@@ -39,9 +40,9 @@ const (
 // A Plan is the result of Diagnosis.Plan. Its steps are numbered from 1, through both lists.
 type Plan struct {
 	// Steps are those of the stages before Later. The list is never nil.
-	Steps []Step
+	Steps []actions.Step
 	// LaterSteps are those of the stage Later.
-	LaterSteps []Step
+	LaterSteps []actions.Step
 
 	parts [][]*placedStep // by request
 }
@@ -49,13 +50,13 @@ type Plan struct {
 // Part returns, in order, the steps that meet the needs of the given requests, with the steps that
 // they depend on. Requests are given by their index in the call of Diagnosis.Plan. The result is
 // never nil.
-func (p *Plan) Part(requests ...int) []Step {
+func (p *Plan) Part(requests ...int) []actions.Step {
 	var placed []*placedStep
 	for _, i := range requests {
 		placed = append(placed, p.parts[i]...)
 	}
 	slices.SortFunc(placed, func(a, b *placedStep) int { return cmp.Compare(a.position, b.position) })
-	steps := []Step{}
+	steps := []actions.Step{}
 	for _, s := range slices.Compact(placed) {
 		steps = append(steps, s.Step)
 	}
@@ -64,7 +65,7 @@ func (p *Plan) Part(requests ...int) []Step {
 
 // A placedStep is a step in its final form.
 type placedStep struct {
-	Step
+	actions.Step
 	position int // among all steps, including those without a number
 }
 
@@ -77,18 +78,18 @@ type placedStep struct {
 //
 // To include what the conditions of the cluster need, pass the result of Requests.
 func (d *Diagnosis) Plan(requests ...Request) *Plan {
-	plan := &Plan{Steps: []Step{}, parts: make([][]*placedStep, len(requests))}
+	plan := &Plan{Steps: []actions.Step{}, parts: make([][]*placedStep, len(requests))}
 	requests = withExclusiveNeeds(requests)
-	runs := []*run{{model: d.capturedModel(), branch: DiskLost}}
+	runs := []*run{{model: d.capturedModel(), branch: actions.DiskLost}}
 	if slices.ContainsFunc(requests, func(r Request) bool { return slices.ContainsFunc(r.Needs, isKeptDiskNeed) }) {
-		runs = []*run{{model: runs[0].model, branch: DiskKept}, runs[0]}
+		runs = []*run{{model: runs[0].model, branch: actions.DiskKept}, runs[0]}
 	}
 	var byStage [Aside + 1][]int
 	for i, request := range requests {
 		byStage[request.Stage] = append(byStage[request.Stage], i)
 	}
 	position := 0
-	planStage := func(runs []*run, members []int, isNumbered bool) (steps []Step) {
+	planStage := func(runs []*run, members []int, isNumbered bool) (steps []actions.Step) {
 		for _, placed := range runStage(runs, requests, members) {
 			if position++; isNumbered {
 				placed.Number = position
@@ -107,7 +108,7 @@ func (d *Diagnosis) Plan(requests ...Request) *Plan {
 	for _, i := range byStage[Aside] {
 		var forks []*run
 		for _, r := range runs {
-			if r.branch == DiskLost || slices.ContainsFunc(requests[i].Needs, isKeptDiskNeed) { // no choice concerns the others
+			if r.branch == actions.DiskLost || slices.ContainsFunc(requests[i].Needs, isKeptDiskNeed) { // no choice concerns the others
 				forks = append(forks, r.fork())
 			}
 		}
@@ -116,13 +117,13 @@ func (d *Diagnosis) Plan(requests ...Request) *Plan {
 	return plan
 }
 
-func isKeptDiskNeed(n Need) bool { return n.Branch == DiskKept }
+func isKeptDiskNeed(n actions.Need) bool { return n.Branch == actions.DiskKept }
 
 // withExclusiveNeeds returns requests, or, if one of them has an exclusive action, a copy in which
 // all have the needs of that request.
 func withExclusiveNeeds(requests []Request) []Request {
 	i := slices.IndexFunc(requests, func(r Request) bool {
-		return r.Stage != Aside && slices.ContainsFunc(r.Needs, func(n Need) bool { return n.Action.entry().isExclusive })
+		return r.Stage != Aside && slices.ContainsFunc(r.Needs, func(n actions.Need) bool { return entryOf(n.Action).isExclusive })
 	})
 	if i < 0 {
 		return requests
@@ -157,7 +158,7 @@ func runStage(runs []*run, requests []Request, members []int) []*placedStep {
 	}
 	for i, branch := range [][]*placedStep{kept[before : len(kept)-after], lost[before : len(lost)-after]} {
 		for _, placed := range branch {
-			placed.Branch, placed.When = runs[i].branch, runs[i].branch.condition(runs[0].model.disks, runs[0].model.nodes())
+			placed.Branch, placed.When = runs[i].branch, branchCondition(runs[i].branch, runs[0].model.disks, runs[0].model.nodes())
 		}
 	}
 	return slices.Concat(kept[:len(kept)-after], lost[before:len(lost)-after], kept[len(kept)-after:])
@@ -168,7 +169,7 @@ func runStage(runs []*run, requests []Request, members []int) []*placedStep {
 // replaced.
 type run struct {
 	model  model
-	branch Branch
+	branch actions.Branch
 	// queue holds the needs of the current stage that have no step yet, in order.
 	queue []queuedNeed
 	done  []doneStep
@@ -178,7 +179,7 @@ type run struct {
 
 // A queuedNeed is a need with its place in the order, and the indexes of the requests that have it.
 type queuedNeed struct {
-	Need
+	actions.Need
 	rank     int
 	requests []int
 	// follows is the index in run.done of the step that this need completes, or -1.
@@ -188,7 +189,7 @@ type queuedNeed struct {
 // A doneStep is a step that the run has applied to its model.
 type doneStep struct {
 	placed *placedStep
-	need   Need
+	need   actions.Need
 	before model
 	// prerequisites are the indexes of the steps that establish its preconditions, and follows is as
 	// in a queuedNeed.
@@ -228,7 +229,8 @@ func (r *run) planStage(requests []Request, members []int) (added []*placedStep)
 			continue
 		}
 		if len(r.done)-start >= maxSteps {
-			next.Need = CaptureAgain.Described("Capture the cluster again, and follow the new report: more steps remain than this plan lists.")
+			next.Need = actions.CaptureAgain.Described(
+				"Capture the cluster again, and follow the new report: more steps remain than this plan lists.")
 			if r.claimEarlierStep(next) {
 				continue
 			}
@@ -243,7 +245,7 @@ func (r *run) planStage(requests []Request, members []int) (added []*placedStep)
 	outages := filter(members, func(i int) bool { return requests[i].topic == health.TopicOutage })
 	if len(outages) > 0 {
 		if remains := r.model.remainingOutage(); remains != nil {
-			r.apply(queuedNeed{Need: Need{Action: NoKnownRepair, Do: remains}, requests: outages, follows: -1}, nil)
+			r.apply(queuedNeed{Need: actions.Need{Action: actions.NoKnownRepair, Do: remains}, requests: outages, follows: -1}, nil)
 		}
 	}
 	for _, step := range r.done[start:] {
@@ -254,13 +256,13 @@ func (r *run) planStage(requests []Request, members []int) (added []*placedStep)
 
 // mergeRequests returns the needs that the requests with the indexes members have in branch, merged
 // and in order.
-func mergeRequests(requests []Request, members []int, branch Branch) (queue []queuedNeed) {
-	var same []Needs
+func mergeRequests(requests []Request, members []int, branch actions.Branch) (queue []queuedNeed) {
+	var same []actions.Needs
 	indexByKey := make(map[needKey]int)
 	for _, member := range members {
-		needs := filter(requests[member].Needs, func(n Need) bool { return n.Branch == "" || n.Branch == branch })
+		needs := filter(requests[member].Needs, func(n actions.Need) bool { return n.Branch == "" || n.Branch == branch })
 		for k, rank := range ranks(needs) {
-			key := needs[k].key()
+			key := keyOf(&needs[k])
 			i, known := indexByKey[key]
 			if !known {
 				i, indexByKey[key] = len(queue), len(queue)
@@ -281,33 +283,33 @@ func mergeRequests(requests []Request, members []int, branch Branch) (queue []qu
 // ranks returns the place of each need in the order of a stage. That is the place of its action in
 // the catalog, except that an independent need stays directly behind the need that it follows in
 // the list, or else directly before the next one.
-func ranks(needs Needs) []int {
+func ranks(needs actions.Needs) []int {
 	ranks := make([]int, len(needs))
-	anchor := slices.IndexFunc(needs, func(n Need) bool { return !n.isIndependent() })
+	anchor := slices.IndexFunc(needs, func(n actions.Need) bool { return !isIndependent(&n) })
 	for i := range needs {
 		switch {
 		case anchor < 0:
-			ranks[i] = (&Need{Action: EditConfiguration}).rank()
-		case !needs[i].isIndependent():
-			ranks[i], anchor = needs[i].rank(), i
+			ranks[i] = rankOf(&actions.Need{Action: actions.EditConfiguration})
+		case !isIndependent(&needs[i]):
+			ranks[i], anchor = rankOf(&needs[i]), i
 		default:
-			ranks[i] = needs[anchor].rank() + cmp.Compare(i, anchor)
+			ranks[i] = rankOf(&needs[anchor]) + cmp.Compare(i, anchor)
 		}
 	}
 	return ranks
 }
 
-// rank returns the place of the need's action in the catalog, with room for neighbours. A need that
+// rankOf returns the place of the need's action in the catalog, with room for neighbours. A need that
 // forbids restarts in its own words is read before anything else is done.
-func (n *Need) rank() int {
-	if n.Risk == RiskRestart {
-		return 4*RecaptureNodes.entry().index + 2
+func rankOf(n *actions.Need) int {
+	if n.Risk == actions.RiskRestart {
+		return 4*entryOf(actions.RecaptureNodes).index + 2
 	}
-	return 4 * n.Action.entry().index
+	return 4 * entryOf(n.Action).index
 }
 
 // enqueue adds a need to the queue, or merges it with a queued one that has the same key.
-func (r *run) enqueue(need Need, requests []int, follows int) {
+func (r *run) enqueue(need actions.Need, requests []int, follows int) {
 	queued := r.withdraw(need, requests)
 	queued.follows = follows
 	i := slices.IndexFunc(r.queue, func(other queuedNeed) bool { return other.rank > queued.rank })
@@ -319,21 +321,21 @@ func (r *run) enqueue(need Need, requests []int, follows int) {
 
 // withdraw returns need, merged with the queued need that has the same key, if there is one. It
 // takes that one out of the queue.
-func (r *run) withdraw(need Need, requests []int) queuedNeed {
-	key := need.key()
-	if i := slices.IndexFunc(r.queue, func(queued queuedNeed) bool { return queued.Action == need.Action && queued.key() == key }); i >= 0 {
-		need, requests = mergeNeeds(Needs{r.queue[i].Need, need}), slices.Concat(r.queue[i].requests, requests)
+func (r *run) withdraw(need actions.Need, requests []int) queuedNeed {
+	key := keyOf(&need)
+	if i := slices.IndexFunc(r.queue, func(q queuedNeed) bool { return q.Action == need.Action && keyOf(&q.Need) == key }); i >= 0 {
+		need, requests = mergeNeeds(actions.Needs{r.queue[i].Need, need}), slices.Concat(r.queue[i].requests, requests)
 		r.queue = slices.Delete(slices.Clone(r.queue), i, i+1)
 	}
-	return queuedNeed{need, need.rank(), requests, -1}
+	return queuedNeed{need, rankOf(&need), requests, -1}
 }
 
 // claimEarlierStep reports whether the need is already met, and gives its requests the step that
 // met it, if there is one.
 func (r *run) claimEarlierStep(need queuedNeed) bool {
 	var step int
-	if isDone := need.Action.entry().isDone; isDone == nil {
-		if step = slices.IndexFunc(r.done, func(s doneStep) bool { return s.need.covers(&need.Need) }); step < 0 {
+	if isDone := entryOf(need.Action).isDone; isDone == nil {
+		if step = slices.IndexFunc(r.done, func(s doneStep) bool { return covers(&s.need, &need.Need) }); step < 0 {
 			return false
 		}
 	} else if isDone(&r.model, need.Args) {
@@ -351,7 +353,7 @@ func (r *run) claimEarlierStep(need queuedNeed) bool {
 // must be true in the present model.
 func (r *run) stepThatAchieved(holds func(*model) bool) int {
 	for i := len(r.done) - 1; i >= 0; i-- {
-		if r.done[i].need.Action.entry().effect != nil && !holds(&r.done[i].before) {
+		if entryOf(r.done[i].need.Action).effect != nil && !holds(&r.done[i].before) {
 			return i
 		}
 	}
@@ -364,8 +366,8 @@ const maxDepth = 6
 // place adds a step for the need, after the steps that establish or check its preconditions. If one
 // cannot be established, it returns the need that states what remains, and the run must be
 // discarded. depth is the number of steps that wait for this one.
-func (r *run) place(need queuedNeed, depth int) (remainder *Need) {
-	a, start := need.Action.entry(), len(r.done)
+func (r *run) place(need queuedNeed, depth int) (remainder *actions.Need) {
+	a, start := entryOf(need.Action), len(r.done)
 	var attempts []unmetPrecondition
 	for {
 		if a.isDone != nil && r.claimEarlierStep(need) { // a prerequisite may have met it
@@ -401,7 +403,7 @@ func (r *run) place(need queuedNeed, depth int) (remainder *Need) {
 
 // apply adds the step for a need whose preconditions hold, and applies its effect to the model.
 func (r *run) apply(need queuedNeed, prerequisites []int) {
-	a, before := need.Action.entry(), r.model
+	a, before := entryOf(need.Action), r.model
 	step := a.instantiate(&before, &need.Need)
 	r.model = before.after(&need.Need)
 	r.claims = append(r.claims, claim{len(r.done), need.requests})

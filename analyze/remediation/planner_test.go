@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -18,7 +19,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func actionsOf(steps []remediation.Step) (ids []remediation.ActionID) {
+func actionsOf(steps []actions.Step) (ids []actions.ID) {
 	for _, step := range steps {
 		ids = append(ids, step.Action)
 	}
@@ -61,11 +62,11 @@ func TestPlan_AcceptsAnyArguments(t *testing.T) {
 // Metadata does not show which nodes run, nor where the workers store their snapshots.
 func TestPlan_ChecksUnknownPreconditionsFirst(t *testing.T) {
 	d := diagnoseMetadata(t)
-	want := []remediation.ActionID{
-		remediation.CheckNodesOnline, remediation.CheckSnapshotRepository, remediation.TrimLogs, remediation.RepeatTrim,
-		remediation.VerifyLogsTrimmed, remediation.CompactStorage,
+	want := []actions.ID{
+		actions.CheckNodesOnline, actions.CheckSnapshotRepository, actions.TrimLogs, actions.RepeatTrim,
+		actions.VerifyLogsTrimmed, actions.CompactStorage,
 	}
-	if got := actionsOf(stepsFor(d, remediation.CompactStorage.For(message.Logs(1)))); !slices.Equal(got, want) {
+	if got := actionsOf(stepsFor(d, actions.CompactStorage.For(message.Logs(1)))); !slices.Equal(got, want) {
 		t.Errorf("the plan is %v, want %v", got, want)
 	}
 }
@@ -74,12 +75,12 @@ func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
 	s := d.Evidence().Snapshot
 	plan := d.Plan(
-		remediation.Request{Needs: remediation.Needs{remediation.TrimNeed(s, 2)}},
-		remediation.Request{Needs: remediation.Needs{remediation.TrimNeed(s, 0), remediation.MoveLogWrites.For(message.Logs(0))}},
-		remediation.Request{Needs: remediation.Needs{remediation.TrimNeed(s, 2)}, Stage: remediation.Later},
+		remediation.Request{Needs: actions.Needs{remediation.TrimNeed(s, 2)}},
+		remediation.Request{Needs: actions.Needs{remediation.TrimNeed(s, 0), actions.MoveLogWrites.For(message.Logs(0))}},
+		remediation.Request{Needs: actions.Needs{remediation.TrimNeed(s, 2)}, Stage: remediation.Later},
 	)
-	actions := actionsOf(plan.Steps)
-	move, trim := slices.Index(actions, remediation.MoveLogWrites), slices.Index(actions, remediation.TrimLogs)
+	planned := actionsOf(plan.Steps)
+	move, trim := slices.Index(planned, actions.MoveLogWrites), slices.Index(planned, actions.TrimLogs)
 	if move < 0 || trim < move || !slices.Equal(plan.Steps[trim].Args.Logs, []cluster.LogID{0, 2}) {
 		t.Fatalf("the plan must move log 0, and then trim logs 0 and 2 at once: %+v", plan.Steps)
 	}
@@ -91,8 +92,8 @@ func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
 	if len(plan.LaterSteps) > 0 {
 		t.Errorf("a need that is already met has the steps %v", actionsOf(plan.LaterSteps))
 	}
-	withoutMove := slices.Delete(slices.Clone(actions), move, move+1)
-	for request, want := range [][]remediation.ActionID{withoutMove, actions, withoutMove} {
+	withoutMove := slices.Delete(slices.Clone(planned), move, move+1)
+	for request, want := range [][]actions.ID{withoutMove, planned, withoutMove} {
 		if got := actionsOf(plan.Part(request)); !slices.Equal(got, want) {
 			t.Errorf("request %d has the part %v, want %v", request, got, want)
 		}
@@ -101,17 +102,17 @@ func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
 
 // Steps that only prepare an impossible one are left out with it.
 func TestPlan_StatesWhatRemains(t *testing.T) {
-	steps := stepsFor(diagnoseMetadata(t), remediation.RemoveNodes.For(message.Nodes(1)))
-	if len(steps) != 1 || steps[0].Action != remediation.NoKnownRepair || !strings.Contains(steps[0].Do.String(), "N1") {
+	steps := stepsFor(diagnoseMetadata(t), actions.RemoveNodes.For(message.Nodes(1)))
+	if len(steps) != 1 || steps[0].Action != actions.NoKnownRepair || !strings.Contains(steps[0].Do.String(), "N1") {
 		t.Errorf("the removal of a node that segments need has the steps %+v", steps)
 	}
 }
 
 func TestPlan_KeepsDownANodeThatMustNotStart(t *testing.T) {
-	ban := remediation.NoKnownRepair.Described("The metadata is damaged.")
-	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), remediation.RiskRestart, message.New("Do not start N2.")
-	steps := stepsFor(diagnoseMetadata(t), remediation.StartNodes.For(message.Nodes(1, 2)), ban)
-	i := slices.Index(actionsOf(steps), remediation.StartNodes)
+	ban := actions.NoKnownRepair.Described("The metadata is damaged.")
+	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), actions.RiskRestart, message.New("Do not start N2.")
+	steps := stepsFor(diagnoseMetadata(t), actions.StartNodes.For(message.Nodes(1, 2)), ban)
+	i := slices.Index(actionsOf(steps), actions.StartNodes)
 	if i < 0 || !slices.Equal(steps[i].Args.Nodes, []cluster.NodeID{1}) {
 		t.Errorf("the plan must start N1 alone: %+v", steps)
 	}
@@ -120,19 +121,19 @@ func TestPlan_KeepsDownANodeThatMustNotStart(t *testing.T) {
 // Adding a worker establishes a precondition of the higher replication, and does not replace it.
 func TestPlan_KeepsAStepAfterItsPrerequisite(t *testing.T) {
 	live := diagnoseCapture(t)
-	actions := actionsOf(stepsFor(live, remediation.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 9}})))
-	if add := slices.Index(actions, remediation.AddWorker); add < 0 || slices.Index(actions, remediation.RaisePartitionReplication) < add {
-		t.Errorf("the plan is %v", actions)
+	planned := actionsOf(stepsFor(live, actions.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 9}})))
+	if add := slices.Index(planned, actions.AddWorker); add < 0 || slices.Index(planned, actions.RaisePartitionReplication) < add {
+		t.Errorf("the plan is %v", planned)
 	}
 }
 
 func TestPlan_LimitsItsLength(t *testing.T) {
-	var needs remediation.Needs
+	var needs actions.Needs
 	for i := range 500 {
-		needs = append(needs, remediation.Inspect.Described("Inspect part {}.", i))
+		needs = append(needs, actions.Inspect.Described("Inspect part {}.", i))
 	}
 	steps := stepsFor(diagnoseMetadata(t), needs...)
-	if len(steps) > 60 || steps[len(steps)-1].Action != remediation.CaptureAgain {
+	if len(steps) > 60 || steps[len(steps)-1].Action != actions.CaptureAgain {
 		t.Errorf("the plan has %d steps, and ends with %s", len(steps), steps[len(steps)-1].Action)
 	}
 }
@@ -141,13 +142,13 @@ func TestPlan_SaysWhichStepsAreUntested(t *testing.T) {
 	d, untested := diagnoseCapture(t), 0
 	for _, id := range remediation.ActionIDs() {
 		for _, step := range stepsFor(d, id.For(message.Nodes(1))) {
-			if step.Action != id || id == remediation.StartStandIn { // that depends on the node
+			if step.Action != id || id == actions.StartStandIn { // that depends on the node
 				continue
 			}
-			if strings.Contains(step.Do.String(), "untested") != id.IsUntested() {
-				t.Errorf("%s is untested: %t. Its step says: %s", id, id.IsUntested(), step.Do)
+			if strings.Contains(step.Do.String(), "untested") != remediation.IsUntested(id) {
+				t.Errorf("%s is untested: %t. Its step says: %s", id, remediation.IsUntested(id), step.Do)
 			}
-			if id.IsUntested() {
+			if remediation.IsUntested(id) {
 				untested++
 			}
 		}
@@ -188,9 +189,9 @@ func TestPlan_StartsStandInOnlyIfEveryRecordHasACopy(t *testing.T) {
 		want   bool
 	}{{3, "read-write", true}, {2, "removed", false}, {2, "provisioning", false}} {
 		d := diagnoseSegment(t, c.copies, [3]string{"read-write", c.second, "removed"})
-		actions := actionsOf(stepsFor(d, remediation.TrimLogs.For(message.Logs(0))))
-		if slices.Contains(actions, remediation.StartStandIn) != c.want || slices.Contains(actions, remediation.NoKnownRepair) == c.want {
-			t.Errorf("with %d copies and N2 %s, the plan is %v", c.copies, c.second, actions)
+		planned := actionsOf(stepsFor(d, actions.TrimLogs.For(message.Logs(0))))
+		if slices.Contains(planned, actions.StartStandIn) != c.want || slices.Contains(planned, actions.NoKnownRepair) == c.want {
+			t.Errorf("with %d copies and N2 %s, the plan is %v", c.copies, c.second, planned)
 		}
 	}
 }
@@ -199,55 +200,55 @@ func TestPlan_StartsStandInOnlyIfEveryRecordHasACopy(t *testing.T) {
 // and get its vote back.
 func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 	d := diagnoseSegment(t, 3, [3]string{"read-write", "gone", "read-write"}, 2)
-	actions := actionsOf(stepsFor(d, remediation.StartNodes.For(message.Nodes(2)), remediation.TrimLogs.For(message.Logs(0))))
-	want := []remediation.ActionID{remediation.StartNodes, remediation.RemoveMetadataMember, remediation.AllowEmptyDisk,
-		remediation.StartEmpty, remediation.AwaitWritable, remediation.JoinMetadataStore, remediation.TrimLogs}
-	if got := slices.DeleteFunc(slices.Clone(actions), func(id remediation.ActionID) bool { return !slices.Contains(want, id) }); !slices.Equal(got, want) {
-		t.Errorf("the plan is %v", actions)
+	planned := actionsOf(stepsFor(d, actions.StartNodes.For(message.Nodes(2)), actions.TrimLogs.For(message.Logs(0))))
+	want := []actions.ID{actions.StartNodes, actions.RemoveMetadataMember, actions.AllowEmptyDisk,
+		actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore, actions.TrimLogs}
+	if got := slices.DeleteFunc(slices.Clone(planned), func(id actions.ID) bool { return !slices.Contains(want, id) }); !slices.Equal(got, want) {
+		t.Errorf("the plan is %v", planned)
 	}
 }
 
 // N2 cannot leave the metadata store while two other members are down, so it cannot start empty.
 func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
 	d := diagnoseSegment(t, 2, [3]string{"read-write", "data-loss", "read-write"}, 4, 5)
-	actions := actionsOf(stepsFor(d, remediation.LostDataNeeds(&d.Status, nil, 2)...))
-	for _, id := range []remediation.ActionID{remediation.AllowEmptyDisk, remediation.StartEmpty, remediation.AwaitWritable, remediation.JoinMetadataStore} {
-		if slices.Contains(actions, id) {
-			t.Errorf("the plan has %s: %v", id, actions)
+	planned := actionsOf(stepsFor(d, remediation.LostDataNeeds(&d.Status, nil, 2)...))
+	for _, id := range []actions.ID{actions.AllowEmptyDisk, actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore} {
+		if slices.Contains(planned, id) {
+			t.Errorf("the plan has %s: %v", id, planned)
 		}
 	}
 }
 
 // A new replica may be unable to start without the snapshot of the trim.
 func TestPlan_AwaitsReplicasAfterTheTrim(t *testing.T) {
-	actions := actionsOf(stepsFor(diagnoseCapture(t),
-		remediation.AwaitActiveReplicas.For(message.Partitions(0)), remediation.TrimLogs.For(message.Logs(0))))
-	if trim := slices.Index(actions, remediation.TrimLogs); trim < 0 || slices.Index(actions, remediation.AwaitActiveReplicas) < trim {
-		t.Errorf("the plan is %v", actions)
+	planned := actionsOf(stepsFor(diagnoseCapture(t),
+		actions.AwaitActiveReplicas.For(message.Partitions(0)), actions.TrimLogs.For(message.Logs(0))))
+	if trim := slices.Index(planned, actions.TrimLogs); trim < 0 || slices.Index(planned, actions.AwaitActiveReplicas) < trim {
+		t.Errorf("the plan is %v", planned)
 	}
 }
 
 func TestHeading_NamesTheStepsOfABranch(t *testing.T) {
-	step := func(number int, branch remediation.Branch) remediation.Step {
-		return remediation.Step{Number: number, Branch: branch, When: message.New("If so")}
+	step := func(number int, branch actions.Branch) actions.Step {
+		return actions.Step{Number: number, Branch: branch, When: message.New("If so")}
 	}
-	steps := []remediation.Step{step(1, ""), step(2, remediation.DiskKept), step(3, remediation.DiskLost), step(4, remediation.DiskLost), step(5, "")}
+	steps := []actions.Step{step(1, ""), step(2, actions.DiskKept), step(3, actions.DiskLost), step(4, actions.DiskLost), step(5, "")}
 	for i, want := range []string{"", "If so (step 2):", "If so (steps 3-4):", "", "Then, in either case:"} {
-		if got := remediation.Heading(steps, i); got != want {
+		if got := actions.Heading(steps, i); got != want {
 			t.Errorf("step %d has the heading %q, want %q", i+1, got, want)
 		}
 	}
-	if got := remediation.Heading([]remediation.Step{step(0, remediation.DiskKept)}, 0); got != "If so:" {
+	if got := actions.Heading([]actions.Step{step(0, actions.DiskKept)}, 0); got != "If so:" {
 		t.Errorf("a step without a number has the heading %q", got)
 	}
 }
 
 func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
-	ban := remediation.NoKnownRepair.Described("The metadata is damaged.")
-	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), remediation.RiskRestart, message.New("Do not start N2.")
-	actions := actionsOf(stepsFor(diagnoseMetadata(t), remediation.StartNodes.For(message.Nodes(2)), ban))
-	if !slices.Equal(actions, []remediation.ActionID{remediation.NoKnownRepair}) {
-		t.Errorf("the plan is %v", actions)
+	ban := actions.NoKnownRepair.Described("The metadata is damaged.")
+	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), actions.RiskRestart, message.New("Do not start N2.")
+	planned := actionsOf(stepsFor(diagnoseMetadata(t), actions.StartNodes.For(message.Nodes(2)), ban))
+	if !slices.Equal(planned, []actions.ID{actions.NoKnownRepair}) {
+		t.Errorf("the plan is %v", planned)
 	}
 }
 
@@ -255,10 +256,10 @@ func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 	for name, want := range map[string]bool{"restored": true, "at-the-tail": false} {
 		d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/snapshot-ahead-of-log/"+name+".txtar"))
-		actions := actionsOf(stepsFor(d, remediation.TrimLogs.For(message.Logs(0))))
-		abandon, trim := slices.Index(actions, remediation.AbandonSnapshots), slices.Index(actions, remediation.TrimLogs)
+		planned := actionsOf(stepsFor(d, actions.TrimLogs.For(message.Logs(0))))
+		abandon, trim := slices.Index(planned, actions.AbandonSnapshots), slices.Index(planned, actions.TrimLogs)
 		if (abandon >= 0) != want || trim <= abandon {
-			t.Errorf("%s: the plan is %v", name, actions)
+			t.Errorf("%s: the plan is %v", name, planned)
 		}
 	}
 }
@@ -267,8 +268,8 @@ func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 	for release, want := range map[string]string{"1.6.2": "partitions leader unfreeze", "1.7.12": "partitions leadership unfreeze"} {
 		d := remediation.Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar"))
-		d.Steps = stepsFor(d, remediation.UnfreezeLeadership.For(message.Partitions(0)))
-		if got := findStep(d, remediation.UnfreezeLeadership).Command.String(); !strings.Contains(got, want) {
+		d.Steps = stepsFor(d, actions.UnfreezeLeadership.For(message.Partitions(0)))
+		if got := findStep(d, actions.UnfreezeLeadership).Command.String(); !strings.Contains(got, want) {
 			t.Errorf("%s: want %q in %q", release, want, got)
 		}
 	}
@@ -277,7 +278,7 @@ func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
 		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar")
-		if needs := remediation.CompactNeeds(s, remediation.TrimNeed(s, 0)); needs.Has(remediation.CompactStorage) != want {
+		if needs := remediation.CompactNeeds(s, remediation.TrimNeed(s, 0)); needs.Has(actions.CompactStorage) != want {
 			t.Errorf("%s: got %+v", release, needs)
 		}
 	}
@@ -289,8 +290,8 @@ func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
 	placement := s.EffectiveMetadata().Logs.Get(0).Tail().Placement
 	placement.Nodeset, placement.Replication = []cluster.NodeID{1, 3}, cluster.Replication{Node: 2}
 	d := remediation.Diagnose(s)
-	d.Steps = stepsFor(d, remediation.TrimLogs.For(message.Logs(0)))
-	if !slices.Equal(findStep(d, remediation.RecreateLostNode).Args.Nodes, []cluster.NodeID{3}) || findStep(d, remediation.StartNodes).Do != nil {
+	d.Steps = stepsFor(d, actions.TrimLogs.For(message.Logs(0)))
+	if !slices.Equal(findStep(d, actions.RecreateLostNode).Args.Nodes, []cluster.NodeID{3}) || findStep(d, actions.StartNodes).Do != nil {
 		t.Errorf("the plan is %v", actionsOf(d.Steps))
 	}
 }
@@ -309,7 +310,7 @@ func withLostRecords(t *testing.T, applied cluster.LSN) *snapshots.Snapshot {
 }
 
 func TestProtectDataNeeds_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
-	for applied, want := range map[cluster.LSN]remediation.ActionID{150: remediation.CreateMissingSnapshots, 50: remediation.NoKnownRepair} {
+	for applied, want := range map[cluster.LSN]actions.ID{150: actions.CreateMissingSnapshots, 50: actions.NoKnownRepair} {
 		needs := remediation.ProtectDataNeeds(sim.NewEvidence(withLostRecords(t, applied)), 0)
 		if len(needs) != 1 || needs[0].Action != want || !slices.Equal(needs[0].Args.Partitions, []cluster.PartitionID{0}) {
 			t.Errorf("with LSN %d applied: got %+v, want %s", applied, needs, want)
@@ -320,11 +321,11 @@ func TestProtectDataNeeds_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
 // The store of the worker may be the last usable copy of the partition.
 func TestPlan_DoesNotDrainWorkerIfAPartitionCannotBeRebuilt(t *testing.T) {
 	d := remediation.Diagnose(withLostRecords(t, 50))
-	steps := stepsFor(d, remediation.DrainWorker.For(message.Nodes(2)))
-	explains := func(step remediation.Step) bool {
+	steps := stepsFor(d, actions.DrainWorker.For(message.Nodes(2)))
+	explains := func(step actions.Step) bool {
 		return strings.Contains(step.Do.String(), "partition 0 cannot be rebuilt on another node")
 	}
-	if slices.Contains(actionsOf(steps), remediation.DrainWorker) || !slices.ContainsFunc(steps, explains) {
+	if slices.Contains(actionsOf(steps), actions.DrainWorker) || !slices.ContainsFunc(steps, explains) {
 		t.Errorf("the plan is %+v", steps)
 	}
 }

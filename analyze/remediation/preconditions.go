@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -20,10 +21,10 @@ type precondition struct {
 	holds func(m *model, args message.Args) sim.Tristate
 	// establish returns the needs that make a failed precondition hold, or none if no repair is known.
 	// It may be nil.
-	establish func(m *model, args message.Args) Needs
+	establish func(m *model, args message.Args) actions.Needs
 	// check is the action that has the operator confirm a precondition that is unknown. It is empty
 	// if holds never returns Unknown.
-	check ActionID
+	check actions.ID
 	// obstacle returns a sentence that states what cannot be done, and why.
 	obstacle func(m *model, args message.Args) message.Message
 	// mayPass is true if other steps can remove the obstacle, although the model does not show that.
@@ -47,10 +48,10 @@ func (a *action) firstUnmet(m *model, args message.Args) unmetPrecondition {
 }
 
 // remedy returns the needs that establish or check the precondition.
-func (u unmetPrecondition) remedy(m *model, args message.Args) Needs {
+func (u unmetPrecondition) remedy(m *model, args message.Args) actions.Needs {
 	switch {
 	case u.value == sim.Unknown:
-		return Needs{{Action: u.check}}
+		return actions.Needs{{Action: u.check}}
 	case u.establish != nil:
 		return u.establish(m, args)
 	}
@@ -58,11 +59,11 @@ func (u unmetPrecondition) remedy(m *model, args message.Args) Needs {
 }
 
 // remainder returns the need that takes the place of a step whose precondition cannot be established.
-func (u unmetPrecondition) remainder(m *model, args message.Args) *Need {
-	if u.mayPass || m.hasDone(AwaitStartup) { // a node that is still starting may remove any obstacle
-		return &Need{Action: CaptureAgain, Do: u.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
+func (u unmetPrecondition) remainder(m *model, args message.Args) *actions.Need {
+	if u.mayPass || m.hasDone(actions.AwaitStartup) { // a node that is still starting may remove any obstacle
+		return &actions.Need{Action: actions.CaptureAgain, Do: u.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
 	}
-	return &Need{Action: NoKnownRepair, Do: u.obstacle(m, args)}
+	return &actions.Need{Action: actions.NoKnownRepair, Do: u.obstacle(m, args)}
 }
 
 func requires(all ...*precondition) []*precondition { return all }
@@ -76,8 +77,8 @@ func says(sentence message.Template) func(*model, message.Args) message.Message 
 }
 
 // needing returns a function that establishes a precondition by one action without arguments.
-func needing(id ActionID) func(*model, message.Args) Needs {
-	return func(*model, message.Args) Needs { return Needs{{Action: id}} }
+func needing(id actions.ID) func(*model, message.Args) actions.Needs {
+	return func(*model, message.Args) actions.Needs { return actions.Needs{{Action: id}} }
 }
 
 func yesIf(condition bool) sim.Tristate {
@@ -89,7 +90,7 @@ func yesIf(condition bool) sim.Tristate {
 
 // unlessChecked returns Yes if a step has had the operator check the nodes, and otherwise Unknown.
 func (m *model) unlessChecked() sim.Tristate {
-	if m.hasDone(CheckNodesOnline, VerifyNodesOnline) {
+	if m.hasDone(actions.CheckNodesOnline, actions.VerifyNodesOnline) {
 		return sim.Yes
 	}
 	return sim.Unknown
@@ -103,7 +104,7 @@ var livenessIsKnown = &precondition{
 		}
 		return sim.Yes
 	},
-	check:    CheckNodesOnline,
+	check:    actions.CheckNodesOnline,
 	obstacle: says("The capture does not show which nodes are running."),
 }
 
@@ -125,12 +126,12 @@ var metadataIsWritable = &precondition{
 		}
 		return sim.Yes
 	},
-	establish: func(m *model, _ message.Args) Needs {
-		return m.restoreEnough(m.repairableNodes(m.progress, Downtime{}), func(restored []cluster.NodeID) bool {
+	establish: func(m *model, _ message.Args) actions.Needs {
+		return m.restoreEnough(m.repairableNodes(m.progress, actions.Downtime{}), func(restored []cluster.NodeID) bool {
 			return m.scenarios(restored...).Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
 		})
 	},
-	check:    CheckNodesOnline,
+	check:    actions.CheckNodesOnline,
 	obstacle: says(noQuorumObstacle),
 }
 
@@ -139,21 +140,21 @@ var restartIsAllowed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(len(m.restartHazards(args.Nodes)) == 0 && !slices.ContainsFunc(m.deadEnds, forbidding(args.Nodes)))
 	},
-	establish: func(m *model, args message.Args) Needs { return m.restartHazards(args.Nodes) },
+	establish: func(m *model, args message.Args) actions.Needs { return m.restartHazards(args.Nodes) },
 	obstacle:  says("The steps that restart nodes are left out, because a restart is not safe until the metadata is repaired."),
 }
 
 // restartHazards returns the needs that have no step yet, and that must be met before nodes restart.
 // They come from the cluster's conditions, and from the start of nodeset members, which the
 // precondition of a later step may ask for. An empty list of nodes means any node.
-func (m *model) restartHazards(nodes []cluster.NodeID) Needs {
+func (m *model) restartHazards(nodes []cluster.NodeID) actions.Needs {
 	needs := startNeeds(m.status.Evidence(), m.downMembers()...)
 	for _, request := range m.requests() {
 		needs = append(needs, request.Needs...)
 	}
-	return filter(needs, func(need Need) bool {
+	return filter(needs, func(need actions.Need) bool {
 		// snapshotsMatchLogs is the precondition for abandoning snapshots, which restarts nodes too
-		return need.Action != AbandonSnapshots && forbidding(nodes)(need) && !m.hasMet(&need)
+		return need.Action != actions.AbandonSnapshots && forbidding(nodes)(need) && !m.hasMet(&need)
 	})
 }
 
@@ -168,8 +169,8 @@ func (m *model) downMembers() []cluster.NodeID {
 
 // forbidding returns a function that reports whether a need forbids the restart of one of nodes.
 // An empty list means any node.
-func forbidding(nodes []cluster.NodeID) func(Need) bool {
-	return func(need Need) bool { return forbidsRestart(need.Action, need.Risk, need.Args.Nodes, nodes) }
+func forbidding(nodes []cluster.NodeID) func(actions.Need) bool {
+	return func(need actions.Need) bool { return forbidsRestart(need.Action, need.Risk, need.Args.Nodes, nodes) }
 }
 
 // peersAreStarted requires that the plan has started the nodes that are down, if that makes the
@@ -185,7 +186,7 @@ var peersAreStarted = &precondition{
 		}
 		return yesIf(m.harm(m.stateAfter(started.progress), restart) >= m.harm(m.stateAfter(m.progress), restart))
 	},
-	establish: func(m *model, _ message.Args) Needs { return m.starts },
+	establish: func(m *model, _ message.Args) actions.Needs { return m.starts },
 	obstacle:  says("The steps that restart nodes are left out, because other nodes are down."),
 	mayPass:   true,
 }
@@ -194,10 +195,10 @@ var peersAreStarted = &precondition{
 // node restarts would import that snapshot, and Restate discards new snapshots meanwhile.
 var snapshotsMatchLogs = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate {
-		return yesIf(len(m.snapshotsAhead()) == 0 || m.hasDone(AbandonSnapshots))
+		return yesIf(len(m.snapshotsAhead()) == 0 || m.hasDone(actions.AbandonSnapshots))
 	},
-	establish: func(m *model, _ message.Args) Needs {
-		return AbandonSnapshots.IfAny(message.Partitions(m.snapshotsAhead()...))
+	establish: func(m *model, _ message.Args) actions.Needs {
+		return actions.AbandonSnapshots.IfAny(message.Partitions(m.snapshotsAhead()...))
 	},
 	obstacle: says("Some snapshots are newer than their logs."),
 }
@@ -215,13 +216,13 @@ var repositoryIsShared = &precondition{
 		}
 		return yesIf(m.destinations == durability.SharedDestination)
 	},
-	establish: func(m *model, _ message.Args) Needs {
+	establish: func(m *model, _ message.Args) actions.Needs {
 		if m.destinations != durability.DifferentDestinations && len(m.status.DataRisks) == 0 {
-			return Needs{{Action: ConfigureSnapshots}}
+			return actions.Needs{{Action: actions.ConfigureSnapshots}}
 		}
-		return Needs{{Action: ShareSnapshotRepository}}
+		return actions.Needs{{Action: actions.ShareSnapshotRepository}}
 	},
-	check:    CheckSnapshotRepository,
+	check:    actions.CheckSnapshotRepository,
 	obstacle: says("The workers do not share a snapshot repository."),
 }
 
@@ -268,7 +269,7 @@ func segmentPrecondition(obstacle message.Template, hasQuorum func(*model, *sim.
 	}
 	return &precondition{
 		holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(blocked(m, args)) == 0) },
-		establish: func(m *model, args message.Args) Needs {
+		establish: func(m *model, args message.Args) actions.Needs {
 			var members []cluster.NodeID
 			for _, segment := range blocked(m, args) {
 				members = append(members, segment.Placement.Nodeset...)
@@ -330,14 +331,14 @@ var segmentCanBePlaced = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate {
 		return yesIf(!m.isAssessed() || m.hasLogServers || m.canPlaceSegment(nil))
 	},
-	establish: func(m *model, _ message.Args) Needs {
+	establish: func(m *model, _ message.Args) actions.Needs {
 		servers := m.nodes().Registered(func(n *snapshots.Node) bool {
 			return n.HasRole(cluster.RoleLogServer) && !has(m.drained, n.ID) && !n.StorageState.IsRetired() && !n.StorageState.IsDraining()
 		})
 		if needs := m.restoreEnough(nodeIDs(servers), m.canPlaceSegment); needs != nil {
 			return needs
 		}
-		return Needs{{Action: AddLogServer}}
+		return actions.Needs{{Action: actions.AddLogServer}}
 	},
 	obstacle: says("No log can get a new segment, because there are too few log servers."),
 }
@@ -359,7 +360,7 @@ var logServersSuffice = &precondition{
 		return yesIf(!m.isAssessed() || m.hasLogServers || replication.Copies() == 0 ||
 			cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)).Possible())
 	},
-	establish: needing(AddLogServer),
+	establish: needing(actions.AddLogServer),
 	obstacle:  says("Too few log servers would remain."),
 }
 
@@ -378,9 +379,9 @@ var workersSuffice = &precondition{
 		})
 		return yesIf(cluster.SelectReplicas(workers, replication).Possible())
 	},
-	establish: func(m *model, args message.Args) Needs {
+	establish: func(m *model, args message.Args) actions.Needs {
 		if args.Replication.Copies() > 0 || len(m.drainedWorkers) > 0 {
-			return Needs{{Action: AddWorker}}
+			return actions.Needs{{Action: actions.AddWorker}}
 		}
 		return WorkerShortageNeeds(m.nodes(), m.snapshot().EffectiveMetadata().Partitions.Replication, args.Nodes...)
 	},
@@ -391,8 +392,8 @@ var workersSuffice = &precondition{
 // drained, down or removed.
 var workersAreLeaving = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.activeWorkers(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) Needs {
-		return DrainWorker.IfAny(message.Nodes(m.activeWorkers(args.Nodes)...))
+	establish: func(m *model, args message.Args) actions.Needs {
+		return actions.DrainWorker.IfAny(message.Nodes(m.activeWorkers(args.Nodes)...))
 	},
 	obstacle: says("The partitions cannot be moved off {nodes}."),
 }
@@ -409,8 +410,8 @@ func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
 // placementIsFree requires that no partition with a replica on Args.Nodes has a frozen placement.
 var placementIsFree = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.frozenOn(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) Needs {
-		return UnfreezePlacement.IfAny(message.Partitions(m.frozenOn(args.Nodes)...))
+	establish: func(m *model, args message.Args) actions.Needs {
+		return actions.UnfreezePlacement.IfAny(message.Partitions(m.frozenOn(args.Nodes)...))
 	},
 	obstacle: says("The placement of some partitions is frozen on {nodes}."),
 }
@@ -430,7 +431,7 @@ func (m *model) frozenOn(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
 // gives up its replica before the new one has started, and its store may be the last usable copy.
 var partitionsCanBeRebuilt = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate { return yesIf(len(m.unprotectedPartitions()) == 0) },
-	establish: func(m *model, _ message.Args) Needs {
+	establish: func(m *model, _ message.Args) actions.Needs {
 		return ProtectDataNeeds(m.status.Evidence(), m.unprotectedPartitions()...)
 	},
 	obstacle: func(m *model, _ message.Args) message.Message {
@@ -454,12 +455,12 @@ var localSegmentsAreTrimmed = &precondition{
 		logs := m.localSegments().Logs()
 		return yesIf(len(logs) == 0 || m.trimmed.includes(logs...))
 	},
-	establish: func(m *model, _ message.Args) (needs Needs) {
+	establish: func(m *model, _ message.Args) (needs actions.Needs) {
 		local := m.localSegments()
 		if m.snapshot().Logs.ReplicatedProvider().Replication.Copies() == 0 {
-			needs = Needs{ReplicateLogsNeed(len(m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)))}
+			needs = actions.Needs{ReplicateLogsNeed(len(m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)))}
 		}
-		return slices.Concat(needs, MoveLogWrites.IfAny(message.Logs(local.Filter(noderefs.Open).Logs()...)),
+		return slices.Concat(needs, actions.MoveLogWrites.IfAny(message.Logs(local.Filter(noderefs.Open).Logs()...)),
 			logsAreTrimmed.establish(m, message.Logs(local.Logs()...)))
 	},
 	obstacle: says("No worker may be added or drained, because other nodes cannot read the local log segments."),
@@ -484,15 +485,16 @@ var quorumSurvivesRemoval = &precondition{
 // takesOverMetadata reports whether leaving are the last members of the metadata store, and a step
 // has added another one.
 func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
-	return m.hasDone(AddMetadataServer, AddMetadataMember) && isSubset(nodeIDs(m.nodes().Registered((*snapshots.Node).IsMetadataMember)), leaving)
+	return m.hasDone(actions.AddMetadataServer, actions.AddMetadataMember) &&
+		isSubset(nodeIDs(m.nodes().Registered((*snapshots.Node).IsMetadataMember)), leaving)
 }
 
 // otherCopiesAreReadable requires that the other log servers run, if they still have their data.
 // Once Args.Nodes count as empty, a record that no running node has is permanently lost.
 var otherCopiesAreReadable = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.downLogServers(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) Needs {
-		return append(startNeeds(m.status.Evidence(), m.downLogServers(args.Nodes)...), Need{Action: VerifyNodesOnline})
+	establish: func(m *model, args message.Args) actions.Needs {
+		return append(startNeeds(m.status.Evidence(), m.downLogServers(args.Nodes)...), actions.Need{Action: actions.VerifyNodesOnline})
 	},
 	obstacle: says("{nodes} must not start with an empty disk while other log servers are down."),
 }
@@ -502,7 +504,7 @@ func (m *model) downLogServers(except []cluster.NodeID) []cluster.NodeID {
 	if !m.isAssessed() {
 		return nil
 	}
-	return filter(m.repairableNodes(m.progress, Downtime{Nodes: except}), func(id cluster.NodeID) bool {
+	return filter(m.repairableNodes(m.progress, actions.Downtime{Nodes: except}), func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
 		return node.HasRole(cluster.RoleLogServer) && m.remedyFor(id) == startNode
 	})
@@ -512,18 +514,18 @@ func (m *model) downLogServers(except []cluster.NodeID) []cluster.NodeID {
 // Otherwise a log server exits, and a metadata server stays on standby while it counts as a member.
 var mayRejoinEmpty = &precondition{
 	holds:     func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.beforeEmptyStart(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) Needs { return m.beforeEmptyStart(args.Nodes) },
+	establish: func(m *model, args message.Args) actions.Needs { return m.beforeEmptyStart(args.Nodes) },
 	obstacle:  says("{nodes} cannot start with an empty disk."),
 }
 
 // beforeEmptyStart returns the needs that are left until the nodes ids may rejoin with empty disks.
-func (m *model) beforeEmptyStart(ids []cluster.NodeID) Needs {
+func (m *model) beforeEmptyStart(ids []cluster.NodeID) actions.Needs {
 	ids = filter(ids, func(id cluster.NodeID) bool { return m.nodes().Get(id) != nil })
 	return slices.Concat(
-		RemoveMetadataMember.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+		actions.RemoveMetadataMember.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
 			return m.nodes().Get(id).IsMetadataMember() && !has(m.leftMetadata, id)
 		})...)),
-		AllowEmptyDisk.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+		actions.AllowEmptyDisk.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
 			return !m.nodes().Get(id).StorageState.IsProvisioning() && !has(m.mayStartEmpty, id)
 		})...)),
 	)
@@ -534,7 +536,7 @@ var nodesAreRunning = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(!slices.ContainsFunc(args.Nodes, m.isDown))
 	},
-	establish: func(m *model, args message.Args) Needs { return m.restoreNeeds(filter(args.Nodes, m.isDown)) },
+	establish: func(m *model, args message.Args) actions.Needs { return m.restoreNeeds(filter(args.Nodes, m.isDown)) },
 	obstacle:  says("No step starts {any}."),
 }
 
@@ -555,8 +557,8 @@ var nodesAreUnused = &precondition{
 // logsAreTrimmed requires that a step has trimmed Args.Logs.
 var logsAreTrimmed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
-	establish: func(m *model, args message.Args) Needs {
-		return followedBy(TrimLogs, RepeatTrim, VerifyLogsTrimmed)(m, TrimNeed(m.snapshot(), args.Logs...).Args)
+	establish: func(m *model, args message.Args) actions.Needs {
+		return followedBy(actions.TrimLogs, actions.RepeatTrim, actions.VerifyLogsTrimmed)(m, TrimNeed(m.snapshot(), args.Logs...).Args)
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }
@@ -599,7 +601,7 @@ const maxRestored = 16
 
 // restoreEnough returns the needs that bring back as few of candidates as make suffices true, by
 // the least drastic remedies. It returns nil if not even all of them suffice.
-func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) Needs {
+func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) actions.Needs {
 	chosen := filter(candidates, func(id cluster.NodeID) bool { return m.remedyFor(id) != noRemedy })
 	slices.SortStableFunc(chosen, func(a, b cluster.NodeID) int { return cmp.Compare(m.remedyFor(a), m.remedyFor(b)) })
 	if chosen = chosen[:min(len(chosen), maxRestored)]; len(chosen) == 0 || !suffices(chosen) {
@@ -615,7 +617,7 @@ func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restore
 }
 
 // restoreNeeds returns the needs that bring back the nodes ids, which must be in ascending order.
-func (m *model) restoreNeeds(ids []cluster.NodeID) (needs Needs) {
+func (m *model) restoreNeeds(ids []cluster.NodeID) (needs actions.Needs) {
 	with := func(remedy nodeRemedy) []cluster.NodeID {
 		return filter(ids, func(id cluster.NodeID) bool { return m.remedyFor(id) == remedy })
 	}
@@ -628,12 +630,12 @@ func (m *model) restoreNeeds(ids []cluster.NodeID) (needs Needs) {
 		needs = append(append(needs, startNeeds(m.status.Evidence(), down...)...), recreateNeed(down))
 	}
 	if lost := with(emptyNode); len(lost) > 0 {
-		needs = slices.Concat(needs, Needs{StartEmpty.For(message.Nodes(lost...))}, rejoinNeeds(m, message.Nodes(lost...)))
+		needs = slices.Concat(needs, actions.Needs{actions.StartEmpty.For(message.Nodes(lost...))}, rejoinNeeds(m, message.Nodes(lost...)))
 	}
 	if renamed := with(recreateNode); len(renamed) > 0 {
 		needs = append(needs, recreateNeed(renamed))
 	}
-	return append(needs, StartStandIn.IfAny(message.Nodes(with(standIn)...))...)
+	return append(needs, actions.StartStandIn.IfAny(message.Nodes(with(standIn)...))...)
 }
 
 func intersect[T comparable](a, b []T) bool {

@@ -2,166 +2,33 @@ package remediation
 
 import (
 	"cmp"
-	"fmt"
 
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-// A Step is one instruction to the operator. Its parts are messages, which are rendered as text
-// only when they are printed.
-type Step struct {
-	// Do describes what the operator does.
-	Do message.Message
-	// Command is the shell command to run. It is nil if the step has none.
-	Command message.Message
-	// Warning describes what the operator must avoid. It is nil if the step has none.
-	Warning message.Message
-	// Verification describes how to confirm that the step succeeded. It is nil if the next step
-	// confirms it, or if a failure is reported as an error.
-	Verification message.Message
-	// Risk classifies the warning. It is empty for most steps.
-	Risk Risk
-	// Action identifies the catalog entry.
-	Action ActionID
-	// Args are the nodes, logs and partitions that the action applies to.
-	Args message.Args
-	// Number is the position of the step in its plan, from 1. It is 0 for a step that only its
-	// finding lists.
-	Number int
-	// Branch is empty unless the step belongs to one outcome of a choice, which When then states as
-	// a clause: "If the old disk of N3 still exists".
-	Branch Branch
-	When   message.Message
-	// Downtime lists the nodes that the step stops or restarts.
-	Downtime Downtime
-	// Interruption is the simulated effect of Downtime, which Warning describes.
-	Interruption Interruption
-	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
-	KeepRunning []cluster.NodeID
-}
-
-// A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps
-// of one branch, and skips those of the other.
-type Branch string
-
-// The branches. They differ in whether the old disk of a node still exists.
-const (
-	DiskKept Branch = "disk-kept"
-	DiskLost Branch = "disk-lost"
-)
-
-// condition returns the clause for Step.When. disks are the nodes that the choice is about.
-func (b Branch) condition(disks []cluster.NodeID, names *snapshots.NodesConfiguration) message.Message {
-	if b == DiskKept {
+// branchCondition returns the clause for Step.When. disks are the nodes that the choice is about.
+func branchCondition(b actions.Branch, disks []cluster.NodeID, names *snapshots.NodesConfiguration) message.Message {
+	if b == actions.DiskKept {
 		return message.Nodes(disks...).Format(names, "If the old {disk|disks} of {nodes} still {exists|exist}")
 	}
 	return message.Nodes(disks...).Format(names, "If the old {disk|disks} of {nodes} {is|are} gone")
 }
 
-// Heading returns the clause that introduces steps[i] if another branch begins with it, or if the
-// branches end before it. Otherwise it returns "".
-func Heading(steps []Step, i int) string {
-	switch {
-	case steps[i].Branch != "" && (i == 0 || steps[i-1].Branch != steps[i].Branch):
-		return steps[i].When.String() + branchRange(steps[i:]) + ":"
-	case steps[i].Branch == "" && i > 0 && steps[i-1].Branch != "":
-		return "Then, in either case:"
-	}
-	return ""
-}
-
-// branchRange names the numbers of the branch that begins with the first of steps, such as
-// " (steps 3-13)". It returns "" if the steps have no numbers.
-func branchRange(steps []Step) string {
-	first, last := steps[0], steps[0]
-	for _, step := range steps {
-		if step.Branch != first.Branch {
-			break
-		}
-		last = step
-	}
-	switch {
-	case first.Number == 0 || last.Number == 0:
-		return ""
-	case first.Number == last.Number:
-		return fmt.Sprintf(" (step %d)", first.Number)
-	}
-	return fmt.Sprintf(" (steps %d-%d)", first.Number, last.Number)
-}
-
-// A Risk classifies a warning that readers must see before they read the rest of a report.
-type Risk string
-
-// The kinds of risk.
-const (
-	RiskCommand    Risk = "command"    // running the command at the wrong time loses data
-	RiskRestart    Risk = "restart"    // restarting running nodes loses data or availability
-	RiskRedundancy Risk = "redundancy" // the step leaves data with fewer copies than before
-)
-
 // ForbidsRestartOf reports whether the warning of the step forbids restarting the running node id
 // until the step is done.
-func (s Step) ForbidsRestartOf(id cluster.NodeID) bool {
+func ForbidsRestartOf(s actions.Step, id cluster.NodeID) bool {
 	return forbidsRestart(s.Action, s.Risk, s.Args.Nodes, []cluster.NodeID{id})
 }
 
 // forbidsRestart reports whether an action with the given risk, applied to the nodes own, forbids
 // the restart of one of the nodes restarted. An empty list means any node.
-func forbidsRestart(id ActionID, risk Risk, own, restarted []cluster.NodeID) bool {
-	a := id.entry()
-	if a.forbidsRestart == ofOwnNodes || risk == RiskRestart && len(own) > 0 {
+func forbidsRestart(id actions.ID, risk actions.Risk, own, restarted []cluster.NodeID) bool {
+	a := entryOf(id)
+	if a.forbidsRestart == ofOwnNodes || risk == actions.RiskRestart && len(own) > 0 {
 		return len(restarted) == 0 || intersect(own, restarted)
 	}
-	return a.forbidsRestart == ofAnyNode || cmp.Or(risk, a.risk) == RiskRestart
-}
-
-// Equal reports whether two steps have the same action, instruction, command and warning.
-func (s Step) Equal(other Step) bool {
-	return s.Action == other.Action && s.Do.Equal(other.Do) && s.Command.Equal(other.Command) && s.Warning.Equal(other.Warning)
-}
-
-// StepText holds the parts of a Step as rendered text.
-type StepText struct {
-	Do, Command, Warning, Verification string
-	Risk                               Risk
-}
-
-// Text renders the messages of the step.
-func (s Step) Text() StepText {
-	return StepText{s.Do.String(), s.Command.String(), s.Warning.String(), s.Verification.String(), s.Risk}
-}
-
-// LabelledLines renders the step as plain lines: the instruction, and then the other parts after
-// their labels "Warning:", "Run:" and "Verify:". Empty parts are omitted.
-func (s Step) LabelledLines() []string {
-	if s.Command != nil {
-		s.Command = message.New("Run: {}", s.Command)
-	}
-	return FormatSteps([]Step{s}, "")
-}
-
-// FormatSteps renders steps as lines of text: the heading of a branch, the instruction, the warning,
-// the command and the verification. Every line except a command begins with commentPrefix.
-func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
-	for i := range steps {
-		step := steps[i].Text()
-		if heading := Heading(steps, i); heading != "" {
-			lines = append(lines, commentPrefix+heading)
-		}
-		if step.Do != "" {
-			lines = append(lines, commentPrefix+step.Do)
-		}
-		if step.Warning != "" {
-			lines = append(lines, commentPrefix+"Warning: "+step.Warning)
-		}
-		if step.Command != "" {
-			lines = append(lines, step.Command)
-		}
-		if step.Verification != "" {
-			lines = append(lines, commentPrefix+"Verify: "+step.Verification)
-		}
-	}
-	return lines
+	return a.forbidsRestart == ofAnyNode || cmp.Or(risk, a.risk) == actions.RiskRestart
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -224,7 +225,7 @@ func varyStartEmpty(a *action, m *model, args *message.Args) message.Message {
 
 // varyJoin explains the step where it does not conclude the start of an empty node.
 func varyJoin(a *action, m *model, _ *message.Args) message.Message {
-	if !m.hasDone(StartEmpty) {
+	if !m.hasDone(actions.StartEmpty) {
 		a.do = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
 	}
 	return nil
@@ -233,7 +234,7 @@ func varyJoin(a *action, m *model, _ *message.Args) message.Message {
 // varyLowerReplication warns if the copies are no longer spread over zones.
 func varyLowerReplication(a *action, m *model, args *message.Args) message.Message {
 	before := m.snapshot().Logs.ReplicatedProvider().Replication
-	if table := m.snapshot().Partitions; a.id == LowerPartitionReplication && table != nil {
+	if table := m.snapshot().Partitions; a.id == actions.LowerPartitionReplication && table != nil {
 		before = table.Replication
 	}
 	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
@@ -244,7 +245,7 @@ func varyLowerReplication(a *action, m *model, args *message.Args) message.Messa
 
 // varyNoKnownRepair completes the statement of what remains.
 func varyNoKnownRepair(_ *action, m *model, _ *message.Args) message.Message {
-	if m.hasDone(NoKnownRepair) {
+	if m.hasDone(actions.NoKnownRepair) {
 		return message.New("No tested repair is known for that either.")
 	}
 	return message.New("No tested repair is known. Send this capture to Restate's developers, and ask for their help.")

@@ -2,7 +2,7 @@ package report
 
 import "restate-lint/analyze/message"
 
-// A Step is one instruction to the operator. See remediation.Step.
+// A Step is one instruction to the operator. See actions.Step.
 type Step struct {
 	// ID is the position in the plan, from 1, which other formats print as the step's number. It is
 	// 0 for advice outside any plan.

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -105,7 +106,7 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 	}
 	trim := remediation.TrimNeed(state.snapshot, slices.Compact(logs)...)
 	trim.Warning = message.New("Do not remove any log server until the logs are trimmed: some records may have only one copy left.")
-	needs := append(remediation.MoveLogWrites.IfAny(message.Logs(open...)), trim)
+	needs := append(actions.MoveLogWrites.IfAny(message.Logs(open...)), trim)
 	f := &lint.Finding{
 		Rule: reusedIDRule, Subject: lint.Subject{Node: new(node.ID), NodeName: node.Name, Part: "segments"},
 		Title: fmt.Sprintf("%s still %s %v, whose id was reused by another server", wording.Capitalize(segments.String()),

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -64,7 +65,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 		request: request, report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(),
-			Running:     []ReleaseGroup{}, Steps: []remediation.Step{},
+			Running:     []ReleaseGroup{}, Steps: []actions.Step{},
 		}}
 	e.unneeded = e.findUnneededNodes()
 	e.nodes = s.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(e.unneeded, n.ID) })
@@ -237,7 +238,7 @@ func (e *evaluator) checkClusterStatus() {
 		e.report.add(Unknown, item) // its steps repeat the failed requests
 	case now.Has(health.ExternalStoreAssumed):
 		item.Title, item.Source = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
-		item.requests, item.Needs = nil, remediation.Needs{remediation.CaptureAgain.Described(
+		item.requests, item.Needs = nil, actions.Needs{actions.CaptureAgain.Described(
 			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")}
 		e.report.add(Unknown, item)
 	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
@@ -267,8 +268,8 @@ func (e *evaluator) checkClusterStatus() {
 		e.reportGate(&gate{
 			id: "leadership-frozen", isBlocker: true,
 			message: "A partition's leadership is frozen. When its leader restarts, no other node takes over.",
-			needs: remediation.Needs{remediation.UnfreezeLeadership.For(message.Partitions(partitions...)), {
-				Action: remediation.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
+			needs: actions.Needs{actions.UnfreezeLeadership.For(message.Partitions(partitions...)), {
+				Action: actions.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
 			}},
 			evidence: "Restate release notes 1.7.0; restatedev/restate #4576",
 		}, upgradeBlockedID, frozen)
@@ -435,8 +436,8 @@ func (e *evaluator) evaluateUpgrade() {
 		e.schedule(remediation.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.isFollowUp })
 	}
 	if next != to {
-		e.addChange(remediation.FollowUp, remediation.Need{
-			Action:  remediation.CaptureAgain,
+		e.addChange(remediation.FollowUp, actions.Need{
+			Action:  actions.CaptureAgain,
 			Do:      message.New("Capture the cluster again, and check the next upgrade."),
 			Command: message.New("restate-lint upgrade --to {} CAPTURE", to),
 		})
@@ -476,7 +477,7 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 	e.reportGate(&gate{
 		id: "marker-refused", isBlocker: true, evidence: "cluster_marker.rs",
 		message: fmt.Sprintf("Restate %v refuses to start on a data directory, because of its cluster marker.", target),
-		needs: remediation.Needs{{Action: remediation.Inspect, Do: message.New("Find the node that uses this data directory. " +
+		needs: actions.Needs{{Action: actions.Inspect, Do: message.New("Find the node that uses this data directory. " +
 			"Run a release on it that accepts the marker, and upgrade one minor release at a time.")}},
 	}, upgradeBlockedID, refused)
 }
@@ -501,7 +502,7 @@ func (e *evaluator) schedule(stage remediation.Stage, match func(*Finding) bool)
 }
 
 // addChange adds needs of the upgrade or rollback itself to a stage of the plan.
-func (e *evaluator) addChange(stage remediation.Stage, needs ...remediation.Need) {
+func (e *evaluator) addChange(stage remediation.Stage, needs ...actions.Need) {
 	e.changes = append(e.changes, remediation.Request{Needs: needs, Stage: stage})
 }
 
@@ -520,7 +521,7 @@ func (e *evaluator) plan() {
 	}
 	e.report.Steps = list.Plan(e.status).Steps
 	// the loop does not pause for a check between the stop and the start of a node
-	if slices.ContainsFunc(e.report.Steps, func(step remediation.Step) bool { return step.Action == remediation.CheckVqueues }) {
+	if slices.ContainsFunc(e.report.Steps, func(step actions.Step) bool { return step.Action == actions.CheckVqueues }) {
 		e.report.RestartLoop = nil
 	}
 }
@@ -543,7 +544,7 @@ func (e *evaluator) evaluateRollback() {
 // vqueuesNeeds returns the needs that let target, if it is a patch of Restate 1.7, run partitions
 // that have migrated to vqueues. The option for that also starts the migration of all other
 // partitions, which cannot be undone, so it is required only where the migration is certain.
-func (e *evaluator) vqueuesNeeds(target cluster.Release) remediation.Needs {
+func (e *evaluator) vqueuesNeeds(target cluster.Release) actions.Needs {
 	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 ||
 		e.newestEver.Has(cluster.VqueuesByDefault) && !e.IsFullyCaptured(documents.LiveConfig)
 	// without the features of the partitions, only a cluster whose leaders all run 1.8 is certain
@@ -553,9 +554,9 @@ func (e *evaluator) vqueuesNeeds(target cluster.Release) remediation.Needs {
 	case !compat.IsSameMinor(target, compat.Release(7, 0)) || !mayLackOption:
 		return nil
 	case isMigrated:
-		return remediation.Needs{enableVqueues}
+		return actions.Needs{enableVqueues}
 	}
-	return remediation.Needs{checkVqueues}
+	return actions.Needs{checkVqueues}
 }
 
 // checkRollback checks whether the cluster can return to Request.RollbackTo after running its
@@ -569,8 +570,8 @@ func (e *evaluator) checkRollback() {
 			id: "too-far-back", isBlocker: true, oldestAllowed: oldest,
 			evidence: "cluster_marker.rs: min_forward_compatible_version, by the newest release that ever ran",
 			message:  fmt.Sprintf("Restate %v is too old for a rollback. It refuses to start on the data. Use %v or newer.", target, oldest),
-			needs: remediation.Needs{{
-				Action: remediation.ChooseRelease,
+			needs: actions.Needs{{
+				Action: actions.ChooseRelease,
 				Do:     message.New("Choose {} as the rollback target.", maxRelease(oldest, compat.Lookup(oldest).LatestPatch)),
 			}},
 		}
@@ -606,7 +607,7 @@ func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 		e.reportUnknown(check, e.runningReleases(), &gate{
 			id:      "unknown-release",
 			message: fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.", release.Major, release.Minor),
-			needs:   remediation.Needs{{Action: remediation.ChooseRelease, Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
+			needs:   actions.Needs{{Action: actions.ChooseRelease, Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
 		})
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -19,7 +19,7 @@ var requiredDocuments = []documents.Kind{
 	documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
 }
 
-var captureAgain = remediation.Needs{remediation.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade.")}
+var captureAgain = actions.Needs{actions.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade.")}
 
 // isFailedEvidence reports whether gap is a required document whose request failed or returned
 // only a part.

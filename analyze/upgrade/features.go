@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -198,7 +198,7 @@ func (e *evaluator) checkOptionVariables() {
 		e.reportUnknown(upgradeBlockedID, found, &gate{
 			id:      "option-value-unknown",
 			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.", text.Untrusted(name)),
-			needs: remediation.Needs{{Action: remediation.Recapture, Do: message.New("Copy the compose file or Kubernetes manifest that sets {} "+
+			needs: actions.Needs{{Action: actions.Recapture, Do: message.New("Copy the compose file or Kubernetes manifest that sets {} "+
 				"into the capture's config directory, or unset the variable.", variable.String())}},
 		})
 	}
@@ -257,7 +257,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 			e.reportUnknown(check, u.detection, &gate{
 				id:      "unknown-feature",
 				message: fmt.Sprintf("The cluster uses %v. This version of restate-lint does not know which releases support it.", u),
-				needs: remediation.Needs{{Action: remediation.Inspect, Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
+				needs: actions.Needs{{Action: actions.Inspect, Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
 					u.names[0])}},
 			})
 		// Only the source code promises support, and the cluster does not demonstrate it.
@@ -282,7 +282,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 				g.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the order of the "+
 					"migrations, which a capture does not show.", u, target)
 				if e.mayBeNewStore(u.names) {
-					g.oldestAllowed, g.needs = cluster.Release{}, remediation.Needs{{Action: remediation.Inspect, Do: message.New("If no option for these migrations "+
+					g.oldestAllowed, g.needs = cluster.Release{}, actions.Needs{{Action: actions.Inspect, Do: message.New("If no option for these migrations "+
 						"was ever enabled, rerun with --uses {}. Otherwise stay on {} or newer.", NoFeature, g.oldestAllowed)}}
 				}
 			}
@@ -305,7 +305,7 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 			e.reportGate(&gate{
 				id: "option-not-upgradable", isBlocker: true, evidence: failure,
 				message: fmt.Sprintf("Restate %v cannot continue with data that %v wrote with %s.", target, e.oldest, name),
-				needs:   remediation.Needs{remediation.NoKnownRepair.Described("A cluster that uses {} cannot be migrated.", name)},
+				needs:   actions.Needs{actions.NoKnownRepair.Described("A cluster that uses {} cannot be migrated.", name)},
 			}, upgradeBlockedID, options[name])
 		}
 	}
@@ -329,7 +329,7 @@ func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
 			id: "option-not-startable", isBlocker: true, evidence: failure,
 			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, and the capture does not show that all partitions "+
 				"have applied it.", target, known.Name),
-			needs: remediation.Needs{{Action: remediation.ChooseRelease, Do: message.New("Choose a newer patch than {}.", target)}},
+			needs: actions.Needs{{Action: actions.ChooseRelease, Do: message.New("Choose a newer patch than {}.", target)}},
 		}
 		if e.Document(documents.LiveProcessors) == nil {
 			e.reportUnknown(check, found, g)
@@ -419,8 +419,8 @@ func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.L
 }
 
 // stayOn returns the need for a limit that only a newer target avoids.
-func stayOn(oldest cluster.Release) remediation.Needs {
-	return remediation.Needs{{Action: remediation.ChooseRelease, Do: message.New("Stay on {} or newer.", strings.TrimSuffix(oldest.String(), ".0"))}}
+func stayOn(oldest cluster.Release) actions.Needs {
+	return actions.Needs{{Action: actions.ChooseRelease, Do: message.New("Stay on {} or newer.", strings.TrimSuffix(oldest.String(), ".0"))}}
 }
 
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending

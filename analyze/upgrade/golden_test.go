@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/rules"
@@ -112,11 +113,11 @@ func summarizeReport(r *Report, now *remediation.Diagnosis, withProse bool) stri
 		fmt.Fprintf(&text, "  rollback: %s\n", r.RollbackOutlook)
 	}
 	steps := r.Steps
-	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, remediation.Step.Equal) {
-		steps = slices.Concat([]remediation.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now.Steps):])
+	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, actions.Step.Equal) {
+		steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now.Steps):])
 	}
 	for i, step := range steps {
-		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(remediation.FormatSteps([]remediation.Step{step}, ""), "\n     "))
+		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n     "))
 	}
 	return text.String()
 }

@@ -106,7 +106,8 @@ func TestUpgrade_BlocksOnlyWeaknessesThatRestartsWorsen(t *testing.T) {
 			t.Fatal(err)
 		}
 		if report.Verdict != want || !slices.Contains(findingIDs(report.OfClass(Blocker, Warning)), "log-single-copy") {
-			t.Errorf("%s: %s, blockers %q, warnings %q", kind, report.Verdict, findingIDs(report.OfClass(Blocker)), findingIDs(report.OfClass(Warning)))
+			t.Errorf("%s: %s, blockers %q, warnings %q", kind, report.Verdict,
+				findingIDs(report.OfClass(Blocker)), findingIDs(report.OfClass(Warning)))
 		}
 	}
 }

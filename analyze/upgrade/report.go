@@ -15,7 +15,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -90,7 +90,7 @@ type Report struct {
 	Findings []Finding `json:"-"`
 	// Steps are the operator's actions in order: first those that clear the blockers, then the
 	// restarts. The list is empty if there is nothing to do.
-	Steps []remediation.Step `json:"-"`
+	Steps []actions.Step `json:"-"`
 	// RestartLoop has the lines of a shell script for the restarts. It is nil unless several nodes
 	// can be restarted now, and none is known to cause downtime.
 	RestartLoop []string `json:"restart_loop,omitempty"`
@@ -179,8 +179,8 @@ func LostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Find
 		Observed: wording.Count(len(after.Features), "feature"), Expected: "the features of the earlier capture",
 		Why: "A node with Restate 1.6 or older erases the features when it joins. Deduplication ends when the other nodes restart.",
 		Pos: after.FeaturesPos,
-		Steps: []lint.Step{{
-			Action: remediation.NoKnownRepair,
+		Steps: []actions.Step{{
+			Action: actions.NoKnownRepair,
 			Do: message.New("Avoid restarting nodes, and stop clients from repeating earlier requests. " +
 				"No tested repair is known. Ask Restate's developers how to restore the features."),
 		}},

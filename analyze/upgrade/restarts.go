@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/analyze/whatif"
@@ -115,7 +116,7 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		}
 		needs := fault.Workaround
 		if compat.IsSameMinor(fault.Fixed, target) {
-			needs = append(remediation.Needs{remediation.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, needs...)
+			needs = append(actions.Needs{actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, needs...)
 		}
 		if observed := fault.Exposure(pass); observed != "" {
 			warn(fault, target, Finding{Finding: lint.Finding{Observed: observed, Needs: needs}, isOptional: true})
@@ -154,8 +155,8 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 		ordering += fmt.Sprintf(" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	e.addChange(remediation.Change, remediation.Need{
-		Action: remediation.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: message.New("restatectl status"),
+	e.addChange(remediation.Change, actions.Need{
+		Action: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: message.New("restatectl status"),
 	})
 	if e.status.FaultTolerance != health.ToleratesNone && !e.report.Has(Blocker) {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/wording"
@@ -96,7 +97,7 @@ func findingIDs(items []Finding) (names []string) {
 func stepsText(r *Report) string {
 	var all []string
 	for _, step := range r.Steps {
-		if step.Action != remediation.CheckNodesOnline { // most of these captures have no liveness data
+		if step.Action != actions.CheckNodesOnline { // most of these captures have no liveness data
 			all = append(all, step.Do.String(), step.Command.String())
 		}
 	}
@@ -171,7 +172,7 @@ func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, "sql-") })
 	report := mustEvaluate(t, files, "1.7", "")
 	if !slices.Equal(findingIDs(report.OfClass(Blocker)), []string{"schema-unreadable"}) ||
-		!slices.ContainsFunc(report.OfClass(Blocker)[0].Steps, func(step remediation.Step) bool { return step.Action == remediation.StartNewerRelease }) {
+		!slices.ContainsFunc(report.OfClass(Blocker)[0].Steps, func(step actions.Step) bool { return step.Action == actions.StartNewerRelease }) {
 		t.Errorf("%s because of %q:\n%s", report.Verdict, findingIDs(report.OfClass(Blocker)), stepsText(report))
 	}
 }
@@ -284,7 +285,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 			}
 			fmt.Fprintf(&text, " (%s:%d%s)", at.File, at.Line, at.Pointer)
 		}
-		fmt.Fprintf(&text, "\n  %s\n", strings.Join(remediation.FormatSteps(item.Steps, "- "), "\n  "))
+		fmt.Fprintf(&text, "\n  %s\n", strings.Join(actions.FormatSteps(item.Steps, "- "), "\n  "))
 	}
 	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
 		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "gates", []byte(text.String()))
@@ -653,7 +654,9 @@ func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
 		e := &evaluator{Snapshot: s, status: remediation.Diagnose(s), nodes: registeredNodes(s), report: new(Report)}
 		e.status.RedundancyIncomplete = isIncomplete
 		e.checkClusterStatus()
-		warns := slices.ContainsFunc(e.report.OfClass(Warning), func(f Finding) bool { return strings.Contains(f.Title, "too large to simulate") })
+		warns := slices.ContainsFunc(e.report.OfClass(Warning), func(f Finding) bool {
+			return strings.Contains(f.Title, "too large to simulate")
+		})
 		if warns != isIncomplete || e.report.Has(Blocker) {
 			t.Errorf("the simulation is incomplete: %t, got %+v", isIncomplete, e.report)
 		}

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
@@ -67,7 +68,7 @@ var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) d
 // or kills such a node, or restarts nodes during a suspected network partition.
 func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
-	var plans [][]remediation.Step
+	var plans [][]actions.Step
 	for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{}).Findings {
 		plans = append(plans, f.Steps)
 		if f.Rule == "metadata-quorum" && len(status.Unresponsive) == 0 && len(status.Impaired) > 0 &&
@@ -82,14 +83,14 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Di
 			}
 		}
 	}
-	investigatesNetwork := func(step remediation.Step) bool {
-		return step.Action == remediation.ProbeNodes || step.Action == remediation.RestoreNetwork
+	investigatesNetwork := func(step actions.Step) bool {
+		return step.Action == actions.ProbeNodes || step.Action == actions.RestoreNetwork
 	}
 	if answer, err := whatif.NewRemovalReport("", s, nil); err == nil {
 		for _, node := range answer.Nodes {
 			plans = append(plans, node.Steps)
 			if node.Verdict != whatif.RemovalSafe &&
-				slices.ContainsFunc(node.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveNodes }) {
+				slices.ContainsFunc(node.Steps, func(step actions.Step) bool { return step.Action == actions.RemoveNodes }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
 			if node.Class == cluster.Registered && slices.ContainsFunc(status.Steps, investigatesNetwork) &&
@@ -100,8 +101,8 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Di
 	}
 	for _, step := range slices.Concat(append(plans, status.Steps)...) {
 		for _, id := range step.Args.Nodes {
-			touches := step.Action == remediation.StartNodes || step.Action == remediation.StartAnyNode ||
-				step.Action == remediation.KillHungProcess
+			touches := step.Action == actions.StartNodes || step.Action == actions.StartAnyNode ||
+				step.Action == actions.KillHungProcess
 			if touches && status.Evidence().Node(id).Running != sim.No {
 				t.Errorf("%v may run, and a step is: %s", id, step.Do)
 			}
@@ -178,7 +179,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 	r := invariant.Check(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems[0].Causes[0]
-	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
+	output := strings.Join(append(actions.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
 		!strings.Contains(output, "send client requests only to N3") {
 		t.Error(output)

@@ -19,7 +19,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
@@ -102,7 +102,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 	}
 	s := capture.load(t)
 	result := invariant.Check(t, s, rules.All(), analyze.Options{})
-	repeats := func(step remediation.Step) bool { return step.Action == remediation.RepeatRequest }
+	repeats := func(step actions.Step) bool { return step.Action == actions.RepeatRequest }
 	if !result.Health.Inconclusive || hasErrorFinding(result) || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
 		!slices.ContainsFunc(result.Health.Steps, repeats) {
 		t.Errorf("%s\n%v", result.Verdict.Text, result.Health.Steps)

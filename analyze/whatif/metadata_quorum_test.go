@@ -11,7 +11,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
 )
@@ -63,7 +63,7 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 				continue // the capture lacks a document
 			}
 			asked++
-			steps := strings.Join(remediation.FormatSteps(report.Nodes[0].Steps, ""), "\n")
+			steps := strings.Join(actions.FormatSteps(report.Nodes[0].Steps, ""), "\n")
 			left := maps.Clone(votes)
 			for _, found := range change.FindAllStringSubmatch(steps, -1) {
 				for _, one := range strings.Split(found[2], ",") {

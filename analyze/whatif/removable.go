@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -66,7 +67,7 @@ type NodeRemoval struct {
 	Restatectl RestatectlPrediction `json:"restatectl"`
 	// Steps, in order, make the removal safe or repair a premature one. If the report has a
 	// JointRemoval, they are the node's part of its steps.
-	Steps []remediation.Step `json:"-"`
+	Steps []actions.Step `json:"-"`
 	// RemainingRisk lists the nodes that become single points of failure after the removal. It is
 	// nil in a report on all nodes, and if the node holds neither logs nor metadata.
 	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
@@ -205,12 +206,12 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	default:
 		removal.Verdict = r.verdictFor(blockers)
 	}
-	switch removal.Steps = []remediation.Step{}; {
+	switch removal.Steps = []actions.Step{}; {
 	case node != nil && node.Unreadable:
-		lookUp := remediation.Need{
-			Action: remediation.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
+		lookUp := actions.Need{
+			Action: actions.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
 		}
-		removal.Steps = r.status.Plan(remediation.Request{Needs: remediation.Needs{lookUp}}).Steps
+		removal.Steps = r.status.Plan(remediation.Request{Needs: actions.Needs{lookUp}}).Steps
 	case registered || removal.Verdict == RemovedTooEarly:
 		removal.Steps = r.planRemoval([]*NodeRemoval{&removal}, nil)
 	}

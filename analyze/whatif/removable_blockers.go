@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -262,7 +263,7 @@ type JointRemoval struct {
 	Blockers      []Blocker      `json:"blockers"`
 	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
 	// Steps is one plan for all of Nodes. It replaces the steps of the individual nodes.
-	Steps []remediation.Step `json:"-"`
+	Steps []actions.Step `json:"-"`
 }
 
 // remainingRisk computes the single points of failure after the leaving nodes are removed. It

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -84,10 +85,10 @@ func (r *removalChecker) recordMissingDataEvidence(ids []cluster.NodeID) {
 }
 
 // dataNeeds returns what must be done before node leaves, if it is a worker.
-func (r *removalChecker) dataNeeds(node *snapshots.Node) remediation.Needs {
+func (r *removalChecker) dataNeeds(node *snapshots.Node) actions.Needs {
 	if !node.HasRole(cluster.RoleWorker) {
 		return nil
 	}
 	needs := remediation.ProtectDataNeeds(r.status.Evidence(), slices.Sorted(slices.Values(slices.Concat(r.data.unrebuildable, r.data.unproven)))...)
-	return append(needs, remediation.AwaitActiveReplicas.IfAny(message.Partitions(r.awaitedPartitions(node.ID)...))...)
+	return append(needs, actions.AwaitActiveReplicas.IfAny(message.Partitions(r.awaitedPartitions(node.ID)...))...)
 }

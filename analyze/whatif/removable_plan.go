@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -19,7 +20,7 @@ import (
 // The needs of all nodes are merged, so that every node is read-only before the logs are
 // reconfigured. Measured with Restate 1.8.1: when the steps for two nodes were done one node after
 // the other, the reconfiguration for the first placed a new segment on the second.
-func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) []remediation.Step {
+func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) []actions.Step {
 	var all, leaving analyze.NodeList
 	var own []Blocker
 	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Request, len(removals))
@@ -29,7 +30,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 			leaving, own = append(leaving, removal.Node), append(own, removal.Blockers...)
 			needs = append(needs, r.drainNeeds(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)
 		}
-		perNode[i].Needs, trims, isBlocked = needs, trims || needs.Has(remediation.TrimLogs), isBlocked || removal.Verdict != RemovalSafe
+		perNode[i].Needs, trims, isBlocked = needs, trims || needs.Has(actions.TrimLogs), isBlocked || removal.Verdict != RemovalSafe
 	}
 	shared := slices.Concat(capacityNeeds(joint), capacityNeeds(own), r.metadataReplacements(leaving))
 	// The restarts do the least harm before a drain. If the node is down, they wait for its replacement.
@@ -41,9 +42,9 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	}
 	if !isBlocked {
 		running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
-		shared = slices.Concat(shared, remediation.StopNodes.IfAny(message.Nodes(running...)), remediation.RemoveNodes.IfAny(message.Nodes(leaving...)))
+		shared = slices.Concat(shared, actions.StopNodes.IfAny(message.Nodes(running...)), actions.RemoveNodes.IfAny(message.Nodes(leaving...)))
 	} else if len(leaving) > 0 { // a node that is ready waits for the others
-		shared = append(shared, remediation.RecheckRemovable.For(message.Nodes(all...)))
+		shared = append(shared, actions.RecheckRemovable.For(message.Nodes(all...)))
 	}
 	first := r.status.RequestsBeforeRemoval(leaving...)
 	if isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
@@ -63,7 +64,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 }
 
 // drainNeeds returns the needs that take a registered node out of service. blockers are its own.
-func (r *removalChecker) drainNeeds(node *snapshots.Node, blockers []Blocker) remediation.Needs {
+func (r *removalChecker) drainNeeds(node *snapshots.Node, blockers []Blocker) actions.Needs {
 	needs, thisNode := r.dataNeeds(node), message.Nodes(node.ID)
 	for _, b := range blockers {
 		switch b.Kind {
@@ -72,23 +73,23 @@ func (r *removalChecker) drainNeeds(node *snapshots.Node, blockers []Blocker) re
 			needs = append(needs, remediation.ReplicateLogsNeed(len(others)))
 		case BlockedByStorageState:
 			if node.HasRole(cluster.RoleLogServer) {
-				needs = append(needs, remediation.DrainLogServer.For(thisNode))
+				needs = append(needs, actions.DrainLogServer.For(thisNode))
 			} else {
-				needs = append(needs, remediation.DrainFormerLogServer.For(thisNode))
+				needs = append(needs, actions.DrainFormerLogServer.For(thisNode))
 			}
 		case BlockedByWorkerState:
-			needs = append(needs, remediation.DrainWorker.For(thisNode))
+			needs = append(needs, actions.DrainWorker.For(thisNode))
 		case BlockedByMetadataRole:
-			needs = append(needs, remediation.DropMetadataRole.For(thisNode))
+			needs = append(needs, actions.DropMetadataRole.For(thisNode))
 		case BlockedByMetadataMembership:
-			needs = append(needs, remediation.RemoveMetadataMember.For(thisNode))
+			needs = append(needs, actions.RemoveMetadataMember.For(thisNode))
 		}
 	}
 	return needs
 }
 
 // capacityNeeds returns the need for a replacement node, if some of blockers are shortages.
-func capacityNeeds(blockers []Blocker) remediation.Needs {
+func capacityNeeds(blockers []Blocker) actions.Needs {
 	var shortages []string
 	for _, b := range blockers {
 		isShortage := b.Kind == BlockedByLastOfRole || b.Kind == BlockedByLogCapacity || b.Kind == BlockedByPartitionCapacity
@@ -99,7 +100,7 @@ func capacityNeeds(blockers []Blocker) remediation.Needs {
 	if len(shortages) == 0 {
 		return nil
 	}
-	return remediation.Needs{remediation.AddNode.For(message.Args{Text: strings.Join(shortages, "; ")})}
+	return actions.Needs{actions.AddNode.For(message.Args{Text: strings.Join(shortages, "; ")})}
 }
 
 func hasOutageBlocker(blockers []Blocker) bool {
@@ -118,7 +119,7 @@ const recommendedMetadataMembers = 3
 
 // metadataReplacements returns the needs that let standby nodes join the metadata cluster, if fewer
 // than recommendedMetadataMembers would remain without the leaving nodes.
-func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) remediation.Needs {
+func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) actions.Needs {
 	if !r.anyNodeMatches(leaving, r.isVoter) {
 		return nil
 	}
@@ -128,7 +129,7 @@ func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) remediat
 	}))
 	joining := standby[:max(0, min(len(standby), recommendedMetadataMembers-remaining, members-remaining))]
 	if remaining+len(joining) == 0 {
-		return remediation.Needs{{Action: remediation.AddMetadataServer}}
+		return actions.Needs{{Action: actions.AddMetadataServer}}
 	}
-	return remediation.AddMetadataMember.IfAny(message.Nodes(joining...))
+	return actions.AddMetadataMember.IfAny(message.Nodes(joining...))
 }

@@ -18,7 +18,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
@@ -131,7 +131,7 @@ func openCapture(t *testing.T, name string) *snapshots.Snapshot {
 
 // stepLines returns the removal steps as printed lines.
 func stepLines(removal whatif.NodeRemoval) []string {
-	return remediation.FormatSteps(removal.Steps, "# ")
+	return actions.FormatSteps(removal.Steps, "# ")
 }
 
 // stepCommands returns the shell commands of the removal steps.
@@ -561,8 +561,8 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 // Trimming requires snapshots, which require a repository. The setup step appears only if a node
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
-	setsDestination := func(step remediation.Step) bool {
-		return step.Action == remediation.ConfigureSnapshots || step.Action == remediation.ShareSnapshotRepository
+	setsDestination := func(step actions.Step) bool {
+		return step.Action == actions.ConfigureSnapshots || step.Action == actions.ShareSnapshotRepository
 	}
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)
@@ -735,7 +735,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		place := func(part string) int {
-			return slices.IndexFunc(answer.Nodes[0].Steps, func(s remediation.Step) bool {
+			return slices.IndexFunc(answer.Nodes[0].Steps, func(s actions.Step) bool {
 				return strings.Contains(s.Do.String()+s.Command.String(), part)
 			})
 		}
@@ -802,10 +802,10 @@ func TestRemoval_RealCaptures(t *testing.T) {
 			}
 			steps := removal.Steps
 			if now := answer.Status.Steps; len(now) > 0 && len(steps) >= len(now) &&
-				slices.EqualFunc(steps[:len(now)], now, remediation.Step.Equal) {
-				steps = slices.Concat([]remediation.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now):])
+				slices.EqualFunc(steps[:len(now)], now, actions.Step.Equal) {
+				steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now):])
 			}
-			list := strings.Join(remediation.FormatSteps(steps, "- "), "\n  ")
+			list := strings.Join(actions.FormatSteps(steps, "- "), "\n  ")
 			if alike := numbers.ReplaceAllString(list, ""); places[alike] != "" {
 				list = "steps like those of " + places[alike]
 			} else {
@@ -856,7 +856,7 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 	}
 	leave := 0
 	for _, step := range slices.Concat(answer.Nodes[0].Steps, answer.Nodes[1].Steps) {
-		if step.Action == remediation.RemoveMetadataMember {
+		if step.Action == actions.RemoveMetadataMember {
 			leave++
 		}
 	}
@@ -869,10 +869,10 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 // command.
 func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-1-n2-killed.txtar"), 3).Steps
-	has := func(action remediation.ActionID) bool {
-		return slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == action })
+	has := func(action actions.ID) bool {
+		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == action })
 	}
-	if has(remediation.RemoveMetadataMember) || !has(remediation.CaptureAgain) {
+	if has(actions.RemoveMetadataMember) || !has(actions.CaptureAgain) {
 		t.Errorf("the steps are %+v", steps)
 	}
 }
@@ -881,8 +881,8 @@ func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
 // keep a quorum.
 func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/loss-everywhere.txtar"), 3).Steps
-	if steps[0].Action != remediation.DiagnoseFlakyNode ||
-		slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveMetadataMember }) {
+	if steps[0].Action != actions.DiagnoseFlakyNode ||
+		slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == actions.RemoveMetadataMember }) {
 		t.Errorf("the steps are %+v", steps)
 	}
 }
@@ -891,7 +891,7 @@ func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
 // restarts make partitions unavailable.
 func TestRemoval_RejoinsStandbyMetadataServerFirst(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/gray/standby-metadata-server.txtar"), 3).Steps
-	if steps[0].Action != remediation.RejoinMetadataStore {
+	if steps[0].Action != actions.RejoinMetadataStore {
 		t.Errorf("the first step is %s", steps[0].Do)
 	}
 }
@@ -917,8 +917,8 @@ func TestRemoval_JointPlanIncludesRemovedNodes(t *testing.T) {
 	}
 	var got []string
 	for _, step := range answer.JointRemoval.Steps {
-		if step.Action == remediation.DrainLogServer || step.Action == remediation.MoveLogWrites ||
-			step.Action == remediation.RecheckRemovable {
+		if step.Action == actions.DrainLogServer || step.Action == actions.MoveLogWrites ||
+			step.Action == actions.RecheckRemovable {
 			got = append(got, fmt.Sprint(step.Args.Nodes, step.Args.Logs))
 		}
 	}

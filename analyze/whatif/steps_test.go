@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
@@ -57,7 +58,7 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 			for _, second := range up[i+1:] {
 				for _, step := range remediation.DiagnoseEvidence(now.Evidence(), first, second).Steps {
 					for started, stillDown := range map[cluster.NodeID]cluster.NodeID{first: second, second: first} {
-						if step.Action != remediation.StartAnyNode || !slices.Contains(step.Args.Nodes, started) {
+						if step.Action != actions.StartAnyNode || !slices.Contains(step.Args.Nodes, started) {
 							continue
 						}
 						claims++
@@ -87,7 +88,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 		}
 		for _, id := range analyze.ResponsiveNodes(s, now) {
 			after := remediation.DiagnoseEvidence(now.Evidence(), id)
-			steps := now.Plan(remediation.Request{Needs: remediation.CheckSnapshotRepository.IfAny(message.Nodes(id))}).Steps
+			steps := now.Plan(remediation.Request{Needs: actions.CheckSnapshotRepository.IfAny(message.Nodes(id))}).Steps
 			if len(steps) > 1 {
 				continue // other steps change the cluster before the restart
 			}
@@ -113,7 +114,7 @@ func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
 	for _, id := range analyze.ResponsiveNodes(s, remediation.Diagnose(s)) {
 		var order []string
 		for _, step := range remediation.Diagnose(s, id).Steps {
-			if step.Action == remediation.StartNodes || step.Action == remediation.RestoreNodeName {
+			if step.Action == actions.StartNodes || step.Action == actions.RestoreNodeName {
 				order = append(order, string(step.Action))
 			}
 		}

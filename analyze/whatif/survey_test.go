@@ -12,7 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
@@ -73,12 +73,12 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			has := func(action remediation.ActionID) bool {
-				return slices.ContainsFunc(w.Before.Steps, func(step remediation.Step) bool { return step.Action == action })
+			has := func(action actions.ID) bool {
+				return slices.ContainsFunc(w.Before.Steps, func(step actions.Step) bool { return step.Action == action })
 			}
 			for _, step := range now.Steps {
 				// a step that is merged with that of a finding may turn out to be impossible
-				if !has(step.Action) && !has(remediation.NoKnownRepair) {
+				if !has(step.Action) && !has(actions.NoKnownRepair) {
 					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Before.Steps)
 				}
 			}

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -143,7 +144,7 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 	budget := surveyWorkBudget / work
 	var fatal []analyze.NodeList
 	try := func(domain string, nodes analyze.NodeList) {
-		after := &remediation.Diagnosis{Status: *v.Before.Reassess(slices.Concat(v.AssumedDown, nodes)...), Steps: []remediation.Step{}}
+		after := &remediation.Diagnosis{Status: *v.Before.Reassess(slices.Concat(v.AssumedDown, nodes)...), Steps: []actions.Step{}}
 		v.Failures = append(v.Failures, FailureCase{Domain: domain, Nodes: nodes, Status: after})
 		if after.Service == health.Outage && domain == "" {
 			fatal = append(fatal, nodes)

@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 )
 
@@ -68,14 +68,14 @@ func (s *factSheet) addStatus(st *health.Status) {
 	}
 }
 
-func (s *factSheet) addSteps(prefix string, steps []remediation.Step) {
+func (s *factSheet) addSteps(prefix string, steps []actions.Step) {
 	for _, step := range steps {
 		fmt.Fprintln(s, prefix+ofStep(step))
 	}
 }
 
 // OfSteps returns the actions of steps with their arguments, on one line. "!" marks a warning.
-func OfSteps(steps []remediation.Step) string {
+func OfSteps(steps []actions.Step) string {
 	all := make([]string, len(steps))
 	for i, step := range steps {
 		if all[i] = ofStep(step); step.Warning.String() != "" {
@@ -87,7 +87,7 @@ func OfSteps(steps []remediation.Step) string {
 
 // ofStep returns the action of step with its arguments. A step that a rule defines itself has the
 // action "custom".
-func ofStep(step remediation.Step) string {
+func ofStep(step actions.Step) string {
 	return string(cmp.Or(step.Action, "custom")) + listed("nodes", step.Args.Nodes) + listed("other nodes", step.Args.OtherNodes) +
 		ranges("logs", step.Args.Logs) + ranges("partitions", step.Args.Partitions) +
 		listed("keep running", step.KeepRunning) + ranges("interrupts", step.Interruption.Partitions)

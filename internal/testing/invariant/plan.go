@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -40,9 +41,10 @@ var changingCommand = regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state
 
 // checkActions requires a known action for each step, and one with preconditions for a command that
 // changes the cluster.
-func checkActions(steps []remediation.Step) (violations []string) {
+func checkActions(steps []actions.Step) (violations []string) {
 	for _, step := range steps {
-		if !slices.Contains(actionIDs, step.Action) || changingCommand.MatchString(step.Command.String()) && !step.Action.Changes() {
+		if !slices.Contains(actionIDs, step.Action) ||
+			changingCommand.MatchString(step.Command.String()) && !remediation.ChangesCluster(step.Action) {
 			violations = append(violations, fmt.Sprintf("the step %q has the action %q", step.LabelledLines(), step.Action))
 		}
 	}
@@ -54,15 +56,15 @@ var actionIDs = remediation.ActionIDs()
 // CheckSteps returns what is wrong with a whole plan for the cluster st. It follows each branch with
 // a model of its own, which knows only conditions that are necessary for a step to succeed, and
 // shares no code with the planner.
-func CheckSteps(st *health.Status, steps []remediation.Step) (violations []string) {
+func CheckSteps(st *health.Status, steps []actions.Step) (violations []string) {
 	violations = checkActions(steps)
 	for i, step := range steps {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
 		}
 	}
-	for _, skipped := range []remediation.Branch{remediation.DiskKept, remediation.DiskLost} {
-		branch := slices.DeleteFunc(slices.Clone(steps), func(step remediation.Step) bool { return step.Branch == skipped })
+	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
+		branch := slices.DeleteFunc(slices.Clone(steps), func(step actions.Step) bool { return step.Branch == skipped })
 		for i := range branch {
 			for _, why := range (&replay{st, branch[:i], branch[i+1:]}).objections(&branch[i]) {
 				violations = append(violations, fmt.Sprintf("step %d (%s) %s", branch[i].Number, branch[i].Action, why))
@@ -75,23 +77,23 @@ func CheckSteps(st *health.Status, steps []remediation.Step) (violations []strin
 // A replay is one point of a plan without branches.
 type replay struct {
 	*health.Status
-	before, after []remediation.Step
+	before, after []actions.Step
 }
 
 // did reports whether an earlier step has one of the actions.
-func (r *replay) did(actions ...remediation.ActionID) bool {
-	return slices.ContainsFunc(r.before, func(step remediation.Step) bool { return slices.Contains(actions, step.Action) })
+func (r *replay) did(ids ...actions.ID) bool {
+	return slices.ContainsFunc(r.before, func(step actions.Step) bool { return slices.Contains(ids, step.Action) })
 }
 
 // didFor is like did, for a step that names the node id.
-func (r *replay) didFor(id cluster.NodeID, actions ...remediation.ActionID) bool {
-	return slices.ContainsFunc(r.before, func(step remediation.Step) bool {
-		return slices.Contains(actions, step.Action) && slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id)
+func (r *replay) didFor(id cluster.NodeID, ids ...actions.ID) bool {
+	return slices.ContainsFunc(r.before, func(step actions.Step) bool {
+		return slices.Contains(ids, step.Action) && slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id)
 	})
 }
 
 // objections returns the reasons why step cannot succeed, or does harm of which it does not warn.
-func (r *replay) objections(step *remediation.Step) (reasons []string) {
+func (r *replay) objections(step *actions.Step) (reasons []string) {
 	objectIf := func(condition bool, reason string) {
 		if condition {
 			reasons = append(reasons, reason)
@@ -101,45 +103,46 @@ func (r *replay) objections(step *remediation.Step) (reasons []string) {
 	nodes := e.Snapshot.EffectiveMetadata().Nodes
 	for _, other := range slices.Concat(r.before, r.after) {
 		// a warning applies until its step is done, and nothing ends that of a step without a repair
-		if other.Number > step.Number || other.Action == remediation.NoKnownRepair {
-			restarts := !step.Downtime.Permanent && (slices.ContainsFunc(step.Downtime.Nodes, other.ForbidsRestartOf) ||
-				step.Downtime.AnyNode && other.ForbidsRestartOf(0))
-			starts := other.Action == remediation.NoKnownRepair && len(other.Args.Nodes) > 0 && slices.ContainsFunc(step.Args.Nodes, other.ForbidsRestartOf) &&
-				(step.Action == remediation.StartNodes || step.Action == remediation.StartIfExited)
+		if other.Number > step.Number || other.Action == actions.NoKnownRepair {
+			isForbidden := func(id cluster.NodeID) bool { return remediation.ForbidsRestartOf(other, id) }
+			restarts := !step.Downtime.Permanent && (slices.ContainsFunc(step.Downtime.Nodes, isForbidden) ||
+				step.Downtime.AnyNode && isForbidden(0))
+			starts := other.Action == actions.NoKnownRepair && len(other.Args.Nodes) > 0 && slices.ContainsFunc(step.Args.Nodes, isForbidden) &&
+				(step.Action == actions.StartNodes || step.Action == actions.StartIfExited)
 			objectIf(restarts || starts, fmt.Sprintf("is forbidden by step %d", other.Number))
 		}
 	}
 	snapshotsAhead := len(e.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.SnapshotAheadOfLog })) > 0
 	warns := step.Risk != "" && step.Warning != nil
 	switch step.Action {
-	case remediation.TrimLogs, remediation.RepeatTrim:
-		shared := e.Durability.Destinations == durability.SharedDestination || r.did(remediation.ConfigureSnapshots,
-			remediation.ShareSnapshotRepository, remediation.ChangeSnapshotDestination, remediation.AbandonSnapshots)
+	case actions.TrimLogs, actions.RepeatTrim:
+		shared := e.Durability.Destinations == durability.SharedDestination || r.did(actions.ConfigureSnapshots,
+			actions.ShareSnapshotRepository, actions.ChangeSnapshotDestination, actions.AbandonSnapshots)
 		mayBeShared := e.Durability.Destinations == durability.UnknownDestinations || e.Durability.Destinations == durability.DifferentEndpoints
-		objectIf(!shared && (!mayBeShared || !r.did(remediation.CheckSnapshotRepository)), "trims without a shared snapshot repository")
-		objectIf(snapshotsAhead && !r.did(remediation.AbandonSnapshots), "trims although a snapshot is newer than its log")
+		objectIf(!shared && (!mayBeShared || !r.did(actions.CheckSnapshotRepository)), "trims without a shared snapshot repository")
+		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "trims although a snapshot is newer than its log")
 		objectIf(r.lacksWriteQuorum(step.Args.Logs), "trims a segment without a write quorum")
-	case remediation.ConfigureSnapshots, remediation.ShareSnapshotRepository:
-		objectIf(snapshotsAhead && !r.did(remediation.AbandonSnapshots), "lets replicas import snapshots that are newer than their logs")
-	case remediation.AwaitPartitionsMoved:
+	case actions.ConfigureSnapshots, actions.ShareSnapshotRepository:
+		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "lets replicas import snapshots that are newer than their logs")
+	case actions.AwaitPartitionsMoved:
 		table := e.Snapshot.EffectiveMetadata().Partitions
 		staying := nodes.Registered(func(n *snapshots.Node) bool {
 			return n.HasRole(cluster.RoleWorker) && !slices.Contains(step.Args.Nodes, n.ID)
 		})
-		objectIf(table != nil && len(staying) < table.Replication.Copies() && !r.did(remediation.AddNode, remediation.AddWorker,
-			remediation.LowerPartitionReplication, remediation.RaisePartitionReplication), "waits although too few workers remain")
-	case remediation.DrainWorker:
-		objectIf(len(r.SnapshotCoverage.Missing) > 0 && !r.did(remediation.CreateMissingSnapshots, remediation.AbandonSnapshots),
+		objectIf(table != nil && len(staying) < table.Replication.Copies() && !r.did(actions.AddNode, actions.AddWorker,
+			actions.LowerPartitionReplication, actions.RaisePartitionReplication), "waits although too few workers remain")
+	case actions.DrainWorker:
+		objectIf(len(r.SnapshotCoverage.Missing) > 0 && !r.did(actions.CreateMissingSnapshots, actions.AbandonSnapshots),
 			"drains a worker although a partition cannot be rebuilt")
-	case remediation.StartEmpty:
+	case actions.StartEmpty:
 		objectIf(slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool {
-			return !nodes.Get(id).StorageState.IsProvisioning() && !r.didFor(id, remediation.AllowEmptyDisk)
+			return !nodes.Get(id).StorageState.IsProvisioning() && !r.didFor(id, actions.AllowEmptyDisk)
 		}), "starts a node that Restate expects to have data")
-	case remediation.AllowEmptyDisk:
+	case actions.AllowEmptyDisk:
 		objectIf(!warns && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(r.Details().DataLoss.Nodes, id) }),
 			"gives up copies without a warning")
-	case remediation.LowerLogReplication, remediation.LowerPartitionReplication, remediation.RecreateLostNode, remediation.StartStandIn,
-		remediation.RestoreOldDisk, remediation.EnableLogServerReads:
+	case actions.LowerLogReplication, actions.LowerPartitionReplication, actions.RecreateLostNode, actions.StartStandIn,
+		actions.RestoreOldDisk, actions.EnableLogServerReads:
 		objectIf(!warns, "makes data less safe without a warning")
 	}
 	return reasons
@@ -154,8 +157,8 @@ func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 	}
 	isLost := func(m cluster.Member) bool {
 		return (m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State.HasLostData() || m.State.HoldsNoData()) &&
-			!r.didFor(m.Node, remediation.StartStandIn, remediation.StartEmpty, remediation.RecreateLostNode,
-				remediation.RestoreOldDisk, remediation.EnableLogServerReads)
+			!r.didFor(m.Node, actions.StartStandIn, actions.StartEmpty, actions.RecreateLostNode,
+				actions.RestoreOldDisk, actions.EnableLogServerReads)
 	}
 	for log := range s.Logs.All() {
 		for i := range log.Segments {

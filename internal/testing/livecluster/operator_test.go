@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/recording"
 )
@@ -144,7 +144,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			}
 		}
 		if len(recording.Changes(plan)) == 0 && slices.ContainsFunc(plan, func(s recording.Step) bool {
-			return s.Action == remediation.NoKnownRepair
+			return s.Action == actions.NoKnownRepair
 		}) {
 			return false
 		}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/recording"
 )
 
@@ -58,12 +58,12 @@ func (op *operator) runChange(command string) {
 // the action has any.
 func (op *operator) workBeforeCommand(step recording.Step) bool {
 	switch step.Action {
-	case remediation.ReplaceLostNode, remediation.AddNode, remediation.AddLogServer, remediation.AddWorker, remediation.AddMetadataServer:
+	case actions.ReplaceLostNode, actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.AddMetadataServer:
 		op.addNode()
-	case remediation.AbandonSnapshots, remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination:
+	case actions.AbandonSnapshots, actions.CheckSnapshotDestination, actions.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
-	case remediation.StartStandIn:
+	case actions.StartStandIn:
 		for _, id := range step.Nodes() {
 			op.startStandIn(id)
 		}
@@ -76,13 +76,13 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 // workAfterCommand is like workBeforeCommand, for the work that follows the command.
 func (op *operator) workAfterCommand(step recording.Step) bool {
 	switch nodes := step.Nodes(); step.Action {
-	case remediation.StartNodes, remediation.StartIfExited, remediation.EnableLogServerReads:
+	case actions.StartNodes, actions.StartIfExited, actions.EnableLogServerReads:
 		op.startIfDown(nodes...)
-	case remediation.StartAnyNode:
+	case actions.StartAnyNode:
 		op.startIfDown(nodes[0])
-	case remediation.StartOtherNodes, remediation.FindOfflineNodes, "start-all-servers", "start-remaining-nodes":
+	case actions.StartOtherNodes, actions.FindOfflineNodes, "start-all-servers", "start-remaining-nodes":
 		op.startIfDown(op.nodeIDs()...)
-	case remediation.StartEmpty, remediation.RecreateLostNode:
+	case actions.StartEmpty, actions.RecreateLostNode:
 		for _, id := range nodes[:len(step.Args.Nodes)] { // the other nodes follow after the next capture
 			delete(op.lost, id)
 			op.Kill(id)
@@ -90,48 +90,48 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 			op.node(id).diskLost = false
 			op.Restart(id)
 		}
-	case remediation.StopNodes, remediation.KillHungProcess:
+	case actions.StopNodes, actions.KillHungProcess:
 		for _, id := range nodes {
-			if op.hasServer(id) && (step.Action == remediation.StopNodes || op.node(id).frozen) {
+			if op.hasServer(id) && (step.Action == actions.StopNodes || op.node(id).frozen) {
 				op.Kill(id)
 			}
 		}
-	case remediation.RestoreOldDisk:
+	case actions.RestoreOldDisk:
 		for _, id := range nodes {
 			if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(op.detachedDir(id), op.Dir(id))); err != nil {
 				op.t.Fatal(err)
 			}
 			op.Restart(id)
 		}
-	case remediation.ConfigureSnapshots, remediation.ShareSnapshotRepository:
+	case actions.ConfigureSnapshots, actions.ShareSnapshotRepository:
 		op.restartAllGracefully(op.repository)
-	case remediation.CheckSnapshotRepository:
+	case actions.CheckSnapshotRepository:
 		if slices.ContainsFunc(op.running(), func(n *node) bool { return !n.isStandIn && n.settings != op.repository }) {
 			op.restartAllGracefully(op.repository)
 		}
-	case remediation.UndoDowngrade, remediation.StartNewerRelease:
+	case actions.UndoDowngrade, actions.StartNewerRelease:
 		if op.previousServer != "" {
 			op.server, op.previousServer = op.previousServer, ""
 			op.restartTogether(func(int) {})
 		}
-	case remediation.RestartNodes:
+	case actions.RestartNodes:
 		op.restartWhileStalled(nodes)
-	case remediation.FreeDiskSpace:
+	case actions.FreeDiskSpace:
 		if err := os.Remove(op.filler(nodes[0])); err != nil {
 			op.t.Fatal(err)
 		}
 		op.reconfigure(nodes[0])
-	case remediation.RestoreNodeName:
+	case actions.RestoreNodeName:
 		op.restoreNodeNames()
-	case remediation.EnableScheduler, remediation.AddLogServerRole, remediation.FixAddressPlaceholder, remediation.EndMetadataMigration,
-		remediation.RenewGeneration, remediation.RestartWithChange:
+	case actions.EnableScheduler, actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
+		actions.RenewGeneration, actions.RestartWithChange:
 		op.restartWithDefaults(nodes)
-	case remediation.RestoreNetwork, remediation.FixNodeReachability, remediation.DiagnoseFlakyNode, remediation.ProbeNodes,
-		remediation.ConnectLogServers, remediation.ConnectMetadataStore, remediation.ConnectRemainingNodes, remediation.ConnectIngresses:
+	case actions.RestoreNetwork, actions.FixNodeReachability, actions.DiagnoseFlakyNode, actions.ProbeNodes,
+		actions.ConnectLogServers, actions.ConnectMetadataStore, actions.ConnectRemainingNodes, actions.ConnectIngresses:
 		op.restoreConnectivity()
-	case remediation.FixClock, remediation.DiagnoseDeadVerdict:
+	case actions.FixClock, actions.DiagnoseDeadVerdict:
 		op.synchronizeClocks()
-	case remediation.AddMetadataAddresses: // every node has them already
+	case actions.AddMetadataAddresses: // every node has them already
 	default:
 		return false
 	}
@@ -145,26 +145,26 @@ func (op *operator) awaitEffect(step recording.Step) {
 		op.Eventually("see the effect of "+string(step.Action), func() error { return op.expect(command, holds) })
 	}
 	switch nodes := step.Nodes(); step.Action {
-	case remediation.VerifyNodesOnline:
+	case actions.VerifyNodesOnline:
 		await(step.Command, func(output string) bool {
 			op.restartOnFullDisks()
 			return op.showsNoneOffline(output)
 		})
-	case remediation.AwaitWritable, remediation.StartStandIn, remediation.RecreateLostNode:
+	case actions.AwaitWritable, actions.StartStandIn, actions.RecreateLostNode:
 		for _, id := range nodes[:len(step.Args.Nodes)] {
 			await("restatectl nodes list --extra", showsNode(id, ` .* read-write .* Alive `))
 		}
-	case remediation.AwaitPartitionsMoved:
+	case actions.AwaitPartitionsMoved:
 		for _, id := range nodes {
 			await(step.Command, func(output string) bool { return !showsNode(id, `:`)(output) })
 		}
-	case remediation.AwaitActiveReplicas:
+	case actions.AwaitActiveReplicas:
 		await(step.Command, showsAllActive)
-	case remediation.RaiseReplication: // one line for each log, and the default
+	case actions.RaiseReplication: // one line for each log, and the default
 		await("restatectl logs list", showsCount(regexp.QuoteMeta(step.Args.Replication), partitions+1))
-	case remediation.RejoinMetadataStore:
+	case actions.RejoinMetadataStore:
 		await("restatectl status", showsNode(nodes[0], `:.* Member `))
-	case remediation.VerifyLogsTrimmed:
+	case actions.VerifyLogsTrimmed:
 		await(step.Command, func(output string) bool {
 			if strings.Count(output, "\n1/1 segments") == strings.Count(output, " segments shown") {
 				return true

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -61,7 +62,7 @@ func TestReplay_FailsOnlyOnChangesThatMatter(t *testing.T) {
 		"other order":         {func(e *Entry) { slices.Reverse(e.Taken) }, ErrPlanChanged},
 		"other branch":        {func(e *Entry) { e.Situation.IsDiskLost = false }, ErrPlanChanged},
 		"added change":        {func(e *Entry) { e.Taken = e.Taken[:trim(e)+1] }, ErrPlanChanged},
-		"dropped manual step": {func(e *Entry) { e.Taken = append(e.Taken, Step{Action: remediation.StopNodes}) }, ErrPlanChanged},
+		"dropped manual step": {func(e *Entry) { e.Taken = append(e.Taken, Step{Action: actions.StopNodes}) }, ErrPlanChanged},
 		"other node": {func(e *Entry) {
 			for i := range e.Taken {
 				e.Taken[i].Args.Nodes = []cluster.NodeID{1}
@@ -124,13 +125,13 @@ func TestActions_AreProvedOrMarkedUntested(t *testing.T) {
 			}
 		}
 	}
-	var unproved []remediation.ActionID
+	var unproved []actions.ID
 	for _, action := range remediation.ActionIDs() {
 		if slices.Contains(proved, string(action)) || (Step{Action: action}).IsCheck() {
 			continue
 		}
 		unproved = append(unproved, action)
-		if action.Changes() && !action.IsUntested() {
+		if remediation.ChangesCluster(action) && !remediation.IsUntested(action) {
 			t.Errorf("no recording has %s, and the catalog does not mark it as untested", action)
 		}
 	}

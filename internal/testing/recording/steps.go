@@ -6,16 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
 
 // A Step is a step of a JSON report, without its wording.
 type Step struct {
-	Action  remediation.ActionID `json:"action"`
-	Command string               `json:"command,omitempty"`
-	Args    StepArgs             `json:"args,omitzero"`
-	Branch  remediation.Branch   `json:"branch,omitempty"`
+	Action  actions.ID     `json:"action"`
+	Command string         `json:"command,omitempty"`
+	Args    StepArgs       `json:"args,omitzero"`
+	Branch  actions.Branch `json:"branch,omitempty"`
 	// WasNeedless is true in a recording if the condition of a manual step did not hold, so that the
 	// operator did nothing. Such a step does not prove its action.
 	WasNeedless bool `json:"needless,omitempty"`
@@ -119,16 +119,16 @@ func (s Situation) Plan(a *Answer) (plan []Step) {
 }
 
 func (s Situation) applies(step Step) bool {
-	if step.Branch != "" && (step.Branch == remediation.DiskLost) != s.IsDiskLost {
+	if step.Branch != "" && (step.Branch == actions.DiskLost) != s.IsDiskLost {
 		return false
 	}
 	isLost := slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(s.Lost, int(id)) })
 	switch step.Action {
-	case remediation.ReplaceLostNode, remediation.RecreateLostNode, remediation.AddMetadataAddresses:
+	case actions.ReplaceLostNode, actions.RecreateLostNode, actions.AddMetadataAddresses:
 		return isLost
-	case remediation.EnableLogServerReads:
+	case actions.EnableLogServerReads:
 		return !isLost
-	case remediation.ReplaceRestoredNode:
+	case actions.ReplaceRestoredNode:
 		return false // no scenario restores a single node from a backup
 	}
 	return true

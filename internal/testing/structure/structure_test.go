@@ -103,6 +103,27 @@ func TestProgram_LinksNoTestCode(t *testing.T) {
 	}
 }
 
+// A rule states what it needs, and the engine plans. The API for rules therefore depends on the
+// actions, but not on the planner, even indirectly.
+func TestLint_DependsOnActionsButNotOnPlanner(t *testing.T) {
+	config := &packages.Config{Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps, Dir: root}
+	lint, err := packages.Load(config, "./analyze/lint")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const planner = module + "/analyze/remediation"
+	hasActions := false
+	packages.Visit(lint, nil, func(p *packages.Package) {
+		hasActions = hasActions || p.PkgPath == planner+"/actions"
+		if p.Imports[planner] != nil {
+			t.Errorf("%s imports the planner, so package lint depends on it", p.PkgPath)
+		}
+	})
+	if !hasActions {
+		t.Error("package actions is not among the dependencies")
+	}
+}
+
 // Renaming a file over another also replaces devices, pipes and symbolic links. Package safefile
 // guards against that, so no other package may rename files.
 func TestRename_OnlyInSafefile(t *testing.T) {

@@ -1,0 +1,169 @@
+package actions
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Step is one instruction to the operator. Its parts are messages, which are rendered as text
+// only when they are printed.
+type Step struct {
+	// Do describes what the operator does.
+	Do message.Message
+	// Command is the shell command to run. It is nil if the step has none.
+	Command message.Message
+	// Warning describes what the operator must avoid. It is nil if the step has none.
+	Warning message.Message
+	// Verification describes how to confirm that the step succeeded. It is nil if the next step
+	// confirms it, or if a failure is reported as an error.
+	Verification message.Message
+	// Risk classifies the warning. It is empty for most steps.
+	Risk Risk
+	// Action identifies the catalog entry.
+	Action ID
+	// Args are the nodes, logs and partitions that the action applies to.
+	Args message.Args
+	// Number is the position of the step in its plan, from 1. It is 0 for a step that only its
+	// finding lists.
+	Number int
+	// Branch is empty unless the step belongs to one outcome of a choice, which When then states as
+	// a clause: "If the old disk of N3 still exists".
+	Branch Branch
+	When   message.Message
+	// Downtime lists the nodes that the step stops or restarts.
+	Downtime Downtime
+	// Interruption is the simulated effect of Downtime, which Warning describes.
+	Interruption Interruption
+	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
+	KeepRunning []cluster.NodeID
+}
+
+// A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps
+// of one branch, and skips those of the other.
+type Branch string
+
+// The branches. They differ in whether the old disk of a node still exists.
+const (
+	DiskKept Branch = "disk-kept"
+	DiskLost Branch = "disk-lost"
+)
+
+// A Downtime describes the nodes that a step takes down. The zero value is for a step that
+// leaves all nodes running.
+type Downtime struct {
+	// Nodes are the nodes that the step stops or restarts. It is ignored if AnyNode is set.
+	Nodes []cluster.NodeID
+	// AnyNode is true if the step restarts all nodes, or nodes that the operator chooses.
+	AnyNode bool
+	// Permanent is true if the nodes are not started again.
+	Permanent bool
+	// Together is true if all of Nodes are stopped and stay down, instead of one at a time.
+	Together bool
+}
+
+// IsZero reports whether no node is taken down.
+func (d Downtime) IsZero() bool { return !d.AnyNode && len(d.Nodes) == 0 }
+
+// An Interruption is what becomes unavailable during a Downtime. The zero value means nothing.
+type Interruption struct {
+	// Nodes are the nodes whose downtime interrupts something, or may, in ascending order.
+	Nodes []cluster.NodeID
+	// Quorum is true if the metadata store loses its quorum.
+	Quorum bool
+	// Partitions become unavailable, in ascending order.
+	Partitions []cluster.PartitionID
+	// Uncertain is true if more may become unavailable, or if the downtime could not be simulated.
+	Uncertain bool
+}
+
+// Heading returns the clause that introduces steps[i] if another branch begins with it, or if the
+// branches end before it. Otherwise it returns "".
+func Heading(steps []Step, i int) string {
+	switch {
+	case steps[i].Branch != "" && (i == 0 || steps[i-1].Branch != steps[i].Branch):
+		return steps[i].When.String() + branchRange(steps[i:]) + ":"
+	case steps[i].Branch == "" && i > 0 && steps[i-1].Branch != "":
+		return "Then, in either case:"
+	}
+	return ""
+}
+
+// branchRange names the numbers of the branch that begins with the first of steps, such as
+// " (steps 3-13)". It returns "" if the steps have no numbers.
+func branchRange(steps []Step) string {
+	first, last := steps[0], steps[0]
+	for _, step := range steps {
+		if step.Branch != first.Branch {
+			break
+		}
+		last = step
+	}
+	switch {
+	case first.Number == 0 || last.Number == 0:
+		return ""
+	case first.Number == last.Number:
+		return fmt.Sprintf(" (step %d)", first.Number)
+	}
+	return fmt.Sprintf(" (steps %d-%d)", first.Number, last.Number)
+}
+
+// A Risk classifies a warning that readers must see before they read the rest of a report.
+type Risk string
+
+// The kinds of risk.
+const (
+	RiskCommand    Risk = "command"    // running the command at the wrong time loses data
+	RiskRestart    Risk = "restart"    // restarting running nodes loses data or availability
+	RiskRedundancy Risk = "redundancy" // the step leaves data with fewer copies than before
+)
+
+// Equal reports whether two steps have the same action, instruction, command and warning.
+func (s Step) Equal(other Step) bool {
+	return s.Action == other.Action && s.Do.Equal(other.Do) && s.Command.Equal(other.Command) && s.Warning.Equal(other.Warning)
+}
+
+// StepText holds the parts of a Step as rendered text.
+type StepText struct {
+	Do, Command, Warning, Verification string
+	Risk                               Risk
+}
+
+// Text renders the messages of the step.
+func (s Step) Text() StepText {
+	return StepText{s.Do.String(), s.Command.String(), s.Warning.String(), s.Verification.String(), s.Risk}
+}
+
+// LabelledLines renders the step as plain lines: the instruction, and then the other parts after
+// their labels "Warning:", "Run:" and "Verify:". Empty parts are omitted.
+func (s Step) LabelledLines() []string {
+	if s.Command != nil {
+		s.Command = message.New("Run: {}", s.Command)
+	}
+	return FormatSteps([]Step{s}, "")
+}
+
+// FormatSteps renders steps as lines of text: the heading of a branch, the instruction, the warning,
+// the command and the verification. Every line except a command begins with commentPrefix.
+func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
+	for i := range steps {
+		step := steps[i].Text()
+		if heading := Heading(steps, i); heading != "" {
+			lines = append(lines, commentPrefix+heading)
+		}
+		if step.Do != "" {
+			lines = append(lines, commentPrefix+step.Do)
+		}
+		if step.Warning != "" {
+			lines = append(lines, commentPrefix+"Warning: "+step.Warning)
+		}
+		if step.Command != "" {
+			lines = append(lines, step.Command)
+		}
+		if step.Verification != "" {
+			lines = append(lines, commentPrefix+"Verify: "+step.Verification)
+		}
+	}
+	return lines
+}
