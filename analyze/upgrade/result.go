@@ -14,7 +14,7 @@ import (
 func (r *Report) AsResult() *analyze.Result {
 	result := &analyze.Result{
 		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Health: r.checked.Health,
-		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot, Findings: []lint.Finding{},
+		Verdict: r.checked.Verdict, Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot, Findings: []lint.Finding{},
 	}
 	outcomes := map[string]analyze.Outcome{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
 	for _, f := range r.Findings {
