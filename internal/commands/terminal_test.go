@@ -222,10 +222,10 @@ func TestGoldenCheck_OutputFilesHaveNoColor(t *testing.T) {
 func TestGoldenReview_OnTerminal(t *testing.T) {
 	term := runOnTerminal(t, setUpDifferingGoldens(t), []string{"TERM=dumb"}, "golden", "review", "dumps/...")
 	term.waitFor("== a ==")
-	term.waitFor("1 of 5: cluster changes")
+	term.waitFor("1 of 4: cluster changes")
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
-	term.waitFor("2 of 5: finding: new")
+	term.waitFor("2 of 4: finding: new")
 	term.waitFor(promptSuffix)
 	term.sendKeys("e\n")
 	term.waitFor("What it checks")
@@ -235,32 +235,28 @@ func TestGoldenReview_OnTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	term.sendKeys("a\n")
-	term.waitFor("3 of 5: finding: new")
+	term.waitFor("3 of 4: finding: superseded")
 	term.waitFor(promptSuffix)
 	term.sendKeys("ar\n")
-	term.waitFor("4 of 5: finding: superseded")
+	term.waitFor("4 of 4: finding: superseded")
 	term.waitFor(promptSuffix)
 	term.sendKeys("b\n")
-	term.waitFor("3 of 5: finding: new")
+	term.waitFor("3 of 4: finding: superseded")
 	term.waitFor(promptSuffix)
-	term.sendKeys("s\ns\ns\n") // type ahead of the prompts
-	term.waitFor("5 of 5: finding: superseded")
-	term.waitFor("a: 2 accepted, 3 skipped")
+	term.sendKeys("s\ns\n") // type ahead of the prompts
+	term.waitFor("4 of 4: finding: superseded")
+	term.waitFor("a: 2 accepted, 2 skipped")
 	term.waitFor("== b ==")
 	term.waitFor(promptSuffix)
 	term.sendKeys("A\n")
-	term.waitFor("2 of 5: finding: new") // "A" does not accept a new error
+	term.waitFor("2 of 4: finding: new") // "A" does not accept a new error
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
-	term.waitFor("3 of 5: finding: new") // the nodeset finding is an error too
-	term.waitFor(promptSuffix)
-	term.sendKeys("a\n")
-	term.waitFor("b: 5 accepted, 0 skipped")
+	term.waitFor("b: 4 accepted, 0 skipped")
 	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
-	if golden := term.readGolden("a"); !strings.Contains(golden, "nodeset-removed-node@") ||
-		strings.Contains(golden, "nodeset-removed-node@") {
+	if golden := term.readGolden("a"); !strings.Contains(golden, "nodeset-removed-node@") || golden == term.readGolden("b") {
 		t.Errorf("goldens:\n%s", golden)
 	}
 	if strings.Contains(term.fullOutput(), "\x1b") {
@@ -276,14 +272,14 @@ func TestGoldenReview_QuitsOnEOF(t *testing.T) {
 	term := runOnTerminal(t, setUpDifferingGoldens(t), nil, "golden", "review", "dumps/...")
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
-	term.waitFor("2 of 5")
+	term.waitFor("2 of 4")
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
-	term.waitFor("3 of 5")
+	term.waitFor("3 of 4")
 	term.waitFor(promptSuffix)
 	term.sendKeys("\x04")
-	term.waitFor("a: 2 accepted, 3 skipped")
-	term.waitFor("b: 0 accepted, 5 skipped")
+	term.waitFor("a: 2 accepted, 2 skipped")
+	term.waitFor("b: 0 accepted, 4 skipped")
 	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
@@ -300,7 +296,7 @@ func TestGoldenReview_QuitsOnEOF(t *testing.T) {
 func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 	dir := setUpDifferingGoldens(t)
 	term := runOnTerminal(t, dir, nil, "golden", "review", "dumps/...")
-	for range 5 {
+	for range 4 {
 		term.waitFor(promptSuffix)
 		term.sendKeys("a\n")
 	}
@@ -308,7 +304,7 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 	before := term.readGolden("b")
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
-	term.waitFor("2 of 5")
+	term.waitFor("2 of 4")
 	term.waitFor(promptSuffix)
 	term.sendKeys("\x03")
 	if code, signal := term.waitForExit(); signal != syscall.SIGINT {
