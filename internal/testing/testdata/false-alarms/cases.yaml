@@ -50,7 +50,7 @@
   json: *external
 - run: upgrade --to 1.8 migrated-dedicated-server/capture.tar.gz
   exit: [0]
-  json: &left-out {'warnings.#(gate_id=="unneeded-node-down").check': upgrade-blocked}
+  json: &left-out {'findings.#(gate=="unneeded-node-down").class': warning}
 - run: removable N1 migrated-dedicated-server/capture.tar.gz
   exit: [1]
   json: &drop-role
@@ -62,7 +62,7 @@
 - run: upgrade --to 1.8 migrated-dedicated-server/capture.tar.gz
   edit: [{files: nodes_config.json, replace: '"metadata-server"', with: '"http-ingress"'}]
   exit: [1]
-  json: {blockers.0.gate_id: health}
+  json: {'findings.#(gate=="health").class': blocker}
 
 # Restate 1.8.1 under load. `nodes remove` refused the former metadata server N5, and accepted it
 # after the first step. Then N4 joined, and N3 was removed by its steps.
@@ -83,7 +83,7 @@
 - run: upgrade --rollback-to 1.7.12 migrated-to-etcd/drained-stopped.tar.gz
   edit: [{files: nodes_config.json, replace: '(n3.restate.test:5122/",\s*"binary_version": )"1.8.1"', with: '$1"1.7.12"'}]
   exit: [1]
-  json: {blockers.0.gate_id: health}
+  json: {'findings.#(gate=="health").class': blocker}
 
 # Automatic snapshots: a row has an archived LSN above its applied LSN.
 - run: check --fail-on warning fresh-snapshot-looks-restored/capture.tar.gz
@@ -150,7 +150,7 @@
 # Partition 0 is frozen on N1 and the removed N4, and did not respond while N1 restarted.
 - run: upgrade --to 1.8.1 removed-replica-looks-like-damage/capture.tar.gz
   exit: [1]
-  json: {'blockers.#.check': [absent-node-referenced], 'unknown.#': 0}
+  json: {'findings.#(class=="blocker")#.rule': [absent-node-referenced], 'findings.#(class=="unknown")': null}
 
 # An outage after two disks were deleted. The cluster only ever ran Restate 1.8.1.
 - run: check downgrade-without-evidence/capture.tar.gz
