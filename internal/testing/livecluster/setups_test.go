@@ -267,13 +267,14 @@ func (op *operator) restartWith(settings func(id int) string) {
 // dropRepository restarts all nodes without a snapshot repository.
 func (op *operator) dropRepository() { op.restartWith(func(int) string { return "" }) }
 
-// downgrade restarts all nodes on release, and adds a server log to the captures.
+// downgrade restarts all nodes on release, and adds the server log and the cluster marker of N1 to the
+// captures. Nothing else shows that a newer release has run.
 func (op *operator) downgrade(release string) {
 	op.previousServer, op.server = op.server, installBinary(op.t, "restate-server", release)
 	for _, id := range op.nodeIDs() {
 		op.reconfigure(id)
 	}
-	op.captureFlags = []string{"--server-log", op.Log(1)}
+	op.captureFlags = []string{"--server-log", op.Log(1), "--data-dir", op.Dir(1)}
 }
 
 // awaitOutage waits until a partition no longer acknowledges writes.
