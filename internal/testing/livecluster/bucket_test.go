@@ -22,7 +22,6 @@ type bucket struct {
 	lock      sync.Mutex
 	objects   map[string][]byte
 	encodings map[string]string // Content-Encoding by object name
-	down      bool
 }
 
 func newBucket(t testing.TB, host string) *bucket {
@@ -59,8 +58,6 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	tag := func(object []byte) string { return fmt.Sprintf("\"%x\"", md5.Sum(object)) }
 	query := r.URL.Query()
 	switch {
-	case b.down:
-		w.WriteHeader(http.StatusServiceUnavailable)
 	case query.Has("uploads") || query.Has("uploadId"):
 		b.multipart(w, r, body)
 	case r.Method == http.MethodPut:

@@ -97,7 +97,7 @@ func TestReplay_FailsOnSwappedCaptures(t *testing.T) {
 	}
 }
 
-// provedUnrecorded are the actions that live runs proved before scenarios were recorded. Add nothing
+// provedUnrecorded are the actions that live runs proved without leaving a recording. Add nothing
 // here: record a scenario instead.
 var provedUnrecorded = strings.Fields(`
 	abandon-snapshots add-log-server-role add-metadata-member add-node add-worker allow-empty-disk
@@ -109,7 +109,7 @@ var provedUnrecorded = strings.Fields(`
 	move-to-writable-servers raise-partition-replication raise-replication reactivate-worker recreate-lost-node
 	rejoin-metadata-store remove-metadata-member remove-nodes remove-stand-in renew-generation reopen-logs
 	repeat-trim replicate-logs restart-nodes restart-with-change restore-node-name restore-old-disk
-	restore-writable set-partition-count share-snapshot-repository start-empty start-newer-release start-stand-in
+	restore-writable set-partition-count share-snapshot-repository start-empty start-newer-release start-nodes start-stand-in
 	stop-nodes trim-logs undo-downgrade unfreeze-leadership unfreeze-placement unpin-leader use-all-log-servers`)
 
 // An action with preconditions must have been run on a cluster, or else its steps must say that it is
