@@ -211,9 +211,9 @@ func TestFormatLine_PrintsEveryReference(t *testing.T) {
 	m := newChainModel(property.Rand(0), 3, 500)
 	_, lines, _ := runCLI(t, nil, "check", "--no-config", "--rule", "nodeset-*", "--format", "line", m.write(t))
 	var got []string
-	pattern := regexp.MustCompile(`json:1:\d+: error: Log (\d+), segment (\d+) .*?references (N\d+)`)
+	pattern := regexp.MustCompile(`json:1:\d+: error: .*?(N\d+).*; log (\d+), segment (\d+):`)
 	for _, match := range pattern.FindAllStringSubmatch(lines, -1) {
-		got = append(got, fmt.Sprintf("log/%s/segment/%s/node/%s", match[1], match[2], match[3]))
+		got = append(got, fmt.Sprintf("log/%s/segment/%s/node/%s", match[2], match[3], match[1]))
 	}
 	if slices.Sort(got); !slices.Equal(got, m.references()) {
 		t.Errorf("got %d references, want %d", len(got), len(m.references()))

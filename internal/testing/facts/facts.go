@@ -35,14 +35,14 @@ type factSheet struct{ strings.Builder }
 // OfResult returns one line for each decision in r: the verdict, the states, the steps and the findings.
 func OfResult(r *analyze.Result) string {
 	s := new(factSheet)
-	fmt.Fprintf(s, "verdict %s\n", r.Verdict.Label)
+	fmt.Fprintf(&s.Builder, "verdict %s\n", r.Verdict.Label)
 	s.addStatus(&r.Health.Status)
 	s.addSteps("step ", r.Health.Steps)
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		fmt.Fprintf(s, "%s %s%s\n", f.Severity, f.Fingerprint, listed("caused by", f.CausedBy))
+		fmt.Fprintf(&s.Builder, "%s %s%s\n", f.Severity, f.Fingerprint, listed("caused by", f.CausedBy))
 		for _, line := range f.Affected.Lines() {
-			fmt.Fprintf(s, "  affects %s\n", line)
+			fmt.Fprintf(&s.Builder, "  affects %s\n", line)
 		}
 		if len(f.CausedBy) == 0 {
 			s.addSteps("  step ", f.Steps)
@@ -52,25 +52,25 @@ func OfResult(r *analyze.Result) string {
 }
 
 func (s *factSheet) addStatus(st *health.Status) {
-	fmt.Fprintf(s, "service %s, basis %s, tolerates a failure %t\n", st.Service, st.Basis, st.FaultTolerance == health.ToleratesAnyNode)
-	fmt.Fprintf(s, "data %s%s%s\n", st.Data, ranges("snapshots missing", st.SnapshotCoverage.Missing),
+	fmt.Fprintf(&s.Builder, "service %s, basis %s, tolerates a failure %t\n", st.Service, st.Basis, st.FaultTolerance == health.ToleratesAnyNode)
+	fmt.Fprintf(&s.Builder, "data %s%s%s\n", st.Data, ranges("snapshots missing", st.SnapshotCoverage.Missing),
 		ranges("snapshots unknown", st.SnapshotCoverage.Unknown))
 	for _, risk := range st.DataRisks {
-		fmt.Fprintf(s, "  partition %d %s, %s%s\n", risk.Partition, risk.Data, risk.Cause, listed("keep", risk.KeepDisks))
+		fmt.Fprintf(&s.Builder, "  partition %d %s, %s%s\n", risk.Partition, risk.Data, risk.Cause, listed("keep", risk.KeepDisks))
 	}
-	fmt.Fprintf(s, "metadata %s\nlogs %s\npartitions %s\n", st.Metadata.State, groupStates(st.Logs), groupStates(st.Partitions))
+	fmt.Fprintf(&s.Builder, "metadata %s\nlogs %s\npartitions %s\n", st.Metadata.State, groupStates(st.Logs), groupStates(st.Partitions))
 	if nodes := listed("unresponsive", st.Unresponsive) + listed("possibly running", st.PossiblyRunning) +
 		listed("critical", st.CriticalNodes()); nodes != "" {
-		fmt.Fprintf(s, "nodes%s\n", nodes[1:])
+		fmt.Fprintf(&s.Builder, "nodes%s\n", nodes[1:])
 	}
 	for _, impaired := range st.Impaired {
-		fmt.Fprintf(s, "impaired %v %s\n", impaired.Node, impaired.Fault)
+		fmt.Fprintf(&s.Builder, "impaired %v %s\n", impaired.Node, impaired.Fault)
 	}
 }
 
 func (s *factSheet) addSteps(prefix string, steps []actions.Step) {
 	for _, step := range steps {
-		fmt.Fprintln(s, prefix+ofStep(step))
+		fmt.Fprintln(&s.Builder, prefix+ofStep(step))
 	}
 }
 

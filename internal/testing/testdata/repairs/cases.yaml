@@ -135,7 +135,7 @@
 - run: upgrade --to 1.8 upgrade-step-order.tar.gz
   exit: [1]
   json:
-    'steps.#(do%"*rerun restate-lint upgrade*").action': capture-again
+    'plan.#(do%"*rerun restate-lint upgrade*").action': capture-again
 
 # N4 was erased from the nodes configuration. The capture shows that this document is current.
 - run: removable unknown-node-in-full-capture.tar.gz
