@@ -178,7 +178,7 @@ func (c *collector) readDir(loc location) error {
 // text file with the extension .log.
 func (c *collector) readIfLog(loc location, f *file) error {
 	if f.err != nil || f.role == roleStore || f.role == roleDatabase || f.role.isSnapshot() {
-		return nil
+		return nil //nolint:nilerr // the search reports f.err
 	}
 	source, head := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
 	switch {

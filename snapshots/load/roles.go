@@ -67,11 +67,15 @@ const lfsPointerPrefix = "version https://git-lfs.github.com/spec/"
 // dumpFilePrefix begins the default name of the file that `restatectl status --dump` writes.
 const dumpFilePrefix = "restate-status"
 
+// rotatedLogPattern matches the names that logrotate gives to logs. They may be empty, or in a format
+// that is not read, but hold no capture.
+var rotatedLogPattern = text.LazyRegexp(`\.log[-.\d]*(?:\.(?:gz|xz|bz2|zst|lz4))?$`)
+
 var (
 	errMinIOFormat = errors.New("contains MinIO's on-disk files (xl.meta) instead of the objects of a bucket: " +
 		"copy the bucket through a running MinIO, with `mc mirror` or `rclone copy`")
 	errLFSPointer = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
-	errEmptyDump  = errors.New("named like a status dump, but empty")
+	errFailedDump = errors.New("named like a status dump, but empty or not JSON")
 )
 
 // roleByPath returns the role of a file that need not be opened, and otherwise unclassified.
@@ -135,10 +139,11 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		c.err = errLFSPointer
 	case c.role < roleStore && repository.IsRepositoryPath(name):
 		c.role = roleRepository
-	case c.role == roleOther && !strings.Contains(base, ".log"): // logrotate leaves empty and xz files
-		if c.err = archiveError(fsys, name); c.err == nil && source.Size == 0 && strings.HasPrefix(base, dumpFilePrefix) &&
-			path.Ext(base) == ".json" {
-			c.err = errEmptyDump
+	case c.role == roleOther && !rotatedLogPattern().MatchString(base):
+		hasDumpName := strings.HasPrefix(base, dumpFilePrefix) && path.Ext(base) == ".json"
+		// other JSON under such a name may be a report on the dump
+		if c.err = archiveError(fsys, name); c.err == nil && hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
+			c.err = errFailedDump
 		}
 	}
 	return c

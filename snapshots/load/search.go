@@ -52,7 +52,7 @@ func (s *search) withRole(files []*file, roles ...role) []*file {
 func (s *search) visit(d *folder, isInCapture bool) []*candidate {
 	own := s.captureAt(d)
 	if own != nil || isInCapture {
-		d.folders = filter(d.folders, func(sub *folder) bool { return !s.isUnreadDatabase(d, sub) })
+		s.dropUnreadDatabases(d)
 	}
 	var below []*candidate
 	for _, sub := range d.folders {
@@ -133,10 +133,12 @@ func (s *search) etcdDatabase(d *folder) []*file {
 	return s.filesNamed(s.folderAt(d, "member/snap"), "db")
 }
 
-// isUnreadDatabase reports whether sub, a folder in d, is a database of a node that is not read.
-func (s *search) isUnreadDatabase(d, sub *folder) bool {
-	return isUnreadDatabaseName(sub.name()) &&
-		len(s.filesNamed(sub, "CURRENT"))+len(s.filesNamed(d, documents.MarkerFile))+len(s.subfolders(d, nodeDatabaseDirs...)) > 0
+// dropUnreadDatabases removes those folders from d that are databases of a node, and are not read.
+func (s *search) dropUnreadDatabases(d *folder) {
+	isDataDir := len(s.filesNamed(d, documents.MarkerFile))+len(s.subfolders(d, nodeDatabaseDirs...)) > 0
+	d.folders = filter(d.folders, func(sub *folder) bool {
+		return !isUnreadDatabaseName(sub.name()) || !isDataDir && len(s.filesNamed(sub, "CURRENT")) == 0
+	})
 }
 
 // take adds those of files to c that belong to no capture yet.

@@ -48,12 +48,6 @@ func IsRepositoryPath(name string) bool {
 	return ok
 }
 
-// IsSnapshotMetadataPath reports whether name is the path of a latest.json or metadata.json in a
-// snapshot repository.
-func IsSnapshotMetadataPath(name string) bool {
-	return IsRepositoryPath(name) && (path.Base(name) == "latest.json" || path.Base(name) == "metadata.json")
-}
-
 // isSnapshotFolderName reports whether name has the form of a snapshot's folder, such as
 // lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL.
 func isSnapshotFolderName(name string) bool {
