@@ -194,6 +194,8 @@ func matchNode(node *snapshots.Node, workloads []workload) (owner *serverconfig.
 		case !owns:
 		case owner != nil && starts != isStarted:
 			return nil, false, fmt.Errorf("several workloads have a node named %s, and only some start it", node.Name)
+		case owner != nil && starts && !haveSameRoles(owner, w.Server):
+			return nil, false, fmt.Errorf("several workloads start a node named %s, with different roles", node.Name)
 		case forcedID != 0 && forcedID != int64(node.ID):
 			return nil, false, fmt.Errorf("%s is registered as %v, but has force-node-id %d", node.Name, node.ID, forcedID)
 		default:
@@ -201,4 +203,12 @@ func matchNode(node *snapshots.Node, workloads []workload) (owner *serverconfig.
 		}
 	}
 	return owner, isStarted, nil
+}
+
+func haveSameRoles(a, b *serverconfig.Server) bool {
+	rolesOfA, isAKnown := a.Roles()
+	rolesOfB, isBKnown := b.Roles()
+	slices.Sort(rolesOfA)
+	slices.Sort(rolesOfB)
+	return isAKnown == isBKnown && slices.Equal(rolesOfA, rolesOfB)
 }

@@ -71,6 +71,8 @@ type Container struct {
 	// explicitly or by default.
 	AdvertisesPodIP bool
 
+	// runsScript is true if another program starts the server. It can override any setting.
+	runsScript bool
 	// hasReplicaCount is false if Replicas is only a guess.
 	hasReplicaCount bool
 	// hostname is the default node name, and nodeName the value of RESTATE_NODE_NAME in a pod. Either
@@ -175,7 +177,7 @@ func (s *Server) Roles() (roles []cluster.Role, ok bool) {
 	for _, name := range s.Strings("roles") {
 		roles = append(roles, cluster.Role(name).Canonical())
 	}
-	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles")
+	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles") && (s.Container == nil || !s.Container.runsScript)
 }
 
 // IsDisabled reports whether setting is explicitly set to false.

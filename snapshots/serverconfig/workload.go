@@ -85,7 +85,8 @@ func (w *workload) addCommandLine(command *yamlValue, hasProgram bool) {
 		switch {
 		case word == nil || len(w.arguments) == maxArguments:
 		case i == 0 && hasProgram && !strings.HasPrefix(word.text, "-"):
-			w.HasExternalSettings = w.HasExternalSettings || path.Base(word.text) != "restate-server"
+			w.runsScript = w.runsScript || path.Base(word.text) != "restate-server"
+			w.HasExternalSettings = w.HasExternalSettings || w.runsScript
 		default:
 			w.arguments = append(w.arguments, word)
 		}
