@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/snapshots/cluster"
@@ -63,7 +64,7 @@ func (s *Snapshot) identifyMetadataStore() MetadataStore {
 		return MetadataStore{}
 	}
 
-	external := MetadataStore{IsExternal: true, Type: s.storeTypeInFiles()}
+	external := MetadataStore{IsExternal: true, Type: cmp.Or(s.copiedStoreType(), s.configuredStoreType())}
 	hasRole := func(node *Node) bool { return node.HasRole(cluster.RoleMetadataServer) }
 	nodes := s.Nodes
 	if used := s.EffectiveMetadata().Nodes; used != nodes && used.Document.Version > nodes.Document.Version {
@@ -74,7 +75,7 @@ func (s *Snapshot) identifyMetadataStore() MetadataStore {
 	case len(members) == 0 && len(nodes.Registered(hasRole)) == 0, len(members) > 0 && s.storeRespondedWithout(members):
 		return external
 	case len(members) > 0 && !slices.ContainsFunc(members, hasRole) && s.IsFullyCaptured(documents.NodesConfig):
-		external.IsAssumed = external.Type == ""
+		external.IsAssumed = s.copiedStoreType() == "" // a configuration file need not be in use
 		return external
 	}
 	return MetadataStore{}
@@ -95,9 +96,8 @@ func (s *Snapshot) storeRespondedWithout(members []*Node) bool {
 		})
 }
 
-// storeTypeInFiles returns the type of the external store of which the capture has a copy, or which
-// a server configuration selects. It returns "" if there is none.
-func (s *Snapshot) storeTypeInFiles() ExternalStoreType {
+// copiedStoreType returns the type of the external store of which the capture has a copy, or "".
+func (s *Snapshot) copiedStoreType() ExternalStoreType {
 	for _, store := range s.Stores {
 		if store.IsEtcd() {
 			return Etcd
@@ -105,7 +105,16 @@ func (s *Snapshot) storeTypeInFiles() ExternalStoreType {
 			return ObjectStore
 		}
 	}
+	return ""
+}
+
+// configuredStoreType returns the type of the external store that a server configuration of the
+// cluster selects, or "".
+func (s *Snapshot) configuredStoreType() ExternalStoreType {
 	for _, config := range s.Configs {
+		if config.ClusterName != "" && config.ClusterName != s.ClusterName() {
+			continue
+		}
 		if value, _ := config.Get(SettingMetadataClientType).(string); ExternalStoreType(value).Name() != "" {
 			return ExternalStoreType(value)
 		}
