@@ -17,6 +17,10 @@ import (
 // hostile input can name thousands of unknown nodes.
 const maxFindingsWithExamples = 256
 
+// maxMembersInExample is the size above which an example omits its nodeset. Each member can have a
+// finding, so a report would grow with the square of the size.
+const maxMembersInExample = 128
+
 func (r *Result) addExamples() {
 	findings := make([]*lint.Finding, len(r.Findings))
 	for i := range r.Findings {
@@ -65,7 +69,7 @@ func (l *Locator) setExamples(f *lint.Finding, limit int) {
 		}
 	}
 	if len(examples) > 0 {
-		f.Pos, f.Evidence = examples[0].Pos, append(examples, slices.DeleteFunc(slices.Clone(f.Evidence), lint.Evidence.IsExample)...)
+		f.Pos, f.Evidence = examples[0].Pos, slices.Concat(examples, slices.DeleteFunc(slices.Clone(f.Evidence), lint.Evidence.IsExample))
 	}
 }
 
@@ -117,7 +121,9 @@ func (l *Locator) locateSegment(e *lint.Evidence) {
 	if e.Pos = log.SegmentPos(i); segment.Placement == nil || s.Nodes == nil {
 		return
 	}
-	e.Nodeset, e.Pos = lint.NodesetOf(l.evidence.Durability.Members(segment)), log.ReplicationPos(i)
+	if e.Pos = log.ReplicationPos(i); len(segment.Placement.Nodeset) <= maxMembersInExample {
+		e.Nodeset = lint.NodesetOf(l.evidence.Durability.Members(segment))
+	}
 	if subject.Node != nil {
 		if k := slices.Index(segment.Placement.Nodeset, *subject.Node); k >= 0 {
 			e.Pos = log.MemberPos(i, k)
