@@ -82,10 +82,19 @@ func whyUnreadable(s *snapshots.Snapshot) string {
 	if i := slices.IndexFunc(s.Gaps, documents.Gap.IsUnreadable); i >= 0 {
 		return s.Gaps[i].String()
 	}
-	// Only the first value of a duplicate key is read.
-	hidesValue := func(a snapshots.Anomaly) bool {
-		return a.Kind == text.DuplicateKey && (a.Document.Kind == documents.NodesConfig || a.Document.Kind == documents.BifrostConfig)
+	// Of two documents, nodes or values with the same key, only one is read.
+	isCompared := func(d *documents.Document) bool {
+		return d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig
 	}
+	for _, d := range s.Documents {
+		if isCompared(d) && len(s.DifferingCopies(d)) > 0 {
+			return d.Key() + " was captured more than once, with different content"
+		}
+	}
+	if s.Nodes != nil && s.Nodes.HasDuplicateIDs {
+		return "nodes_config has several entries for one node id"
+	}
+	hidesValue := func(a snapshots.Anomaly) bool { return a.Kind == text.DuplicateKey && isCompared(a.Document) }
 	if i := slices.IndexFunc(s.Anomalies, hidesValue); i >= 0 {
 		return s.Anomalies[i].Document.Key() + " has a duplicate key"
 	}

@@ -59,6 +59,7 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 			cmp.Compare(a.MetadataServerState, b.MetadataServerState), a.Location.Compare(b.Location),
 			cmp.Compare(a.Pos.Offset, b.Pos.Offset))
 	}, func(_ **Node, other *Node) {
+		n.HasDuplicateIDs = true
 		fields.AddAnomaly(text.Anomaly{
 			Kind:     text.InvalidValue,
 			Pos:      other.Pos,

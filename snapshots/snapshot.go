@@ -116,6 +116,20 @@ type DuplicateDocument struct {
 	ClusterNames [2]text.Untrusted
 }
 
+// DifferingCopies returns the discarded documents that have the key of kept, but other content.
+func (s *Snapshot) DifferingCopies(kept *documents.Document) []*documents.Document {
+	var copies []*documents.Document
+	for _, duplicate := range s.Duplicates {
+		if duplicate.Discarded.Kind == kept.Kind && duplicate.Discarded.Key() == kept.Key() {
+			copies = append(copies, duplicate.Discarded)
+		}
+	}
+	if len(copies) == 0 {
+		return nil // without reading kept again
+	}
+	return kept.FindDifferent(copies...)
+}
+
 func (s *Snapshot) ensureRepository() *repository.Repository {
 	if s.Repository == nil {
 		s.Repository = repository.New()
