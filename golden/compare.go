@@ -187,6 +187,12 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 		next.Facts = d.Current.Facts
 	}
 	accepted := slices.DeleteFunc(slices.Clone(d.Findings), func(c statediff.FindingChange) bool { return !isAccepted(c.Key()) })
+	if d.IsDiscontinuous() && isAccepted(ClusterKey) {
+		// The findings of the old cluster go with it, or the new one would later resolve them.
+		accepted = append(accepted, slices.DeleteFunc(Compare(d.Accepted, d.Current).Findings, func(c statediff.FindingChange) bool {
+			return !c.Kind.IsDisappearance()
+		})...)
+	}
 	next.Findings = append(d.acceptSingleFindings(accepted), d.acceptSets(accepted)...)
 	return next
 }

@@ -255,6 +255,11 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 		if err != nil || !bytes.Equal(read.Encode(), next.Encode()) {
 			t.Fatal(err, unifiedDiff(next, read))
 		}
+		for _, c := range golden.Compare(accepted, current).Findings {
+			if d.IsDiscontinuous() && slices.Contains(taken, golden.ClusterKey) && c.Kind.IsDisappearance() {
+				taken = append(taken, c.Key()) // goes with the old cluster
+			}
+		}
 		want, left := changedElements(golden.Compare(accepted, current), taken...), changedElements(golden.Compare(read, current))
 		if !slices.Equal(left, want) {
 			t.Fatalf("after accepting %v, %v remain, want %v", taken, left, want)

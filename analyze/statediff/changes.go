@@ -126,10 +126,18 @@ func whyIncomparable(before, after *State) *analyze.Unchecked {
 			}
 		}
 	}
-	if counts := before.Facts[analyze.WholeCluster]; counts["nodes"].Text != "" && counts["logs"].Text != "" {
-		return after.Unchecked // an export that used to be complete has lost a document
+	switch {
+	case !before.hasNodesAndLogs():
+		return nil
+	case after.snapshot == nil && !after.hasNodesAndLogs(): // a stored report has no Unchecked
+		return &analyze.Unchecked{Cause: analyze.PartialExport, Reason: "the report lacks the nodes or the logs"}
 	}
-	return nil
+	return after.Unchecked // an export that used to be complete may have lost a document
+}
+
+func (state *State) hasNodesAndLogs() bool {
+	counts := state.Facts[analyze.WholeCluster]
+	return counts["nodes"].Text != "" && counts["logs"].Text != ""
 }
 
 // addLostFeatures adds a finding if the cluster lost features. No rule can report that, because a

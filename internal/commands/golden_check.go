@@ -18,8 +18,7 @@ func goldenCheckCommand() commandSpec {
 	return commandSpec{name: "check", argsUsage: "[CAPTURE...]", flags: flags, run: goldenAction(false, runGoldenCheck)}
 }
 
-// runGoldenCheck prints how each report compares with its golden. With --pending, it saves
-// mismatching reports in the pending store and removes those that now match.
+// runGoldenCheck prints how each report compares with its golden.
 func runGoldenCheck(run *goldenRun) error {
 	if err := run.openOutputs(format.Options{Text: run.textStyle()}); err != nil {
 		return err
@@ -29,16 +28,14 @@ func runGoldenCheck(run *goldenRun) error {
 	for _, v := range run.verdicts {
 		run.reportVerdict(v)
 		entry := format.GoldenResult{Capture: v.Capture, Problem: v.Problem}
-		if v.State == golden.Matching && run.pending != nil {
-			run.reportIOError(run.pending.Remove(v.Capture))
-		} else if v.State != golden.Matching && v.Difference != nil {
+		if v.State != golden.Matching && v.Difference != nil {
 			entry.Problem, entry.Difference = v.Summary(), v.Difference.Difference
 			differing = append(differing, v)
-			if run.pending != nil && v.CanAccept() {
-				run.reportIOError(run.pending.Write(v.Current))
-			}
 		}
 		listed = append(listed, entry)
+	}
+	if run.pending != nil {
+		run.updatePending()
 	}
 	orphaned, _ := run.orphanedGoldens()
 	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
@@ -66,6 +63,24 @@ func runGoldenCheck(run *goldenRun) error {
 		printNextSteps(run, differing, orphaned)
 	}
 	return nil
+}
+
+// updatePending saves the mismatching reports in the pending store, and removes those that now match.
+// A matching report is saved too if a pending one may become its baseline: see pinBaselines.
+func (run *goldenRun) updatePending() {
+	for _, v := range run.verdicts {
+		if v.State == golden.Matching {
+			run.reportIOError(run.pending.Remove(v.Capture))
+		} else if v.CanAccept() {
+			run.reportIOError(run.pending.Write(v.Current))
+		}
+	}
+	saved := run.pending.WithCachedBaselines()
+	for _, v := range run.verdicts {
+		if v.State == golden.Matching && run.baselines.BaselineName(v.Capture) != v.Capture && saved.BaselineName(v.Capture) != v.Capture {
+			run.reportIOError(run.pending.Write(v.Current))
+		}
+	}
 }
 
 // printNextSteps lists orphaned goldens on standard error, and suggests the command that resolves

@@ -123,6 +123,8 @@ func (run *goldenRun) comparePending() error {
 			verdict = run.compareWithGolden(current)
 		}
 		run.reportIOError(err)
+		run.reportUnchecked(name, verdict.Unchecked)
+		run.raiseExitCode(uncheckedExitCode(verdict.Unchecked))
 		run.verdicts = append(run.verdicts, verdict)
 	}
 	return nil
@@ -177,7 +179,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 			verdict = golden.UnreadableVerdict(capture.Name, "the rule "+crash.Rule+" crashed")
 			run.raiseExitCode(exitCrashed)
 			run.printError("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Sanitize(crash.Crash))
-		case verdict.State == golden.Matching && outputStore != &run.store:
+		case verdict.State == golden.Matching && outputStore == nil:
 			// nothing to write; release the memory for large fleets
 			verdict.Accepted, verdict.Current = nil, nil
 		}

@@ -68,6 +68,7 @@ func mustExit(t rapid.TB, commandLine string, codes ...int) string {
 var nodesetDamages = []struct{ file, pattern, replacement string }{
 	{logsFile, `"kind": "replicated"`, `"kind": "erasure-coded"`},
 	{logsFile, `"kind": "replicated"`, `"kind": "local"`},
+	{logsFile, `"kind": "replicated"`, `"kind": "sealed"`},
 	{logsFile, `"kind"`, `"type"`},
 	{logsFile, `"params": ".*"`, `"params": {}`},
 	{logsFile, `"params"`, `"options"`},
@@ -79,19 +80,22 @@ var nodesetDamages = []struct{ file, pattern, replacement string }{
 	{logsFile, `"logs"`, `"logs": [], "old"`},
 	{logsFile, `"logs"`, `"streams"`},
 	{nodesFile, `"Node"`, `"NodeV2"`},
+	{nodesFile, `"nodes": \[`, `"nodes": [[1, "Tombstone"],`},
 	{nodesFile, `"nodes"`, `"members"`},
 }
 
 // drawDamage returns a copy of export in which some nodeset cannot be checked.
 func drawDamage(t *rapid.T, export twoDocuments) twoDocuments {
 	damaged, file := maps.Clone(export), rapid.SampledFrom([]string{nodesFile, logsFile}).Draw(t, "file")
-	switch rapid.SampledFrom([]string{"edit", "replace", "truncate"}).Draw(t, "damage") {
+	switch rapid.SampledFrom([]string{"edit", "replace", "truncate", "copy"}).Draw(t, "damage") {
 	case "edit":
 		d := rapid.SampledFrom(nodesetDamages).Draw(t, "edit")
 		at := rapid.SampledFrom(regexp.MustCompile(d.pattern).FindAllStringIndex(export[d.file], -1)).Draw(t, "position")
 		damaged[d.file] = export[d.file][:at[0]] + d.replacement + export[d.file][at[1]:]
 	case "replace":
 		damaged[file] = rapid.SampledFrom([]string{"", "\n", "null", "{}", "[]", "Error: transport error", "<html>502</html>"}).Draw(t, "content")
+	case "copy":
+		damaged["other-"+file] = strings.Replace(export[file], `"version": `, `"version": 1`, 1)
 	case "truncate":
 		damaged[file] = export[file][:rapid.IntRange(0, len(export[file])-1).Draw(t, "length")]
 	}
@@ -170,6 +174,10 @@ func TestGolden_OtherClusterOrVanishedLogsResolveNothing(t *testing.T) {
 				}
 			}
 			mustExit(t, "golden check old/...", 0)
+			mustExit(t, "golden accept --only new --allow-new-errors "+later, 0)
+			if out := mustExit(t, "golden check "+later, 0, 1); claimsRepair.MatchString(out) {
+				t.Errorf("the golden file kept findings of the earlier cluster:\n%s", out)
+			}
 		}
 	}
 }
@@ -213,6 +221,56 @@ func TestGoldenCheck_PassesAfterAcceptOfDatedCaptures(t *testing.T) {
 			mustExit(rt, "golden check captures/...", 0)
 		}
 	})
+}
+
+func TestGoldenCheck_PassesAfterAcceptOfPendingDatedReport(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, "captures/prod-2026-12-01")
+	mustExit(t, "golden accept captures/...", 0)
+	removed.writeTo(t, "captures/prod-2026-12-02")
+	healthy.writeTo(t, "captures/prod-2026-12-03")
+	mustExit(t, "golden check --pending pending captures/...", 1)
+	mustExit(t, "golden accept --pending pending --allow-new-errors", 0)
+	mustExit(t, "golden check captures/...", 0)
+}
+
+func TestGoldenAccept_PendingPartialExportDoesNotReplaceCompleteOne(t *testing.T) {
+	_, removed, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	removed.writeTo(t, "whole/prod")
+	twoDocuments{nodesFile: removed[nodesFile]}.writeTo(t, "prod")
+	mustExit(t, "golden check --pending pending prod", 1)
+	mustExit(t, "golden accept whole/prod", 0)
+	mustExit(t, "golden accept --pending pending", 3)
+	mustExit(t, "golden check whole/prod", 0)
+}
+
+func TestCheck_ConfigurationFileDoesNotProveMigration(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy[nodesFile] = strings.ReplaceAll(healthy[nodesFile], `"metadata-server"`, `"worker"`)
+	healthy["restate.toml"] = "[metadata-client]\ntype = \"etcd\"\naddresses = [\"etcd:2379\"]\n"
+	healthy.writeTo(t, "prod")
+	if out := mustExit(t, "check --fail-on never --format json prod", 0); !strings.Contains(out, `"external-store-assumed"`) {
+		t.Errorf("the assumption is not stated:\n%s", out)
+	}
+}
+
+func TestCheck_ReportGrowsLinearlyWithUnknownMembers(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	reportSize := func(members int) int {
+		nodeset := `nodeset\":[`
+		for i := range members {
+			nodeset += fmt.Sprint(1000+i, ",")
+		}
+		twoDocuments{nodesFile: healthy[nodesFile], logsFile: strings.Replace(healthy[logsFile], `nodeset\":[`, nodeset, 1)}.writeTo(t, "prod")
+		return len(mustExit(t, "check --format json prod", 1))
+	}
+	if small, large := reportSize(200), reportSize(800); large > 5*small {
+		t.Errorf("four times the members give %d bytes instead of %d", large, small)
+	}
 }
 
 // A node that joins between the two exports would be unknown if the nodes were exported first.
