@@ -47,7 +47,7 @@ func TestCheck_OutdatedStatusesAreNoTrimGap(t *testing.T) {
 			t.Errorf("with the column %s, the verdict of partition 0 is %d, want %d", column, got, want)
 		}
 		if slices.ContainsFunc(result.Findings, func(f lint.Finding) bool { return f.Severity > lint.Note }) {
-			t.Errorf("with the column %s: %s", column, result.Verdict.Text)
+			t.Errorf("with the column %s: %s", column, result.Verdict.Text())
 		}
 	}
 }
@@ -66,10 +66,10 @@ func TestCheck_AcceptsCachedSecondLeaderOfSampledPartition(t *testing.T) {
 	s := readSampledCapture(t, "healthy", "sql-partition_state", `"effective_mode":"follower"`, `"effective_mode":"leader"`)
 	isAboutLeaders := func(f lint.Finding) bool { return strings.Contains(f.Title, " leaders") }
 	if result := invariant.Check(t, s, rules.All(), analyze.Options{}); slices.ContainsFunc(result.Findings, isAboutLeaders) {
-		t.Errorf("with samples: %s", result.Verdict.Text)
+		t.Errorf("with samples: %s", result.Verdict.Text())
 	}
 	s.Progress = nil
 	if result := invariant.Check(t, s, rules.All(), analyze.Options{}); !slices.ContainsFunc(result.Findings, isAboutLeaders) {
-		t.Errorf("without samples: %s", result.Verdict.Text)
+		t.Errorf("without samples: %s", result.Verdict.Text())
 	}
 }

@@ -26,7 +26,7 @@ func TestCheck_NodeHasSeveralFaults(t *testing.T) {
 	r := invariant.Check(t, s, rules.All(), analyze.Options{})
 	want := []health.Impairment{{Node: 3, Fault: health.FaultClockSkew}, {Node: 3, Fault: health.FaultNoLogServerRole}}
 	if !slices.Equal(r.Health.Impaired, want) || !hasFinding(r, "node-clock-skew@node/N3") {
-		t.Errorf("the faults are %v: %s", r.Health.Impaired, r.Verdict.Text)
+		t.Errorf("the faults are %v: %s", r.Health.Impaired, r.Verdict.Text())
 	}
 }
 
@@ -34,7 +34,7 @@ func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
 	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/log-store-emptied.txtar")
 	housekeeping := &lint.Rule{ID: "untidy", Severity: lint.Warning, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Untidy"}) }}
 	r := invariant.Check(t, s, []*lint.Rule{housekeeping, rules.Find("log-server-data-loss")}, analyze.Options{})
-	if !slices.Contains(r.Verdict.Conditions, health.PossiblyWiped) || !strings.HasSuffix(r.Verdict.Text, "untidy.") {
+	if !slices.Contains(r.Verdict.Conditions, health.PossiblyWiped) || !strings.HasSuffix(r.Verdict.Text(), "untidy.") {
 		t.Errorf("the verdict is %+v", r.Verdict)
 	}
 	if !slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Condition == health.PossiblyWiped }) {

@@ -18,18 +18,27 @@ import (
 type Verdict struct {
 	// Label is a few words in upper case, such as "OUTAGE", "2 ERRORS" or "AVAILABLE, 1 WARNING".
 	Label string
-	// Text is the whole verdict. It begins with Label.
-	Text string
+	// Punctuation follows Label. It is ':' before whole sentences, and otherwise ',' or 0 for none.
+	Punctuation rune
+	Explanation string
 	// Severity is that of the worst finding or of the status, whichever is higher. Findings that
 	// are notes do not count: lint.Note means that the status is unknown or that the check is
 	// incomplete. Severity is 0 only for an all-clear.
 	Severity lint.Severity
-	// Conditions are the kinds of the conditions that Text states, in that order.
+	// Conditions are the kinds of the conditions that Explanation states, in that order.
 	Conditions []health.Kind
 }
 
-// Explanation returns the part of Text after Label, beginning with its punctuation.
-func (v Verdict) Explanation() string { return strings.TrimPrefix(v.Text, v.Label) }
+// Text returns the whole verdict.
+func (v Verdict) Text() string { return v.Label + v.AfterLabel() }
+
+// AfterLabel returns the part of Text that follows Label.
+func (v Verdict) AfterLabel() string {
+	if v.Punctuation == 0 {
+		return " " + v.Explanation
+	}
+	return string(v.Punctuation) + " " + v.Explanation
+}
 
 // StatusVerdict returns the verdict on a status for which no rules were run, such as a simulated
 // one.
@@ -40,11 +49,11 @@ func StatusVerdict(status *health.Status) Verdict {
 	switch {
 	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
 		stated[0].Kind == health.FaultTolerant, stated[0].Kind == health.AllAvailable, stated[0].Kind == health.OnlyDataDirs:
-		v.Text = v.Label + ": " + headline
+		v.Punctuation, v.Explanation = ':', headline
 	case len(stated) == 1 && stated[0].Kind == health.SingleNode:
-		v.Text = v.Label + " on its only node."
+		v.Explanation = "on its only node."
 	default:
-		v.Text = v.Label + ", but " + wording.Uncapitalize(headline)
+		v.Punctuation, v.Explanation = ',', "but "+wording.Uncapitalize(headline)
 	}
 	return v
 }
@@ -153,14 +162,14 @@ func (r *Result) conclude(g grouper) Verdict {
 		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.", status.Headline.String())
 		v.Severity = lint.Note
 	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Health.Steps) == 0:
-		v = Verdict{Label: noProblemsLabel, Text: noProblemsLabel + " in the metadata."}
+		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
-			v.Text, v.Conditions = v.Text+" "+c.Text.String(), append(v.Conditions, c.Kind)
+			v.Explanation, v.Conditions = v.Explanation+" "+c.Text.String(), append(v.Conditions, c.Kind)
 		}
 	case isAssumedAvailable(status):
 		v = newVerdict(noProblemsLabel, status.Headline.String())
 	}
-	r.Inventory.Mentions().NameOnce(&v.Text)
+	r.Inventory.Mentions().NameOnce(&v.Explanation)
 	return v
 }
 
@@ -303,5 +312,5 @@ func newVerdict(label string, sentences ...string) Verdict {
 		}
 		texts = append(texts, strings.TrimSuffix(sentence, ".")+".")
 	}
-	return Verdict{Label: label, Text: label + ": " + strings.Join(texts, " ")}
+	return Verdict{Label: label, Punctuation: ':', Explanation: strings.Join(texts, " ")}
 }

@@ -164,14 +164,14 @@ func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
 
 func checkVerdictNamesAbsentNodes(t *testing.T, r *analyze.Result) bool {
 	absent := absentMembers(r.Snapshot)
-	_, named, _ := strings.Cut(r.Verdict.Text, "odesets reference ")
+	_, named, _ := strings.Cut(r.Verdict.Text(), "odesets reference ")
 	for _, id := range absent {
 		if !strings.Contains(named, id.String()+" (") {
-			t.Errorf("%s: the verdict does not name %v: %s", r.Name, id, r.Verdict.Text)
+			t.Errorf("%s: the verdict does not name %v: %s", r.Name, id, r.Verdict.Text())
 		}
 	}
 	if len(absent) == 0 && named != "" {
-		t.Errorf("%s has no absent member, but the verdict is %s", r.Name, r.Verdict.Text)
+		t.Errorf("%s has no absent member, but the verdict is %s", r.Name, r.Verdict.Text())
 	}
 	return len(absent) > 0
 }
@@ -250,7 +250,7 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
 	}
 	bare := invariant.Check(t, full.Snapshot, nil, analyze.Options{})
 	if len(bare.Findings) > 0 || bare.Verdict.Severity != lint.Error || !slices.Equal(bare.Verdict.Conditions, full.Verdict.Conditions) {
-		t.Errorf("%s: %s\nwithout rules: %s", full.Name, full.Verdict.Text, bare.Verdict.Text)
+		t.Errorf("%s: %s\nwithout rules: %s", full.Name, full.Verdict.Text(), bare.Verdict.Text())
 	}
 	return true
 }

@@ -23,7 +23,7 @@ func (p *page) addDiff(d *statediff.Diff) {
 	p.addInventory(d.ClusterName, &d.Inventory)
 	p.addBlankLine()
 	p.addClusterMismatch(d.Difference)
-	if d.BeforeVerdict.Text == d.AfterVerdict.Text {
+	if d.BeforeVerdict.Text() == d.AfterVerdict.Text() {
 		p.addAlignedVerdict("Before and after:", d.AfterVerdict).IsHeadline = true
 	} else {
 		p.addAlignedVerdict("Before:", d.BeforeVerdict)

@@ -174,7 +174,7 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
 	c.StatusRank = int(r.Verdict.Severity)
 	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), verdictStyles[r.Verdict.Severity]
-	c.Headline = joinSpans(c.Colour.span(c.Verdict), r.Verdict.Explanation())
+	c.Headline = joinSpans(c.Colour.span(c.Verdict), r.Verdict.AfterLabel())
 	for i := range c.StatusRows {
 		// a single node has no redundancy by design, so do not warn about it
 		if statusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {

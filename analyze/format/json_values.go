@@ -27,7 +27,7 @@ func convertAll[From, To any](items []From, convert func(From) To) []To {
 func CaptureJSON(r *analyze.Result) report.Capture {
 	c := report.Capture{
 		Name: r.Name, Path: r.Path, Archive: r.Archive, ClusterName: r.ClusterName, CapturedAt: r.CapturedAt,
-		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text},
+		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text()},
 		Health:    healthJSON(&r.Health.Status),
 		Documents: analyze.OrEmpty(r.Documents),
 		Gaps:      analyze.OrEmpty(r.Gaps),

@@ -66,7 +66,7 @@ func junitSuites(options Options, r *analyze.Result, notes []captureNote) []juni
 		case n.kind == gapNote, r.Health.Service == health.ServiceUnknown && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
 		case r.Health.Service == health.Outage && failOn <= lint.Error:
-			test.Failure = &junitProblem{string(health.Outage), r.Verdict.Text, junitText{n.text}}
+			test.Failure = &junitProblem{string(health.Outage), r.Verdict.Text(), junitText{n.text}}
 		default:
 			test.Out = &junitText{n.text}
 		}

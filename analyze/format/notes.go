@@ -50,7 +50,7 @@ func captureNotes(r *analyze.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := analyze.StatusSeverity(&r.Health.Status)
 	notes := []captureNote{{statusNote, "health", "health", severity, "",
-		appendStep(r.Verdict.Text, firstStepText(r.Health.Steps))}}
+		appendStep(r.Verdict.Text(), firstStepText(r.Health.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",

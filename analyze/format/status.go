@@ -3,7 +3,6 @@ package format
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
@@ -15,7 +14,7 @@ import (
 )
 
 // StatusLine returns the name of the capture and its verdict on one line.
-func StatusLine(r *analyze.Result) string { return Sanitize(r.Name.String() + ": " + r.Verdict.Text) }
+func StatusLine(r *analyze.Result) string { return Sanitize(r.Name.String() + ": " + r.Verdict.Text()) }
 
 // statusRank is analyze.StatusSeverity as a number: 0 for a healthy cluster, up to 3.
 func statusRank(c *remediation.Diagnosis) int { return int(analyze.StatusSeverity(&c.Status)) }
@@ -29,7 +28,7 @@ var stateStyles = map[health.State]textStyle{
 
 // styledVerdict returns the text of v with its label coloured.
 func styledVerdict(v analyze.Verdict) richText {
-	return joinSpans(verdictStyles[v.Severity].span(v.Label), v.Explanation())
+	return joinSpans(verdictStyles[v.Severity].span(v.Label), v.AfterLabel())
 }
 
 // addLabelledStatus adds a line such as "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be
@@ -40,8 +39,8 @@ func (p *page) addLabelledStatus(label string, c *remediation.Diagnosis) *block 
 
 // addLabelledVerdict adds v after a label. A period replaces the verdict's own colon.
 func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
-	if sentences, ok := strings.CutPrefix(v.Explanation(), ": "); ok {
-		v.Text = v.Label + ". " + wording.Capitalize(sentences)
+	if v.Punctuation == ':' {
+		v.Punctuation, v.Explanation = '.', wording.Capitalize(v.Explanation)
 	}
 	return p.addLabelled(0, label+":", styledVerdict(v))
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"io"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/internal/wording"
@@ -150,7 +149,7 @@ func (p *pagePrinter) headerPage(total *Tally) *page {
 			head.addBullet(0, "… and ", wording.GroupDigits(len(p.entries)-i), " more")
 			break
 		} else if p.MultipleCaptures {
-			summary := e.name + ": " + strings.TrimLeft(e.verdict.Explanation(), ":, ")
+			summary := e.name + ": " + e.verdict.Explanation
 			head.addItem(0, width, verdictStyles[e.verdict.Severity].span(e.verdict.Label), summary).truncate = true
 		}
 	}

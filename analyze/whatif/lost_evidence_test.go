@@ -105,7 +105,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 	repeats := func(step actions.Step) bool { return step.Action == actions.RepeatRequest }
 	if !result.Health.Inconclusive || hasErrorFinding(result) || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
 		!slices.ContainsFunc(result.Health.Steps, repeats) {
-		t.Errorf("%s\n%v", result.Verdict.Text, result.Health.Steps)
+		t.Errorf("%s\n%v", result.Verdict.Text(), result.Health.Steps)
 	}
 	for id, answer := range answersFor(s).restart {
 		if answer == whatif.Yes {

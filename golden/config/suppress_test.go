@@ -331,7 +331,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 		}
 		result := invariant.Check(t, s, rules.All(), analyze.Options{})
 		if result.Verdict.Severity != lint.Error {
-			t.Fatalf("the verdict without suppressions is %q", result.Verdict.Text)
+			t.Fatalf("the verdict without suppressions is %q", result.Verdict.Text())
 		}
 		result = config.NewSuppressor(mustParse(t, "suppressions:\n"+entries), "2026-01-01").Check(s, rules.All(), cluster.Release{})
 		for f := range result.Unsuppressed {

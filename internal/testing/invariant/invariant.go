@@ -25,7 +25,7 @@ func Check(t T, s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Op
 	t.Helper()
 	r := analyze.Check(s, selected, options)
 	for _, violation := range slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r), checkFaultsAreFindings(r, selected), checkPlan(r)) {
-		t.Errorf("%s: %s\n%s", r.Name, violation, r.Verdict.Text)
+		t.Errorf("%s: %s\n%s", r.Name, violation, r.Verdict.Text())
 	}
 	return r
 }
@@ -79,7 +79,7 @@ var Claims = []Claim{
 
 // Statements returns the sentences of a result that describe the present state of the cluster.
 func Statements(r *analyze.Result) string {
-	texts := []string{r.Verdict.Text}
+	texts := []string{r.Verdict.Text()}
 	for i := range r.Findings {
 		texts = append(texts, r.Findings[i].Title, r.Findings[i].Why)
 	}
@@ -109,7 +109,7 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 		}
 		return strings.ToLower(strings.TrimSuffix(text, "."))
 	}
-	verdict := normalize(r.Verdict.Text)
+	verdict := normalize(r.Verdict.Text())
 	states := func(text string) bool { return text != "" && strings.Contains(verdict, normalize(text)) }
 	isNamed := func(f *lint.Finding) bool {
 		return states(f.Title) || states(problems[0].Title) || f.IsAboutMember() && states("nodesets reference") ||
