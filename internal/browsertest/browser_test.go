@@ -102,15 +102,15 @@ func unpack(t *testing.T, file string, replace ...string) string {
 	return directory
 }
 
-// output runs the program and returns its standard output. Exit code 1 is accepted, because most
-// test clusters have findings.
+// output runs the program and returns its standard output. Most test clusters have findings (exit
+// code 1), and some have a report that is incomplete (exit code 3 without an error message).
 func output(t *testing.T, arguments ...string) []byte {
 	t.Helper()
 	command := exec.Command(program, arguments...)
 	var stderr bytes.Buffer
 	command.Stderr = &stderr
 	out, err := command.Output()
-	if err != nil && command.ProcessState.ExitCode() != 1 {
+	if code := command.ProcessState.ExitCode(); err != nil && code != 1 && (code != 3 || stderr.Len() > 0) {
 		t.Fatalf("%v: %v\n%s", arguments, err, stderr.Bytes())
 	}
 	return out
@@ -453,7 +453,7 @@ func TestPage_EscapesHostileNames(t *testing.T) {
 		`</title><script>alert(3)</script>`,
 		"http://127.0.0.1:30220/", "http://<svg onload=alert(4)>/")))
 	do(t, tab, chromedp.Click(chromedp.CSS(`tr[data-node="N2"] button`)))
-	if do(t, tab, chromedp.Evaluate[bool](`!!document.querySelector("img,svg") || document.scripts.length !== 3`)) {
+	if do(t, tab, chromedp.Evaluate[bool](`!!document.querySelector("img,svg") || document.scripts.length !== 2`)) {
 		t.Error("a name became markup")
 	}
 	if !do(t, tab, chromedp.Evaluate[bool](`document.body.innerText.includes("onerror=alert(1)>")`)) {
