@@ -24,7 +24,7 @@ var withProse = []string{
 }
 
 // KeepsProse reports whether golden files hold the sentences about the named capture. For all other
-// captures they hold only facts, so that a change of wording has a diff that somebody can review.
+// captures they hold only facts, so that a change of wording has a diff small enough to review.
 func KeepsProse(capture string) bool {
 	return slices.Contains(withProse, strings.ReplaceAll(capture, "/", "-"))
 }
