@@ -97,9 +97,9 @@ func mergeKey(f *lint.Finding, plural string) (key string, ok bool) {
 		return "", false
 	}
 	words := []string{f.Rule, string(unit), f.Subject.WithoutElement().Key(), plural}
-	for i := range f.Needs {
-		need := &f.Needs[i]
-		words = need.Warning.AppendTemplates(need.Command.AppendTemplates(need.Do.AppendTemplates(append(words, string(need.Action)))))
+	for i := range f.Actions {
+		action := &f.Actions[i]
+		words = action.Warning.AppendTemplates(action.Command.AppendTemplates(action.Do.AppendTemplates(append(words, string(action.Kind)))))
 	}
 	return strings.Join(words, "\x00"), true
 }
@@ -122,29 +122,29 @@ func merge(members []*lint.Finding, plural string) *lint.Finding {
 	}
 	merged.SetAffected(lint.NewSet(unit, ranges...))
 	if others := merged.Affected.Without(lint.NewSet(unit, ranges[0])); !others.IsZero() {
-		merged.Title, merged.Needs = wording.Capitalize(merged.Affected.String())+" "+plural, mergedNeeds(members, others)
+		merged.Title, merged.Actions = wording.Capitalize(merged.Affected.String())+" "+plural, mergedActions(members, others)
 	}
 	return &merged
 }
 
-// mergedNeeds returns the needs of members. The planner merges them across logs and partitions,
+// mergedActions returns the actions of members. The planner merges them across logs and partitions,
 // unless they have their own wording. Those are taken from the first member alone, and others are
 // the elements of the remaining members.
-func mergedNeeds(members []*lint.Finding, others lint.Set) actions.Needs {
+func mergedActions(members []*lint.Finding, others lint.Set) actions.List {
 	first := members[0]
-	needs, wordingDiffers := slices.Clone(first.Needs), false
+	list, wordingDiffers := slices.Clone(first.Actions), false
 	for _, f := range members[1:] {
-		for i, need := range f.Needs {
-			if !need.IsWorded() {
-				needs = append(needs, need)
-			} else if !need.Do.Equal(first.Needs[i].Do) || !need.Command.Equal(first.Needs[i].Command) {
+		for i, action := range f.Actions {
+			if !action.IsWorded() {
+				list = append(list, action)
+			} else if !action.Do.Equal(first.Actions[i].Do) || !action.Command.Equal(first.Actions[i].Command) {
 				wordingDiffers = true
 			}
 		}
 	}
 	if wordingDiffers {
-		needs = append(needs, actions.Inspect.Described("These steps are for {}. Repeat them for {}.",
+		list = append(list, actions.Inspect.Described("These steps are for {}. Repeat them for {}.",
 			first.Subject.DisplayName(), others.String()))
 	}
-	return needs
+	return list
 }

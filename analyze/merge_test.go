@@ -28,12 +28,12 @@ func checkLogRules(t *testing.T, suppress func(*lint.Finding) *lint.Suppression)
 	reportLogs := func(count cluster.LogID) func(*lint.Pass) {
 		return func(pass *lint.Pass) {
 			for log := range count {
-				need := actions.Inspect.Described("Repair log {}.", log)
+				action := actions.Inspect.Described("Repair log {}.", log)
 				if log == 5 {
-					need.Do = message.New("Do not repair log {}.", log)
+					action.Do = message.New("Do not repair log {}.", log)
 				}
 				pass.ReportAs(lint.Predicate{One: "is bad", Many: "are bad"},
-					lint.Finding{Subject: lint.Subject{Log: &log}, Needs: actions.Needs{need}})
+					lint.Finding{Subject: lint.Subject{Log: &log}, Actions: actions.List{action}})
 			}
 		}
 	}

@@ -9,27 +9,27 @@ import (
 	"restate-lint/analyze/remediation/actions"
 )
 
-// A RequestList collects the requests for one plan, and records which findings they resolve. The zero
+// A GoalList collects the goals for one plan, and records which findings they resolve. The zero
 // value is an empty list.
-type RequestList struct {
-	requests  []remediation.Request
-	byFinding map[*lint.Finding][]int // indexes of requests
+type GoalList struct {
+	goals     []remediation.Goal
+	byFinding map[*lint.Finding][]int // indexes of goals
 }
 
-// Add appends a request that resolves the given findings, of which there may be none.
-func (list *RequestList) Add(request remediation.Request, resolved ...*lint.Finding) {
+// Add appends a goal that resolves the given findings, of which there may be none.
+func (list *GoalList) Add(goal remediation.Goal, resolved ...*lint.Finding) {
 	if list.byFinding == nil {
 		list.byFinding = make(map[*lint.Finding][]int)
 	}
 	for _, f := range resolved {
-		list.byFinding[f] = append(list.byFinding[f], len(list.requests))
+		list.byFinding[f] = append(list.byFinding[f], len(list.goals))
 	}
-	list.requests = append(list.requests, request)
+	list.goals = append(list.goals, goal)
 }
 
-// Plan plans the requests for the cluster d, and sets the Steps of each finding to its part.
-func (list *RequestList) Plan(d *remediation.Diagnosis) *remediation.Plan {
-	plan := d.Plan(list.requests...)
+// Plan plans the goals for the cluster d, and sets the Steps of each finding to its part.
+func (list *GoalList) Plan(d *remediation.Diagnosis) *remediation.Plan {
+	plan := d.Plan(list.goals...)
 	for f, own := range list.byFinding {
 		f.Steps = plan.Part(own...)
 	}
@@ -42,9 +42,9 @@ func (list *RequestList) Plan(d *remediation.Diagnosis) *remediation.Plan {
 // Errors are planned together with the conditions, and warnings after them. The steps for notes,
 // for suppressed findings, and those that can be done at any time, stay with their findings.
 func (r *Result) plan() {
-	index := newRequestIndex(r)
+	index := newGoalIndex(r)
 	plan := index.Plan(r.Health)
-	if index.addRemainders(r) {
+	if index.addUnrepaired(r) {
 		plan = index.Plan(r.Health)
 	}
 	diagnosis := *r.Health // other results may share r.Health
@@ -52,9 +52,9 @@ func (r *Result) plan() {
 	r.Health = &diagnosis
 }
 
-// addRemainders adds a request for each rule with an error that has no step, so that the
+// addUnrepaired adds a goal for each rule with an error that has no step, so that the
 // next plan says that the error remains. It reports whether it added one.
-func (index *requestIndex) addRemainders(r *Result) bool {
+func (index *goalIndex) addUnrepaired(r *Result) bool {
 	byRule := make(map[string]int)
 	for f := range r.Unsuppressed {
 		if f.Severity < lint.Error || len(f.Steps) > 0 {
@@ -62,16 +62,16 @@ func (index *requestIndex) addRemainders(r *Result) bool {
 		}
 		if _, known := byRule[f.Rule]; !known {
 			remains := actions.NoKnownRepair.Described("No step repairs the error {}.", f.Rule)
-			byRule[f.Rule], index.requests = len(index.requests), append(index.requests, remediation.Request{Needs: actions.Needs{remains}})
+			byRule[f.Rule], index.goals = len(index.goals), append(index.goals, remediation.Goal{Actions: actions.List{remains}})
 		}
 		index.byFinding[f] = []int{byRule[f.Rule]}
 	}
 	return len(byRule) > 0
 }
 
-// Requests returns what the planner is asked for on behalf of each of r.Problems.
-func (r *Result) Requests() [][]remediation.Request {
-	index, requests := newRequestIndex(r), make([][]remediation.Request, len(r.Problems))
+// Goals returns what the planner is asked for on behalf of each of r.Problems.
+func (r *Result) Goals() [][]remediation.Goal {
+	index, goals := newGoalIndex(r), make([][]remediation.Goal, len(r.Problems))
 	for i, problem := range r.Problems {
 		var own []int
 		for _, f := range problem.Causes {
@@ -79,15 +79,15 @@ func (r *Result) Requests() [][]remediation.Request {
 		}
 		slices.Sort(own)
 		for _, k := range slices.Compact(own) {
-			requests[i] = append(requests[i], index.requests[k])
+			goals[i] = append(goals[i], index.goals[k])
 		}
 	}
-	return requests
+	return goals
 }
 
-// A requestIndex holds the requests of the conditions and the findings of one result.
-type requestIndex struct {
-	RequestList
+// A goalIndex holds the goals of the conditions and the findings of one result.
+type goalIndex struct {
+	GoalList
 	diagnosis *remediation.Diagnosis
 	// unsuppressed maps fingerprints to findings.
 	unsuppressed map[string]*lint.Finding
@@ -97,9 +97,9 @@ type requestIndex struct {
 	mixesClusters bool
 }
 
-func newRequestIndex(r *Result) *requestIndex {
-	index := &requestIndex{
-		diagnosis: r.Health, RequestList: RequestList{r.Health.Requests(), make(map[*lint.Finding][]int, len(r.Findings))},
+func newGoalIndex(r *Result) *goalIndex {
+	index := &goalIndex{
+		diagnosis: r.Health, GoalList: GoalList{r.Health.Goals(), make(map[*lint.Finding][]int, len(r.Findings))},
 		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
 		mixesClusters: integrity.ClusterMismatch(r.Snapshot) != nil,
 	}
@@ -117,10 +117,10 @@ func newRequestIndex(r *Result) *requestIndex {
 	return index
 }
 
-// of returns the indexes of the requests that resolve f: those of its causes or, if they have none,
+// of returns the indexes of the goals that resolve f: those of its causes or, if they have none,
 // those of its condition and its own. Advice that is independent of the cluster yields to the
 // steps for the condition.
-func (index *requestIndex) of(f *lint.Finding) (own []int) {
+func (index *goalIndex) of(f *lint.Finding) (own []int) {
 	if known, isKnown := index.byFinding[f]; isKnown {
 		return known
 	}
@@ -131,13 +131,13 @@ func (index *requestIndex) of(f *lint.Finding) (own []int) {
 		}
 	}
 	if len(own) == 0 {
-		needs := f.Needs
+		list := f.Actions
 		if index.mixesClusters { // a command could change the wrong one
-			needs = actions.Needs{{Action: actions.CaptureSeparately}}
+			list = actions.List{{Kind: actions.CaptureSeparately}}
 		}
-		if own = index.ofCondition(f); len(needs) > 0 && (len(own) == 0 || !remediation.AreIndependent(needs)) {
-			own = append(own, len(index.requests))
-			index.requests = append(index.requests, remediation.Request{Needs: needs, Stage: stageOf(needs, index.severities[f])})
+		if own = index.ofCondition(f); len(list) > 0 && (len(own) == 0 || !remediation.AreIndependent(list)) {
+			own = append(own, len(index.goals))
+			index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[f])})
 		}
 	}
 	slices.Sort(own)
@@ -145,23 +145,23 @@ func (index *requestIndex) of(f *lint.Finding) (own []int) {
 	return index.byFinding[f]
 }
 
-func (index *requestIndex) ofCondition(f *lint.Finding) []int {
+func (index *goalIndex) ofCondition(f *lint.Finding) []int {
 	switch {
 	case f.Condition == "":
 		return nil
 	case f.Subject.Node != nil:
-		return index.diagnosis.RequestsFor(f.Condition.Topic(), *f.Subject.Node)
+		return index.diagnosis.GoalsFor(f.Condition.Topic(), *f.Subject.Node)
 	}
-	return index.diagnosis.RequestsFor(f.Condition.Topic())
+	return index.diagnosis.GoalsFor(f.Condition.Topic())
 }
 
-// stageOf returns the stage for the needs of a finding that is part of a problem with the given
+// stageOf returns the stage for the actions of a finding that is part of a problem with the given
 // severity. That is 0 if the finding is suppressed.
-func stageOf(needs actions.Needs, severity lint.Severity) remediation.Stage {
-	forbidsRestarts := slices.ContainsFunc(needs, func(need actions.Need) bool { return need.Risk == actions.RiskRestart })
+func stageOf(list actions.List, severity lint.Severity) remediation.Stage {
+	forbidsRestarts := slices.ContainsFunc(list, func(action actions.Action) bool { return action.Risk == actions.RiskRestart })
 	switch {
-	case severity < lint.Warning || remediation.AreIndependent(needs):
-		return remediation.Aside
+	case severity < lint.Warning || remediation.AreIndependent(list):
+		return remediation.Unnumbered
 	case severity == lint.Error || forbidsRestarts:
 		return remediation.Repair
 	}

@@ -84,8 +84,8 @@ func (g grouper) problems(findings []lint.Finding) (problems []*Problem) {
 		}
 		f := &findings[i]
 		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.direct[i]) == 0}
-		if f.Subject.Document == "restate.toml" && len(f.Needs) > 0 {
-			key.settingFix = f.Needs[0].Do.Key()
+		if f.Subject.Document == "restate.toml" && len(f.Actions) > 0 {
+			key.settingFix = f.Actions[0].Do.Key()
 		}
 		groups[key] = append(groups[key], i)
 	}

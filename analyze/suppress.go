@@ -26,7 +26,7 @@ func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression, origins m
 		if f.Suppressed != nil {
 			suppressed[f.Rule]++
 		} else if f.Active().Len() < f.Affected.Len() {
-			f.Needs = activeNeeds(r.Snapshot, f, origins[f.Fingerprint])
+			f.Actions = activeActions(r.Snapshot, f, origins[f.Fingerprint])
 		}
 	}
 	for i := range r.Outcomes {
@@ -37,25 +37,25 @@ func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression, origins m
 	}
 }
 
-// activeNeeds returns the needs of the unsuppressed part of f.
-func activeNeeds(s *snapshots.Snapshot, f *lint.Finding, from origin) (needs actions.Needs) {
+// activeActions returns the actions of the unsuppressed part of f.
+func activeActions(s *snapshots.Snapshot, f *lint.Finding, from origin) (list actions.List) {
 	active := f.Active()
 	if from.members != nil {
 		isSuppressed := func(member *lint.Finding) bool { return active.Find(&member.Subject) == nil }
-		return merge(slices.DeleteFunc(slices.Clone(from.members), isSuppressed), from.plural).Needs
+		return merge(slices.DeleteFunc(slices.Clone(from.members), isSuppressed), from.plural).Actions
 	}
 	partitions := make(map[cluster.PartitionID]bool) // all affected segments of their logs are suppressed
 	for log := range f.Affected.Logs().Without(active.Logs()).Elements {
 		partitions[s.Partitions.IDOfLog(cluster.LogID(log.First))] = true
 	}
-	for _, need := range f.Needs {
-		args := &need.Args
+	for _, action := range f.Actions {
+		args := &action.Args
 		isGeneral := len(args.Logs)+len(args.Partitions) == 0
 		args.Logs = slices.DeleteFunc(slices.Clone(args.Logs), func(id cluster.LogID) bool { return partitions[s.Partitions.IDOfLog(id)] })
 		args.Partitions = slices.DeleteFunc(slices.Clone(args.Partitions), func(id cluster.PartitionID) bool { return partitions[id] })
 		if isGeneral || len(args.Logs)+len(args.Partitions) > 0 {
-			needs = append(needs, need)
+			list = append(list, action)
 		}
 	}
-	return needs
+	return list
 }

@@ -66,8 +66,8 @@ func TestSuppress_NeedsLeaveSuppressedLogsAlone(t *testing.T) {
 		return nil
 	}})
 	var logs []cluster.LogID
-	for _, need := range result.Problems[0].Causes[0].Needs {
-		logs = append(logs, need.Args.Logs...)
+	for _, action := range result.Problems[0].Causes[0].Actions {
+		logs = append(logs, action.Args.Logs...)
 	}
 	if !slices.Equal(slices.Compact(logs), []cluster.LogID{2}) {
 		t.Errorf("the needs apply to the logs %v", logs)

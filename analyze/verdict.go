@@ -43,7 +43,7 @@ func (v Verdict) AfterLabel() string {
 // StatusVerdict returns the verdict on a status for which no rules were run, such as a simulated
 // one.
 func StatusVerdict(status *health.Status) Verdict {
-	stated := statedConditions(status)
+	stated := headlineConditions(status)
 	v := Verdict{Label: statusLabel(status), Severity: StatusSeverity(status), Conditions: kindsOf(stated)}
 	headline := status.Headline.String()
 	switch {
@@ -58,10 +58,10 @@ func StatusVerdict(status *health.Status) Verdict {
 	return v
 }
 
-// statedConditions returns the conditions that the headline of status states. There is at least
+// headlineConditions returns the conditions that the headline of status states. There is at least
 // one.
-func statedConditions(status *health.Status) []health.Condition {
-	return slices.DeleteFunc(slices.Clone(status.Conditions), func(c health.Condition) bool { return !c.IsStated() })
+func headlineConditions(status *health.Status) []health.Condition {
+	return slices.DeleteFunc(slices.Clone(status.Conditions), func(c health.Condition) bool { return !c.IsInHeadline() })
 }
 
 func kindsOf(conditions []health.Condition) (kinds []health.Kind) {
@@ -236,7 +236,7 @@ func problemLabel(status *health.Status, problems []*Problem) string {
 // warnings. Reassurance does not belong next to a problem, and without liveness data or a fault,
 // only an assumption about the metadata store adds to the findings.
 func conditionsBesideProblems(status *health.Status) []health.Condition {
-	return slices.DeleteFunc(statedConditions(status), func(c health.Condition) bool {
+	return slices.DeleteFunc(headlineConditions(status), func(c health.Condition) bool {
 		reassures := c.Kind == health.FaultTolerant || c.Kind == health.SingleNode || c.Kind == health.AllAvailable
 		return isAssumedAvailable(status) && c.Kind != health.ExternalStoreAssumed || reassures && status.Service == health.ServiceAvailable
 	})

@@ -36,7 +36,7 @@ var _ = register(lint.Rule{
 					Why:      "The partitions have fewer replicas than configured, or no leader.",
 					Pos:      at,
 					Evidence: relatedNode(pass, id),
-					Needs:    remediation.RemovalNeeds(pass.Snapshot, index, refs),
+					Actions:  remediation.RemovalActions(pass.Snapshot, index, refs),
 				})
 			}
 		}
@@ -53,7 +53,7 @@ func reportUnknownNode(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	}
 	users := wording.JoinAnd(nonEmpty(formatCount(segments.Logs(), "log"), wording.NounWithIDs("partition", partitions)))
 	says := lint.Predicate{One: isUnknown.One + ", but " + users + wording.Plural(count, " references it", " reference it")}
-	pass.ReportAs(says, withUnknownNodeNeeds(pass, refs, lint.Finding{
+	pass.ReportAs(says, withUnknownNodeActions(pass, refs, lint.Finding{
 		Subject: lint.Subject{Node: &refs.ID},
 		Observed: wording.Join(nonEmpty(
 			textIfAny(segments, "sequencer of "+summarizeSegments(segments)),

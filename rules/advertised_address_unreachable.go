@@ -36,7 +36,7 @@ var _ = register(lint.Rule{
 				if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
 					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
 						serverconfig.FormatPlaceholder(found) + " in its address was not expanded"
-					f.Needs = actions.Needs{actions.FixAddressPlaceholder.For(message.Args{Nodes: []cluster.NodeID{node.ID}, Text: serverconfig.FormatPlaceholder(found)})}
+					f.Actions = actions.List{actions.FixAddressPlaceholder.For(message.Args{Nodes: []cluster.NodeID{node.ID}, Text: serverconfig.FormatPlaceholder(found)})}
 				}
 				pass.Report(f)
 				continue
@@ -79,7 +79,7 @@ func addressFinding(node *snapshots.Node, severity lint.Severity, why string) li
 		Expected: "an address that the other nodes can reach, such as http://host:5122/",
 		Why:      why,
 		Pos:      node.AddressPos,
-		Needs: actions.Needs{restart(
+		Actions: actions.List{restart(
 			message.New("Set advertised-address of {} to an address that its peers can reach, and restart the node.", node), node)},
 	}
 }

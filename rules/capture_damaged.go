@@ -46,7 +46,7 @@ var _ = register(lint.Rule{
 				Expected: anomaly.Expected,
 				Why:      "restatectl does not print such text. The file was edited or is damaged.",
 				Pos:      anomaly.Pos,
-				Needs:    actions.Needs{{Action: actions.Recapture, Command: recaptureCommand(anomaly.Document)}},
+				Actions:  actions.List{{Kind: actions.Recapture, Command: recaptureCommand(anomaly.Document)}},
 			}
 			if anomaly.Kind == text.DuplicateKey {
 				f.Title += ": " + anomaly.Value
@@ -66,8 +66,8 @@ var _ = register(lint.Rule{
 				Expected: "exact 64-bit integers",
 				Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
 					"Findings about key ranges and fingerprints may be wrong.",
-				Pos:   first.Pos,
-				Needs: actions.Needs{{Action: actions.Recapture, Command: recaptureCommand(document)}},
+				Pos:     first.Pos,
+				Actions: actions.List{{Kind: actions.Recapture, Command: recaptureCommand(document)}},
 			})
 		}
 	},
@@ -88,7 +88,7 @@ func reportOrphanedEpochs(pass *lint.Pass) {
 				Expected: "a partition that is in the partition table",
 				Why:      "The document comes from another cluster, or the partition table is older or was edited.",
 				Pos:      lint.DocumentPos(epoch.Document),
-				Needs:    advise(actions.Recapture, "Capture the cluster again, into an empty directory."),
+				Actions:  advise(actions.Recapture, "Capture the cluster again, into an empty directory."),
 			})
 		}
 	}
@@ -122,7 +122,7 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 			Expected: "one document per key",
 			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
 			Pos:      lint.DocumentPos(kept),
-			Needs:    advise(actions.Recapture, "Capture the cluster again, into an empty directory."),
+			Actions:  advise(actions.Recapture, "Capture the cluster again, into an empty directory."),
 		}
 		for i, other := range others {
 			if i < maxListed {
@@ -150,7 +150,7 @@ func reportClusterMismatch(pass *lint.Pass) {
 			Why:      "Findings that combine the two sources may be wrong.",
 			Pos:      mixed.StoredPos,
 			Evidence: lint.EvidenceAt(mixed.ReportedPos, "the value that a node reported"),
-			Needs:    actions.Needs{{Action: actions.CaptureSeparately}},
+			Actions:  actions.List{{Kind: actions.CaptureSeparately}},
 		})
 	}
 }
@@ -176,7 +176,7 @@ func reportUnreadableStores(pass *lint.Pass) {
 				Expected: "a complete, readable store",
 				Why:      "The values read from the store may be outdated or incomplete.",
 				Pos:      pass.Snapshot.ProblemPos(store, problem),
-				Needs:    advise(actions.Recapture, "Copy the whole store again while no process writes to it."),
+				Actions:  advise(actions.Recapture, "Copy the whole store again while no process writes to it."),
 			})
 		}
 	}

@@ -30,7 +30,7 @@ var _ = register(lint.Rule{
 					Expected: "two copies of each record",
 					Why:      "If a node loses its disk, its records are lost. While a node is down, its partitions are unavailable.",
 					Pos:      config.Pos("default-replication"),
-					Needs:    advise(actions.EditConfiguration, "Set {} to 2 on all nodes.", config.Spelling("default-replication")),
+					Actions:  advise(actions.EditConfiguration, "Set {} to 2 on all nodes.", config.Spelling("default-replication")),
 				})
 			}
 		}
@@ -49,16 +49,16 @@ func checkDataVolume(pass *lint.Pass, config *serverconfig.Server) {
 		f.Title, f.Why = serverName(config)+" keeps its data in "+c.EphemeralStorage, "The data is deleted with the container."
 		f.Pos = config.Pos("base-dir")
 		directory, _ := config.Get("base-dir").(string)
-		f.Needs = advise(actions.EditConfiguration, "Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
+		f.Actions = advise(actions.EditConfiguration, "Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
 	case c.DataVolume != "" && c.UnstableHostname && !c.HasExternalSettings && !config.Has("node-name"):
 		f.Title = serverName(config) + " will not find its data after the container is recreated"
 		f.Why = "The node name defaults to the hostname, which changes with each container. " +
 			"The new node starts an empty cluster next to the old data."
 		f.Expected, f.Pos = "a stable node name", config.Pos("node-name")
-		f.Needs = advise(actions.EditConfiguration, "Set {}. If the volume already has data, use the name of the node's directory on the volume.",
+		f.Actions = advise(actions.EditConfiguration, "Set {}. If the volume already has data, use the name of the node's directory on the volume.",
 			config.Spelling("node-name"))
 		if c.Replicas > 1 {
-			f.Needs = advise(actions.EditConfiguration, "Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
+			f.Actions = advise(actions.EditConfiguration, "Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
 		}
 	default:
 		return

@@ -41,8 +41,8 @@ var _ = register(lint.Rule{
 			Expected: "an address that reaches the same service from every node",
 			Why:      "Whether a request succeeds depends on which node leads its partition.",
 			Pos:      local[0].EndpointPos,
-			Needs: actions.Needs{{
-				Action:  actions.ManageServices,
+			Actions: actions.List{{
+				Kind:    actions.ManageServices,
 				Do:      message.New("Register the services of {} again, at an address that all nodes can reach.", wording.JoinAnd(ids)),
 				Command: message.New("restate deployments register URI"),
 			}},

@@ -52,12 +52,12 @@ var _ = register(lint.Rule{
 				Observed:      fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 				Pos:           deployment.ProtocolPos,
 				IsRestartSafe: true,
-				Needs: actions.Needs{{
-					Action:  actions.ManageServices,
+				Actions: actions.List{{
+					Kind:    actions.ManageServices,
 					Do:      message.New("Rebuild the services of deployment {} with a newer SDK, and register them again.", deployment.ID),
 					Command: message.New("restate deployments register URI"),
 				}, {
-					Action:  actions.ManageServices,
+					Kind:    actions.ManageServices,
 					Do:      message.New("Remove the old deployment after it has drained."),
 					Command: message.New("restate deployments remove {}", id),
 				}},
@@ -69,8 +69,8 @@ var _ = register(lint.Rule{
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
 				f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
 				f.Why = "All requests to the deployment fail."
-				f.Needs = actions.Needs{{
-					Action: actions.ManageServices,
+				f.Actions = actions.List{{
+					Kind: actions.ManageServices,
 					Do: message.New("Rebuild the services of deployment {} with an older SDK, and register them again.",
 						deployment.ID),
 					Command: message.New("restate deployments register URI"),

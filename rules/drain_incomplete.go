@@ -57,20 +57,20 @@ func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *nodere
 		Pos:      node.StorageStatePos,
 		Evidence: related,
 	}
-	f.Needs = append(remediation.RemovalNeeds(pass.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+	f.Actions = append(remediation.RemovalActions(pass.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
 		f.Pos = node.WorkerStatePos
 		if table := pass.Snapshot.Partitions; table != nil && isPartitionReplicationUnsatisfiable(pass, table) {
 			f.Why += fmt.Sprintf(" Its replicas cannot move: the other workers cannot satisfy the partition replication %v.",
 				table.Replication)
-			f.Needs = actions.ReactivateWorker.IfAny(message.Nodes(node.ID))
+			f.Actions = actions.ReactivateWorker.UnlessEmpty(message.Nodes(node.ID))
 		}
 	} else if uses.Nodesets.Count(noderefs.Open) == 0 {
 		f.Severity = lint.Note
 	}
 	// no log can leave the node
 	if servers := remediation.ReadOnlyServersNeeded(pass.Health); uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 {
-		f.Needs = actions.RestoreWritable.IfAny(message.Nodes(servers...))
+		f.Actions = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
 	}
 	return f
 }

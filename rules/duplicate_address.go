@@ -37,8 +37,8 @@ var _ = register(lint.Rule{
 				Expected: "a unique address for every node",
 				Why:      "Only one node can respond at this address.",
 				Pos:      same[0].AddressPos,
-				Needs: actions.Needs{
-					{Action: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+				Actions: actions.List{
+					{Kind: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
 					restart(message.New("Give each of these nodes its own advertised-address, and restart those that you changed."), same...),
 				},
 			}
@@ -48,13 +48,13 @@ var _ = register(lint.Rule{
 				f.Title = fmt.Sprintf("%s registered as a new node at the address of %s", newest.String(), down[0].String())
 				f.Why = "The server's node-name changed, or a new server took its place. The capture does not show whether the data of " +
 					down[0].ID.String() + " still exists."
-				f.Needs = remediation.RenameNeeds(down[0], newest)
+				f.Actions = remediation.RenameActions(down[0], newest)
 			} else if oldest := same[0]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(oldest.ID) &&
 				down[0].Name != oldest.Name {
 				f.Title = fmt.Sprintf("%s is a leftover from running the server of %s under another name",
 					down[0].String(), oldest.String())
 				f.Why = "No server will start under that name again."
-				f.Needs = actions.Needs{actions.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
+				f.Actions = actions.List{actions.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
 			}
 			for _, other := range truncateList(same)[1:] {
 				f.AddEvidence(other.AddressPos, "%s has the same address", other.String())

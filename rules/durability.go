@@ -13,10 +13,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// protectData returns the needs of a partition that cannot be rebuilt.
-func protectData(pass *lint.Pass, p *durability.Partition) actions.Needs {
-	if needs := remediation.ProtectDataNeeds(pass.Health.Evidence(), p.ID); len(needs) > 0 {
-		return needs
+// protectData returns the actions of a partition that cannot be rebuilt.
+func protectData(pass *lint.Pass, p *durability.Partition) actions.List {
+	if list := remediation.ProtectDataActions(pass.Health.Evidence(), p.ID); len(list) > 0 {
+		return list
 	}
 	return advise(actions.Inspect, "Look for the old disk of a node that had a replica of the partition.")
 }

@@ -39,8 +39,8 @@ var _ = register(lint.Rule{
 			Why: "Restate keeps sending a share of its requests to that member, and does not retry them on another. " +
 				"Registering a service then fails intermittently.",
 			Pos: failures[0].Pos,
-			Needs: actions.Needs{{
-				Action: actions.Inspect,
+			Actions: actions.List{{
+				Kind: actions.Inspect,
 				Do: message.New("Find the member of etcd that is down or unreachable, and bring it back. " +
 					"If it is permanently lost, remove it from metadata-client.addresses on all nodes."),
 				Command: message.New("etcdctl endpoint health --cluster"),

@@ -61,9 +61,9 @@ var _ = register(lint.Rule{
 				Why:      "The data directory comes from another cluster, or from an earlier cluster with the same name.",
 				Pos:      first.FingerprintPos,
 				Evidence: lint.EvidenceAt(own.FingerprintPos, "the fingerprint of this cluster"),
-				Needs: actions.Needs{
-					{Action: actions.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
-					{Action: actions.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +
+				Actions: actions.List{
+					{Kind: actions.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
+					{Kind: actions.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +
 						"Do not delete it: it may be the only copy of that cluster's data.")},
 				},
 			}

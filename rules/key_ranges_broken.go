@@ -100,7 +100,7 @@ func reportOrSummarize(pass *lint.Pass, noun string, findings []lint.Finding) {
 
 func reportWithTableRepair(pass *lint.Pass, findings ...lint.Finding) {
 	for _, f := range findings {
-		f.Needs = remediation.RepairDocumentNeeds(documents.PartitionTable)
+		f.Actions = remediation.RepairDocumentActions(documents.PartitionTable)
 		pass.Report(f)
 	}
 }

@@ -37,7 +37,7 @@ var _ = register(lint.Rule{
 			Why:      "Data cannot be replicated across zones until every node has a zone.",
 			Pos:      without[0].LocationPos,
 			Evidence: lint.EvidenceAt(with[0].LocationPos, "%v has the location %q", with[0].ID, with[0].Location.String()),
-			Needs: actions.Needs{restart(
+			Actions: actions.List{restart(
 				message.New("Set `location` in the configuration of {}, and restart each changed node.",
 					wording.JoinAnd(without)), without...)},
 		})

@@ -40,7 +40,7 @@ var _ = register(lint.Rule{
 			return
 		}
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
-		trim := remediation.TrimNeed(pass.Snapshot, sortedUnion(logIDs(long))...)
+		trim := remediation.TrimAction(pass.Snapshot, sortedUnion(logIDs(long))...)
 		pass.Report(lint.Finding{
 			Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
 			Title: fmt.Sprintf("%s not being trimmed: log %d has %d segments",
@@ -51,7 +51,7 @@ var _ = register(lint.Rule{
 			Expected: fmt.Sprintf("at most %d segments", maxSegments),
 			Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
 			Pos:      long[0].Pos(),
-			Needs:    append(actions.Needs{trim}, remediation.CompactNeeds(pass.Snapshot, trim)...),
+			Actions:  append(actions.List{trim}, remediation.CompactActions(pass.Snapshot, trim)...),
 		})
 	},
 })
@@ -70,8 +70,8 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 			Expected: "a snapshot after the configured interval",
 			Why:      "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
 			Pos:      leader.Pos(),
-			Needs: actions.Needs{
-				{Action: actions.Inspect, Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
+			Actions: actions.List{
+				{Kind: actions.Inspect, Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
 					"Look for the error in its server log.",
 					leader.Node.ID)},
 				createSnapshot(partition.ID),
@@ -111,7 +111,7 @@ func reportStaleSnapshots(pass *lint.Pass) {
 			Expected: "about " + median.UTC().Format(time.RFC3339),
 			Why:      "The log cannot be trimmed further, and a new replica has many records to replay.",
 			Pos:      latest.Pos,
-			Needs:    actions.Needs{createSnapshot(latest.Partition)},
+			Actions:  actions.List{createSnapshot(latest.Partition)},
 		})
 	}
 }

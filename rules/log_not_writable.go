@@ -49,7 +49,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 	}
 	// restatectl panics on a chain with only a seal marker
 	if i == 0 && tail.Kind == snapshots.SealMarker {
-		f.Needs = adviseRestart(nil, "If the log stays sealed, restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))
+		f.Actions = adviseRestart(nil, "If the log stays sealed, restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))
 	}
 	if tail.Kind == snapshots.SealMarker {
 		f.Observed = fmt.Sprintf("sealed at LSN %d", tail.BaseLSN)
@@ -82,14 +82,14 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
 		says.One, says.Many = "is permanently sealed", "are permanently sealed"
 		f.Why = "The log can never get another segment, so its partition stays unavailable."
-		f.Needs = actions.Needs{unrepairable("A log that is permanently sealed cannot be reopened.")}
+		f.Actions = actions.List{unrepairable("A log that is permanently sealed cannot be reopened.")}
 	case !stopped:
 		f.Severity = lint.Warning
 		says.One = "is sealed. Restate opens a new segment automatically at the next write"
 		says.Many = "are sealed. Restate opens new segments automatically at the next write"
 		f.Why = "The next write opens a new segment."
-		if f.Needs == nil {
-			f.Needs = actions.ReopenLogs.IfAny(message.Logs(log.ID))
+		if f.Actions == nil {
+			f.Actions = actions.ReopenLogs.UnlessEmpty(message.Logs(log.ID))
 		}
 	case status.Metadata.State == health.Unavailable:
 		f.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
@@ -98,7 +98,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 	}
 	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), isAheadOfLog) {
 		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
-		f.Needs = actions.Needs{{Action: actions.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
+		f.Actions = actions.List{{Kind: actions.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
 	}
 	return says, f
 }

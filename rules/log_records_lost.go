@@ -50,7 +50,7 @@ var _ = register(lint.Rule{
 			default:
 				continue
 			}
-			f.Needs = protectData(pass, p)
+			f.Actions = protectData(pass, p)
 			pass.ReportAs(says, f)
 		}
 	},

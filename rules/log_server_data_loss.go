@@ -46,9 +46,9 @@ var _ = register(lint.Rule{
 					f.Severity = lint.Warning // no untrimmed record had a copy on the node
 				}
 				f.Why = "Every segment with the node in its nodeset has lost a copy."
-				f.Needs = append(remediation.RetireNeeds(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+				f.Actions = append(remediation.RetireActions(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 			case state.AwaitsRepair():
-				f.Needs = remediation.LostDataNeeds(pass.Health, remediation.RetireNeeds(pass.Snapshot, named), node.ID)
+				f.Actions = remediation.LostDataActions(pass.Health, remediation.RetireActions(pass.Snapshot, named), node.ID)
 			default:
 				segments := emptied[node.ID]
 				says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
@@ -56,7 +56,7 @@ var _ = register(lint.Rule{
 				f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 					"If another node fails now, records can be lost.",
 					wording.Count(len(segments), "log segment"))
-				f.Needs = actions.Needs{remediation.TrimNeed(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
+				f.Actions = actions.List{remediation.TrimAction(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
 			}
 			pass.ReportAs(says, f)
 		}

@@ -54,16 +54,16 @@ var _ = register(lint.Rule{
 				f.Pos = first.Log.SegmentPos(first.ChainIndex)
 			}
 			if logs := open.Logs(); len(logs) > 0 {
-				f.Needs = slices.Concat(f.Needs, actions.MoveLogWrites.IfAny(message.Logs(logs...)))
+				f.Actions = slices.Concat(f.Actions, actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...)))
 			}
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
-		toReplicated := actions.Needs{remediation.ReplicateLogsNeed(len(writers))}
+		toReplicated := actions.List{remediation.ReplicateLogsAction(len(writers))}
 		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
-			Title: "Logs are stored only in the memory of one node",
-			Why:   "Every restart loses all records. The in-memory provider is only for tests.",
-			Needs: toReplicated,
+			Title:   "Logs are stored only in the memory of one node",
+			Why:     "Every restart loses all records. The in-memory provider is only for tests.",
+			Actions: toReplicated,
 		})
 		switch open := local.Filter(noderefs.Open); {
 		case len(open) > 0 || kind(snapshots.Local):
@@ -71,9 +71,9 @@ var _ = register(lint.Rule{
 				return // a single node has nowhere to replicate to
 			}
 			report("local", open, kind(snapshots.Local), lint.Finding{
-				Title: "New records are stored on the disk of only one node",
-				Why:   "If that disk fails, the records are lost. No other node can read them or take over.",
-				Needs: toReplicated,
+				Title:   "New records are stored on the disk of only one node",
+				Why:     "If that disk fails, the records are lost. No other node can read them or take over.",
+				Actions: toReplicated,
 			})
 		// an unreadable log may still write to a local segment
 		case len(local) > 0 && pass.IsComplete(documents.BifrostConfig):
@@ -85,17 +85,17 @@ var _ = register(lint.Rule{
 				Severity: severity,
 				Title:    "Old log segments are stored on the disk of only one node",
 				Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
-				Needs:    actions.Needs{remediation.TrimNeed(pass.Snapshot, local.Logs()...)},
+				Actions:  actions.List{remediation.TrimAction(pass.Snapshot, local.Logs()...)},
 			})
 		}
 		if len(writers) > 1 {
 			f := lint.Finding{Title: "Each record has only one copy", Why: "If a log server's disk fails, its records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
-				f.Needs = actions.Needs{actions.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
+				f.Actions = actions.List{actions.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
 				if len(writers) == 2 {
-					f.Needs[0].Do = message.New("Start a third node, then raise the replication to two copies.")
-					f.Needs[0].Warning = message.New("Do not raise the replication with only two nodes: every write would need both of them.")
+					f.Actions[0].Do = message.New("Start a third node, then raise the replication to two copies.")
+					f.Actions[0].Warning = message.New("Do not raise the replication with only two nodes: every write would need both of them.")
 				}
 			}
 			report("", single, byDefault, f)

@@ -29,7 +29,7 @@ var _ = register(lint.Rule{
 				Expected: "the sequencer that the log metadata names, which never changes",
 				Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",
 				Pos:      row.Pos(),
-				Needs:    actions.Needs{actions.StopForeignNodes.For(message.Nodes(id))},
+				Actions:  actions.List{actions.StopForeignNodes.For(message.Nodes(id))},
 			})
 		}
 	},

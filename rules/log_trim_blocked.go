@@ -41,7 +41,7 @@ var _ = register(lint.Rule{
 			Expected: "enough log servers to confirm a trim",
 			Why:      "A trim needs a write quorum of the oldest segment. Until then the logs keep growing.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
-			Needs:    actions.Needs{remediation.TrimNeed(pass.Snapshot, logs...)},
+			Actions:  actions.List{remediation.TrimAction(pass.Snapshot, logs...)},
 		}
 		if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
 			f.Pos = first.Pos()

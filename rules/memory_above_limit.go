@@ -45,12 +45,12 @@ var _ = register(lint.Rule{
 				Expected: "at most three quarters of the limit for RocksDB",
 				Why:      "The server is killed when it reaches the limit.",
 				Pos:      config.Pos(rocksdbMemorySetting),
-				Needs:    advise(actions.EditConfiguration, "Lower {}, or raise the container's memory limit.", wording.JoinAnd(names)),
+				Actions:  advise(actions.EditConfiguration, "Lower {}, or raise the container's memory limit.", wording.JoinAnd(names)),
 			}
 			// round down to whole MiB
 			rocksdbBudget := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20
 			if rocksdb > limit/10*9 && rocksdbBudget > limit/4 {
-				f.Needs = advise(actions.EditConfiguration, "Set {} to {} or less, or raise the container's memory limit.", names[0],
+				f.Actions = advise(actions.EditConfiguration, "Set {} to {} or less, or raise the container's memory limit.", names[0],
 					serverconfig.FormatSize(rocksdbBudget))
 			}
 			pass.Report(f)

@@ -50,7 +50,7 @@ var _ = register(lint.Rule{
 				Expected: "the addresses of all metadata servers",
 				Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
 				Pos:      setting.Pos(),
-				Needs: actions.Needs{restart(
+				Actions: actions.List{restart(
 					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
 						wording.JoinAnd(others), node), node)},
 			}

@@ -47,15 +47,15 @@ func reportInvalidValues(pass *lint.Pass) {
 		case text.InvalidValue:
 			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
 			f.Why = "No server can decode this document. Running servers keep using their cached older version."
-			f.Needs = actions.Needs{{Action: actions.Recapture, Command: recaptureCommand(anomaly.Document)},
+			f.Actions = actions.List{{Kind: actions.Recapture, Command: recaptureCommand(anomaly.Document)},
 				forbidRestarts(unrepairable("The metadata is corrupt."), nil)}
 		case text.UnknownValue:
 			f.Severity = lint.Warning
 			f.Title = what + " is " + anomaly.Value + ", which is an unknown value"
 			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
-			f.Needs = actions.Needs{
-				{Action: actions.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
-				{Action: actions.Recapture, Command: recaptureCommand(anomaly.Document)},
+			f.Actions = actions.List{
+				{Kind: actions.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
+				{Kind: actions.Recapture, Command: recaptureCommand(anomaly.Document)},
 			}
 		default:
 			return
@@ -79,12 +79,12 @@ func reportNodeIDZero(pass *lint.Pass) {
 		Expected: "node ids of 1 or higher",
 		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
 		Pos:      nodes.Get(0).Pos,
-		Needs:    actions.Needs{recaptureNodes, forbidRestarts(unrepairable("The metadata is corrupt."), nil)},
+		Actions:  actions.List{recaptureNodes, forbidRestarts(unrepairable("The metadata is corrupt."), nil)},
 	}
 	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
 		f.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
-		f.Needs = advise(actions.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
+		f.Actions = advise(actions.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
 	pass.Report(f)
 }
@@ -117,7 +117,7 @@ func corruptSegmentsFinding(s *snapshots.Snapshot, corrupt noderefs.Segments) li
 		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", first.BaseLSN, first.Index, first.Kind),
 		Expected: "a valid log chain",
 		Why:      corruptSegmentImpact(corrupt[0].Log, corrupt[0].ChainIndex),
-		Needs:    chainRepairNeeds(s),
+		Actions:  chainRepairActions(s),
 	}
 	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
 		at, problems := validateSegment(segment.Log, segment.ChainIndex)
@@ -139,17 +139,17 @@ func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expe
 		Expected: expected,
 		Why:      "Restate and restatectl panic when they read this log.",
 		Pos:      log.Pos(),
-		Needs:    chainRepairNeeds(pass.Snapshot),
+		Actions:  chainRepairActions(pass.Snapshot),
 	}
 }
 
-// chainRepairNeeds returns the remediation for a corrupt log chain. It depends on whether the
+// chainRepairActions returns the remediation for a corrupt log chain. It depends on whether the
 // servers have already loaded the corrupt version.
-func chainRepairNeeds(s *snapshots.Snapshot) actions.Needs {
+func chainRepairActions(s *snapshots.Snapshot) actions.List {
 	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
-		return actions.Needs{unrepairable("The log metadata is corrupt.")}
+		return actions.List{unrepairable("The log metadata is corrupt.")}
 	}
-	return remediation.RepairDocumentNeeds(documents.BifrostConfig)
+	return remediation.RepairDocumentActions(documents.BifrostConfig)
 }
 
 // corruptSegmentImpact returns a sentence that describes how Restate reacts to the corrupt segment

@@ -67,8 +67,8 @@ type sizeLimit struct {
 	name, why string
 	// maxSeverity is the severity from sizeErrorPercent on.
 	maxSeverity lint.Severity
-	// needs follow those that shrink the document.
-	needs actions.Needs
+	// actions follow those that shrink the document.
+	plannedActions actions.List
 }
 
 // severityAt returns the severity of a document of size bytes, or 0 if it is well below the limit.
@@ -116,8 +116,8 @@ func etcdLimits(pass *lint.Pass) (limits []sizeLimit) {
 		request.bytes, request.name = defaultEtcdRequestLimit, "etcd's default request limit"
 	}
 	if request.bytes > 0 && request.bytes < integrity.EtcdReadLimit {
-		request.needs = actions.Needs{{
-			Action:  actions.EditConfiguration,
+		request.plannedActions = actions.List{{
+			Kind:    actions.EditConfiguration,
 			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
 			Warning: message.New("Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
 		}}
@@ -187,14 +187,14 @@ func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact b
 	}
 	switch d.Kind {
 	case documents.SchemaRegistry:
-		f.Needs = actions.Needs{
-			{Action: actions.Inspect, Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
-			{Action: actions.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
+		f.Actions = actions.List{
+			{Kind: actions.Inspect, Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
+			{Kind: actions.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
 		}
 	case documents.BifrostConfig:
-		f.Needs = actions.Needs{remediation.TrimNeed(pass.Snapshot)}
+		f.Actions = actions.List{remediation.TrimAction(pass.Snapshot)}
 	}
-	f.Needs = append(f.Needs, limit.needs...)
+	f.Actions = append(f.Actions, limit.plannedActions...)
 	return f
 }
 

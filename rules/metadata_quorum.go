@@ -40,7 +40,7 @@ var _ = register(lint.Rule{
 			Expected: "a quorum of members that respond",
 			Why:      "No cluster metadata can be changed. If a partition leader fails now, it is not replaced.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
-			Needs:    actions.Needs{{Action: actions.Inspect, Command: message.New("restatectl metadata-server list-servers")}},
+			Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restatectl metadata-server list-servers")}},
 		}
 		if len(members) > 0 {
 			f.Pos = members[0].MetadataServerStatePos
@@ -57,14 +57,14 @@ var _ = register(lint.Rule{
 			f.Title = "No metadata server is a member of the metadata store"
 			f.Pos = nodes[0].MetadataServerStatePos
 			if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
-				f.Needs = actions.Needs{actions.AddMetadataMember.For(message.Nodes(server.ID))}
+				f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(server.ID))}
 			}
 		}
 		lacking := filter(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) })
 		if len(lacking) > 0 && !slices.ContainsFunc(nodeIDs(members), pass.Health.IsUnresponsive) {
-			f.Needs = adviseRestart(lacking, "Add metadata-server to the roles of each member that lacks it, and restart those members.")
+			f.Actions = adviseRestart(lacking, "Add metadata-server to the roles of each member that lacks it, and restart those members.")
 			if pass.Health.Basis == health.MetadataOnly {
-				f.Needs[0].Warning = message.New("If the metadata was migrated to an external store, do not add the role: check a full capture instead.")
+				f.Actions[0].Warning = message.New("If the metadata was migrated to an external store, do not add the role: check a full capture instead.")
 			}
 		}
 		pass.Report(f)

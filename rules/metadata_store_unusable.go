@@ -26,7 +26,7 @@ var _ = register(lint.Rule{
 			// metadata-corrupt and key-ranges-broken locate the cause
 			if defect.Kind != integrity.StoreDocumentUndecodable {
 				f := storeDefectFinding(&defect)
-				f.Needs = remediation.StoreRepairNeeds(defect)
+				f.Actions = remediation.StoreRepairActions(defect)
 				pass.Report(f)
 			}
 		}
@@ -42,8 +42,8 @@ var _ = register(lint.Rule{
 			if defect.Document == documents.EpochMetadata {
 				readAgain = message.New("Read the document again. Its epoch must be at least {}.", defect.Used)
 			}
-			f.Needs = actions.Needs{{
-				Action:  actions.Recapture,
+			f.Actions = actions.List{{
+				Kind:    actions.Recapture,
 				Do:      readAgain,
 				Command: metadataGetCommand(defect.Key),
 				Warning: message.New("Do not restart any node until you have checked the version."),
@@ -54,7 +54,7 @@ var _ = register(lint.Rule{
 	},
 })
 
-// storeDefectFinding returns the finding for a defect of the metadata store, without needs.
+// storeDefectFinding returns the finding for a defect of the metadata store, without actions.
 func storeDefectFinding(defect *integrity.StoreDefect) lint.Finding {
 	f := lint.Finding{Subject: lint.Subject{Document: defect.Key}, Pos: defect.Pos}
 	if defect.UsedPos.File != "" {

@@ -97,8 +97,8 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedV
 		Why:      "The metadata changed during the capture, or the nodes cannot decode the newer version.",
 		Pos:      lint.DocumentPos(document),
 		Evidence: lint.EvidenceAt(view.Pos(), "the node's cached version, %v", view.Version),
-		Needs: actions.Needs{{
-			Action:  actions.Recapture,
+		Actions: actions.List{{
+			Kind:    actions.Recapture,
 			Do:      message.New("Capture the document again, and then the SQL tables."),
 			Command: recaptureCommand(document),
 		}},
@@ -106,7 +106,7 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedV
 	if unreadable {
 		f.Severity = lint.Error
 		f.Why = "No server can decode the stored version. Running servers keep using their cached older version."
-		f.Needs = actions.Needs{forbidRestarts(unrepairable("The stored document is not the one that the nodes use."), nil)}
+		f.Actions = actions.List{forbidRestarts(unrepairable("The stored document is not the one that the nodes use."), nil)}
 	}
 	return f
 }
@@ -139,7 +139,7 @@ func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
 			Expected: "a Raft log that ends with a complete record",
 			Why:      "This is normal after a server is killed. If the copied file was truncated instead, later writes are missing too.",
 			Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.TornWrite.Source}),
-			Needs: advise(actions.Recapture, "Compare the size of the copied file with the original on the node. "+
+			Actions: advise(actions.Recapture, "Compare the size of the copied file with the original on the node. "+
 				"If the sizes differ, copy the file again."),
 		})
 	}
@@ -160,8 +160,8 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.Directory}),
 		Evidence: lint.EvidenceAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
 			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
-		Needs: actions.Needs{{Action: actions.EditConfiguration, Do: message.New("Do not run servers with the conflicting data directories in one cluster.")},
-			{Action: actions.Inspect, Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
+		Actions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Do not run servers with the conflicting data directories in one cluster.")},
+			{Kind: actions.Inspect, Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
 				"and run the check again without that directory.")}},
 	}
 	if memberDisplayName(member) == memberDisplayName(used) {
@@ -178,8 +178,8 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "directories from one cluster"
 		f.Why = "The directories come from two clusters. This report ignores the other cluster."
-		f.Needs = actions.Needs{{Action: actions.EditConfiguration, Do: message.New("When you start nodes, do not mix the data directories of the two clusters.")},
-			{Action: actions.Inspect, Do: message.New("Check the directories of each cluster separately.")}}
+		f.Actions = actions.List{{Kind: actions.EditConfiguration, Do: message.New("When you start nodes, do not mix the data directories of the two clusters.")},
+			{Kind: actions.Inspect, Do: message.New("Check the directories of each cluster separately.")}}
 	}
 	return f
 }
@@ -203,9 +203,9 @@ func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Findin
 		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
 		Why:      "These writes were never acknowledged, and may be discarded when the servers restart.",
 		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
-		Needs: actions.Needs{
-			{Action: actions.Recapture, Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
-			{Action: actions.EditConfiguration, Do: message.New("Start at least {} of {}, each with its own data directory. Raft then commits or discards the entries.",
+		Actions: actions.List{
+			{Kind: actions.Recapture, Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
+			{Kind: actions.EditConfiguration, Do: message.New("Start at least {} of {}, each with its own data directory. Raft then commits or discards the entries.",
 				cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
 		},
 	}
@@ -217,7 +217,7 @@ func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Findin
 		f.Title = fmt.Sprintf("Too few disks were captured to determine whether the metadata servers committed %s", entries)
 		f.Expected = "the directories of a majority of the metadata servers"
 		f.Why = "The cluster may discard the most recent writes."
-		f.Needs = advise(actions.Recapture, "Also copy the replicated-metadata-server directories of the other nodes, and check all copies together.")
+		f.Actions = advise(actions.Recapture, "Also copy the replicated-metadata-server directories of the other nodes, and check all copies together.")
 	}
 	return f
 }

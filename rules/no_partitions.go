@@ -25,11 +25,11 @@ var _ = register(lint.Rule{
 			Expected: "at least one partition",
 			Why:      "Services can be registered, but no request gets a response.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Partitions.Document),
-			Needs:    actions.Needs{{Action: actions.SetPartitionCount}},
+			Actions:  actions.List{{Kind: actions.SetPartitionCount}},
 		}
 		// The count cannot be changed again, and the cluster may have had partitions before.
 		if pass.Health.Evidence().MigratingMetadata || len(pass.Health.StoreDefects) > 0 {
-			f.Needs = advise(actions.EditConfiguration, "Finish restoring or migrating the metadata store. Do not set the number of partitions before that.")
+			f.Actions = advise(actions.EditConfiguration, "Finish restoring or migrating the metadata store. Do not set the number of partitions before that.")
 		}
 		pass.Report(f)
 	},

@@ -26,7 +26,7 @@ var _ = register(lint.Rule{
 			Expected: "snapshot-interval or snapshot-interval-num-records",
 			Why: "Before Restate " + cluster.DefaultSnapshotInterval.Since().String() + ", a destination alone creates no snapshots. " +
 				"Logs that are trimmed only up to a snapshot grow until the disks are full.",
-			Needs: advise(actions.EditConfiguration, "Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime,
+			Actions: advise(actions.EditConfiguration, "Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime,
 				snapshots.SettingSnapshotIntervalRecords),
 		}
 		if s.HasOnlySettings() {

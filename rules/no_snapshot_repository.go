@@ -45,9 +45,9 @@ var _ = register(lint.Rule{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
 			Expected: "the same snapshot destination on all workers",
 			Pos:      slices.Concat(without, with)[0].Pos(),
-			Needs: actions.Needs{
-				{Action: actions.ShareSnapshotRepository},
-				{Action: actions.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
+			Actions: actions.List{
+				{Kind: actions.ShareSnapshotRepository},
+				{Kind: actions.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
 			},
 		}
 		switch {

@@ -42,7 +42,7 @@ var _ = register(lint.Rule{
 					Expected: "the addresses of all metadata servers",
 					Why:      "The node looks for the cluster only at its own address, and waits indefinitely.",
 					Pos:      config.Pos(snapshots.SettingMetadataAddresses),
-					Needs:    advise(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
+					Actions:  advise(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
 				}
 				if noSource {
 					f.Why = "Without the metadata-server role, the node has no source of metadata and crashes on startup."
@@ -53,7 +53,7 @@ var _ = register(lint.Rule{
 				}
 				if shared {
 					f.Title = name + " would not find each other"
-					f.Needs = advise(actions.EditConfiguration, "Set {} to the addresses of all metadata servers, or to a DNS name that resolves to all of them.",
+					f.Actions = advise(actions.EditConfiguration, "Set {} to the addresses of all metadata servers, or to a DNS name that resolves to all of them.",
 						written)
 				}
 				pass.Report(f)

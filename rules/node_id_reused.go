@@ -91,7 +91,7 @@ func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *s
 			{Message: fmt.Sprintf("an earlier segment references %v", before), Pos: log.SequencerPos(earlier)},
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), Pos: node.GenerationPos},
 		},
-		Needs: actions.Needs{
+		Actions: actions.List{
 			actions.DrainLogServer.For(message.Nodes(node.ID)),
 			actions.EditConfiguration.Described("When no log or partition references {} any more, add the server again under a new node name.", node.ID),
 		},
@@ -114,6 +114,6 @@ func generationAheadFinding(
 			"or an old nodes configuration was restored and a stale process may not be fenced off.",
 		Pos:      pos,
 		Evidence: lint.EvidenceAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
-		Needs:    actions.Needs{recaptureNodes},
+		Actions:  actions.List{recaptureNodes},
 	}
 }

@@ -85,7 +85,7 @@ func reportHangingIngresses(pass *lint.Pass, expected string) {
 			Expected: expected,
 			Why:      "Client requests take the same route as the test requests of the capture.",
 			Pos:      node.Pos,
-			Needs:    actions.Needs{actions.ConnectIngresses.For(message.Nodes(node.ID))},
+			Actions:  actions.List{actions.ConnectIngresses.For(message.Nodes(node.ID))},
 		})
 	}
 }

@@ -37,7 +37,7 @@ var _ = register(lint.Rule{
 				Expected: "the names of all registered nodes",
 				Why:      "Every node will register as a new node when it restarts.",
 				Pos:      lint.DocumentPos(nodes.Document),
-				Needs:    actions.Needs{recaptureNodes, forbidRestarts(unrepairable(nameConflict), nil)},
+				Actions:  actions.List{recaptureNodes, forbidRestarts(unrepairable(nameConflict), nil)},
 			})
 		}
 		lookupByName := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
@@ -55,8 +55,8 @@ var _ = register(lint.Rule{
 				Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
 				Pos:      entry.Pos,
 				Evidence: relatedNode(pass, entry.Node),
-				Needs: actions.Needs{recaptureNodes, {
-					Action: actions.NoKnownRepair, Do: message.New(nameConflict),
+				Actions: actions.List{recaptureNodes, {
+					Kind: actions.NoKnownRepair, Do: message.New(nameConflict),
 					Warning: message.New("Do not start a node named {} until the metadata is repaired.", entry.Name.Quoted()),
 				}},
 			})
@@ -80,8 +80,8 @@ func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 		Expected: "a unique name for every node",
 		Why:      "A node looks up its entry by name, so only one of these nodes can run.",
 		Pos:      nodes[0].NamePos,
-		Needs: actions.Needs{{Action: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
-			{Action: actions.EditConfiguration, Do: message.New("Give every server a unique node-name.")}},
+		Actions: actions.List{{Kind: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+			{Kind: actions.EditConfiguration, Do: message.New("Give every server a unique node-name.")}},
 	}
 	for _, other := range truncateList(nodes)[1:] {
 		f.AddEvidence(other.NamePos, "%v has the same name", other.ID)
@@ -99,7 +99,7 @@ func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapsh
 		Expected: fmt.Sprintf("%q maps to %v", node.Name, node.ID),
 		Why:      fmt.Sprintf("%v will register as a new node when it restarts, and leave this entry behind.", node.ID),
 		Pos:      node.NamePos,
-		Needs:    actions.Needs{recaptureNodes, forbidRestarts(unrepairable(nameConflict), node)},
+		Actions:  actions.List{recaptureNodes, forbidRestarts(unrepairable(nameConflict), node)},
 	}
 	if entry != nil {
 		f.Title = fmt.Sprintf("The nodes configuration maps the name %q to the wrong node: to %v instead of %v", node.Name, entry.Node, node.ID)

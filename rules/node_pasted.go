@@ -18,7 +18,7 @@ func reportPastedDataLoss(pass *lint.Pass) {
 			Expected: "a log server with its data",
 			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 			Pos:      node.StorageStatePos,
-			Needs:    exportMetadata(pass.Snapshot),
+			Actions:  exportMetadata(pass.Snapshot),
 		})
 	}
 }
@@ -38,8 +38,8 @@ func reportPastedDownNodes(pass *lint.Pass) {
 			Expected: "a node that is up",
 			Why:      "Pasted output does not show whether the cluster is available without the node.",
 			Pos:      observation.Pos(),
-			Needs: actions.Needs{{
-				Action:  actions.Recapture,
+			Actions: actions.List{{
+				Kind:    actions.Recapture,
 				Do:      message.New("Take a full capture, and run `restate-lint check` on it. Do not restart any node until then."),
 				Command: message.Verbatim("restate-lint capture | sh").RedirectTo("capture.tar"),
 			}},

@@ -46,8 +46,8 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Lo
 		Expected: "a nodeset of registered nodes",
 		Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
 			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
-		Pos:   loglets[0].Pos,
-		Needs: exportMetadata(pass.Snapshot),
+		Pos:     loglets[0].Pos,
+		Actions: exportMetadata(pass.Snapshot),
 	})
 }
 
@@ -57,24 +57,24 @@ var pastedAbsences = map[pasted.Presence]lint.Predicate{
 	pasted.RemovedOrUnknown: {One: "was removed or is unknown", Many: "were removed or are unknown"},
 }
 
-// exportMetadata returns the needs that export the documents for which pasted output stands
+// exportMetadata returns the actions that export the documents for which pasted output stands
 // in. The nodes configuration comes last, so that it includes every node that the log metadata
 // references.
-func exportMetadata(s *snapshots.Snapshot) actions.Needs {
+func exportMetadata(s *snapshots.Snapshot) actions.List {
 	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
 	if s.Logs != nil {
-		return actions.Needs{{
-			Action:  actions.Recapture,
+		return actions.List{{
+			Kind:    actions.Recapture,
 			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
 			Command: metadataGetCommand(documents.NodesConfig),
 		}}
 	}
-	return actions.Needs{{
-		Action:  actions.Recapture,
+	return actions.List{{
+		Kind:    actions.Recapture,
 		Do:      message.New("Export the log metadata. " + reason),
 		Command: metadataGetCommand(documents.BifrostConfig),
 	}, {
-		Action:  actions.Recapture,
+		Kind:    actions.Recapture,
 		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
 		Command: metadataGetCommand(documents.NodesConfig),
 	}}

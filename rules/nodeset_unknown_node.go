@@ -54,22 +54,22 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 		return
 	}
 	f.Why = "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(refs.ID)
-	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeNeeds(pass, refs, f))
+	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeActions(pass, refs, f))
 }
 
-// withUnknownNodeNeeds returns f with the needs of the unknown node of refs.
-func withUnknownNodeNeeds(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
+// withUnknownNodeActions returns f with the actions of the unknown node of refs.
+func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
 	s := pass.Snapshot
 	view := s.Live.ReportedVersion(documents.NodesConfig)
 	if document := s.Document(documents.NodesConfig); document != nil &&
 		(view == nil || view.Version > document.Version) && refs.ID > s.Nodes.MaxID() {
 		f.Why += " The node may also have joined after the nodes configuration was captured."
-		f.Needs = actions.Needs{recaptureNodes}
+		f.Actions = actions.List{recaptureNodes}
 	}
 	if segments := slices.Concat(refs.Nodesets, refs.SequencerOf); len(segments) == 0 {
-		f.Needs = append(f.Needs, listPartitions)
+		f.Actions = append(f.Actions, listPartitions)
 	} else if pass.WantsDetails() {
-		f.Needs = append(f.Needs, remediation.RetireNeeds(s, segments)...)
+		f.Actions = append(f.Actions, remediation.RetireActions(s, segments)...)
 	}
 	return f
 }

@@ -36,7 +36,7 @@ var _ = register(lint.Rule{
 				Subject:  lint.Subject{Partition: &partition.ID},
 				Expected: "exactly one working leader",
 				Pos:      partition.Pos,
-				Needs:    actions.Needs{listPartitions},
+				Actions:  actions.List{listPartitions},
 			}
 			if len(processors) > 0 {
 				f.Pos = processors[0].Pos()
@@ -78,7 +78,7 @@ func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.F
 	says.One, says.Many = "has a stalled leader", "have stalled leaders"
 	f.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
 	f.Why = fmt.Sprintf("%v is the leader, but has not applied %s.", leader, wording.Count(int(backlog), "pending record"))
-	f.Needs = stalledPartitionNeeds(leader)
+	f.Actions = stalledPartitionActions(leader)
 	return says
 }
 
@@ -107,9 +107,9 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		says.Many = "are unavailable: some records of their logs can no longer be read"
 		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
 			partition.Log)
-		f.Needs = actions.Needs{
+		f.Actions = actions.List{
 			actions.PreservePartitionStores.For(message.Args{Nodes: processorNodeIDs(processors), Partitions: []cluster.PartitionID{partition.ID}}),
-			{Action: actions.NoKnownRepair, Args: message.Partitions(partition.ID)},
+			{Kind: actions.NoKnownRepair, Args: message.Partitions(partition.ID)},
 		}
 	case pass.Snapshot.RejectedWrite(partition.Log) != nil:
 		rejected := pass.Snapshot.RejectedWrite(partition.Log)
@@ -121,24 +121,24 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
 		says.One, says.Many = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
-		f.Needs = actions.Needs{{Action: actions.Inspect, Command: describeLogCommand(partition.Log)}}
+		f.Actions = actions.List{{Kind: actions.Inspect, Command: describeLogCommand(partition.Log)}}
 	case pass.Health.MayLackTail(partition.Log):
 		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
-		f.Needs = actions.Needs{{Action: actions.Inspect, Command: describeLogCommand(partition.Log)}}
+		f.Actions = actions.List{{Kind: actions.Inspect, Command: describeLogCommand(partition.Log)}}
 	case len(processors) == 0:
 	case allMatch(processors, isStarting):
 		f.Why += " All its replicas are still starting."
-		f.Needs = actions.Needs{readLog(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
+		f.Actions = actions.List{readLog(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
 	case epoch != nil && epoch.LeadershipFreeze != nil:
-		f.Needs = actions.Needs{actions.UnfreezeLeadership.For(message.Partitions(partition.ID))}
+		f.Actions = actions.List{actions.UnfreezeLeadership.For(message.Partitions(partition.ID))}
 	default:
-		f.Needs = stalledPartitionNeeds(processorNodeIDs(processors)...)
+		f.Actions = stalledPartitionActions(processorNodeIDs(processors)...)
 	}
 	return says
 }
 
-// stalledPartitionNeeds returns the needs of a partition that has replicas on the given nodes but no
+// stalledPartitionActions returns the actions of a partition that has replicas on the given nodes but no
 // working leader.
-func stalledPartitionNeeds(ids ...cluster.NodeID) actions.Needs {
-	return append(actions.Needs{{Action: actions.AwaitNewLeaders}}, actions.RestartNodes.IfAny(message.Nodes(sortedUnion(ids)...))...)
+func stalledPartitionActions(ids ...cluster.NodeID) actions.List {
+	return append(actions.List{{Kind: actions.AwaitNewLeaders}}, actions.RestartNodes.UnlessEmpty(message.Nodes(sortedUnion(ids)...))...)
 }

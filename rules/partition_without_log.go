@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 					Expected: "a log for every partition",
 					Why:      "All requests to the partition hang.",
 					Pos:      partition.Pos,
-					Needs:    actions.Needs{{Action: actions.Recapture, Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), unrepairable("The log metadata lacks the log of a partition.")},
+					Actions:  actions.List{{Kind: actions.Recapture, Command: metadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), unrepairable("The log metadata lacks the log of a partition.")},
 				})
 			}
 		}
@@ -47,7 +47,7 @@ var _ = register(lint.Rule{
 					Expected: "a log for every partition",
 					Why:      "Each of these partitions would apply the records of the others.",
 					Pos:      table.Get(ids[0]).Pos,
-					Needs:    actions.Needs{unrepairable("The partition table gives several partitions the same log.")},
+					Actions:  actions.List{unrepairable("The partition table gives several partitions the same log.")},
 				})
 			}
 		}
@@ -55,18 +55,18 @@ var _ = register(lint.Rule{
 	},
 })
 
-// stopWorkers returns the need that keeps the workers from creating a missing log anew.
-func stopWorkers(pass *lint.Pass) actions.Need {
+// stopWorkers returns the action that keeps the workers from creating a missing log anew.
+func stopWorkers(pass *lint.Pass) actions.Action {
 	workers := pass.Health.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
-	need := actions.Need{
-		Action: actions.StopWorkers,
-		Do:     message.New("Stop the workers before they write to an empty log."),
+	action := actions.Action{
+		Kind: actions.StopWorkers,
+		Do:   message.New("Stop the workers before they write to an empty log."),
 	}
 	if !pass.Health.Details().Assessed || len(workers) == 0 { // nothing can be simulated
-		need.Warning = message.New("No partition is available while the workers are stopped. " +
+		action.Warning = message.New("No partition is available while the workers are stopped. " +
 			"If they are metadata servers, the metadata store stops too.")
 	}
-	return need
+	return action
 }
 
 // noProcessorStarted reports whether the workers have partition processors, and all of them are
@@ -94,6 +94,6 @@ func reportOrphanedLogs(pass *lint.Pass) {
 		Expected: "a partition for every log",
 		Why:      "A log without a partition is never trimmed, so the nodes in its nodesets cannot be removed.",
 		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
-		Needs:    actions.Needs{{Action: actions.Recapture, Command: metadataGetCommand(documents.PartitionTable)}},
+		Actions:  actions.List{{Kind: actions.Recapture, Command: metadataGetCommand(documents.PartitionTable)}},
 	})
 }

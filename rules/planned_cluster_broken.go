@@ -63,7 +63,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 				Title:    "No node has the " + string(role) + " role",
 				Expected: written + " with " + string(role) + " on some nodes",
 				Why:      "No partition can start.",
-				Needs:    advise(actions.EditConfiguration, "Add {} to {}, or remove the setting: nodes have all roles by default.", role, written),
+				Actions:  advise(actions.EditConfiguration, "Add {} to {}, or remove the setting: nodes have all roles by default.", role, written),
 			})
 		}
 	}
@@ -78,7 +78,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 					Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.Host).String(),
 					Expected: "an address that the other nodes can reach",
 					Why:      "With this address, each peer connects to itself and considers the node dead.",
-					Needs:    advise(actions.EditConfiguration, "Set {} to an address that the other nodes can reach.", config.Spelling("advertised-address")),
+					Actions:  advise(actions.EditConfiguration, "Set {} to an address that the other nodes can reach.", config.Spelling("advertised-address")),
 				})
 			}
 		}
@@ -89,7 +89,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 					Title:    written + " uses port " + at.Port + ", which is not the node-to-node port",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node cannot find the cluster at this port, and waits indefinitely.",
-					Needs:    advise(actions.EditConfiguration, "In {}, use the port of advertised-address, which is 5122 by default.", written),
+					Actions:  advise(actions.EditConfiguration, "In {}, use the port of advertised-address, which is 5122 by default.", written),
 				})
 			}
 		}
@@ -99,7 +99,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 				Title:    fmt.Sprintf("%s needs %d nodes, but only %d are defined", written, copies, nodes),
 				Expected: "no more copies than nodes",
 				Why:      "No log is writable without enough nodes.",
-				Needs:    advise(actions.EditConfiguration, "Lower {}, or add nodes.", written),
+				Actions:  advise(actions.EditConfiguration, "Lower {}, or add nodes.", written),
 			})
 		}
 		if c := config.Container; c != nil && c.UnresolvableHost != "" {
@@ -111,7 +111,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 				Title:    "The advertised host of " + name + ", " + c.UnresolvableHost.String() + ", matches no service",
 				Expected: "the name of a service",
 				Why:      "No peer can reach the node at this address.",
-				Needs:    advise(actions.EditConfiguration, "Use the name of the node's service in {}.", config.Spelling(setting)),
+				Actions:  advise(actions.EditConfiguration, "Use the name of the node's service in {}.", config.Spelling(setting)),
 			})
 		}
 		if c := config.Container; c != nil && c.OperatorProvisions && config.SyntaxErrorPos.Source == nil &&
@@ -121,7 +121,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 				Expected: "auto-provision = false in spec.config",
 				Why: "With autoProvision, the Kubernetes operator provisions the cluster. " +
 					"A node that also provisions itself creates a second cluster.",
-				Needs: advise(actions.EditConfiguration, "Set auto-provision = false in spec.config."),
+				Actions: advise(actions.EditConfiguration, "Set auto-provision = false in spec.config."),
 			})
 		}
 	}
@@ -143,7 +143,7 @@ func reportDuplicateSetting(pass *lint.Pass, all []*serverconfig.Server, setting
 			Title:    wording.JoinAnd(mapSlice(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
 			Expected: "a unique value for each node",
 			Why:      why,
-			Needs:    advise(actions.EditConfiguration, "Give each node a unique {}.", written),
+			Actions:  advise(actions.EditConfiguration, "Give each node a unique {}.", written),
 		})
 	}
 }

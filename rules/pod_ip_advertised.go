@@ -36,7 +36,7 @@ var _ = register(lint.Rule{
 					Why: "Metadata servers look for each other at the addresses that they last advertised. " +
 						"If most pods restart together and get new IP addresses, the cluster never regains its quorum.",
 					Pos: config.Pos(setting),
-					Needs: advise(actions.EditConfiguration, "Set RESTATE_ADVERTISED_ADDRESS to http://$(POD_NAME).SERVICE:5122, "+
+					Actions: advise(actions.EditConfiguration, "Set RESTATE_ADVERTISED_ADDRESS to http://$(POD_NAME).SERVICE:5122, "+
 						"with POD_NAME from metadata.name and the StatefulSet's headless service. "+
 						"Roll the change out to one pod at a time."),
 				})

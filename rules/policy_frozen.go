@@ -83,7 +83,7 @@ var _ = register(lint.Rule{
 					Expected: "a pin that matches a replica",
 					Why:      "The pin has no effect: any replica can become the leader.",
 					Pos:      pin.Pos,
-					Needs:    actions.Needs{actions.UnpinLeader.For(message.Partitions(id))},
+					Actions:  actions.List{actions.UnpinLeader.For(message.Partitions(id))},
 				})
 			}
 		}
@@ -92,13 +92,13 @@ var _ = register(lint.Rule{
 
 // freezeFinding returns the fields that findings about placement and leadership freezes share.
 // unfreeze is the action that lifts the freeze.
-func freezeFinding(id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze actions.ID) lint.Finding {
+func freezeFinding(id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze actions.Kind) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Partition: &id, Part: part},
 		Observed: fmt.Sprintf("frozen with the reason %q", freeze.Reason),
 		Expected: "no freeze outside of maintenance",
 		Pos:      freeze.Pos,
-		Needs:    actions.Needs{unfreeze.For(message.Partitions(id))},
+		Actions:  actions.List{unfreeze.For(message.Partitions(id))},
 	}
 }
 

@@ -6,7 +6,7 @@
 // engine. A rule's documentation is in docs/<rule id>.md, and its test cases are in testdata/<rule
 // id>.
 //
-// A finding states its Needs as actions of package remediation, and the planner turns them into
+// A finding states its Actions as actions of package remediation, and the planner turns them into
 // steps. Advice that only one rule gives is written in that rule's file, as a general action with a
 // constant template: advise(actions.EditConfiguration, "Set {} to 2.", setting).
 package rules

@@ -32,11 +32,11 @@ var _ = register(lint.Rule{
 				Expected: "a release with a fix, when one is available",
 				Why:      bug.Why,
 				Pos:      affected[0].ReleasePos,
-				Needs:    bug.Workaround,
+				Actions:  bug.Workaround,
 			}
 			if !bug.Fixed.IsZero() {
 				f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
-				f.Needs = append(slices.Clip(f.Needs),
+				f.Actions = append(slices.Clip(f.Actions),
 					restart(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
 						bug.Fixed, rollingRestartSuffix(affected)), affected...))
 			}

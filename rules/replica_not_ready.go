@@ -36,11 +36,11 @@ var _ = register(lint.Rule{
 			f := lint.Finding{
 				Subject: lint.Subject{Partition: &id}, Observed: observed,
 				Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
-				Needs: actions.Needs{listPartitions},
+				Actions: actions.List{listPartitions},
 			}
 			if node != 0 {
 				f.Subject.Node = new(node)
-				f.Needs = append(f.Needs, readLog(node, message.New("Look for the reason why the replica does not start.")))
+				f.Actions = append(f.Actions, readLog(node, message.New("Look for the reason why the replica does not start.")))
 				addLogEvidence(pass, &f, node, &id)
 			}
 			pass.ReportAs(lint.Predicate{One: phrase, Many: pluralPhrase}, f)

@@ -52,7 +52,7 @@ func checkDeclaredReplication(pass *lint.Pass) {
 				"New records have fewer copies than the setting suggests.",
 			Pos:      at,
 			Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-			Needs:    actions.Needs{actions.RaiseReplication.For(message.Args{Replication: declared})},
+			Actions:  actions.List{actions.RaiseReplication.For(message.Args{Replication: declared})},
 		})
 		return true
 	}
@@ -98,7 +98,7 @@ func checkLogDrift(pass *lint.Pass) {
 		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
 		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
 		Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-		Needs:    actions.MoveLogWrites.IfAny(message.Logs(logIDs(behind)...)),
+		Actions:  actions.MoveLogWrites.UnlessEmpty(message.Logs(logIDs(behind)...)),
 	})
 }
 
@@ -124,10 +124,10 @@ func checkPartitionDrift(pass *lint.Pass) {
 			Why:      "These partitions have fewer replicas, or replicas in fewer zones, than configured.",
 			Pos:      first.Current.ReplicationPos,
 			Evidence: lint.EvidenceAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
-			Needs:    actions.Needs{actions.ReconfigurePartitions.For(message.Partitions(ids...))},
+			Actions:  actions.List{actions.ReconfigurePartitions.For(message.Partitions(ids...))},
 		}
 		if pass.Snapshot.Release().Has(cluster.PlacementCommand) {
-			f.Needs = advise(actions.CaptureAgain, "Capture again in a minute: Restate adds the missing replicas automatically.")
+			f.Actions = advise(actions.CaptureAgain, "Capture again in a minute: Restate adds the missing replicas automatically.")
 		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
@@ -135,7 +135,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 			for _, epoch := range truncateList(epochs) {
 				f.AddEvidence(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
-			f.Needs = actions.Needs{actions.UnfreezePlacement.For(message.Partitions(ids...))}
+			f.Actions = actions.List{actions.UnfreezePlacement.For(message.Partitions(ids...))}
 		}
 		pass.Report(f)
 	}

@@ -61,11 +61,11 @@ func checkLogReplication(pass *lint.Pass) {
 	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)
 	selection := selectNodeset(pass, replication)
 	candidates := nodesetCandidates(pass)
-	needs := actions.Needs{{Action: actions.AddLogServer}}
+	list := actions.List{{Kind: actions.AddLogServer}}
 	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
-		needs = actions.RestoreWritable.IfAny(message.Nodes(servers...))
+		list = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
 	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
-		needs = actions.Needs{actions.LowerLogReplication.For(message.Args{Replication: lower})}
+		list = actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
 	}
 	f := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
@@ -74,7 +74,7 @@ func checkLogReplication(pass *lint.Pass) {
 		Expected: "log servers that can satisfy the default replication " + replication.String(),
 		Why:      "Restate accepted this replication, but will eventually seal every log and be unable to open a new segment.",
 		Pos:      logs.DefaultProvider.Pos,
-		Needs:    needs,
+		Actions:  list,
 	}
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
@@ -102,9 +102,9 @@ func checkLogReplication(pass *lint.Pass) {
 		unlocated := filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(selection.Unlocated, n.ID) })
 		located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(unlocated, n) })
 		if cluster.SelectNodeset(located, replication, 0).Possible() {
-			f.Needs = actions.DrainUnlocatedServers.IfAny(message.Nodes(selection.Unlocated...))
+			f.Actions = actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(selection.Unlocated...))
 		} else {
-			f.Needs = adviseRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", formatNodeIDs(selection.Unlocated))
+			f.Actions = adviseRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", formatNodeIDs(selection.Unlocated))
 		}
 	}
 	pass.Report(f)
@@ -130,7 +130,7 @@ func checkNodesetRejection(pass *lint.Pass) {
 		Expected: "a replication that every selected nodeset satisfies",
 		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
 		Pos:      provider.Pos,
-		Needs:    actions.Needs{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
+		Actions:  actions.List{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
 	}
 	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
 		f.Severity = lint.Error
@@ -167,7 +167,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",
 		Pos:      table.ReplicationPos,
-		Needs:    remediation.WorkerShortageNeeds(pass.Snapshot.Nodes, table.Replication),
+		Actions:  remediation.WorkerShortageActions(pass.Snapshot.Nodes, table.Replication),
 	}
 	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
 		f.Title = "Independently of the logs, " + wording.Uncapitalize(f.Title)

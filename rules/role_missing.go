@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
 				Pos:      nodes[0].RolesPos,
-				Needs:    actions.Needs{{Action: actions.EndMetadataMigration}},
+				Actions:  actions.List{{Kind: actions.EndMetadataMigration}},
 			})
 			return
 		}
@@ -59,7 +59,7 @@ var _ = register(lint.Rule{
 				Expected: fmt.Sprintf("nodes with the %s role", duty.role),
 				Why:      duty.why,
 				Pos:      nodes[0].RolesPos,
-				Needs:    adviseRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
+				Actions:  adviseRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
 			})
 		}
 	},

@@ -25,7 +25,7 @@ var _ = register(lint.Rule{
 		}
 		workers := hasWorkerStates(pass)
 		for _, node := range nodes {
-			report := func(phrase, observed, why string, at text.Position, needs actions.Needs) {
+			report := func(phrase, observed, why string, at text.Position, list actions.List) {
 				pass.ReportAs(lint.Predicate{One: phrase}, lint.Finding{
 					Subject:  nodeSubject(node),
 					Observed: observed,
@@ -33,12 +33,12 @@ var _ = register(lint.Rule{
 					Why:      why,
 					Pos:      at,
 					Evidence: lint.EvidenceAt(node.RolesPos, "the roles of %v", node.ID),
-					Needs:    needs,
+					Actions:  list,
 				})
 			}
 			logServer := node.HasRole(cluster.RoleLogServer)
 			read := advise(actions.Inspect, "Look in the server log of {} for the reason why the role does not start.", node)
-			restartNode := func(sentence message.Template) actions.Needs {
+			restartNode := func(sentence message.Template) actions.List {
 				return adviseRestart([]*snapshots.Node{node}, sentence, node)
 			}
 			// A node leaves the provisioning state when it starts, so node-dead covers one that is down.
@@ -65,13 +65,13 @@ var _ = register(lint.Rule{
 			case !logServer && node.StorageState.IsActive():
 				report("lacks the log-server role, but Restate still selects it for nodesets", "storage state read-write",
 					"The node never responds to log server requests.",
-					node.StorageStatePos, actions.Needs{actions.AddLogServerRole.For(message.Nodes(node.ID))})
+					node.StorageStatePos, actions.List{actions.AddLogServerRole.For(message.Nodes(node.ID))})
 			}
 			// Up to Restate 1.4, which records no release, every node has the state member by default.
 			if pass.Health.Evidence().IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero() {
 				report("lacks the metadata-server role, but still counts toward the metadata quorum", "metadata server state member",
 					"The node never votes, so the metadata store tolerates one failure fewer. Removing the node does not change that.",
-					node.MetadataServerStatePos, actions.Needs{actions.RemoveMetadataMember.For(message.Nodes(node.ID))})
+					node.MetadataServerStatePos, actions.List{actions.RemoveMetadataMember.For(message.Nodes(node.ID))})
 			}
 			if isWorker(node) && node.WorkerState.IsProvisioning() && workers && mayBeUp {
 				report(provisioning, "worker state provisioning",

@@ -31,7 +31,7 @@ var _ = register(lint.Rule{
 		if running := filter(s.Live.SettingsOf(setting), func(v *snapshots.Setting) bool { return v.Value == "true" }); len(running) > 0 {
 			nodes := mapSlice(running, func(v *snapshots.Setting) cluster.NodeID { return v.Node })
 			f.Title = wording.ListWithVerb(nodes, "runs", "run") + " with the maintenance option " + setting
-			f.Pos, f.Needs = running[0].Pos(), actions.Needs{actions.EnableScheduler.For(message.Nodes(nodes...))}
+			f.Pos, f.Actions = running[0].Pos(), actions.List{actions.EnableScheduler.For(message.Nodes(nodes...))}
 			pass.Report(f)
 			return
 		}
@@ -39,7 +39,7 @@ var _ = register(lint.Rule{
 		for _, config := range s.Configs {
 			if config.Get(setting) == true {
 				f.Severity, f.Title = lint.Warning, config.Spelling(setting)+" is a maintenance option that stops all invocations"
-				f.Needs = advise(actions.EditConfiguration, "Remove {} before you start a node with this configuration.", config.Spelling(setting))
+				f.Actions = advise(actions.EditConfiguration, "Remove {} before you start a node with this configuration.", config.Spelling(setting))
 				reportSetting(pass, config, setting, f)
 			}
 		}

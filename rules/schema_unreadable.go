@@ -32,10 +32,10 @@ var _ = register(lint.Rule{
 		switch {
 		case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target().IsZero() || len(incompatible) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the schema registry", release)
-			f.Needs = actions.Needs{{Action: actions.StartNewerRelease}}
+			f.Actions = actions.List{{Kind: actions.StartNewerRelease}}
 			if pass.Target().IsZero() && len(incompatible) < len(registeredNodes(pass)) {
 				f.Severity = lint.Warning
-				f.Needs = adviseRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", wording.JoinAnd(incompatible))
+				f.Actions = adviseRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", wording.JoinAnd(incompatible))
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the schema registry",
 					wording.JoinAnd(incompatible), release)
 			}
@@ -45,7 +45,7 @@ var _ = register(lint.Rule{
 			f.Title = "Restate 1.8 cannot read the schema registry, which is in the format of Restate 1.4"
 			f.Observed, f.Expected = "services and deployments", "deployments_v2"
 			f.Why = "The schema registry has not been rewritten since Restate 1.4."
-			f.Needs = advise(actions.ChooseRelease, "Start a node with Restate 1.7 once, which converts the schema registry.")
+			f.Actions = advise(actions.ChooseRelease, "Start a node with Restate 1.7 once, which converts the schema registry.")
 			if !release.Has(cluster.RejectsLegacySchema) {
 				f.Severity = lint.Warning
 			}

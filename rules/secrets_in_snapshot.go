@@ -27,7 +27,7 @@ var _ = register(lint.Rule{
 				Expected: "a capture without secrets",
 				Why:      "Anyone who receives the capture can read the secret.",
 				Pos:      secrets[0].Pos,
-				Needs: advise(actions.EditConfiguration, "Remove the secret before you share the capture. "+
+				Actions: advise(actions.EditConfiguration, "Remove the secret before you share the capture. "+
 					"If you have already shared the capture, rotate the secret."),
 			})
 		}

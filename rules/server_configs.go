@@ -55,7 +55,7 @@ func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
 
 // reportSetting reports the finding f about a setting of a server. Servers can share files and
 // variables, so each position is reported only once. It sets the subject, and fills in defaults for
-// an empty position, explanation or list of needs.
+// an empty position, explanation or list of actions.
 func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
 	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
 	if pass.ReportedPositions[f.Pos] {
@@ -65,8 +65,8 @@ func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string,
 	written := config.Spelling(setting)
 	f.Subject = lint.SettingSubject(subjectPart(setting))
 	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
-	if f.Needs == nil {
-		f.Needs = advise(actions.EditConfiguration, "Set {} to {}.", written, f.Expected)
+	if f.Actions == nil {
+		f.Actions = advise(actions.EditConfiguration, "Set {} to {}.", written, f.Expected)
 	}
 	pass.Report(f)
 }

@@ -15,16 +15,16 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// readLog returns the need to read a node's server log. hint, which may be nil, is appended as a
+// readLog returns the action to read a node's server log. hint, which may be nil, is appended as a
 // second sentence.
-func readLog(node fmt.Stringer, hint message.Message) actions.Need {
-	return actions.Need{Action: actions.Inspect, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
+func readLog(node fmt.Stringer, hint message.Message) actions.Action {
+	return actions.Action{Kind: actions.Inspect, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
 }
 
 // addLogEvidence extends f with the cause and the start time of a failure, if a captured server log
 // has an unresolved error about it. If partition is nil, it looks for an error of the node.
 // Otherwise it looks for an error of the partition on that node, or on any node if node is 0. The
-// needs of f are then replaced by a specific remediation, if one is known.
+// actions of f are then replaced by a specific remediation, if one is known.
 func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
 	t := loggedErrorOf(p, node, partition)
 	if t == nil {
@@ -42,15 +42,15 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 	}
 	switch writer := p.Snapshot.WriterOf(t); {
 	case t.Subject != "":
-		f.Needs = actions.KillInvocation.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Invocations: []string{t.Subject}})
+		f.Actions = actions.KillInvocation.UnlessEmpty(message.Args{Partitions: []cluster.PartitionID{*partition}, Invocations: []string{t.Subject}})
 	case t.Reason == serverlog.ReasonForeignSnapshots:
-		f.Needs = actions.Needs{{Action: actions.ChangeSnapshotDestination}}
+		f.Actions = actions.List{{Kind: actions.ChangeSnapshotDestination}}
 	case t.Reason == serverlog.ReasonDiskFull:
-		f.Needs = actions.FreeDiskSpace.IfAny(message.Nodes(writer))
+		f.Actions = actions.FreeDiskSpace.UnlessEmpty(message.Nodes(writer))
 	case t.Reason == serverlog.ReasonNewerMetadata:
-		f.Needs = actions.Needs{{Action: actions.UndoDowngrade}}
+		f.Actions = actions.List{{Kind: actions.UndoDowngrade}}
 	case partition != nil:
-		f.Needs = actions.FixReplicaError.IfAny(message.Args{Partitions: []cluster.PartitionID{*partition}, Nodes: []cluster.NodeID{writer}})
+		f.Actions = actions.FixReplicaError.UnlessEmpty(message.Args{Partitions: []cluster.PartitionID{*partition}, Nodes: []cluster.NodeID{writer}})
 	}
 }
 
@@ -88,7 +88,7 @@ func reportRepositoryErrors(pass *lint.Pass) {
 			Expected: "a snapshot repository that all workers can read and write",
 			Why:      "While the repository fails, no snapshot is created, and a new replica of a trimmed log cannot start.",
 			Pos:      m.Source.Pos(m.Offset, ""),
-			Needs: append(advise(actions.Inspect, "Check the credentials, permissions and network access for worker.snapshots.destination."),
+			Actions: append(advise(actions.Inspect, "Check the credentials, permissions and network access for worker.snapshots.destination."),
 				createSnapshot(cluster.PartitionID(m.ID))),
 		})
 	}

@@ -76,7 +76,7 @@ var _ = register(lint.Rule{
 					Why:      "The server has not reloaded the file, or reads a different file.",
 					Pos:      config.Pos(settings[0]),
 					Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
-					Needs:    actions.Needs{{Action: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
+					Actions:  actions.List{{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
 				})
 			}
 		}

@@ -34,7 +34,7 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 			Title:    "The configuration is not valid TOML",
 			Expected: "TOML",
 			Pos:      config.SyntaxErrorPos,
-			Needs:    advise(actions.EditConfiguration, "Correct this line. Strings need quotes, and each key may appear only once."),
+			Actions:  advise(actions.EditConfiguration, "Correct this line. Strings need quotes, and each key may appear only once."),
 		})
 	}
 	for setting, value := range config.All() {
@@ -57,7 +57,7 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 			f := lint.Finding{
 				Title:    config.Spelling(setting) + " needs " + names,
 				Expected: names + " as well",
-				Needs:    advise(actions.EditConfiguration, "Set {} as well.", names),
+				Actions:  advise(actions.EditConfiguration, "Set {} as well.", names),
 			}
 			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, f))
 		}
@@ -94,7 +94,7 @@ func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting str
 			}
 			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.IsSetInFile(setting) &&
 				serverconfig.ShellSafePlaceholderPattern.MatchString(found) {
-				f.Needs = advise(actions.EditConfiguration, "In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
+				f.Actions = advise(actions.EditConfiguration, "In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
 					strings.TrimSuffix(variable, ")"), config.Spelling(setting))
 			}
 			reportSetting(pass, config, setting, f)

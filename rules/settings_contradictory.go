@@ -53,7 +53,7 @@ func checkContradictions(pass *lint.Pass, config *serverconfig.Server) {
 				Title:    config.Spelling(c.setting) + " " + c.phrase,
 				Expected: c.expected,
 				Why:      cmp.Or(c.why, exitsOnStartup),
-				Needs:    actions.Needs{{Action: actions.EditConfiguration, Do: c.fix}},
+				Actions:  actions.List{{Kind: actions.EditConfiguration, Do: c.fix}},
 			})
 		}
 	}
@@ -323,7 +323,7 @@ func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
 				Expected: l.healthPath + " on port " + probe.Port,
 				Why:      "The container never becomes healthy, so it is restarted repeatedly or receives no traffic.",
 				Pos:      config.Source.Pos(probe.Offset, ""),
-				Needs:    advise(actions.EditConfiguration, "Point the health probe at {} on port {}.", l.healthPath, probe.Port),
+				Actions:  advise(actions.EditConfiguration, "Point the health probe at {} on port {}.", l.healthPath, probe.Port),
 			})
 		}
 	}

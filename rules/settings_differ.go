@@ -57,7 +57,7 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 				Why:      "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
 				Pos: groups[len(groups)-1][0].position(key),
-				Needs: actions.Needs{restart(
+				Actions: actions.List{restart(
 					message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
 			})
 		}
@@ -91,13 +91,13 @@ func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
 		Expected: "auto-provision on at most one node",
 		Why:      "A node that starts with an empty disk creates a new cluster instead of joining the other nodes.",
 		Pos:      provisioners[0].position(autoProvisionSetting),
-		Needs:    advise(actions.EditConfiguration, "Set {} = false on all nodes but one.", written),
+		Actions:  advise(actions.EditConfiguration, "Set {} = false on all nodes but one.", written),
 	}
 	// provisioning would damage such a store further
 	if provisioners[0].shared && len(pass.Health.StoreDefects) == 0 {
-		f.Needs = actions.Needs{{Action: actions.EditConfiguration, Do: message.New("Set {} = false.", written)},
+		f.Actions = actions.List{{Kind: actions.EditConfiguration, Do: message.New("Set {} = false.", written)},
 			{
-				Action: actions.EditConfiguration, Do: message.New("When all nodes are running, provision the cluster, unless it exists."),
+				Kind: actions.EditConfiguration, Do: message.New("When all nodes are running, provision the cluster, unless it exists."),
 				Command: message.New("restatectl provision"),
 			}}
 	}

@@ -38,8 +38,8 @@ var _ = register(lint.Rule{
 				Expected: fmt.Sprintf("a snapshot up to LSN %d or less", p.Tail),
 				Why: "The cluster was restored from an older backup. Restate discards new snapshots, and a replica that starts " +
 					"from this snapshot mixes two histories and loses acknowledged writes.",
-				Pos:   snapshotPos(s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)),
-				Needs: protectData(pass, p),
+				Pos:     snapshotPos(s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)),
+				Actions: protectData(pass, p),
 			})
 		}
 	},

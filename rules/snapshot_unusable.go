@@ -42,12 +42,12 @@ var _ = register(lint.Rule{
 				}
 				f.Subject = lint.Subject{Partition: &id}
 				f.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
-				f.Needs = actions.Needs{
-					{Action: actions.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
+				f.Actions = actions.List{
+					{Kind: actions.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
 					createSnapshot(id),
 				}
 				if name, fingerprint := integrity.OriginMismatch(s, o); name || fingerprint {
-					f.Needs[0] = actions.Need{Action: actions.ChangeSnapshotDestination}
+					f.Actions[0] = actions.Action{Kind: actions.ChangeSnapshotDestination}
 				}
 				pass.ReportAs(says, f)
 			}
@@ -163,11 +163,11 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 			Expected: "the snapshot's directory with its metadata.json",
 			Why:      "A new replica of the partition cannot start from this snapshot.",
 			Pos:      s.Pos,
-			Needs:    actions.Needs{createSnapshot(latest.Partition)},
+			Actions:  actions.List{createSnapshot(latest.Partition)},
 		}
 		if repo.IsCopy {
-			f.Needs = slices.Insert(f.Needs, 0, actions.Need{
-				Action: actions.Recapture,
+			f.Actions = slices.Insert(f.Actions, 0, actions.Action{
+				Kind: actions.Recapture,
 				Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
 					"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
 			})
@@ -209,7 +209,7 @@ func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 			Expected: "snapshots in order from latest to oldest",
 			Why:      "latest.json was edited, or two clusters write to it.",
 			Pos:      s.Pos,
-			Needs:    actions.Needs{createSnapshot(latest.Partition)},
+			Actions:  actions.List{createSnapshot(latest.Partition)},
 		})
 		return
 	}

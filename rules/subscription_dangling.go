@@ -50,7 +50,7 @@ var _ = register(lint.Rule{
 				Expected: "a registered service and handler",
 				Why:      "The topic's records are not delivered.",
 				Pos:      subscription.Pos,
-				Needs:    actions.Needs{{Action: actions.Inspect, Command: message.New("restate subscriptions list")}},
+				Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restate subscriptions list")}},
 			})
 		}
 	},
@@ -65,7 +65,7 @@ func reportMissingKafkaCluster(pass *lint.Pass, subscription *schema.Subscriptio
 		Expected: "a Kafka cluster in the schema registry or in restate.toml",
 		Why:      "The topic's records are not delivered. A rollback to Restate 1.6 erases Kafka clusters that the admin API created.",
 		Pos:      subscription.Pos,
-		Needs: advise(actions.ManageServices, "Create Kafka cluster {} again, through the admin API or in [[ingress.kafka-clusters]] of restate.toml. "+
+		Actions: advise(actions.ManageServices, "Create Kafka cluster {} again, through the admin API or in [[ingress.kafka-clusters]] of restate.toml. "+
 			"If the subscription is obsolete, delete it instead.", name),
 	})
 }

@@ -30,9 +30,9 @@ var _ = register(lint.Rule{
 			f.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, regardless of snapshots."
 			switch {
 			case model.Destinations != durability.NoDestination:
-				f.Needs = slices.Concat(advise(actions.EditConfiguration, "Set worker.durability-mode to balanced, so that the logs are trimmed only after a snapshot covers them."), f.Needs)
+				f.Actions = slices.Concat(advise(actions.EditConfiguration, "Set worker.durability-mode to balanced, so that the logs are trimmed only after a snapshot covers them."), f.Actions)
 			case len(model.Workers) == 1:
-				f.Severity, f.Needs = lint.Note, advise(actions.EditConfiguration, "Back up the data directory regularly. Create snapshots before you add a worker.")
+				f.Severity, f.Actions = lint.Note, advise(actions.EditConfiguration, "Back up the data directory regularly. Create snapshots before you add a worker.")
 			}
 			pass.ReportAs(says, f)
 		}

@@ -138,8 +138,8 @@ func TestLogNotWritable_PermanentSealIsErrorWithoutRepair(t *testing.T) {
 	}
 }
 
-func needs(f lint.Finding, action actions.ID) bool {
-	return slices.ContainsFunc(f.Needs, func(n actions.Need) bool { return n.Action == action })
+func needs(f lint.Finding, kind actions.Kind) bool {
+	return slices.ContainsFunc(f.Actions, func(action actions.Action) bool { return action.Kind == kind })
 }
 
 // The number of partitions can be set only once, and the old table may still be migrated.
@@ -147,7 +147,7 @@ func TestNoPartitions_DoesNotSetCountDuringMigration(t *testing.T) {
 	normal := variantFindings(t, "no-partitions/zero")
 	migrating := variantFindings(t, "no-partitions/zero", `"worker","log-server"]`, `"metadata-server"]`)
 	if !needs(normal[0], actions.SetPartitionCount) || needs(migrating[0], actions.SetPartitionCount) {
-		t.Errorf("got %+v, and during a migration %+v", normal[0].Needs, migrating[0].Needs)
+		t.Errorf("got %+v, and during a migration %+v", normal[0].Actions, migrating[0].Actions)
 	}
 }
 
@@ -179,7 +179,7 @@ func logged(m serverlog.Message) func(*snapshots.Snapshot) {
 }
 
 func TestPartitionNotWorking_LoggedErrorSelectsRemediation(t *testing.T) {
-	for reason, want := range map[serverlog.Reason]actions.ID{
+	for reason, want := range map[serverlog.Reason]actions.Kind{
 		serverlog.ReasonDiskFull:         actions.FreeDiskSpace,
 		serverlog.ReasonNewerMetadata:    actions.UndoDowngrade,
 		serverlog.ReasonForeignSnapshots: actions.ChangeSnapshotDestination,
@@ -204,13 +204,13 @@ func TestSnapshotUnusable_DistinguishesFailedReadFromFailedWrite(t *testing.T) {
 	}
 }
 
-// onlyNeed returns the single need of the single finding, and fails the test if there are others.
-func onlyNeed(t *testing.T, findings []lint.Finding) actions.Need {
+// onlyAction returns the single action of the single finding, and fails the test if there are others.
+func onlyAction(t *testing.T, findings []lint.Finding) actions.Action {
 	t.Helper()
-	if len(findings) != 1 || len(findings[0].Needs) != 1 {
+	if len(findings) != 1 || len(findings[0].Actions) != 1 {
 		t.Fatalf("want one finding with one need: %+v", findings)
 	}
-	return findings[0].Needs[0]
+	return findings[0].Actions[0]
 }
 
 // findingsWithFiles is like variantFindings, but adds or replaces whole files.
@@ -226,11 +226,11 @@ func findingsWithFiles(t *testing.T, rule, name string, contents map[string]stri
 
 // Restate 1.7.3 removed `restatectl partitions reconfigure`, and adds missing replicas by itself.
 func TestReplicationDrift_AdvisesReconfigureOnlyBefore173(t *testing.T) {
-	for release, want := range map[string]actions.ID{
+	for release, want := range map[string]actions.Kind{
 		"1.7.2": actions.ReconfigurePartitions, "1.7.3": actions.CaptureAgain, "1.8.1": actions.CaptureAgain,
 	} {
-		got := onlyNeed(t, variantFindings(t, "replication-drift/fewer-replicas", `"roles"`, `"binary_version":"`+release+`","roles"`))
-		if got.Action != want || want == actions.ReconfigurePartitions && !slices.Equal(got.Args.Partitions, []cluster.PartitionID{0, 2}) {
+		got := onlyAction(t, variantFindings(t, "replication-drift/fewer-replicas", `"roles"`, `"binary_version":"`+release+`","roles"`))
+		if got.Kind != want || want == actions.ReconfigurePartitions && !slices.Equal(got.Args.Partitions, []cluster.PartitionID{0, 2}) {
 			t.Errorf("Restate %s: got %+v, want %s", release, got, want)
 		}
 	}
@@ -258,7 +258,7 @@ func logsConfig(replication string) string {
 func TestReplicationUnsatisfiable_ReactivatesThenLowersThenAddsWorker(t *testing.T) {
 	for _, test := range []struct {
 		workers string
-		action  actions.ID
+		kind    actions.Kind
 		nodes   []cluster.NodeID
 		copies  int
 	}{
@@ -268,9 +268,9 @@ func TestReplicationUnsatisfiable_ReactivatesThenLowersThenAddsWorker(t *testing
 		{"active", actions.LowerPartitionReplication, nil, 1},
 		{"active draining", actions.AddWorker, nil, 0},
 	} {
-		got := onlyNeed(t, findingsWithFiles(t, "replication-unsatisfiable", "replication-unsatisfiable/workers-are-drained",
+		got := onlyAction(t, findingsWithFiles(t, "replication-unsatisfiable", "replication-unsatisfiable/workers-are-drained",
 			map[string]string{"nodes_config.json": nodesConfig(strings.Fields(test.workers)...), "bifrost_config.json": logsConfig("{node: 1}")}))
-		if got.Action != test.action || !slices.Equal(got.Args.Nodes, test.nodes) || got.Args.Replication.Copies() != test.copies {
+		if got.Kind != test.kind || !slices.Equal(got.Args.Nodes, test.nodes) || got.Args.Replication.Copies() != test.copies {
 			t.Errorf("%s: got %+v", test.workers, got)
 		}
 	}
@@ -289,11 +289,11 @@ func logReplicationFindings(t *testing.T, replication string, locations ...strin
 }
 
 func TestReplicationUnsatisfiable_DrainsServerWithoutZoneOnlyIfOthersSuffice(t *testing.T) {
-	for replication, want := range map[string]actions.ID{
+	for replication, want := range map[string]actions.Kind{
 		"{zone: 2}": actions.DrainUnlocatedServers, "{node: 3, zone: 2}": actions.RestartWithChange,
 	} {
-		got := onlyNeed(t, logReplicationFindings(t, replication, "eu.a", "eu.b", ""))
-		if got.Action != want || !slices.Equal(got.Args.Nodes, []cluster.NodeID{3}) {
+		got := onlyAction(t, logReplicationFindings(t, replication, "eu.a", "eu.b", ""))
+		if got.Kind != want || !slices.Equal(got.Args.Nodes, []cluster.NodeID{3}) {
 			t.Errorf("%s: got %+v, want %s for N3", replication, got, want)
 		}
 	}
@@ -309,8 +309,8 @@ func TestReplicationUnsatisfiable_DropsZonesFromReplicationThatMayBeRejected(t *
 		{"{zone: 2, region: 1}", "eu.a eu eu eu eu.b", "2 zones (eu.a and eu.b)", cluster.Replication{Node: 2, Region: 1}},
 	} {
 		findings := logReplicationFindings(t, test.replication, strings.Fields(test.locations)...)
-		got := onlyNeed(t, findings)
-		if got.Action != actions.LowerLogReplication || got.Args.Replication != test.want ||
+		got := onlyAction(t, findings)
+		if got.Kind != actions.LowerLogReplication || got.Args.Replication != test.want ||
 			findings[0].Severity != lint.Warning || !hasText(findings, test.zones) {
 			t.Errorf("%s: got %+v", test.replication, findings)
 		}
@@ -372,9 +372,9 @@ func TestSettingNotApplied_UnnamedFileMayBelongToNodeWithItsValue(t *testing.T) 
 // cannot rule out a snapshot, the data is not known to be lost.
 func TestLogRecordsLost_LooksForOldDiskIfNoReplicaHasRecords(t *testing.T) {
 	const rows = `"applied_log_lsn":150,"durable_log_lsn":120`
-	for lsn, want := range map[string]actions.ID{"100": actions.CreateMissingSnapshots, "99": actions.Inspect} {
-		got := onlyNeed(t, variantFindings(t, "log-records-lost/end-of-segment", rows, `"applied_log_lsn":`+lsn+`,"durable_log_lsn":`+lsn))
-		if got.Action != want {
+	for lsn, want := range map[string]actions.Kind{"100": actions.CreateMissingSnapshots, "99": actions.Inspect} {
+		got := onlyAction(t, variantFindings(t, "log-records-lost/end-of-segment", rows, `"applied_log_lsn":`+lsn+`,"durable_log_lsn":`+lsn))
+		if got.Kind != want {
 			t.Errorf("replicas at LSN %s: got %+v, want %s", lsn, got, want)
 		}
 	}

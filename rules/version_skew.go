@@ -42,7 +42,7 @@ var _ = register(lint.Rule{
 			Expected: "one release on all nodes",
 			Pos:      first.ReleasePos,
 			Evidence: lint.EvidenceAt(last.ReleasePos, "%v runs %v", last.ID, newest),
-			Needs:    skewNeeds(pass, running),
+			Actions:  skewActions(pass, running),
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
@@ -60,8 +60,8 @@ var _ = register(lint.Rule{
 			f.Why = "A node without a release runs Restate 1.5 or older, " +
 				"or a node with Restate 1.5 was the last to write the nodes configuration."
 			f.Pos = unversioned[0].ReleasePos
-			f.Needs = actions.Needs{{
-				Action:  actions.Inspect,
+			f.Actions = actions.List{{
+				Kind:    actions.Inspect,
 				Do:      message.New("Check the release on each of these nodes."),
 				Command: message.New("restate-server --version"),
 			}}
@@ -72,9 +72,9 @@ var _ = register(lint.Rule{
 	},
 })
 
-// skewNeeds returns the needs that bring the oldest of the running nodes one release closer to the
+// skewActions returns the actions that bring the oldest of the running nodes one release closer to the
 // newest. running must be sorted by release.
-func skewNeeds(pass *lint.Pass, running []*snapshots.Node) actions.Needs {
+func skewActions(pass *lint.Pass, running []*snapshots.Node) actions.List {
 	oldest, newest := running[0].Release, running[len(running)-1].Release
 	next := compat.NextRelease(oldest, newest)
 	behind := filter(running, func(n *snapshots.Node) bool { return n.Release.Compare(next) < 0 })
@@ -86,10 +86,10 @@ func skewNeeds(pass *lint.Pass, running []*snapshots.Node) actions.Needs {
 	sentence := message.New("Upgrade {} to {}{}.{}", wording.JoinAnd(behind), next, rollingRestartSuffix(behind), caution)
 	upgrade := restart(sentence, behind...)
 	if next == newest {
-		return actions.Needs{upgrade}
+		return actions.List{upgrade}
 	}
-	return actions.Needs{upgrade, {
-		Action:  actions.CaptureAgain,
+	return actions.List{upgrade, {
+		Kind:    actions.CaptureAgain,
 		Do:      message.New("Leave the newer nodes as they are. Capture the cluster again, and check the next upgrade."),
 		Command: message.New("restate-lint upgrade --to {} CAPTURE", newest),
 	}}

@@ -31,8 +31,8 @@ type Condition struct {
 	lost         []LostEvidence // for AvailabilityUnknown
 }
 
-// IsStated reports whether the headline states the condition.
-func (c *Condition) IsStated() bool { return c.Text != nil }
+// IsInHeadline reports whether the headline states the condition.
+func (c *Condition) IsInHeadline() bool { return c.Text != nil }
 
 // ForNode returns the part of the condition that concerns one of its Nodes, without a Text.
 func (c *Condition) ForNode(id cluster.NodeID) Condition {

@@ -261,7 +261,7 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 		pattern, result string
 		service         health.Service
 		states          string
-		action          actions.ID
+		kind            actions.Kind
 	}{
 		{`N\d","partition_id":\d`, "not-connected", health.ServiceAvailable, "aAAAaa", ""},
 		{`N\d","partition_id":\d`, "failed", health.ServiceAvailable, "aAAAaa", ""},
@@ -273,12 +273,12 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 		d := remediation.Diagnose(readProgressCapture(t, "healthy", func(_ string, data []byte) []byte {
 			return regexp.MustCompile(`(`+test.pattern+`,"ingress_read":")responded`).ReplaceAll(data, []byte("${1}"+test.result))
 		}))
-		var action actions.ID
+		var kind actions.Kind
 		if len(d.Steps) > 0 {
-			action = d.Steps[0].Action
+			kind = d.Steps[0].Action
 		}
-		if got := summarizeStates(&d.Status); d.Service != test.service || got != test.states || action != test.action {
-			t.Errorf("%s %s: %s, %s, first step %q: %s", test.pattern, test.result, d.Service, got, action, d.Headline)
+		if got := summarizeStates(&d.Status); d.Service != test.service || got != test.states || kind != test.kind {
+			t.Errorf("%s %s: %s, %s, first step %q: %s", test.pattern, test.result, d.Service, got, kind, d.Headline)
 		}
 	}
 }

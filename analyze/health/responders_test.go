@@ -25,7 +25,7 @@ var responderPatterns = map[string]*regexp.Regexp{
 var deadVerdictPattern = regexp.MustCompile(`"seen_by":"(N\d+)","plain_node_id":"(N\d+)","gen_node_id":"[^"]*","state":"dead"`)
 
 // killOrStartActions must never apply to a node that is known to be running.
-var killOrStartActions = []actions.ID{
+var killOrStartActions = []actions.Kind{
 	actions.KillHungProcess, actions.StartNodes, actions.StartAnyNode, actions.StartIfExited,
 }
 

@@ -20,7 +20,7 @@ func (r *Rule) HasFaultIn(status *health.Status) bool {
 }
 
 func (r *Rule) isResponsibleFor(c *health.Condition) bool {
-	return r.Reports[c.Kind] != 0 && c.IsStated()
+	return r.Reports[c.Kind] != 0 && c.IsInHeadline()
 }
 
 // ConditionOf returns the kind of the condition in status that f, a finding of the rule, gives the
@@ -31,7 +31,7 @@ func (r *Rule) ConditionOf(f *Finding, status *health.Status) (kind health.Kind)
 		isOwn := r.Reports[c.Kind] != 0 || f.Severity >= Warning && slices.Contains(r.Details, c.Kind)
 		if !isOwn || !f.isAbout(c) {
 			continue
-		} else if c.IsStated() {
+		} else if c.IsInHeadline() {
 			return c.Kind
 		}
 		kind = cmp.Or(kind, c.Kind)
@@ -98,7 +98,7 @@ func (p *Pass) titleOf(c health.Condition) string {
 // details.
 func (p *Pass) reportFault(kind health.Kind, f Finding) {
 	f.Severity = p.rule.Reports[kind]
-	f.Needs = actions.Needs{{Action: actions.Inspect, Command: message.New("restate-lint explain {}", p.rule.ID)}}
+	f.Actions = actions.List{{Kind: actions.Inspect, Command: message.New("restate-lint explain {}", p.rule.ID)}}
 	f.Observed, f.Expected = "condition: "+string(kind), "no such condition"
 	nodes := p.Snapshot.EffectiveMetadata().Nodes
 	switch {

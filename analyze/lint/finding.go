@@ -34,9 +34,9 @@ type Finding struct {
 	Why string
 	// Evidence lists other values that support the finding, and examples of Affected.
 	Evidence []Evidence
-	// Needs are the actions that resolve the finding. They never have the operator edit metadata by
+	// Actions are the actions that resolve the finding. They never have the operator edit metadata by
 	// hand. A rule need not repeat what the finding's Condition or its causes need.
-	Needs actions.Needs
+	Actions actions.List
 	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
 	// blocks an upgrade only if the target release makes it an error.
 	IsRestartSafe bool

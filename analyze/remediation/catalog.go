@@ -43,40 +43,48 @@ const (
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
-var catalog = []action{
+// Each comment says when the action applies, and which fields of message.Args it uses.
+var catalog = []definition{
+	// CaptureSeparately applies to a capture that mixes documents of two clusters.
 	{
-		id: actions.CaptureSeparately, phase: phasePreserve,
+		kind: actions.CaptureSeparately, phase: phasePreserve,
 		do: "Capture each cluster separately, into its own empty directory.",
 	},
+	// SaveCachedMetadata saves Args.Document from the servers' memory when its stored copy is
+	// unreadable.
 	{
-		id: actions.SaveCachedMetadata, phase: phasePreserve,
+		kind: actions.SaveCachedMetadata, phase: phasePreserve,
 		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
 		command:    "restatectl sql --json 'SELECT * FROM {table}'",
 		outputFile: "{table}.json",
 		warning:    "Do not restart any server until the metadata store is repaired: a restart discards the server's valid copy.",
 		risk:       actions.RiskRestart,
 	},
+	// RepairStoredDocument has the stored copy of Args.Document repaired.
 	{
-		id: actions.RepairStoredDocument, phase: phasePreserve,
+		kind: actions.RepairStoredDocument, phase: phasePreserve,
 		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
 			"Send them the saved file and this capture.",
 
 		effect: leavesOutcomeOpen,
 	},
+	// StopWorkers stops all workers, and leaves them stopped.
 	{
-		id: actions.StopWorkers, phase: phasePreserve, isGeneral: true, isUntested: true,
+		kind: actions.StopWorkers, phase: phasePreserve, isGeneral: true, isUntested: true,
 
 		requires: requires(livenessIsKnown), effect: leavesOutcomeOpen, takesDown: stopsWorkers,
 	},
+	// SaveNodeState and ReconnectOriginalStore apply to a metadata store that is outdated, belongs
+	// to another cluster, or lacks a document.
 	{
-		id: actions.SaveNodeState, phase: phasePreserve,
+		kind: actions.SaveNodeState, phase: phasePreserve,
 		do: "Keep this capture, and back up the metadata store as it is now. " +
 			"The capture holds metadata that may exist nowhere else but in the memory of the running nodes.",
 		warning: "Do not restart any node until the metadata store is repaired. " + neverProvisionWarning,
 		risk:    actions.RiskRestart,
 	},
 	{
-		id: actions.ReconnectOriginalStore, phase: phasePreserve,
+		kind: actions.ReconnectOriginalStore, phase: phasePreserve,
 		do: "Find out whether the metadata store was restored from a backup, replaced or edited. " +
 			"If its latest contents still exist, put them back. Otherwise send this capture to Restate's developers, " +
 			"and ask how to repair the store.",
@@ -84,28 +92,30 @@ var catalog = []action{
 
 		effect: leavesOutcomeOpen,
 	},
+	// CompactEtcd, DefragmentEtcd and DisarmEtcdAlarm apply to an etcd with the alarm NOSPACE.
 	{
-		id: actions.CompactEtcd, phase: phasePreserve,
+		kind: actions.CompactEtcd, phase: phasePreserve,
 		do:      "Discard etcd's history. Replace REVISION with the revision that `etcdctl endpoint status -w json` prints.",
 		command: "etcdctl compact REVISION",
 		warning: "Do not restart any node until etcd accepts writes: the node would fail to start.",
 		risk:    actions.RiskRestart,
 	},
 	{
-		id: actions.DefragmentEtcd, phase: phasePreserve,
+		kind: actions.DefragmentEtcd, phase: phasePreserve,
 		do:      "Release the free space on every etcd member.",
 		command: "etcdctl defrag --cluster",
 	},
 	{
-		id: actions.DisarmEtcdAlarm, phase: phasePreserve,
+		kind: actions.DisarmEtcdAlarm, phase: phasePreserve,
 		do:           "Clear the alarm. An etcd that is restored from a snapshot with the alarm needs this step too.",
 		command:      "etcdctl alarm disarm",
 		verification: "`etcdctl alarm list` prints nothing.",
 
 		effect: leavesOutcomeOpen,
 	},
+	// RestoreContentEncoding applies to a metadata bucket whose objects lost that header.
 	{
-		id: actions.RestoreContentEncoding, phase: phasePreserve,
+		kind: actions.RestoreContentEncoding, phase: phasePreserve,
 		do: "Set `Content-Encoding: binary/bilrost+v1` again on each object for which `restatectl metadata get` reports a codec error. " +
 			"Replace OBJECT with its s3:// URL. `s5cmd sync`, `rclone sync` without -M, and any copy through a directory drop this header.",
 		command:      "aws s3 cp OBJECT OBJECT --metadata-directive REPLACE --content-encoding binary/bilrost+v1",
@@ -115,8 +125,9 @@ var catalog = []action{
 
 		effect: leavesOutcomeOpen,
 	},
+	// MakeRoomForLogMetadata applies to a store that rejects the log metadata as too large.
 	{
-		id: actions.MakeRoomForLogMetadata, phase: phasePreserve,
+		kind: actions.MakeRoomForLogMetadata, phase: phasePreserve,
 		do: "If the store is etcd, raise its --max-request-bytes to at most 4000000 on every member. " +
 			"Otherwise, or if that is not enough, shrink the log metadata: trim each log up to its latest snapshot, and never beyond it.",
 		warning:      "Do not restart any Restate node until then: its partitions would get no new leader.",
@@ -125,8 +136,10 @@ var catalog = []action{
 
 		effect: leavesOutcomeOpen,
 	},
+	// ShrinkStoredDocument applies to Args.Document if it is too large for the nodes to read.
+	// Args.Text is its key in the metadata store.
 	{
-		id: actions.ShrinkStoredDocument, phase: phasePreserve,
+		kind: actions.ShrinkStoredDocument, phase: phasePreserve,
 		do: "Reduce the size of the {document} through a node that has been running since it was smaller: " +
 			"remove unused deployments from the schema registry, or trim the logs. If there is no such node, ask Restate's developers.",
 		warning:      "Do not restart any node until the {document} can be read again.",
@@ -136,59 +149,71 @@ var catalog = []action{
 		effect: leavesOutcomeOpen,
 	},
 
+	// StartAllServers applies when no server responded to the capture.
 	{
-		id: actions.StartAllServers, phase: phaseReachCluster,
+		kind: actions.StartAllServers, phase: phaseReachCluster,
 		do:      "If the servers are down, start all of them with their existing data directories.",
 		warning: neverEmptyWarning,
 	},
+	// KillHungServer applies when the server accepted the connection and did not respond.
 	{
-		id: actions.KillHungServer, phase: phaseReachCluster,
+		kind: actions.KillHungServer, phase: phaseReachCluster,
 		do: "Wait a minute, then capture again. If the server still does not respond, " +
 			"kill its process and start it with its existing data directory.",
 		warning: neverEmptyWarning,
 	},
+	// CaptureAtOtherAddress applies when the capture may have used the wrong address.
 	{
-		id: actions.CaptureAtOtherAddress, phase: phaseReachCluster,
+		kind: actions.CaptureAtOtherAddress, phase: phaseReachCluster,
 		do: "If the servers are running, capture on one of their machines, or pass the advertised address of a node. " +
 			"The default port is 5122.",
 		command:    "restate-lint capture --address http://HOST:5122/ | sh",
 		outputFile: "capture.tar",
 	},
+	// CaptureThroughSocket applies when the cluster uses TLS and restatectl does not support it.
 	{
-		id: actions.CaptureThroughSocket, phase: phaseReachCluster,
+		kind: actions.CaptureThroughSocket, phase: phaseReachCluster,
 		do:         "Capture on a node, through the Unix socket in its data directory.",
 		command:    "restate-lint capture --address unix:DATA-DIRECTORY/fabric.sock | sh",
 		outputFile: "capture.tar",
 	},
+	// JoinExistingCluster applies to an unprovisioned server.
 	{
-		id: actions.JoinExistingCluster, phase: phaseReachCluster,
+		kind: actions.JoinExistingCluster, phase: phaseReachCluster,
 		do: "If this server belongs to a cluster that is running elsewhere, " +
 			"list all metadata servers of that cluster in the server's metadata-client.addresses. Then restart the server.",
 		warning: "Do not run `restatectl provision` if the cluster already exists.",
 	},
+	// StartRemainingNodes applies to a server that waits for a metadata quorum.
 	{
-		id: actions.StartRemainingNodes, phase: phaseReachCluster,
+		kind: actions.StartRemainingNodes, phase: phaseReachCluster,
 		do:           "Start the other nodes of the cluster with their existing data directories.",
 		warning:      "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
 		verification: verifyNoneOffline,
 	},
+	// ConnectRemainingNodes applies to a server that waits for a metadata quorum whose other
+	// members may be running.
 	{
-		id: actions.ConnectRemainingNodes, phase: phaseReachCluster,
+		kind: actions.ConnectRemainingNodes, phase: phaseReachCluster,
 		do: "If the other nodes are running, restore network connectivity to them. " +
 			"Check that metadata-client.addresses of this server lists all metadata servers.",
 	},
+	// StartPossiblePeers applies to a server that has not found its cluster.
 	{
-		id: actions.StartPossiblePeers, phase: phaseReachCluster,
+		kind: actions.StartPossiblePeers, phase: phaseReachCluster,
 		do:      "If the cluster has other nodes that are down, start them with their existing data directories.",
 		warning: neverEmptyWarning,
 	},
+	// ConfigurePeerAddresses applies to a server that has not found its cluster, although the
+	// cluster may be running.
 	{
-		id: actions.ConfigurePeerAddresses, phase: phaseReachCluster,
+		kind: actions.ConfigurePeerAddresses, phase: phaseReachCluster,
 		do: "If the other nodes are running, " +
 			"list all metadata servers in metadata-client.addresses of this server. Then restart this server.",
 	},
+	// ProvisionCluster creates a new cluster.
 	{
-		id: actions.ProvisionCluster, phase: phaseReachCluster,
+		kind: actions.ProvisionCluster, phase: phaseReachCluster,
 		do:           "If the cluster has never been provisioned, provision it now.",
 		command:      "restatectl provision{}",
 		warning:      "This command creates a new, empty cluster. Never run it if the cluster, or any of its data, already exists.",
@@ -196,28 +221,35 @@ var catalog = []action{
 
 		vary: varyProvision,
 	},
+	// JoinCluster applies to servers whose logs show that they never joined a cluster. Args.Text
+	// names them.
 	{
-		id: actions.JoinCluster, phase: phaseReachCluster,
+		kind: actions.JoinCluster, phase: phaseReachCluster,
 		do: "To join an existing cluster, list all its metadata servers in metadata-client.addresses, and restart {}. " +
 			"Only if there is no cluster yet, create one with `restatectl provision`.",
 		warning: "Never run `restatectl provision` for an existing cluster, even if an error message suggests it: " +
 			"it creates a new, empty cluster.",
 	},
+	// StartOtherMembers applies to Args.Nodes, the members of the metadata store for which the
+	// others wait after a full restart.
 	{
-		id: actions.StartOtherMembers, phase: phaseReachCluster,
+		kind: actions.StartOtherMembers, phase: phaseReachCluster,
 		do: "Start {nodes}, the other {member|members} of the metadata store, with {its|their} existing data {directory|directories}. " +
 			"A StatefulSet needs podManagementPolicy: Parallel for that, because no pod becomes ready without a quorum.",
 		warning: "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
 	},
+	// RestoreMemberAddresses applies if members of the metadata store run and have no quorum.
 	{
-		id: actions.RestoreMemberAddresses, phase: phaseReachCluster,
+		kind: actions.RestoreMemberAddresses, phase: phaseReachCluster,
 		do: "If the members run and still have no quorum, make a majority of them reachable at the addresses that they advertised " +
 			"before the restart. New addresses in metadata-client.addresses do not help. Afterwards, advertise stable DNS names.",
 		warning: "Do not run `restatectl provision`, even if an error message suggests it.",
 	},
 
+	// RecaptureNodes rules out that a finding stems from a nodes configuration that is older than
+	// the other documents.
 	{
-		id: actions.RecaptureNodes, phase: phaseInvestigate,
+		kind: actions.RecaptureNodes, phase: phaseInvestigate,
 		do: "The exported nodes configuration may be outdated. Export it again, and repeat the check with the new file " +
 			"in place of the old one. If the findings change, follow the new report.",
 		command:    "restatectl metadata get -k nodes_config",
@@ -225,18 +257,22 @@ var catalog = []action{
 
 		isDone: areNodesCurrent,
 	},
-	{id: actions.Recapture, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
-	{id: actions.Inspect, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	// Recapture has the operator export or copy some input again.
+	{kind: actions.Recapture, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	// Inspect has the operator look something up, without changing anything.
+	{kind: actions.Inspect, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	// CheckNodesOnline applies when a later step depends on nodes that were not seen running.
 	{
-		id: actions.CheckNodesOnline, phase: phaseInvestigate,
+		kind: actions.CheckNodesOnline, phase: phaseInvestigate,
 		do: "Check that the nodes are online, because the next steps depend on them. " +
 			"If one is offline unexpectedly, capture the running cluster, and follow that report instead.",
 		command: "restatectl status",
 
 		effect: confirms,
 	},
+	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
 	{
-		id: actions.ProbeNodes, phase: phaseInvestigate,
+		kind: actions.ProbeNodes, phase: phaseInvestigate,
 		do: "Check whether {nodes} {is|are} still running: query {it|them} from your own machine and from another node. " +
 			"If {it|one of them} returns a status, it is running but isolated from its peers: restore connectivity first.",
 		command: probeCommand,
@@ -245,28 +281,35 @@ var catalog = []action{
 		vary:   varyProbe,
 		effect: probesNodes, isDone: areNodesProbed, forbidsRestart: ofAnyNode,
 	},
+	// PreserveSnapshots applies to a capture that contains only partition snapshots.
 	{
-		id: actions.PreserveSnapshots, phase: phaseInvestigate,
+		kind: actions.PreserveSnapshots, phase: phaseInvestigate,
 		do: "If all disks of the cluster are lost, no repair is known. Keep these snapshots unchanged.",
 	},
+	// CollectDataDirs applies to the log servers Args.Nodes, whose data directories are missing
+	// from the captured ones.
 	{
-		id: actions.CollectDataDirs, phase: phaseInvestigate,
+		kind: actions.CollectDataDirs, phase: phaseInvestigate,
 		do: "Add {a copy|copies} of the data {directory|directories} of {nodes} to the directory that you checked, then check it again. " +
 			"If {that disk is|those disks are} permanently lost, no repair is known: keep all remaining disks.",
 
 		effect: leavesOutcomeOpen,
 	},
 
+	// RestoreMetadataStore applies to an unresponsive external metadata store. Args.Text names the
+	// store.
 	{
-		id: actions.RestoreMetadataStore, phase: phaseRestoreConnectivity,
+		kind: actions.RestoreMetadataStore, phase: phaseRestoreConnectivity,
 		do:           "Restore the metadata store ({}), or the network connection to it.",
 		warning:      "Do not restart any node until the metadata store responds: the node would fail to start.",
 		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
 
 		effect: leavesOutcomeOpen, forbidsRestart: ofAnyNode,
 	},
+	// RestoreNetwork applies to a network partition between the components Args.Groups. Args.Nodes
+	// are the nodes that it impairs.
 	{
-		id: actions.RestoreNetwork, phase: phaseRestoreConnectivity,
+		kind: actions.RestoreNetwork, phase: phaseRestoreConnectivity,
 		do:           "Restore network connectivity. {network partition}",
 		warning:      noRestartWarning,
 		verification: verifyNoneOffline,
@@ -274,15 +317,17 @@ var catalog = []action{
 		effect: effects(restoresNodes, leavesOutcomeOpen), forbidsRestart: ofAnyNode,
 	},
 
+	// EndMetadataMigration applies while all nodes run in metadata migration mode.
 	{
-		id: actions.EndMetadataMigration, phase: phaseFixConfiguration,
+		kind: actions.EndMetadataMigration, phase: phaseFixConfiguration,
 		do: "When the migration is complete, restart the nodes without --metadata-migration-mode.",
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
+	// SetPartitionCount applies to a cluster that was provisioned with 0 partitions.
 	{
-		id: actions.SetPartitionCount, phase: phaseFixConfiguration,
+		kind: actions.SetPartitionCount, phase: phaseFixConfiguration,
 		do:           "Set the number of partitions. Replace COUNT with that number.",
 		command:      "restatectl config set --num-partitions COUNT",
 		warning:      "The number of partitions cannot be changed afterwards.",
@@ -290,8 +335,10 @@ var catalog = []action{
 
 		requires: requires(metadataIsWritable), effect: leavesOutcomeOpen,
 	},
+	// RestoreNodeName applies to a server that was restarted under another node name. Args.Nodes
+	// is its new entry, and Args.OtherNodes its original entry, which must not be empty.
 	{
-		id: actions.RestoreNodeName, phase: phaseFixConfiguration,
+		kind: actions.RestoreNodeName, phase: phaseFixConfiguration,
 		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
 			"With the data directory of {other nodes} in base-dir, set node-name = {} on {nodes} and restart it, " +
 			"so that it becomes {other nodes} again.",
@@ -299,8 +346,9 @@ var catalog = []action{
 
 		vary: varyNodeName, requires: restartPreconditions, effect: usesOldDisks, takesDown: restartsNodes,
 	},
+	// CheckSnapshotDestination applies when the snapshot repository may belong to another cluster.
 	{
-		id: actions.CheckSnapshotDestination, phase: phaseFixConfiguration,
+		kind: actions.CheckSnapshotDestination, phase: phaseFixConfiguration,
 		do: "Check that the nodes can reach the snapshot repository (worker.snapshots.destination): partitions need it to start. " +
 			"Also check whether the repository holds snapshots of another cluster. If so, give this cluster its own repository, and restart the nodes.",
 		warning:      "Do not delete any snapshot: another cluster may need it.",
@@ -309,8 +357,10 @@ var catalog = []action{
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
+	// ChangeSnapshotDestination applies when the snapshot repository is known to belong to another
+	// cluster.
 	{
-		id: actions.ChangeSnapshotDestination, phase: phaseFixConfiguration,
+		kind: actions.ChangeSnapshotDestination, phase: phaseFixConfiguration,
 		do:           "Point worker.snapshots.destination to a new bucket or prefix that only this cluster uses. Then restart the nodes.",
 		warning:      "Do not delete any snapshot: the other cluster needs it.",
 		verification: verifyAllHaveLeaders,
@@ -318,8 +368,10 @@ var catalog = []action{
 		takesDown: restartsNodes,
 		requires:  requires(livenessIsKnown, restartIsAllowed), effect: effects(sharesRepository, leavesOutcomeOpen),
 	},
+	// RestoreOldDisk applies to Args.Nodes, which started without their log data. It belongs to the
+	// branch DiskKept.
 	{
-		id: actions.RestoreOldDisk, phase: phaseFixConfiguration,
+		kind: actions.RestoreOldDisk, phase: phaseFixConfiguration,
 		do: "Restore the data of {nodes}: reattach the {disk|disks}, run the command below, " +
 			"start the {node|nodes}, and check a new capture.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
@@ -328,8 +380,10 @@ var catalog = []action{
 
 		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
+	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
+	// intact.
 	{
-		id: actions.EnableLogServerReads, phase: phaseFixConfiguration,
+		kind: actions.EnableLogServerReads, phase: phaseFixConfiguration,
 		do: "Make the data of {nodes} readable again: run this command, " +
 			"then start the {node with its|nodes with their} existing data {directory|directories}. " +
 			"Keep the {node|nodes} until the logs are trimmed.",
@@ -339,16 +393,19 @@ var catalog = []action{
 
 		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
+	// FixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
 	{
-		id: actions.FixClock, phase: phaseFixConfiguration,
+		kind: actions.FixClock, phase: phaseFixConfiguration,
 		do:           "Synchronize the {clock|clocks} of {nodes} with the other nodes, for example with NTP.",
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
 		warnKeepRunning: true,
 		effect:          restoresNodes,
 	},
+	// DiagnoseDeadVerdict applies to Args.Nodes, which their peers consider dead for an unknown
+	// reason, although connections succeed.
 	{
-		id: actions.DiagnoseDeadVerdict, phase: phaseFixConfiguration,
+		kind: actions.DiagnoseDeadVerdict, phase: phaseFixConfiguration,
 		do: "Capture again in a minute. If peers still consider {nodes} dead, compare the clocks of all nodes: " +
 			"an offset of two seconds has this effect. If the clocks agree, look for pauses in the server {log|logs}.",
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
@@ -356,22 +413,28 @@ var catalog = []action{
 		warnKeepRunning: true,
 		effect:          restoresNodes,
 	},
+	// ProbeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
+	// is the address of one of them.
 	{
-		id: actions.ProbeOtherServers, phase: phaseFixConfiguration,
+		kind: actions.ProbeOtherServers, phase: phaseFixConfiguration,
 		do:      "Check whether the other servers also provisioned their own clusters.",
 		command: probeCommand,
 		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
 	},
+	// StopForeignNodes applies to Args.Nodes, which have the data of another cluster. The plan then
+	// has no steps for other problems.
 	{
-		id: actions.StopForeignNodes, phase: phaseFixConfiguration,
+		kind: actions.StopForeignNodes, phase: phaseFixConfiguration,
 		do: "Stop {nodes}, and keep the data {directory|directories}. Start a node again only with its own data directory. " +
 			"Then ask Restate's developers whether foreign records have reached the logs: no tested repair is known for that.",
 		warning: "Until then, create no snapshot and trim no log: either would make foreign data permanent.",
 
 		isExclusive: true,
 	},
+	// KeepOneCluster applies when servers that were meant to form one cluster may have provisioned
+	// several.
 	{
-		id: actions.KeepOneCluster, phase: phaseFixConfiguration,
+		kind: actions.KeepOneCluster, phase: phaseFixConfiguration,
 		do: "Keep the cluster that has your data. " +
 			"On all other servers, set auto-provision = false and restart with an empty data directory, so that they join that cluster.",
 		warning:      "Back up each data directory before you empty it.",
@@ -379,8 +442,10 @@ var catalog = []action{
 
 		isExclusive: true,
 	},
+	// FixAddressPlaceholder applies to a node whose advertised address contains the unexpanded
+	// placeholder Args.Text.
 	{
-		id: actions.FixAddressPlaceholder, phase: phaseFixConfiguration,
+		kind: actions.FixAddressPlaceholder, phase: phaseFixConfiguration,
 		do: "Correct the advertised-address of {nodes}, then restart the {node|nodes}. " +
 			"The {address contains an unexpanded placeholder|addresses contain unexpanded placeholders}: {}.",
 		verification: verifyNoneOffline,
@@ -389,21 +454,30 @@ var catalog = []action{
 		takesDown:       restartsNodes,
 		requires:        restartPreconditions, effect: restoresNodes,
 	},
-	{id: actions.EditConfiguration, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
-	{id: actions.ManageServices, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
-	{id: actions.ChooseRelease, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
-	{id: actions.CheckVqueues, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	// EditConfiguration changes a configuration file, a manifest or the machines. It needs no restart
+	// now.
+	{kind: actions.EditConfiguration, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	// ManageServices changes deployments, invocations or subscriptions.
+	{kind: actions.ManageServices, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	// ChooseRelease has the operator pick the release for an upgrade or a rollback.
+	{kind: actions.ChooseRelease, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	// CheckVqueues has the operator find out, between the stop and the start of a node, whether its
+	// partitions have migrated to vqueues.
+	{kind: actions.CheckVqueues, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
 
+	// ConnectLogServers applies to Args.Nodes, whose sequencers cannot reach their log servers.
 	{
-		id: actions.ConnectLogServers, phase: phaseFixReachability,
+		kind: actions.ConnectLogServers, phase: phaseFixReachability,
 		do: "Restore network connectivity between {nodes} and the log servers. " +
 			"All log servers are running, but too few are reachable to write records.",
 		verification: verifyAllHaveLeaders,
 
 		effect: leavesOutcomeOpen,
 	},
+	// FixNodeReachability applies to Args.Nodes, to which peers cannot connect. If exactly one link
+	// is broken, Args.OtherNodes are its ends.
 	{
-		id: actions.FixNodeReachability, phase: phaseFixReachability,
+		kind: actions.FixNodeReachability, phase: phaseFixReachability,
 		do: "Find out why other nodes cannot connect to {nodes}. " +
 			"Check the advertised-address{} and the network link.",
 		verification: verifyNoneOffline,
@@ -411,39 +485,46 @@ var catalog = []action{
 		warnKeepRunning: true,
 		vary:            varyReachability, effect: restoresNodes,
 	},
+	// DiagnoseHangingNode applies to Args.Nodes, which accept connections and do not respond in
+	// time.
 	{
-		id: actions.DiagnoseHangingNode, phase: phaseFixReachability,
+		kind: actions.DiagnoseHangingNode, phase: phaseFixReachability,
 		do: "Capture the cluster again. If requests to {nodes} still time out, check {that machine|those machines} for a slow disk, " +
 			"low memory or an attached debugger.",
 
 		warnKeepRunning: true,
 		effect:          restoresNodes,
 	},
+	// DiagnoseFlakyNode applies to Args.Nodes, which respond intermittently.
 	{
-		id: actions.DiagnoseFlakyNode, phase: phaseFixReachability,
+		kind: actions.DiagnoseFlakyNode, phase: phaseFixReachability,
 		do: "Find out why requests to {nodes} fail intermittently. " +
 			"Check for packet loss, which may affect only large packets, and for an overloaded machine.",
 
 		warnKeepRunning: true,
 		effect:          restoresNodes,
 	},
+	// ConnectMetadataStore applies to Args.Nodes, which cannot reach the external metadata store.
 	{
-		id: actions.ConnectMetadataStore, phase: phaseFixReachability,
+		kind: actions.ConnectMetadataStore, phase: phaseFixReachability,
 		do:      "Restore network connectivity between {nodes} and the metadata store.",
 		warning: "Do not restart a node that cannot reach the metadata store: the node would fail to start.",
 
 		warnKeepRunning: true,
 		effect:          restoresNodes, forbidsRestart: ofOwnNodes,
 	},
+	// ConnectIngresses repairs the links from Args.Nodes, whose ingress reads timed out, to the
+	// partition leaders.
 	{
-		id: actions.ConnectIngresses, phase: phaseFixReachability,
+		kind: actions.ConnectIngresses, phase: phaseFixReachability,
 		do: "Find out why {nodes} cannot reach every partition leader. Check for a broken network link and for an overloaded machine.",
 
 		warnKeepRunning: true,
 		effect:          leavesOutcomeOpen,
 	},
+	// CaptureOnNode applies to Args.Nodes, which only the machine that ran restatectl cannot reach.
 	{
-		id: actions.CaptureOnNode, phase: phaseFixReachability,
+		kind: actions.CaptureOnNode, phase: phaseFixReachability,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
 			"then the problem is the connection from your machine to {it|them}.",
 		command:    "restate-lint capture | ssh NODE sh",
@@ -451,60 +532,74 @@ var catalog = []action{
 
 		effect: restoresNodes,
 	},
+	// ReadCaptureError applies to Args.Nodes, to which a request failed for an unknown reason.
 	{
-		id: actions.ReadCaptureError, phase: phaseFixReachability,
+		kind: actions.ReadCaptureError, phase: phaseFixReachability,
 		do: "Read the error that restatectl reported for {nodes} in capture.json. Then capture again.",
 
 		warnKeepRunning: true,
 		effect:          restoresNodes,
 	},
 
+	// StopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
 	{
-		id: actions.StopRequests, phase: phaseMitigate,
+		kind: actions.StopRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send no client requests to {nodes}: the requests would hang.",
 	},
+	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
+	// ends of the link, and Args.Nodes are the unaffected nodes with an ingress, if any.
 	{
-		id: actions.RedirectRequests, phase: phaseMitigate,
+		kind: actions.RedirectRequests, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"{link start} and {link end} cannot forward requests to each other, so requests to them may hang.",
 
 		vary: instructionIf(hasNoNodes, "Until connectivity is restored, expect some client requests to hang: "+
 			"{link start} and {link end} cannot forward requests to each other."),
 	},
+	// UseWorkingIngresses routes client requests to Args.Nodes, whose ingress reads succeeded, and
+	// away from Args.OtherNodes, whose reads timed out.
 	{
-		id: actions.UseWorkingIngresses, phase: phaseMitigate,
+		kind: actions.UseWorkingIngresses, phase: phaseMitigate,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"Test requests through {other nodes} timed out.",
 	},
+	// ExpectTimeouts replaces UseWorkingIngresses if no ingress is known to reach all leaders.
+	// Args.Text names the partitions that responded through each ingress.
 	{
-		id: actions.ExpectTimeouts, phase: phaseMitigate,
+		kind: actions.ExpectTimeouts, phase: phaseMitigate,
 		do: "Until connectivity is restored, let clients retry through another node. " +
 			"No node is known to reach all partitions. These responded: {}.",
 	},
+	// RestoreWritable applies to the read-only log servers Args.Nodes, without which no new log
+	// segment can be written.
 	{
-		id: actions.RestoreWritable, phase: phaseMitigate,
+		kind: actions.RestoreWritable, phase: phaseMitigate,
 		do:      "{nodes} {is|are} read-only, which now leaves too few writable log servers. Make {nodes} writable again.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write",
 
 		requires: requires(metadataIsWritable), effect: effects(restoresNodes, matchesLogServers), isDone: areLogServersMatched,
 	},
+	// MoveToWritableServers applies to the stopped logs Args.Logs, after RestoreWritable.
 	{
-		id: actions.MoveToWritableServers, phase: phaseMitigate,
+		kind: actions.MoveToWritableServers, phase: phaseMitigate,
 		do:           "Reconfigure {log names}, so that new records go to the writable log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
 		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
 	},
+	// UnfreezeLeadership applies to Args.Partitions, whose leader election is frozen.
 	{
-		id: actions.UnfreezeLeadership, phase: phaseMitigate,
+		kind: actions.UnfreezeLeadership, phase: phaseMitigate,
 		do:      "Unfreeze leader election for {partition}.",
 		command: "restatectl partitions {} unfreeze{exact partition args}",
 
 		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
+	// KillInvocation applies to Args.Partitions, whose processors an invocation crashes repeatedly.
+	// Args.Invocations has the invocations.
 	{
-		id: actions.KillInvocation, phase: phaseMitigate,
+		kind: actions.KillInvocation, phase: phaseMitigate,
 		do: "Kill the invocation that repeatedly crashes {partition}, according to a server log. " +
 			"If the command does not respond, stop the invocation's service and retry. " +
 			"If that does not help, send the server log to Restate's developers.",
@@ -516,16 +611,20 @@ var catalog = []action{
 		vary:   varyKillInvocations, isSingular: true,
 	},
 
+	// KillHungProcess applies to the unresponsive Args.Nodes, which did not refuse connections, so
+	// their processes may still be running.
 	{
-		id: actions.KillHungProcess, phase: phaseStartNodes,
+		kind: actions.KillHungProcess, phase: phaseStartNodes,
 		do: "Check whether {any} is hung: query {it|them} from another node. " +
 			killHungInstruction,
 		command: probeCommand,
 
 		vary: varyHungProcess,
 	},
+	// StopUnjoinedServer applies to Args.Nodes, which are down and share an address at which a
+	// server runs that has not joined the cluster.
 	{
-		id: actions.StopUnjoinedServer, phase: phaseStartNodes,
+		kind: actions.StopUnjoinedServer, phase: phaseStartNodes,
 		do: "{nodes} count as down, but a Restate process is running at their shared address and cannot join the cluster. " +
 			"Stop that process. " +
 			"Then set its node-name to {}, depending on which node's data directory it uses. " +
@@ -534,73 +633,82 @@ var catalog = []action{
 
 		vary: varyUnjoinedServer,
 	},
+	// StartAnyNode applies when starting any one of Args.Nodes with its data ends the outage.
 	{
-		id: actions.StartAnyNode, phase: phaseStartNodes,
+		kind: actions.StartAnyNode, phase: phaseStartNodes,
 		do:      "Start {any} with its existing data directory. Starting {this node|any one of them} is enough to end the outage.",
 		warning: neverEmptyWarning,
 
 		effect: leavesOutcomeOpen,
 	},
+	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
 	{
-		id: actions.StartNodes, phase: phaseStartNodes,
+		kind: actions.StartNodes, phase: phaseStartNodes,
 		do:      "Start {nodes} with {its|their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
 
 		vary:   varyStart,
 		effect: effects(restoresNodes, restoresOtherNodes), isDone: areNodesRestored,
 	},
+	// AwaitStartup applies to Args.Nodes, which are running but not serving yet.
 	{
-		id: actions.AwaitStartup, phase: phaseStartNodes,
+		kind: actions.AwaitStartup, phase: phaseStartNodes,
 		do: "Capture again in a minute. If {nodes} {is|are} still starting, " +
 			"look for the cause in {its server log|their server logs}.",
 		warning: "Do not restart a node that is starting.",
 
 		effect: leavesOutcomeOpen, forbidsRestart: ofOwnNodes,
 	},
+	// FindOfflineNodes applies when the metadata quorum is lost and the capture does not show which
+	// nodes are down.
 	{
-		id: actions.FindOfflineNodes, phase: phaseStartNodes,
+		kind: actions.FindOfflineNodes, phase: phaseStartNodes,
 		do:      "Find the nodes that are offline, and start them with their existing data directories. Then capture again.",
 		command: "restatectl status",
 		warning: neverEmptyWarning,
 
 		effect: leavesOutcomeOpen,
 	},
+	// StartIfExited applies to the unresponsive Args.Nodes, each of which may still be running.
 	{
-		id: actions.StartIfExited, phase: phaseStartNodes,
+		kind: actions.StartIfExited, phase: phaseStartNodes,
 		do:      "If the process on {any} has exited, start it with its existing data directory.",
 		warning: neverEmptyWarning,
 
 		effect: restoresNodes, isDone: areNodesRestored,
 	},
+	// StartOtherNodes follows StartAnyNode and starts the rest of Args.Nodes.
 	{
-		id: actions.StartOtherNodes, phase: phaseStartNodes,
+		kind: actions.StartOtherNodes, phase: phaseStartNodes,
 		do: "Start any node that is still down.",
 
 		effect: restoresNodes,
 	},
+	// The next five actions replace the start of Args.Nodes, whose server logs end with a fatal
+	// error. FixLoggedError applies if none of the others does.
 	{
-		id: actions.FreeDiskAndStart, phase: phaseStartNodes,
+		kind: actions.FreeDiskAndStart, phase: phaseStartNodes,
 		do:      "Free disk space on {nodes}, then start {it with its|them with their} existing data {directory|directories}.",
 		warning: keepDataDirsWarning,
 
 		vary: quoteExitErrors, effect: restoresNodes,
 	},
 	{
-		id: actions.FixClusterName, phase: phaseStartNodes,
+		kind: actions.FixClusterName, phase: phaseStartNodes,
 		do:      "{nodes} {has|have} the wrong cluster name. Set cluster-name to the name of this cluster{}, and start the {node|nodes}.",
 		warning: neverEmptyWarning,
 
 		vary: varyClusterName, effect: restoresNodes,
 	},
 	{
-		id: actions.StartPreviousRelease, phase: phaseStartNodes,
+		kind: actions.StartPreviousRelease, phase: phaseStartNodes,
 		do:      "Start {nodes} again with the release that {it|they} ran before. Then upgrade one minor release at a time.",
 		warning: neverEmptyWarning,
 
 		vary: varyPreviousRelease, effect: restoresNodes,
 	},
 	{
-		id: actions.SetAsideCorruptData, phase: phaseStartNodes,
+		kind: actions.SetAsideCorruptData, phase: phaseStartNodes,
 		do:      "Keep a copy of the data {directory|directories} of {nodes}, and replace the {node|nodes}: {its|their} files are damaged.",
 		warning: neverEmptyWarning,
 
@@ -608,20 +716,24 @@ var catalog = []action{
 		vary:   quoteExitErrors,
 	},
 	{
-		id: actions.FixLoggedError, phase: phaseStartNodes,
+		kind: actions.FixLoggedError, phase: phaseStartNodes,
 		do: "Fix the error with which {nodes} exited, " +
 			"then start {it with its|them with their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
 
 		vary: quoteExitErrors, effect: restoresNodes,
 	},
+	// AddMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
+	// metadata server that is down.
 	{
-		id: actions.AddMetadataAddresses, phase: phaseStartNodes,
+		kind: actions.AddMetadataAddresses, phase: phaseStartNodes,
 		do: "{other nodes} may be unable to rejoin the cluster while {nodes} {is|are} down. " +
 			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}.",
 	},
+	// VerifyNodesOnline checks that the started nodes stay up. Args.Nodes, which may be empty, must
+	// not be stopped in the meantime.
 	{
-		id: actions.VerifyNodesOnline, phase: phaseStartNodes,
+		kind: actions.VerifyNodesOnline, phase: phaseStartNodes,
 		do:      "Check that all nodes are online. If a node exits after you start it, look for the cause in its server log.",
 		command: "restatectl status",
 		warning: "Do not stop {any} until all nodes are back online.",
@@ -629,13 +741,17 @@ var catalog = []action{
 		vary: varyVerifyOnline, effect: confirms,
 	},
 
+	// PreservePartitionStores applies to Args.Nodes, whose disks may have the only copies of some
+	// records of Args.Partitions, in replicas that do not run.
 	{
-		id: actions.PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
+		kind: actions.PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
 		do:      "Back up the data on {nodes}. Some records of {partition} may exist nowhere else.",
 		warning: keepDataDirsWarning,
 	},
+	// RecallDrainedWorker applies to the draining Args.Nodes, which may have given up the last
+	// usable replica of a partition.
 	{
-		id: actions.RecallDrainedWorker, phase: phaseSnapshotBeforeRestart, isUntested: true,
+		kind: actions.RecallDrainedWorker, phase: phaseSnapshotBeforeRestart, isUntested: true,
 		do: "Reactivate {nodes} as {a worker|workers}, so that the partitions resume. " +
 			"{nodes} {was|were} drained, but probably still {has|have} the partition data.",
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
@@ -643,10 +759,12 @@ var catalog = []action{
 
 		requires: requires(metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
 	},
+	// AbandonSnapshots applies to Args.Partitions, whose snapshots are newer than their logs. It
+	// stops all workers together, changes their snapshot destination, and snapshots all partitions.
+	// Measured with Restate 1.8.1: while workers restarted one at a time, replicas moved to the
+	// others and imported the old snapshots, which lost 21 of 82 acknowledged writes.
 	{
-		// Measured with Restate 1.8.1: while workers restarted one at a time, replicas moved to the
-		// others and imported the old snapshots, which lost 21 of 82 acknowledged writes.
-		id: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
+		kind: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
 		do: "Stop using the existing snapshots of {partition}: the logs seem to have been restored from an older backup. " +
 			"Stop all workers gracefully, at the same time. On each, set worker.snapshots.destination to the same new, empty location. " +
 			"Then start them all, and only then create snapshots with this command. The first attempt may fail while the partitions start.",
@@ -658,15 +776,19 @@ var catalog = []action{
 		requires: requires(livenessIsKnown, restartIsAllowed), effect: effects(sharesRepository, snapshotsAllPartitions),
 		takesDown: stopsWorkers, forbidsRestart: ofAnyNode,
 	},
+	// ShareSnapshotRepository applies when a snapshot is needed, and the workers have no snapshot
+	// destination or different ones.
 	{
-		id: actions.ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
+		kind: actions.ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
 		do:      "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
 		warning: gracefulStopWarning,
 
 		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
+	// CreateMissingSnapshots applies to Args.Partitions, whose snapshots are missing, unusable or
+	// outdated. An empty list means all partitions.
 	{
-		id: actions.CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
+		kind: actions.CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
 		command:      "restatectl snapshots create{partition args}",
 		warning:      "Keep the nodes that host {partition} running until this command succeeds: they hold the only copies of the data.",
@@ -676,16 +798,18 @@ var catalog = []action{
 		effect: createsSnapshots, isDone: areSnapshotsCreated,
 	},
 
+	// EnableScheduler applies to the Args.Nodes that run with worker.disable-scheduler.
 	{
-		id: actions.EnableScheduler, phase: phaseRepairNodes,
+		kind: actions.EnableScheduler, phase: phaseRepairNodes,
 		do:           "Remove worker.disable-scheduler from the configuration of {nodes}, then restart one node at a time.",
 		verification: "Requests get a response again.",
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
+	// DiagnoseCrashLoop applies to the crash-looping Args.Nodes.
 	{
-		id: actions.DiagnoseCrashLoop, phase: phaseRepairNodes,
+		kind: actions.DiagnoseCrashLoop, phase: phaseRepairNodes,
 		do: "Look for the cause of the crash loop in the server {log|logs} of {nodes}. " +
 			"If there is no error, look for a second server with the same node id.",
 		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
@@ -693,8 +817,9 @@ var catalog = []action{
 		warnKeepRunning: true,
 		effect:          restoresNodes,
 	},
+	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down.
 	{
-		id: actions.RenewGeneration, phase: phaseRepairNodes,
+		kind: actions.RenewGeneration, phase: phaseRepairNodes,
 		do: "{nodes} {seems|seem} to have been removed earlier, and then started with {its|their} old data. " +
 			"To keep the {node|nodes}, restart {it|them}. Otherwise, remove {it|them} again.",
 		verification: verifyNoneOffline,
@@ -702,8 +827,9 @@ var catalog = []action{
 		warnKeepRunning: true, takesDown: restartsNodes,
 		requires: restartPreconditions, effect: restoresNodes,
 	},
+	// FreeDiskSpace applies to the log servers Args.Nodes, which reject writes.
 	{
-		id: actions.FreeDiskSpace, phase: phaseRepairNodes,
+		kind: actions.FreeDiskSpace, phase: phaseRepairNodes,
 		do: "Free disk space on {nodes}, or move the data to a larger disk. Then restart the {node|nodes}: " +
 			"a log server rejects writes until it is restarted.",
 		verification: "`restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers'` shows true for {nodes}.",
@@ -711,16 +837,20 @@ var catalog = []action{
 		warnKeepRunning: true, takesDown: restartsNodes,
 		requires: restartPreconditions, effect: restoresNodes,
 	},
+	// AddLogServerRole applies to Args.Nodes, which are in active nodesets and lack the log-server
+	// role.
 	{
-		id: actions.AddLogServerRole, phase: phaseRepairNodes,
+		kind: actions.AddLogServerRole, phase: phaseRepairNodes,
 		do:           "Add log-server to the roles of {nodes}, and restart the {node|nodes}.",
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
 		warnKeepRunning: true, takesDown: restartsNodes,
 		requires: restartPreconditions, effect: restoresNodes,
 	},
+	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
+	// standby and does not vote.
 	{
-		id: actions.RejoinMetadataStore, phase: phaseRepairNodes,
+		kind: actions.RejoinMetadataStore, phase: phaseRepairNodes,
 		do: "{nodes} {is|are} still listed as {a member|members} of the metadata store, but {does|do} not vote. " +
 			"Remove that stale membership with this command. {nodes} then {rejoins|rejoin} automatically, as {a voting member|voting members}.",
 		command:      "restatectl metadata-server remove-node {ids}",
@@ -729,14 +859,17 @@ var catalog = []action{
 
 		requires: requires(metadataIsWritable), effect: restoresNodes, isSingular: true,
 	},
+	// RestartWithChange restarts Args.Nodes one at a time, with another configuration or release. An
+	// empty list means any node.
 	{
-		id: actions.RestartWithChange, phase: phaseRepairNodes, isGeneral: true,
+		kind: actions.RestartWithChange, phase: phaseRepairNodes, isGeneral: true,
 
 		requires: restartPreconditions, effect: leavesOutcomeOpen, takesDown: restartsNodes,
 	},
 
+	// EndSequencerBackoff applies to Args.Logs, whose sequencers are waiting to retry a write.
 	{
-		id: actions.EndSequencerBackoff, phase: phaseResumeWrites,
+		kind: actions.EndSequencerBackoff, phase: phaseResumeWrites,
 		do:           "Reconfigure {log names} to resume writes now, or wait up to 75 seconds for the automatic retry.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -744,46 +877,58 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
 	},
 
+	// CopyDataDirs applies when the nodes that are down may fail to start.
 	{
-		id: actions.CopyDataDirs, phase: phaseHandlePermanentLoss,
+		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss,
 		do:      "If the nodes fail to start, copy all data directories and run `restate-lint check` on the copies.",
 		warning: "Do not change a data directory until you have a copy of it.",
 	},
+	// PreserveRemainingData applies when a majority of the metadata servers may be permanently
+	// lost. It warns against provisioning.
 	{
-		id: actions.PreserveRemainingData, phase: phaseHandlePermanentLoss,
+		kind: actions.PreserveRemainingData, phase: phaseHandlePermanentLoss,
 		do: "If most disks are permanently lost, no repair is known. " +
 			"Keep all remaining disks, and copy their data directories and the snapshots.",
 		warning: "Do not run `restatectl provision`, even if an error message suggests it. " +
 			"It creates a new, empty cluster with the same name.",
 	},
+	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
+	// Args.Nodes, no longer exists.
 	{
-		id: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss,
+		kind: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss,
 		do:      "Keep the new node-name, and remove {nodes}. This command prints the steps.",
 		command: removableCommand,
 
 		effect: leavesOutcomeOpen,
 	},
+	// RemoveLeftoverNode applies to Args.Nodes, which were registered while a server ran under a
+	// wrong name.
 	{
-		id: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss,
+		kind: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss,
 		do:      "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. This command prints the steps.",
 		command: removableCommand,
 	},
+	// RemoveDisabledNode applies to Args.Nodes, which are down and cannot start because their log
+	// servers are disabled.
 	{
-		id: actions.RemoveDisabledNode, phase: phaseHandlePermanentLoss,
+		kind: actions.RemoveDisabledNode, phase: phaseHandlePermanentLoss,
 		do: "Remove {nodes}: {it|they} cannot start again, because {its log server is|their log servers are} disabled. " +
 			"This command prints the steps.",
 		command: removableCommand,
 	},
+	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
 	{
-		id: actions.ReplaceLostNode, phase: phaseHandlePermanentLoss,
+		kind: actions.ReplaceLostNode, phase: phaseHandlePermanentLoss,
 		do: "If {any} is permanently lost or its data is corrupt, add a new node to replace it. " +
 			"Then run this command, which prints the steps to remove the old node.",
 		command: removableCommand,
 
 		vary: appendIf(hasSeveralNodes, "In the command, list only the nodes that are lost."),
 	},
+	// RecreateLostNode applies to Args.Nodes, a single node that a quorum needs and whose disk may
+	// be lost. The same applies to Args.OtherNodes, which are recreated one at a time.
 	{
-		id: actions.RecreateLostNode, phase: phaseHandlePermanentLoss,
+		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss,
 		do: "If the disk of {nodes} is permanently lost, recreate the node: " +
 			"run this command, then start a server with the same node-name and an empty data directory.",
 		command: allowEmptyDiskCommand,
@@ -796,16 +941,20 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: recreatesNodes, isSingular: true,
 	},
 
+	// DrainUnlocatedServers applies to the log servers Args.Nodes, which lack the location that the
+	// log replication requires.
 	{
-		id: actions.DrainUnlocatedServers, phase: phaseReopenLogs,
+		kind: actions.DrainUnlocatedServers, phase: phaseReopenLogs,
 		do: "Make {nodes} read-only until {it has|they have} a location. " +
 			"Restate cannot select a nodeset while a read-write log server has no zone.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
 
 		requires: requires(metadataIsWritable), effect: effects(drainsLogServers, matchesLogServers),
 	},
+	// LowerLogReplication sets the log replication to Args.Replication, which the log servers can
+	// satisfy.
 	{
-		id: actions.LowerLogReplication, phase: phaseReopenLogs,
+		kind: actions.LowerLogReplication, phase: phaseReopenLogs,
 		do:      "Lower the log replication to a value that suits the log servers.",
 		command: "restatectl config set --log-replication {replication}",
 		warning: "New records then have fewer copies. To keep the replication, add log servers instead.",
@@ -814,8 +963,9 @@ var catalog = []action{
 		vary: varyLowerReplication, requires: requires(metadataIsWritable), effect: matchesLogServers, isDone: areLogServersMatched,
 		isSingular: true,
 	},
+	// LowerPartitionReplication is like LowerLogReplication, for the partitions and the workers.
 	{
-		id: actions.LowerPartitionReplication, phase: phaseReopenLogs,
+		kind: actions.LowerPartitionReplication, phase: phaseReopenLogs,
 		do:      "Lower the partition replication to a value that the workers can satisfy.",
 		command: "restatectl config set --partition-replication {replication}",
 		warning: "Each partition then has fewer replicas. To keep the replication, add workers instead.",
@@ -824,8 +974,9 @@ var catalog = []action{
 		vary: varyLowerReplication, requires: requires(metadataIsWritable), effect: matchesWorkers, isDone: areWorkersMatched,
 		isSingular: true,
 	},
+	// ReopenLogs applies to Args.Logs, which are sealed and can get a new segment.
 	{
-		id: actions.ReopenLogs, phase: phaseReopenLogs,
+		kind: actions.ReopenLogs, phase: phaseReopenLogs,
 		do:           "Optionally, reconfigure {log names} to open a new segment now.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -833,20 +984,26 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
 	},
 
+	// StartNewerRelease applies when the schema registry has an encoding that requires Restate
+	// 1.8.1 or later.
 	{
-		id: actions.StartNewerRelease, phase: phaseRecoverPartitions,
+		kind: actions.StartNewerRelease, phase: phaseRecoverPartitions,
 		do: "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data directories.",
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
+	// VerifyPartitionsActive applies when partitions are expected to start, or their state was not
+	// captured.
 	{
-		id: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions,
+		kind: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions,
 		do:      "Check that all partitions are active.",
 		command: "restatectl partitions list",
 	},
+	// DiagnoseUnreadyReplicas applies to Args.Nodes, which host replicas that are needed and do not
+	// become ready.
 	{
-		id: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
+		kind: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
 		do: "Search the server {log|logs} of {nodes} for the error that keeps the replicas from starting. " +
 			"Check in particular that the {node|nodes} can read the snapshot repository (worker.snapshots.destination).",
 		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
@@ -854,22 +1011,26 @@ var catalog = []action{
 		warnKeepRunning: true,
 		effect:          leavesOutcomeOpen,
 	},
+	// UndoDowngrade applies when no node can start a partition, and the cluster has run a newer release.
 	{
-		id: actions.UndoDowngrade, phase: phaseRecoverPartitions,
+		kind: actions.UndoDowngrade, phase: phaseRecoverPartitions,
 		do: "If the servers were downgraded, restart all nodes on the newer release.",
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
+	// DiagnosePartitionStart applies to Args.Partitions, which no node can start.
 	{
-		id: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions,
+		kind: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions,
 		do:      "Search the server logs for the error that keeps {partition} from starting.",
 		warning: keepDataDirsWarning,
 
 		effect: leavesOutcomeOpen,
 	},
+	// FixReplicaError applies to Args.Partitions, for which a server log shows why a replica does
+	// not start. Args.Nodes, if not empty, is the node of that replica.
 	{
-		id: actions.FixReplicaError, phase: phaseRecoverPartitions,
+		kind: actions.FixReplicaError, phase: phaseRecoverPartitions,
 		do:           "Fix the error that keeps a replica of {partition} from starting.",
 		warning:      keepDataDirsWarning,
 		verification: "`restatectl partitions list` shows all replicas as Active.",
@@ -877,15 +1038,17 @@ var catalog = []action{
 		effect: leavesOutcomeOpen,
 		vary:   quoteReplicaErrors,
 	},
+	// AwaitNewLeaders applies to stalled partitions, whose leaders may be changing.
 	{
-		id: actions.AwaitNewLeaders, phase: phaseRecoverPartitions,
+		kind: actions.AwaitNewLeaders, phase: phaseRecoverPartitions,
 		do:      "Check the partitions again in a minute: a new leader may have taken over by then.",
 		command: "restatectl partitions list",
 
 		effect: leavesOutcomeOpen,
 	},
+	// RestartNodes applies to Args.Nodes, whose partitions are stalled.
 	{
-		id: actions.RestartNodes, phase: phaseRecoverPartitions,
+		kind: actions.RestartNodes, phase: phaseRecoverPartitions,
 		do:           "If a partition still has no leader that applies records, restart {nodes}.",
 		warning:      "Restart one node at a time, with its existing data directory.",
 		verification: verifyAllHaveLeaders,
@@ -894,48 +1057,57 @@ var catalog = []action{
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
 	},
 
+	// ReactivateWorker applies to the draining workers Args.Nodes, which partitions still depend
+	// on.
 	{
-		id: actions.ReactivateWorker, phase: phasePrepareRemoval,
+		kind: actions.ReactivateWorker, phase: phasePrepareRemoval,
 		do: "Reactivate {nodes} as {a worker|workers}: partitions still depend on {it|them}. " +
 			"If you need to remove the {node|nodes}, start another worker first, then capture again.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 
 		requires: requires(metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
 	},
+	// AddNode adds capacity before nodes are removed. Args.Text describes what would be missing.
 	{
-		id: actions.AddNode, phase: phasePrepareRemoval,
+		kind: actions.AddNode, phase: phasePrepareRemoval,
 		do: "Add a replacement node: {}.",
 
 		requires: requires(localSegmentsAreTrimmed), effect: effects(matchesLogServers, matchesWorkers), isSingular: true,
 	},
+	// AddLogServer applies when there are too few log servers for the log replication.
 	{
-		id: actions.AddLogServer, phase: phasePrepareRemoval,
+		kind: actions.AddLogServer, phase: phasePrepareRemoval,
 		do: "Add log servers, until there are enough for the log replication. Give them other zones or regions if it constrains those.",
 
 		effect: matchesLogServers, isDone: areLogServersMatched,
 	},
+	// AddWorker applies when there are too few workers for the partition replication.
 	{
-		id: actions.AddWorker, phase: phasePrepareRemoval,
+		kind: actions.AddWorker, phase: phasePrepareRemoval,
 		do: "Add a worker, or as many as the partition replication needs. Give them other zones or regions if it constrains those.",
 
 		requires: requires(localSegmentsAreTrimmed), effect: matchesWorkers, isDone: areWorkersMatched,
 	},
+	// ConfigureSnapshots applies when a trim is needed, and no snapshot repository is configured.
 	{
-		id: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
+		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
 		do: "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
 			"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time.",
 
 		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
+	// ReplicateLogs applies when new log segments would be stored on a single node. It sets the
+	// log replication to Args.Replication.
 	{
-		id: actions.ReplicateLogs, phase: phasePrepareRemoval,
+		kind: actions.ReplicateLogs, phase: phasePrepareRemoval,
 		do:      "Switch to replicated logs.",
 		command: "restatectl config set --log-provider replicated --log-replication {replication}",
 
 		requires: requires(metadataIsWritable), effect: matchesLogServers, isSingular: true,
 	},
+	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
 	{
-		id: actions.RaiseReplication, phase: phasePrepareRemoval,
+		kind: actions.RaiseReplication, phase: phasePrepareRemoval,
 		do:           "Raise the replication of the logs and the partitions.",
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
 		verification: "After a while, `restatectl logs list` shows the new replication for each log.",
@@ -943,37 +1115,45 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
 		effect:   effects(matchesLogServers, matchesWorkers), isSingular: true,
 	},
+	// RaisePartitionReplication sets the partition replication to Args.Replication.
 	{
-		id: actions.RaisePartitionReplication, phase: phasePrepareRemoval,
+		kind: actions.RaisePartitionReplication, phase: phasePrepareRemoval,
 		do:      "Raise the partition replication.",
 		command: "restatectl config set --partition-replication {replication}",
 
 		requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
 	},
+	// ReconfigurePartitions gives Args.Partitions, which must not be empty, replica sets with the
+	// configured replication.
 	{
-		id: actions.ReconfigurePartitions, phase: phasePrepareRemoval, isUntested: true,
+		kind: actions.ReconfigurePartitions, phase: phasePrepareRemoval, isUntested: true,
 		do: "On Restate 1.4 to 1.7.2, run this command for each of {partition}, with the restatectl of that release. " +
 			"Later releases do that automatically.",
 		command: "restatectl partitions reconfigure --id {}",
 
 		vary: varyFirstPartition, requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
 	},
+	// AddMetadataMember adds Args.Nodes to the metadata store, in place of a member that is being
+	// removed, or because the store has too few members.
 	{
-		id: actions.AddMetadataMember, phase: phasePrepareRemoval,
+		kind: actions.AddMetadataMember, phase: phasePrepareRemoval,
 		do:      "Add {nodes} to the metadata store.",
 		command: "restatectl metadata-server add-node {ids}",
 
 		requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
+	// AddMetadataServer applies when the last metadata server is to be removed.
 	{
-		id: actions.AddMetadataServer, phase: phasePrepareRemoval,
+		kind: actions.AddMetadataServer, phase: phasePrepareRemoval,
 		do: "Start another node with the metadata-server role. The last metadata server cannot be removed.",
 
 		effect: confirms,
 	},
 
+	// RemoveMetadataMember applies to the metadata servers Args.Nodes, which are being removed, or
+	// lost their data or their role.
 	{
-		id: actions.RemoveMetadataMember, phase: phaseDrain,
+		kind: actions.RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
 		warning: "First check that `restatectl status` lists the remaining metadata servers as Member and online. " +
@@ -981,59 +1161,72 @@ var catalog = []action{
 
 		requires: requires(metadataIsWritable, quorumSurvivesRemoval), effect: leavesMetadataStore, isDone: haveLeftMetadataStore,
 	},
+	// DropMetadataRole applies to Args.Nodes, which have been stopped since the metadata was migrated
+	// to an external store, and are still registered with the metadata-server role.
 	{
-		id: actions.DropMetadataRole, phase: phaseDrain,
+		kind: actions.DropMetadataRole, phase: phaseDrain,
 		do: "Start {nodes} once without the metadata-server role, and with the metadata-client settings of the other nodes. " +
 			"If no other role is left, use http-ingress.",
 		verification: "`restatectl nodes list` shows {nodes} without the metadata-server role.",
 
 		requires: requires(metadataIsWritable), effect: confirms, isUntested: true,
 	},
+	// DrainLogServer makes the log servers Args.Nodes read-only.
 	{
-		id: actions.DrainLogServer, phase: phaseDrain,
+		kind: actions.DrainLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
 
 		requires: requires(metadataIsWritable, logServersSuffice), effect: drainsLogServers,
 	},
+	// DrainFormerLogServer is DrainLogServer for nodes without the log-server role, for which
+	// restatectl 1.7.12 needs --force.
 	{
-		id: actions.DrainFormerLogServer, phase: phaseDrain,
+		kind: actions.DrainFormerLogServer, phase: phaseDrain,
 		do:      "Make {nodes} read-only. Without the log-server role, {it is|they are} still selected for new log segments.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 
 		requires: requires(metadataIsWritable, logServersSuffice), effect: drainsLogServers,
 	},
+	// DrainWorker moves all partitions off the workers Args.Nodes.
 	{
-		id: actions.DrainWorker, phase: phaseDrain,
+		kind: actions.DrainWorker, phase: phaseDrain,
 		do:      "Drain {nodes}, so that {its|their} partitions move to other nodes.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
 		requires: requires(metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, workersSuffice), effect: drainsWorkers,
 	},
+	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being
+	// removed or cannot lead them.
 	{
-		id: actions.UnpinLeader, phase: phaseDrain,
+		kind: actions.UnpinLeader, phase: phaseDrain,
 		do:      "Unpin the {leader|leaders} of {partition}.",
 		command: "restatectl partitions {} unpin{exact partition args}",
 
 		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
+	// UnfreezePlacement applies to Args.Partitions, whose placement is frozen.
 	{
-		id: actions.UnfreezePlacement, phase: phaseDrain,
+		kind: actions.UnfreezePlacement, phase: phaseDrain,
 		do:      "Unfreeze the placement of {partition}, so that the replicas can move to other nodes.",
 		command: "restatectl partitions placement unfreeze{exact partition args}",
 
 		requires: requires(metadataIsWritable), effect: unfreezesPlacement,
 	},
+	// AwaitPartitionsMoved waits until no partition runs on Args.Nodes.
 	{
-		id: actions.AwaitPartitionsMoved, phase: phaseDrain,
+		kind: actions.AwaitPartitionsMoved, phase: phaseDrain,
 		do:      "Wait until no partition runs on {nodes}.",
 		command: "restatectl partitions list",
 
 		requires: requires(workersAreLeaving, workersSuffice, placementIsFree), effect: confirms,
 	},
 
+	// MoveLogWrites gives Args.Logs a new segment, because the open one has an outdated replication
+	// or provider, or members that are being removed, lost their data, or are not in the nodes
+	// configuration. An empty list means all logs.
 	{
-		id: actions.MoveLogWrites, phase: phaseMoveWrites,
+		kind: actions.MoveLogWrites, phase: phaseMoveWrites,
 		do:           "Reconfigure the logs, so that new records go only to writable log servers.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -1042,14 +1235,19 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, logsAreComplete, logsCanBeSealed, segmentCanBePlaced), effect: movesLogs, isDone: areLogsMoved,
 	},
 
+	// LocateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
 	{
-		id: actions.LocateRecords, phase: phaseTrim,
+		kind: actions.LocateRecords, phase: phaseTrim,
 		do: "Check which other nodes have the older log records that {nodes} lacks. " +
 			"{nodes} either was down while these records were written, or lost its disk.",
 		command: "restatectl replicated-loglet digest {}",
 	},
+	// StartStandIn starts an empty log server under each of the ids Args.Nodes, which are not in the
+	// nodes configuration, so that their segments have a write quorum again. Measured with Restate
+	// 1.7.12 and 1.8.1, for removed nodes: the trim then succeeds, and no acknowledged write is
+	// lost. See segmentPrecondition for the open segments that a stand-in would damage.
 	{
-		id: actions.StartStandIn, phase: phaseTrim,
+		kind: actions.StartStandIn, phase: phaseTrim,
 		do: "Without {nodes}, some segments have no write quorum, so they cannot be trimmed or replaced. " +
 			"Start a stand-in {for it|for each}: a new server with an empty data directory, a new node-name, " +
 			"roles = [\"log-server\"], and force-node-id set to the number in {its|the} id. " +
@@ -1063,15 +1261,18 @@ var catalog = []action{
 		vary: varyStandIn, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: restoresNodes,
 		then: followedBy(actions.RemoveStandIn),
 	},
+	// CheckSnapshotRepository applies when the capture does not show whether the workers share a
+	// snapshot repository.
 	{
-		id: actions.CheckSnapshotRepository, phase: phaseTrim,
+		kind: actions.CheckSnapshotRepository, phase: phaseTrim,
 		do: "Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. " +
 			"If they do not, set it on all of them, and restart them one at a time.",
 
 		vary: varyRepositoryCheck, requires: requires(restartIsAllowed), effect: sharesRepository, takesDown: restartsNodes,
 	},
+	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimAction.
 	{
-		id: actions.TrimLogs, phase: phaseTrim,
+		kind: actions.TrimLogs, phase: phaseTrim,
 		do:           "Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.",
 		command:      trimCommand,
 		verification: verifySnapshotted,
@@ -1079,21 +1280,27 @@ var catalog = []action{
 		vary: varyTrim, requires: requires(metadataIsWritable, logsAreComplete, trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
 		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, then: followedBy(actions.RepeatTrim, actions.VerifyLogsTrimmed),
 	},
+	// RepeatTrim trims the logs of Args.Partitions a second time. Measured with Restate 1.7.12 and
+	// 1.8.1: the first trim of a segment that a node has not read since its start usually does
+	// nothing, and reports success.
 	{
-		id: actions.RepeatTrim, phase: phaseTrim,
+		kind: actions.RepeatTrim, phase: phaseTrim,
 		do:      "Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.",
 		command: trimCommand,
 
 		requires: requires(trimHasWriteQuorums, repositoryIsShared), effect: trimsLogs,
 	},
+	// VerifyLogsTrimmed checks that Args.Logs were trimmed. An idle partition creates no new
+	// snapshot, so one attempt may not be enough.
 	{
-		id: actions.VerifyLogsTrimmed, phase: phaseTrim,
+		kind: actions.VerifyLogsTrimmed, phase: phaseTrim,
 		do: "Check that each log has only one segment left. If not, send a few invocations and trim again. " +
 			"This can take several rounds if Restate retains more than one snapshot.",
 		command: "restatectl logs describe{log args}",
 	},
+	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
 	{
-		id: actions.CompactStorage, phase: phaseTrim,
+		kind: actions.CompactStorage, phase: phaseTrim,
 		do:           "Free the disk space of the trimmed records. A node that gets few writes does not do that by itself.",
 		command:      "restatectl storage compact",
 		verification: "The command prints \"0 failed\".",
@@ -1101,8 +1308,10 @@ var catalog = []action{
 		requires: requires(logsAreTrimmed), effect: confirms,
 	},
 
+	// ReplaceRestoredNode applies to Args.Nodes, whose disks may have been restored from older
+	// backups.
 	{
-		id: actions.ReplaceRestoredNode, phase: phaseRejoin,
+		kind: actions.ReplaceRestoredNode, phase: phaseRejoin,
 		do: "If the disk of {any} was restored from an older backup, start a new node to replace it, " +
 			"then get the steps to remove the old node. A node that started with an empty disk can stay.",
 		command: "restate-lint capture | sh | restate-lint removable {} -",
@@ -1110,8 +1319,9 @@ var catalog = []action{
 
 		vary: varyFirstNode,
 	},
+	// AllowEmptyDisk applies to the log servers Args.Nodes, which lost their data.
 	{
-		id: actions.AllowEmptyDisk, phase: phaseRejoin,
+		kind: actions.AllowEmptyDisk, phase: phaseRejoin,
 		do:      "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Run this command only after the logs are trimmed. Running it earlier can lose records.",
@@ -1119,26 +1329,31 @@ var catalog = []action{
 
 		vary: varyEmptyDisk, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: allowsEmptyDisks,
 	},
+	// StartEmpty starts Args.Nodes with an empty data directory.
 	{
-		id: actions.StartEmpty, phase: phaseRejoin,
+		kind: actions.StartEmpty, phase: phaseRejoin,
 		do: "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
 
-		vary: varyStartEmpty, requires: requires(mayRejoinEmpty), effect: recreatesNodes, then: rejoinNeeds,
+		vary: varyStartEmpty, requires: requires(mayRejoinEmpty), effect: recreatesNodes, then: rejoinActions,
 	},
+	// AwaitWritable waits until the log servers Args.Nodes accept writes.
 	{
-		id: actions.AwaitWritable, phase: phaseRejoin,
+		kind: actions.AwaitWritable, phase: phaseRejoin,
 		do:      "Wait until {nodes} {is|are} listed as Alive and read-write.",
 		command: awaitWritableCommand,
 	},
+	// JoinMetadataStore adds Args.Nodes to the metadata store after StartEmpty, or as its third
+	// member.
 	{
-		id: actions.JoinMetadataStore, phase: phaseRejoin,
+		kind: actions.JoinMetadataStore, phase: phaseRejoin,
 		do:      "Add {nodes} to the metadata store again.",
 		command: "restatectl metadata-server add-node {ids}",
 
 		vary: varyJoin, requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
+	// UseAllLogServers gives Args.Logs new segments that include the log servers that are back.
 	{
-		id: actions.UseAllLogServers, phase: phaseRejoin,
+		kind: actions.UseAllLogServers, phase: phaseRejoin,
 		do:           "Reconfigure the logs so that they use all log servers again.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
@@ -1146,10 +1361,11 @@ var catalog = []action{
 		requires: requires(metadataIsWritable, logsAreComplete, segmentCanBePlaced), effect: movesLogs,
 	},
 
+	// AwaitActiveReplicas applies to Args.Partitions, whose new replicas have not caught up.
+	// Measured with Restate 1.8.1: a new replica waited forever for a record that only lost log
+	// servers had. It needs the snapshot of the trim, so this step comes after that.
 	{
-		// Measured with Restate 1.8.1: a new replica waited forever for a record that only lost log
-		// servers had. It needs the snapshot of the trim, so this step comes after that.
-		id: actions.AwaitActiveReplicas, phase: phaseRemove,
+		kind: actions.AwaitActiveReplicas, phase: phaseRemove,
 		do:           "Wait until all replicas of {partition} are active. A draining worker gives up its replica before the new one has started.",
 		command:      "restatectl partitions list",
 		warning:      keepDataDirsWarning,
@@ -1157,46 +1373,56 @@ var catalog = []action{
 
 		requires: requires(partitionsCanBeRebuilt), effect: confirms,
 	},
+	// ContinueRemoval applies to Args.Nodes, which are down and were already drained.
 	{
-		id: actions.ContinueRemoval, phase: phaseRemove,
+		kind: actions.ContinueRemoval, phase: phaseRemove,
 		do: "Finish removing {nodes} from the cluster: {it has|they have} already been drained. " +
 			"This command prints the remaining steps. Keep the {disk|disks} until those steps are done.",
 		command: removableCommand,
 	},
+	// RemoveStandIn follows StartStandIn. The stand-ins Args.Nodes join new nodesets within seconds,
+	// so the operator keeps them, or drains them before they stop.
 	{
-		id: actions.RemoveStandIn, phase: phaseRemove,
+		kind: actions.RemoveStandIn, phase: phaseRemove,
 		do: "Keep {nodes} as {a log server|log servers}, or remove {it|them} again. " +
 			"{It holds|They hold} new records by now, so do not just stop {it|them}. This command prints the steps.",
 		command: removableCommand,
 	},
+	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
 	{
-		id: actions.RecheckRemovable, phase: phaseRemove,
+		kind: actions.RecheckRemovable, phase: phaseRemove,
 		do: "Capture the cluster and check again. " +
 			"Once {nodes} can be removed safely, the report shows the command for the removal.",
 		command: removableCommand,
 	},
+	// StopNodes stops Args.Nodes, which are being removed and still running.
 	{
-		id: actions.StopNodes, phase: phaseRemove,
+		kind: actions.StopNodes, phase: phaseRemove,
 		do: "Stop {nodes}.",
 
 		takesDown: stopsNodes,
 		requires:  requires(livenessIsKnown, nodesAreUnused), effect: confirms,
 	},
+	// RemoveNodes removes Args.Nodes from the nodes configuration.
 	{
-		id: actions.RemoveNodes, phase: phaseRemove,
+		kind: actions.RemoveNodes, phase: phaseRemove,
 		do:      "Remove {nodes} from the cluster.",
 		command: "restatectl nodes remove --nodes {ids}",
 
 		requires: requires(metadataIsWritable, nodesAreUnused), effect: confirms,
 	},
+	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown.
 	{
-		id: actions.RepeatRequest, phase: phaseRecapture,
+		kind: actions.RepeatRequest, phase: phaseRecapture,
 		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
 		verification: "The command prints neither an error nor \"WARNING (partial results)\".",
 	},
-	{id: actions.CaptureAgain, phase: phaseRecapture, isGeneral: true},
+	// CaptureAgain ends a plan whose further steps depend on a new capture.
+	{kind: actions.CaptureAgain, phase: phaseRecapture, isGeneral: true},
+	// NoKnownRepair states what no tested step repairs. Without wording, that is the lost data of
+	// Args.Partitions. With RiskRestart, the plan restarts none of Args.Nodes, or no node at all.
 	{
-		id: actions.NoKnownRepair, phase: phaseRemainder,
+		kind: actions.NoKnownRepair, phase: phaseUnrepaired,
 		do: "No running replica has the missing records of {partition}.",
 
 		vary: varyNoKnownRepair, effect: leavesOutcomeOpen,
@@ -1204,11 +1430,11 @@ var catalog = []action{
 }
 
 // followedBy returns the value of action.then for actions that take the same arguments.
-func followedBy(ids ...actions.ID) func(*model, message.Args) actions.Needs {
-	return func(_ *model, args message.Args) (needs actions.Needs) {
-		for _, id := range ids {
-			needs = append(needs, id.For(args))
+func followedBy(kinds ...actions.Kind) func(*model, message.Args) actions.List {
+	return func(_ *model, args message.Args) (list actions.List) {
+		for _, kind := range kinds {
+			list = append(list, kind.For(args))
 		}
-		return needs
+		return list
 	}
 }

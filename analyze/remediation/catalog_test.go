@@ -19,16 +19,16 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 	previous := phasePreserve
 	for i, a := range catalog {
 		if a.phase < previous {
-			t.Errorf("action %s has phase %d, but follows an action of phase %d", a.id, a.phase, previous)
+			t.Errorf("action %s has phase %d, but follows an action of phase %d", a.kind, a.phase, previous)
 		}
-		if entries[a.id].index != i {
-			t.Errorf("action %s is listed twice", a.id)
+		if definitions[a.kind].index != i {
+			t.Errorf("action %s is listed twice", a.kind)
 		}
 		previous = a.phase
 	}
-	for fault, id := range actionByFault {
-		if entries[id] == nil {
-			t.Errorf("action %s for fault %s is not in the catalog", id, fault)
+	for fault, kind := range actionByFault {
+		if definitions[kind] == nil {
+			t.Errorf("action %s for fault %s is not in the catalog", kind, fault)
 		}
 	}
 }
@@ -47,17 +47,17 @@ func TestCatalog_RendersSentences(t *testing.T) {
 				Nodes: nodes, Groups: [][]cluster.NodeID{{3, 4}, nodes}, Logs: []cluster.LogID{0},
 				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text", Replication: cluster.Replication{Node: 2},
 			}
-			if a.id == actions.RedirectRequests || a.id == actions.AddMetadataAddresses || a.id == actions.RestoreNodeName {
+			if a.kind == actions.RedirectRequests || a.kind == actions.AddMetadataAddresses || a.kind == actions.RestoreNodeName {
 				args.OtherNodes = []cluster.NodeID{3, 4}
 			}
-			step := a.instantiate(&m, &actions.Need{Action: a.id, Args: args}).Text()
+			step := a.instantiate(&m, &actions.Action{Kind: a.kind, Args: args}).Text()
 			for _, text := range []string{step.Do, step.Warning, step.Verification} {
 				if text != "" && (!sentences.MatchString(text) || label.MatchString(text)) {
-					t.Errorf("action %s: %q is not a plain sentence", a.id, text)
+					t.Errorf("action %s: %q is not a plain sentence", a.kind, text)
 				}
 			}
 			if step.Do == "" || strings.ContainsAny(step.Command, "{}") {
-				t.Errorf("action %s has the instruction %q and the command %q", a.id, step.Do, step.Command)
+				t.Errorf("action %s has the instruction %q and the command %q", a.kind, step.Do, step.Command)
 			}
 		}
 	}
@@ -66,13 +66,13 @@ func TestCatalog_RendersSentences(t *testing.T) {
 // An action that has the operator stop or restart a node declares that, so that it is simulated.
 func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
-	exempt := []actions.ID{actions.JoinExistingCluster, actions.ConfigurePeerAddresses, actions.JoinCluster,
+	exempt := []actions.Kind{actions.JoinExistingCluster, actions.ConfigurePeerAddresses, actions.JoinCluster,
 		actions.KeepOneCluster, actions.StopUnjoinedServer,
 		actions.AddMetadataAddresses, actions.StopForeignNodes}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
-		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.id); !a.isGeneral && want != (a.takesDown != 0) {
-			t.Errorf("action %s has the downtime kind %d, but the instruction %q", a.id, a.takesDown, a.do)
+		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && want != (a.takesDown != 0) {
+			t.Errorf("action %s has the downtime kind %d, but the instruction %q", a.kind, a.takesDown, a.do)
 		}
 	}
 }
@@ -83,26 +83,26 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|nodes remove|reconfigure|unfreeze|unpin|compact)`)
 	for _, a := range catalog {
 		if (a.takesDown != 0 || changes.MatchString(string(a.command))) && (len(a.requires) == 0 || a.effect == nil) {
-			t.Errorf("action %s has %d preconditions, and an effect: %t", a.id, len(a.requires), a.effect != nil)
+			t.Errorf("action %s has %d preconditions, and an effect: %t", a.kind, len(a.requires), a.effect != nil)
 		}
 		for _, p := range a.requires {
-			if p.obstacle == nil || p.check != "" && entries[p.check].effect == nil {
-				t.Errorf("a precondition of %s has no obstacle, or a check without an effect", a.id)
+			if p.obstacle == nil || p.check != "" && definitions[p.check].effect == nil {
+				t.Errorf("a precondition of %s has no obstacle, or a check without an effect", a.kind)
 			}
 		}
 	}
 }
 
 func TestStep_ForbidsRestartOfOwnNodesOrOfAny(t *testing.T) {
-	for action, want := range map[actions.ID][2]bool{ // the node of the step, and another one
+	for kind, want := range map[actions.Kind][2]bool{ // the node of the step, and another one
 		actions.AwaitStartup:         {true, false},
 		actions.ConnectMetadataStore: {true, false},
 		actions.RestoreNetwork:       {true, true},
 		actions.StartNodes:           {false, false},
 	} {
-		step := actions.Step{Action: action, Args: message.Nodes(1)}
+		step := actions.Step{Action: kind, Args: message.Nodes(1)}
 		if got := [2]bool{ForbidsRestartOf(step, 1), ForbidsRestartOf(step, 2)}; got != want {
-			t.Errorf("%s: got %v, want %v", action, got, want)
+			t.Errorf("%s: got %v, want %v", kind, got, want)
 		}
 	}
 }

@@ -20,20 +20,20 @@ import (
 var (
 	// startActions start nodes with their existing data. retireActions apply to nodes that must
 	// never start with that data again.
-	startActions  = []actions.ID{actions.StartNodes, actions.StartAnyNode, actions.StartIfExited}
-	retireActions = []actions.ID{actions.RemoveDisabledNode, actions.RemoveLeftoverNode,
+	startActions  = []actions.Kind{actions.StartNodes, actions.StartAnyNode, actions.StartIfExited}
+	retireActions = []actions.Kind{actions.RemoveDisabledNode, actions.RemoveLeftoverNode,
 		actions.ReplaceRestoredNode, actions.StartEmpty}
 	// restartActions restart running nodes: all of them, if the step names none.
-	restartActions = []actions.ID{
+	restartActions = []actions.Kind{
 		actions.FreeDiskSpace, actions.AddLogServerRole, actions.RestoreNodeName,
 		actions.FixAddressPlaceholder, actions.RestartNodes, actions.CheckSnapshotDestination,
 		actions.ChangeSnapshotDestination,
 		actions.ConfigureSnapshots, actions.StartNewerRelease, actions.UndoDowngrade,
 	}
 	// standInActions name nodes that are not registered.
-	standInActions = []actions.ID{actions.StartStandIn, actions.RemoveStandIn}
+	standInActions = []actions.Kind{actions.StartStandIn, actions.RemoveStandIn}
 	// connectivityActions must be complete before any node restarts.
-	connectivityActions = []actions.ID{actions.ProbeNodes, actions.RestoreNetwork, actions.RestoreMetadataStore}
+	connectivityActions = []actions.Kind{actions.ProbeNodes, actions.RestoreNetwork, actions.RestoreMetadataStore}
 )
 
 // Every node, log and partition that a step names exists, and no step contradicts another one.
@@ -132,8 +132,8 @@ func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *actions.Step)
 
 func TestStep_EqualComparesArguments(t *testing.T) {
 	healthy := new(snapshots.Snapshot)
-	step := func(action actions.ID, args message.Args) actions.Step {
-		steps := stepsFor(remediation.Diagnose(healthy), action.For(args))
+	step := func(kind actions.Kind, args message.Args) actions.Step {
+		steps := stepsFor(remediation.Diagnose(healthy), kind.For(args))
 		return steps[len(steps)-1]
 	}
 	reopen, wait := step(actions.ReopenLogs, message.Logs(1, 2)), step(actions.EndSequencerBackoff, message.Logs(1, 2))
@@ -152,7 +152,7 @@ func TestStep_EqualComparesArguments(t *testing.T) {
 	}
 }
 
-// stepsFor returns the plan for needs alone.
-func stepsFor(d *remediation.Diagnosis, needs ...actions.Need) []actions.Step {
-	return d.Plan(remediation.Request{Needs: needs}).Steps
+// stepsFor returns the plan for actions alone.
+func stepsFor(d *remediation.Diagnosis, list ...actions.Action) []actions.Step {
+	return d.Plan(remediation.Goal{Actions: list}).Steps
 }

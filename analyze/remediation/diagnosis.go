@@ -1,6 +1,6 @@
 // Package remediation plans the steps that an operator takes to repair a cluster.
 //
-// The conditions of a cluster, the findings of rules and the commands state needs: actions of a
+// The conditions of a cluster, the findings of rules and the commands call for actions: entries of a
 // catalog, with the nodes, logs or partitions that they apply to. Diagnosis.Plan merges and orders
 // them into one Plan, of which each of them gets its part.
 //
@@ -45,24 +45,24 @@ func DiagnoseEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Diagnosis
 
 func newDiagnosis(status *health.Status) *Diagnosis {
 	d := &Diagnosis{Status: *status}
-	d.Steps = d.Plan(d.Requests()...).Steps
+	d.Steps = d.Plan(d.Goals()...).Steps
 	return d
 }
 
-// RequestsBeforeRemoval returns the part of Requests that must be met before the leaving nodes are
+// GoalsBeforeRemoval returns the part of Goals that must be met before the leaving nodes are
 // removed, which may require restarts of other nodes: ruling out a network partition, and repairing
 // the nodes that stay.
 //
 // A metadata server on standby is repaired even if it is the one leaving. The others cannot restart
 // without its vote, and it would join again after being taken out of the store.
-func (d *Diagnosis) RequestsBeforeRemoval(leaving ...cluster.NodeID) (requests []Request) {
-	for _, request := range d.Requests() {
-		requests = append(requests, Request{Needs: filter(request.Needs, func(need actions.Need) bool {
-			return entryOf(need.Action).forbidsRestart == ofAnyNode || need.Action == actions.RejoinMetadataStore ||
-				(repairsFault(need.Action) || remediesExit(need.Action)) && !isSubset(need.Args.Nodes, leaving)
+func (d *Diagnosis) GoalsBeforeRemoval(leaving ...cluster.NodeID) (goals []Goal) {
+	for _, goal := range d.Goals() {
+		goals = append(goals, Goal{Actions: filter(goal.Actions, func(action actions.Action) bool {
+			return definitionOf(action.Kind).forbidsRestart == ofAnyNode || action.Kind == actions.RejoinMetadataStore ||
+				(repairsFault(action.Kind) || remediesExit(action.Kind)) && !isSubset(action.Args.Nodes, leaving)
 		})})
 	}
-	return requests
+	return goals
 }
 
 // filter returns the items for which keep is true, in a new slice.

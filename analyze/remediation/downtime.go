@@ -33,8 +33,8 @@ type simulator struct {
 	work   int
 	// states caches the results of stateAfter, because many findings have the same steps.
 	states []*clusterState
-	// statusRequests caches the result of requests. It is nil before the first call.
-	statusRequests []Request
+	// statusGoals caches the result of requests. It is nil before the first call.
+	statusGoals []Goal
 }
 
 // A clusterState is the cluster at one point of a list of steps.

@@ -13,7 +13,7 @@ import (
 )
 
 // actionByExitReason maps the reasons for which a server exits to their specific remedies.
-var actionByExitReason = map[serverlog.Reason]actions.ID{
+var actionByExitReason = map[serverlog.Reason]actions.Kind{
 	serverlog.ReasonDiskFull:       actions.FreeDiskAndStart,
 	serverlog.ReasonClusterName:    actions.FixClusterName,
 	serverlog.ReasonSkippedRelease: actions.StartPreviousRelease,
@@ -21,29 +21,29 @@ var actionByExitReason = map[serverlog.Reason]actions.ID{
 }
 
 // remediesExit reports whether an action is the remedy for a logged fatal error.
-func remediesExit(id actions.ID) bool {
-	return id == actions.FixLoggedError || slices.Contains(exitActions, id)
+func remediesExit(kind actions.Kind) bool {
+	return kind == actions.FixLoggedError || slices.Contains(exitActions, kind)
 }
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
-// exitErrorNeeds returns the needs for those of the nodes whose server logs end with a fatal error,
+// exitErrorActions returns the actions for those of the nodes whose server logs end with a fatal error,
 // and the other nodes. The nodes must be down or crash-looping.
-func exitErrorNeeds(s *snapshots.Snapshot, ids []cluster.NodeID) (needs actions.Needs, unexplained []cluster.NodeID) {
-	nodesByAction := make(map[actions.ID][]cluster.NodeID)
+func exitErrorActions(s *snapshots.Snapshot, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
+	nodesByAction := make(map[actions.Kind][]cluster.NodeID)
 	for _, id := range ids {
 		// a preempted process has a twin, for which DiagnoseCrashLoop has the operator search
 		if exit := s.ExitError(id); exit != nil && exit.Reason != serverlog.ReasonPreempted {
-			action := cmp.Or(actionByExitReason[exit.Reason], actions.FixLoggedError)
-			nodesByAction[action] = append(nodesByAction[action], id)
+			kind := cmp.Or(actionByExitReason[exit.Reason], actions.FixLoggedError)
+			nodesByAction[kind] = append(nodesByAction[kind], id)
 		} else {
 			unexplained = append(unexplained, id)
 		}
 	}
-	for action, nodes := range nodesByAction { // the planner orders the needs
-		needs = append(needs, action.For(message.Nodes(nodes...)))
+	for kind, nodes := range nodesByAction { // the planner orders the actions
+		list = append(list, kind.For(message.Nodes(nodes...)))
 	}
-	return needs, unexplained
+	return list, unexplained
 }
 
 // isOtherRelease reports whether registered is known, and differs from the known release of the
@@ -61,7 +61,7 @@ func (p *triage) hasProcessorError(id cluster.PartitionID) bool {
 const maxQuotes = 3
 
 // quoteExitErrors is the variant that quotes the errors with which Args.Nodes exited.
-func quoteExitErrors(_ *action, m *model, args *message.Args) message.Message {
+func quoteExitErrors(_ *definition, m *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
 	for _, node := range args.Nodes {
 		errs = append(errs, m.snapshot().ExitError(node))
@@ -71,7 +71,7 @@ func quoteExitErrors(_ *action, m *model, args *message.Args) message.Message {
 
 // quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start. It
 // prefers the errors on Args.Nodes.
-func quoteReplicaErrors(_ *action, m *model, args *message.Args) message.Message {
+func quoteReplicaErrors(_ *definition, m *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
 	for _, partition := range args.Partitions {
 		errs = append(errs, cmp.Or(m.snapshot().ProcessorError(partition, cmp.Or(args.Nodes...)), m.snapshot().ProcessorError(partition, 0)))

@@ -18,7 +18,7 @@ type model struct {
 	*simulator
 	progress
 	// actions are those of the steps so far.
-	actions []actions.ID
+	actions []actions.Kind
 	// isOpenEnded is true after a step whose outcome the model cannot predict.
 	isOpenEnded bool
 	// hasRestarted is true after a step that restarts running nodes.
@@ -45,10 +45,10 @@ type model struct {
 	// disks are the nodes whose old disks decide between the branches of the plan.
 	disks []cluster.NodeID
 
-	// starts are the needs of the current stage that start nodes.
-	starts actions.Needs
-	// deadEnds are the needs so far that forbid restarts, and for which no repair is known.
-	deadEnds actions.Needs
+	// starts are the actions of the current stage that start nodes.
+	starts actions.List
+	// deadEnds are the actions so far that forbid restarts, and for which no repair is known.
+	deadEnds actions.List
 }
 
 // A selection is a set of ids, or all ids. The zero value is empty.
@@ -75,35 +75,35 @@ func (d *Diagnosis) capturedModel() model {
 	return model{simulator: d.simulator, destinations: d.Evidence().Durability.Destinations}
 }
 
-// expect records those needs of a stage that the preconditions of its other needs depend on. It
-// returns the queue without the starts of nodes that one of the needs forbids to start.
-func (m *model) expect(queue []queuedNeed) (allowed []queuedNeed) {
+// expect records those actions of a stage that the preconditions of its other actions depend on. It
+// returns the queue without the starts of nodes that one of the actions forbids to start.
+func (m *model) expect(queue []queuedAction) (allowed []queuedAction) {
 	var mustStayDown []cluster.NodeID
 	for i := range queue {
-		if need := &queue[i].Need; need.Action == actions.NoKnownRepair && need.Risk == actions.RiskRestart {
-			m.deadEnds, mustStayDown = append(slices.Clip(m.deadEnds), *need), append(mustStayDown, need.Args.Nodes...)
+		if action := &queue[i].Action; action.Kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart {
+			m.deadEnds, mustStayDown = append(slices.Clip(m.deadEnds), *action), append(mustStayDown, action.Args.Nodes...)
 		}
 	}
 	m.starts = nil
-	for _, need := range queue {
-		if nodes := need.Args.Nodes; entryOf(need.Action).phase == phaseStartNodes {
-			need.Args.Nodes = excluding(nodes, mustStayDown)
-			if len(need.Args.Nodes) == 0 && len(nodes) > 0 {
+	for _, action := range queue {
+		if nodes := action.Args.Nodes; definitionOf(action.Kind).phase == phaseStartNodes {
+			action.Args.Nodes = excluding(nodes, mustStayDown)
+			if len(action.Args.Nodes) == 0 && len(nodes) > 0 {
 				continue
 			}
-			m.starts = append(m.starts, need.Need)
+			m.starts = append(m.starts, action.Action)
 		}
-		allowed = append(allowed, need)
+		allowed = append(allowed, action)
 	}
 	return allowed
 }
 
-// after returns the model once a step for the need has succeeded.
-func (m model) after(need *actions.Need) model {
-	a := entryOf(need.Action)
-	m.actions, m.hasRestarted = append(slices.Clip(m.actions), a.id), m.hasRestarted || a.takesDown != 0
+// after returns the model once a step for the action has succeeded.
+func (m model) after(action *actions.Action) model {
+	a := definitionOf(action.Kind)
+	m.actions, m.hasRestarted = append(slices.Clip(m.actions), a.kind), m.hasRestarted || a.takesDown != 0
 	if a.effect != nil {
-		a.effect(&m, need.Args)
+		a.effect(&m, action.Args)
 	}
 	return m
 }
@@ -115,17 +115,17 @@ func (m *model) nodes() *snapshots.NodesConfiguration { return m.snapshot().Effe
 func (m *model) isAssessed() bool { return m.status.Details().Assessed }
 
 // hasDone reports whether a step so far has one of the actions.
-func (m *model) hasDone(ids ...actions.ID) bool {
-	return slices.ContainsFunc(ids, func(id actions.ID) bool { return slices.Contains(m.actions, id) })
+func (m *model) hasDone(kinds ...actions.Kind) bool {
+	return slices.ContainsFunc(kinds, func(kind actions.Kind) bool { return slices.Contains(m.actions, kind) })
 }
 
-// hasMet reports whether the steps so far have met a need. For an action whose result the model
+// hasMet reports whether the steps so far have met an action. For an action whose result the model
 // does not record, any step with that action counts.
-func (m *model) hasMet(need *actions.Need) bool {
-	if isDone := entryOf(need.Action).isDone; isDone != nil {
-		return isDone(m, need.Args)
+func (m *model) hasMet(action *actions.Action) bool {
+	if isDone := definitionOf(action.Kind).isDone; isDone != nil {
+		return isDone(m, action.Args)
 	}
-	return m.hasDone(need.Action)
+	return m.hasDone(action.Kind)
 }
 
 // scenarios returns the present scenarios, in which the nodes restored work too. The cluster must

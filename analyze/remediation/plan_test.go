@@ -28,7 +28,7 @@ import (
 )
 
 // repairActions bring nodes back or remove their faults.
-var repairActions = []actions.ID{
+var repairActions = []actions.Kind{
 	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.DiagnoseCrashLoop,
 	actions.FixNodeReachability, actions.FreeDiskSpace, actions.AddLogServerRole,
 	actions.DiagnoseUnreadyReplicas, actions.RestartNodes, actions.StartStandIn,
@@ -36,7 +36,7 @@ var repairActions = []actions.ID{
 
 // openEndedActions have an outcome that cannot be simulated: the operator has to investigate and
 // capture again.
-var openEndedActions = []actions.ID{
+var openEndedActions = []actions.Kind{
 	actions.ProbeNodes, actions.RestoreNetwork, actions.DiagnosePartitionStart,
 	actions.NoKnownRepair, actions.AddLogServer, actions.CaptureSeparately, actions.CollectDataDirs, actions.FindOfflineNodes,
 	actions.UndoDowngrade, actions.StartNewerRelease, actions.RestoreNodeName,
@@ -46,10 +46,10 @@ var openEndedActions = []actions.ID{
 }
 
 // repairsWithRestart are the repairs that restart a running node.
-var repairsWithRestart = []actions.ID{actions.FreeDiskSpace, actions.AddLogServerRole, actions.RestoreNodeName}
+var repairsWithRestart = []actions.Kind{actions.FreeDiskSpace, actions.AddLogServerRole, actions.RestoreNodeName}
 
 // reconfigureActions give logs a new segment.
-var reconfigureActions = []actions.ID{actions.ReopenLogs, actions.EndSequencerBackoff, actions.MoveLogWrites}
+var reconfigureActions = []actions.Kind{actions.ReopenLogs, actions.EndSequencerBackoff, actions.MoveLogWrites}
 
 var nodeIDPattern = regexp.MustCompile(`\bN(\d+)\b`)
 
@@ -278,7 +278,7 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	if step := findStep(diagnosis, actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
 	}
-	alone := findStep(&remediation.Diagnosis{Steps: stepsFor(diagnosis, actions.Need{Action: actions.ConfigureSnapshots})}, actions.ConfigureSnapshots)
+	alone := findStep(&remediation.Diagnosis{Steps: stepsFor(diagnosis, actions.Action{Kind: actions.ConfigureSnapshots})}, actions.ConfigureSnapshots)
 	if !slices.Equal(alone.Interruption.Nodes, critical) {
 		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone.Warning)
 	}
@@ -326,14 +326,14 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 // planFor returns the diagnosis for a status that a test has changed.
 func planFor(status *health.Status) *remediation.Diagnosis {
 	d := &remediation.Diagnosis{Status: *status}
-	d.Steps = d.Plan(d.Requests()...).Steps
+	d.Steps = d.Plan(d.Goals()...).Steps
 	return d
 }
 
 // findStep returns the step of the plan with the given action, or the zero Step if there is none.
-func findStep(diagnosis *remediation.Diagnosis, action actions.ID) actions.Step {
+func findStep(diagnosis *remediation.Diagnosis, kind actions.Kind) actions.Step {
 	for _, step := range diagnosis.Steps {
-		if step.Action == action {
+		if step.Action == kind {
 			return step
 		}
 	}
@@ -397,7 +397,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 func TestPlan_StartsServersIfNoControlPlaneResponds(t *testing.T) {
 	status := health.Assess(new(snapshots.Snapshot))
 	status.Details().CaptureFailure = snapshots.NoControlPlane
-	if got := actionsOf(planFor(status).Steps); !slices.Equal(got, []actions.ID{"start-all-servers", "capture-at-other-address"}) {
+	if got := actionsOf(planFor(status).Steps); !slices.Equal(got, []actions.Kind{"start-all-servers", "capture-at-other-address"}) {
 		t.Errorf("the plan is %v", got)
 	}
 }
@@ -433,7 +433,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		node.StorageState, node.MetadataServerState = cluster.StorageProvisioning, "standby"
 		test.change(node, status)
 		d := planFor(status)
-		if got := slices.ContainsFunc(d.Requests(), func(r remediation.Request) bool { return r.Needs.Has(actions.StartEmpty) }); got != test.want {
+		if got := slices.ContainsFunc(d.Goals(), func(r remediation.Goal) bool { return r.Actions.Has(actions.StartEmpty) }); got != test.want {
 			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d.Headline, d.Service, d.Data, actionsOf(d.Steps))
 		}
 	}

@@ -9,16 +9,16 @@ import (
 	"restate-lint/analyze/sim"
 )
 
-// A Request holds the needs of one condition, finding or command.
-type Request struct {
-	Needs actions.Needs
-	Stage Stage
+// A Goal holds the actions of one condition, finding or command.
+type Goal struct {
+	Actions actions.List
+	Stage   Stage
 
-	// topic is that of the conditions that made the request, or 0 for any other request.
+	// topic is that of the conditions that made the goal, or 0 for any other goal.
 	topic health.Topic
 }
 
-// A Stage is a section of a plan. The needs of one stage are merged and ordered together, and all
+// A Stage is a section of a plan. The actions of one stage are merged and ordered together, and all
 // its steps precede those of the next stage.
 type Stage int
 
@@ -32,9 +32,9 @@ const (
 	FollowUp
 	// Later is for warnings. Its steps are in Plan.LaterSteps.
 	Later
-	// Aside is for requests whose steps stay with their finding, and get no number. Each one is
+	// Unnumbered is for goals whose steps stay with their finding, and get no number. Each one is
 	// planned on its own, for the cluster as it is after all other stages.
-	Aside
+	Unnumbered
 )
 
 // A Plan is the result of Diagnosis.Plan. Its steps are numbered from 1, through both lists.
@@ -44,15 +44,15 @@ type Plan struct {
 	// LaterSteps are those of the stage Later.
 	LaterSteps []actions.Step
 
-	parts [][]*placedStep // by request
+	parts [][]*placedStep // by goal
 }
 
-// Part returns, in order, the steps that meet the needs of the given requests, with the steps that
-// they depend on. Requests are given by their index in the call of Diagnosis.Plan. The result is
+// Part returns, in order, the steps that meet the actions of the given goals, with the steps that
+// they depend on. Goals are given by their index in the call of Diagnosis.Plan. The result is
 // never nil.
-func (p *Plan) Part(requests ...int) []actions.Step {
+func (p *Plan) Part(goals ...int) []actions.Step {
 	var placed []*placedStep
-	for _, i := range requests {
+	for _, i := range goals {
 		placed = append(placed, p.parts[i]...)
 	}
 	slices.SortFunc(placed, func(a, b *placedStep) int { return cmp.Compare(a.position, b.position) })
@@ -69,28 +69,28 @@ type placedStep struct {
 	position int // among all steps, including those without a number
 }
 
-// Plan merges and orders the needs of the requests, and runs them on a model of the cluster.
+// Plan merges and orders the actions of the goals, and runs them on a model of the cluster.
 //
-// Within a stage, needs are ordered by the phases of their actions. A step whose precondition fails
+// Within a stage, actions are ordered by the phases of their kinds. A step whose precondition fails
 // in the model is preceded by the steps that establish it, and one whose precondition is unknown by
 // a check. If nothing can establish it, the step is left out, and the stage ends with a step of the
-// action NoKnownRepair that states what remains. Needs that earlier steps have met get no step.
+// action NoKnownRepair that states what remains. Actions that earlier steps have met get no step.
 //
-// To include what the conditions of the cluster need, pass the result of Requests.
-func (d *Diagnosis) Plan(requests ...Request) *Plan {
-	plan := &Plan{Steps: []actions.Step{}, parts: make([][]*placedStep, len(requests))}
-	requests = withExclusiveNeeds(requests)
+// To include what the conditions of the cluster need, pass the result of Goals.
+func (d *Diagnosis) Plan(goals ...Goal) *Plan {
+	plan := &Plan{Steps: []actions.Step{}, parts: make([][]*placedStep, len(goals))}
+	goals = withExclusiveActions(goals)
 	runs := []*run{{model: d.capturedModel(), branch: actions.DiskLost}}
-	if slices.ContainsFunc(requests, func(r Request) bool { return slices.ContainsFunc(r.Needs, isKeptDiskNeed) }) {
+	if slices.ContainsFunc(goals, func(r Goal) bool { return slices.ContainsFunc(r.Actions, usesKeptDisk) }) {
 		runs = []*run{{model: runs[0].model, branch: actions.DiskKept}, runs[0]}
 	}
-	var byStage [Aside + 1][]int
-	for i, request := range requests {
-		byStage[request.Stage] = append(byStage[request.Stage], i)
+	var byStage [Unnumbered + 1][]int
+	for i, goal := range goals {
+		byStage[goal.Stage] = append(byStage[goal.Stage], i)
 	}
 	position := 0
 	planStage := func(runs []*run, members []int, isNumbered bool) (steps []actions.Step) {
-		for _, placed := range runStage(runs, requests, members) {
+		for _, placed := range runStage(runs, goals, members) {
 			if position++; isNumbered {
 				placed.Number = position
 			}
@@ -105,10 +105,10 @@ func (d *Diagnosis) Plan(requests ...Request) *Plan {
 		plan.Steps = append(plan.Steps, planStage(runs, members, true)...)
 	}
 	plan.LaterSteps = planStage(runs, byStage[Later], true)
-	for _, i := range byStage[Aside] {
+	for _, i := range byStage[Unnumbered] {
 		var forks []*run
 		for _, r := range runs {
-			if r.branch == actions.DiskLost || slices.ContainsFunc(requests[i].Needs, isKeptDiskNeed) { // no choice concerns the others
+			if r.branch == actions.DiskLost || slices.ContainsFunc(goals[i].Actions, usesKeptDisk) { // no choice concerns the others
 				forks = append(forks, r.fork())
 			}
 		}
@@ -117,26 +117,26 @@ func (d *Diagnosis) Plan(requests ...Request) *Plan {
 	return plan
 }
 
-func isKeptDiskNeed(n actions.Need) bool { return n.Branch == actions.DiskKept }
+func usesKeptDisk(action actions.Action) bool { return action.Branch == actions.DiskKept }
 
-// withExclusiveNeeds returns requests, or, if one of them has an exclusive action, a copy in which
-// all have the needs of that request.
-func withExclusiveNeeds(requests []Request) []Request {
-	i := slices.IndexFunc(requests, func(r Request) bool {
-		return r.Stage != Aside && slices.ContainsFunc(r.Needs, func(n actions.Need) bool { return entryOf(n.Action).isExclusive })
+// withExclusiveActions returns goals, or, if one of them has an exclusive action, a copy in which
+// all have the actions of that goal.
+func withExclusiveActions(goals []Goal) []Goal {
+	i := slices.IndexFunc(goals, func(r Goal) bool {
+		return r.Stage != Unnumbered && slices.ContainsFunc(r.Actions, func(action actions.Action) bool { return definitionOf(action.Kind).isExclusive })
 	})
 	if i < 0 {
-		return requests
+		return goals
 	}
-	return slices.Repeat([]Request{{Needs: requests[i].Needs}}, len(requests))
+	return slices.Repeat([]Goal{{Actions: goals[i].Actions}}, len(goals))
 }
 
-// runStage plans the requests with the indexes members in each run, and returns the new steps as
+// runStage plans the goals with the indexes members in each run, and returns the new steps as
 // one list. Those in which two runs differ form the two branches.
-func runStage(runs []*run, requests []Request, members []int) []*placedStep {
+func runStage(runs []*run, goals []Goal, members []int) []*placedStep {
 	var added [][]*placedStep
 	for _, r := range runs {
-		added = append(added, r.planStage(requests, members))
+		added = append(added, r.planStage(goals, members))
 	}
 	if len(runs) == 1 {
 		return added[0]
@@ -170,42 +170,42 @@ func runStage(runs []*run, requests []Request, members []int) []*placedStep {
 type run struct {
 	model  model
 	branch actions.Branch
-	// queue holds the needs of the current stage that have no step yet, in order.
-	queue []queuedNeed
+	// queue holds the actions of the current stage that have no step yet, in order.
+	queue []queuedAction
 	done  []doneStep
-	// claims link the requests of the current stage to their steps.
-	claims []claim
+	// assignments link the goals of the current stage to their steps.
+	assignments []assignment
 }
 
-// A queuedNeed is a need with its place in the order, and the indexes of the requests that have it.
-type queuedNeed struct {
-	actions.Need
-	rank     int
-	requests []int
-	// follows is the index in run.done of the step that this need completes, or -1.
+// A queuedAction is an action with its place in the order, and the indexes of the goals that have it.
+type queuedAction struct {
+	actions.Action
+	rank  int
+	goals []int
+	// follows is the index in run.done of the step that this action completes, or -1.
 	follows int
 }
 
 // A doneStep is a step that the run has applied to its model.
 type doneStep struct {
 	placed *placedStep
-	need   actions.Need
+	action actions.Action
 	before model
 	// prerequisites are the indexes of the steps that establish its preconditions, and follows is as
-	// in a queuedNeed.
+	// in a queuedAction.
 	prerequisites []int
 	follows       int
 }
 
-// A claim states that the step with an index in run.done belongs to some requests.
-type claim struct {
-	step     int
-	requests []int
+// An assignment states that the step with an index in run.done belongs to some goals.
+type assignment struct {
+	step  int
+	goals []int
 }
 
 func (r *run) fork() *run {
 	fork := *r
-	fork.done, fork.claims = slices.Clip(r.done), slices.Clip(r.claims)
+	fork.done, fork.assignments = slices.Clip(r.done), slices.Clip(r.assignments)
 	return &fork
 }
 
@@ -218,34 +218,34 @@ func (r *run) replace(own, other *placedStep) {
 // maxSteps limits the steps of one stage, because hostile input can have thousands of findings.
 const maxSteps = 50
 
-// planStage adds the steps for the requests with the indexes members, and returns them.
-func (r *run) planStage(requests []Request, members []int) (added []*placedStep) {
+// planStage adds the steps for the goals with the indexes members, and returns them.
+func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
 	start := len(r.done)
-	r.claims, r.queue = nil, r.model.expect(mergeRequests(requests, members, r.branch))
+	r.assignments, r.queue = nil, r.model.expect(mergeGoals(goals, members, r.branch))
 	for len(r.queue) > 0 {
 		next := r.queue[0]
 		r.queue = r.queue[1:]
-		if next.follows < 0 && r.claimEarlierStep(next) {
+		if next.follows < 0 && r.reuseEarlierStep(next) {
 			continue
 		}
 		if len(r.done)-start >= maxSteps {
-			next.Need = actions.CaptureAgain.Described(
+			next.Action = actions.CaptureAgain.Described(
 				"Capture the cluster again, and follow the new report: more steps remain than this plan lists.")
-			if r.claimEarlierStep(next) {
+			if r.reuseEarlierStep(next) {
 				continue
 			}
 		}
 		attempt := r.fork()
-		if remainder := attempt.place(next, 0); remainder == nil {
+		if unrepaired := attempt.place(next, 0); unrepaired == nil {
 			*r = *attempt
 		} else { // steps that only prepare this one would be in vain
-			r.enqueue(*remainder, next.requests, -1)
+			r.enqueue(*unrepaired, next.goals, -1)
 		}
 	}
-	outages := filter(members, func(i int) bool { return requests[i].topic == health.TopicOutage })
+	outages := filter(members, func(i int) bool { return goals[i].topic == health.TopicOutage })
 	if len(outages) > 0 {
 		if remains := r.model.remainingOutage(); remains != nil {
-			r.apply(queuedNeed{Need: actions.Need{Action: actions.NoKnownRepair, Do: remains}, requests: outages, follows: -1}, nil)
+			r.apply(queuedAction{Action: actions.Action{Kind: actions.NoKnownRepair, Do: remains}, goals: outages, follows: -1}, nil)
 		}
 	}
 	for _, step := range r.done[start:] {
@@ -254,97 +254,97 @@ func (r *run) planStage(requests []Request, members []int) (added []*placedStep)
 	return added
 }
 
-// mergeRequests returns the needs that the requests with the indexes members have in branch, merged
+// mergeGoals returns the actions that the goals with the indexes members have in branch, merged
 // and in order.
-func mergeRequests(requests []Request, members []int, branch actions.Branch) (queue []queuedNeed) {
-	var same []actions.Needs
-	indexByKey := make(map[needKey]int)
+func mergeGoals(goals []Goal, members []int, branch actions.Branch) (queue []queuedAction) {
+	var same []actions.List
+	indexByKey := make(map[actionKey]int)
 	for _, member := range members {
-		needs := filter(requests[member].Needs, func(n actions.Need) bool { return n.Branch == "" || n.Branch == branch })
-		for k, rank := range ranks(needs) {
-			key := keyOf(&needs[k])
+		list := filter(goals[member].Actions, func(action actions.Action) bool { return action.Branch == "" || action.Branch == branch })
+		for k, rank := range ranks(list) {
+			key := keyOf(&list[k])
 			i, known := indexByKey[key]
 			if !known {
 				i, indexByKey[key] = len(queue), len(queue)
-				queue, same = append(queue, queuedNeed{rank: rank, follows: -1}), append(same, nil)
+				queue, same = append(queue, queuedAction{rank: rank, follows: -1}), append(same, nil)
 			}
-			if same[i] = append(same[i], needs[k]); !known || queue[i].requests[len(queue[i].requests)-1] != member {
-				queue[i].requests = append(queue[i].requests, member)
+			if same[i] = append(same[i], list[k]); !known || queue[i].goals[len(queue[i].goals)-1] != member {
+				queue[i].goals = append(queue[i].goals, member)
 			}
 		}
 	}
 	for i := range queue {
-		queue[i].Need = mergeNeeds(same[i])
+		queue[i].Action = mergeActions(same[i])
 	}
-	slices.SortStableFunc(queue, func(a, b queuedNeed) int { return cmp.Compare(a.rank, b.rank) })
+	slices.SortStableFunc(queue, func(a, b queuedAction) int { return cmp.Compare(a.rank, b.rank) })
 	return queue
 }
 
-// ranks returns the place of each need in the order of a stage. That is the place of its action in
-// the catalog, except that an independent need stays directly behind the need that it follows in
+// ranks returns the place of each action in the order of a stage. That is the place of its kind in
+// the catalog, except that an independent action stays directly behind the action that it follows in
 // the list, or else directly before the next one.
-func ranks(needs actions.Needs) []int {
-	ranks := make([]int, len(needs))
-	anchor := slices.IndexFunc(needs, func(n actions.Need) bool { return !isIndependent(&n) })
-	for i := range needs {
+func ranks(list actions.List) []int {
+	ranks := make([]int, len(list))
+	anchor := slices.IndexFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
+	for i := range list {
 		switch {
 		case anchor < 0:
-			ranks[i] = rankOf(&actions.Need{Action: actions.EditConfiguration})
-		case !isIndependent(&needs[i]):
-			ranks[i], anchor = rankOf(&needs[i]), i
+			ranks[i] = rankOf(&actions.Action{Kind: actions.EditConfiguration})
+		case !isIndependent(&list[i]):
+			ranks[i], anchor = rankOf(&list[i]), i
 		default:
-			ranks[i] = rankOf(&needs[anchor]) + cmp.Compare(i, anchor)
+			ranks[i] = rankOf(&list[anchor]) + cmp.Compare(i, anchor)
 		}
 	}
 	return ranks
 }
 
-// rankOf returns the place of the need's action in the catalog, with room for neighbours. A need that
+// rankOf returns the place of the action's kind in the catalog, with room for neighbours. An action that
 // forbids restarts in its own words is read before anything else is done.
-func rankOf(n *actions.Need) int {
-	if n.Risk == actions.RiskRestart {
-		return 4*entryOf(actions.RecaptureNodes).index + 2
+func rankOf(action *actions.Action) int {
+	if action.Risk == actions.RiskRestart {
+		return 4*definitionOf(actions.RecaptureNodes).index + 2
 	}
-	return 4 * entryOf(n.Action).index
+	return 4 * definitionOf(action.Kind).index
 }
 
-// enqueue adds a need to the queue, or merges it with a queued one that has the same key.
-func (r *run) enqueue(need actions.Need, requests []int, follows int) {
-	queued := r.withdraw(need, requests)
+// enqueue adds an action to the queue, or merges it with a queued one that has the same key.
+func (r *run) enqueue(action actions.Action, goals []int, follows int) {
+	queued := r.withdraw(action, goals)
 	queued.follows = follows
-	i := slices.IndexFunc(r.queue, func(other queuedNeed) bool { return other.rank > queued.rank })
+	i := slices.IndexFunc(r.queue, func(other queuedAction) bool { return other.rank > queued.rank })
 	if i < 0 {
 		i = len(r.queue)
 	}
 	r.queue = slices.Insert(slices.Clone(r.queue), i, queued)
 }
 
-// withdraw returns need, merged with the queued need that has the same key, if there is one. It
+// withdraw returns action, merged with the queued action that has the same key, if there is one. It
 // takes that one out of the queue.
-func (r *run) withdraw(need actions.Need, requests []int) queuedNeed {
-	key := keyOf(&need)
-	if i := slices.IndexFunc(r.queue, func(q queuedNeed) bool { return q.Action == need.Action && keyOf(&q.Need) == key }); i >= 0 {
-		need, requests = mergeNeeds(actions.Needs{r.queue[i].Need, need}), slices.Concat(r.queue[i].requests, requests)
+func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
+	key := keyOf(&action)
+	if i := slices.IndexFunc(r.queue, func(q queuedAction) bool { return q.Kind == action.Kind && keyOf(&q.Action) == key }); i >= 0 {
+		action, goals = mergeActions(actions.List{r.queue[i].Action, action}), slices.Concat(r.queue[i].goals, goals)
 		r.queue = slices.Delete(slices.Clone(r.queue), i, i+1)
 	}
-	return queuedNeed{need, rankOf(&need), requests, -1}
+	return queuedAction{action, rankOf(&action), goals, -1}
 }
 
-// claimEarlierStep reports whether the need is already met, and gives its requests the step that
+// reuseEarlierStep reports whether the action is already met, and gives its goals the step that
 // met it, if there is one.
-func (r *run) claimEarlierStep(need queuedNeed) bool {
+func (r *run) reuseEarlierStep(action queuedAction) bool {
 	var step int
-	if isDone := entryOf(need.Action).isDone; isDone == nil {
-		if step = slices.IndexFunc(r.done, func(s doneStep) bool { return covers(&s.need, &need.Need) }); step < 0 {
+	if isDone := definitionOf(action.Kind).isDone; isDone == nil {
+		if step = slices.IndexFunc(r.done, func(s doneStep) bool { return covers(&s.action, &action.Action) }); step < 0 {
 			return false
 		}
-	} else if isDone(&r.model, need.Args) {
-		step = r.stepThatAchieved(func(m *model) bool { return isDone(m, need.Args) })
+	} else if isDone(&r.model, action.Args) {
+		step = r.stepThatAchieved(func(m *model) bool { return isDone(m, action.Args) })
 	} else {
 		return false
 	}
 	if step >= 0 {
-		r.claims = append(r.claims, claim{step, need.requests})
+		r.assignments = append(r.assignments, assignment{step, action.goals})
 	}
 	return true
 }
@@ -353,7 +353,7 @@ func (r *run) claimEarlierStep(need queuedNeed) bool {
 // must be true in the present model.
 func (r *run) stepThatAchieved(holds func(*model) bool) int {
 	for i := len(r.done) - 1; i >= 0; i-- {
-		if entryOf(r.done[i].need.Action).effect != nil && !holds(&r.done[i].before) {
+		if definitionOf(r.done[i].action.Kind).effect != nil && !holds(&r.done[i].before) {
 			return i
 		}
 	}
@@ -363,28 +363,28 @@ func (r *run) stepThatAchieved(holds func(*model) bool) int {
 // maxDepth limits how many steps can wait for each other's preconditions.
 const maxDepth = 6
 
-// place adds a step for the need, after the steps that establish or check its preconditions. If one
-// cannot be established, it returns the need that states what remains, and the run must be
+// place adds a step for the action, after the steps that establish or check its preconditions. If one
+// cannot be established, it returns the action that states what remains, and the run must be
 // discarded. depth is the number of steps that wait for this one.
-func (r *run) place(need queuedNeed, depth int) (remainder *actions.Need) {
-	a, start := entryOf(need.Action), len(r.done)
+func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action) {
+	a, start := definitionOf(action.Kind), len(r.done)
 	var attempts []unmetPrecondition
 	for {
-		if a.isDone != nil && r.claimEarlierStep(need) { // a prerequisite may have met it
+		if a.isDone != nil && r.reuseEarlierStep(action) { // a prerequisite may have met it
 			return nil
 		}
-		unmet := a.firstUnmet(&r.model, need.Args)
+		unmet := a.firstUnmet(&r.model, action.Args)
 		if unmet.precondition == nil {
 			break
 		}
-		remedy := unmet.remedy(&r.model, need.Args)
+		remedy := unmet.remedy(&r.model, action.Args)
 		if len(remedy) == 0 || depth == maxDepth || slices.Contains(attempts, unmet) {
-			return unmet.remainder(&r.model, need.Args)
+			return unmet.unrepaired(&r.model, action.Args)
 		}
 		attempts = append(attempts, unmet)
-		for _, prerequisite := range mergeRequests([]Request{{Needs: remedy}}, []int{0}, r.branch) {
-			if remainder := r.place(r.withdraw(prerequisite.Need, need.requests), depth+1); remainder != nil {
-				return remainder
+		for _, prerequisite := range mergeGoals([]Goal{{Actions: remedy}}, []int{0}, r.branch) {
+			if unrepaired := r.place(r.withdraw(prerequisite.Action, action.goals), depth+1); unrepaired != nil {
+				return unrepaired
 			}
 		}
 	}
@@ -393,32 +393,32 @@ func (r *run) place(need queuedNeed, depth int) (remainder *actions.Need) {
 		prerequisites = append(prerequisites, i)
 	}
 	for _, p := range a.requires {
-		if i := r.stepThatAchieved(func(m *model) bool { return p.holds(m, need.Args) == sim.Yes }); i >= 0 {
+		if i := r.stepThatAchieved(func(m *model) bool { return p.holds(m, action.Args) == sim.Yes }); i >= 0 {
 			prerequisites = append(prerequisites, i)
 		}
 	}
-	r.apply(need, prerequisites)
+	r.apply(action, prerequisites)
 	return nil
 }
 
-// apply adds the step for a need whose preconditions hold, and applies its effect to the model.
-func (r *run) apply(need queuedNeed, prerequisites []int) {
-	a, before := entryOf(need.Action), r.model
-	step := a.instantiate(&before, &need.Need)
-	r.model = before.after(&need.Need)
-	r.claims = append(r.claims, claim{len(r.done), need.requests})
-	r.done = append(r.done, doneStep{&placedStep{Step: step}, need.Need, before, prerequisites, need.follows})
+// apply adds the step for an action whose preconditions hold, and applies its effect to the model.
+func (r *run) apply(action queuedAction, prerequisites []int) {
+	a, before := definitionOf(action.Kind), r.model
+	step := a.instantiate(&before, &action.Action)
+	r.model = before.after(&action.Action)
+	r.assignments = append(r.assignments, assignment{len(r.done), action.goals})
+	r.done = append(r.done, doneStep{&placedStep{Step: step}, action.Action, before, prerequisites, action.follows})
 	if a.then != nil {
-		for _, next := range a.then(&before, need.Args) {
-			r.enqueue(next, need.requests, len(r.done)-1)
+		for _, next := range a.then(&before, action.Args) {
+			r.enqueue(next, action.goals, len(r.done)-1)
 		}
 	}
 }
 
-// collectParts adds to parts, by request, the steps that the requests of the current stage claim,
+// collectParts adds to parts, by goal, the steps assigned to the goals of the current stage,
 // with those that they depend on and those that complete them.
 func (r *run) collectParts(parts [][]*placedStep) {
-	for _, c := range r.claims {
+	for _, c := range r.assignments {
 		related := []int{c.step}
 		for k := 0; k < len(related); k++ {
 			for i := range r.done {
@@ -428,9 +428,9 @@ func (r *run) collectParts(parts [][]*placedStep) {
 				}
 			}
 		}
-		for _, request := range c.requests {
+		for _, goal := range c.goals {
 			for _, i := range related {
-				parts[request] = append(parts[request], r.done[i].placed)
+				parts[goal] = append(parts[goal], r.done[i].placed)
 			}
 		}
 	}

@@ -19,11 +19,11 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func actionsOf(steps []actions.Step) (ids []actions.ID) {
+func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
 	for _, step := range steps {
-		ids = append(ids, step.Action)
+		kinds = append(kinds, step.Action)
 	}
-	return ids
+	return kinds
 }
 
 // diagnoseMetadata returns the diagnosis for the metadata of a healthy cluster.
@@ -43,15 +43,15 @@ func diagnoseCapture(t *testing.T) *remediation.Diagnosis {
 	return remediation.Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar"))
 }
 
-// A custom rule can state any need, and the planner runs outside the guard that isolates rules.
+// A custom rule can state any action, and the planner runs outside the guard that isolates rules.
 func TestPlan_AcceptsAnyArguments(t *testing.T) {
 	absent := message.Args{
 		Nodes: []cluster.NodeID{77}, OtherNodes: []cluster.NodeID{78}, Logs: []cluster.LogID{79}, Partitions: []cluster.PartitionID{80},
 	}
 	for _, d := range []*remediation.Diagnosis{remediation.Diagnose(new(snapshots.Snapshot)), diagnoseMetadata(t), diagnoseCapture(t)} {
-		for _, id := range append(remediation.ActionIDs(), "made-up") {
+		for _, kind := range append(remediation.ActionKinds(), "made-up") {
 			for _, args := range []message.Args{{}, absent} {
-				for _, step := range stepsFor(d, id.For(args)) {
+				for _, step := range stepsFor(d, kind.For(args)) {
 					step.Text()
 				}
 			}
@@ -62,7 +62,7 @@ func TestPlan_AcceptsAnyArguments(t *testing.T) {
 // Metadata does not show which nodes run, nor where the workers store their snapshots.
 func TestPlan_ChecksUnknownPreconditionsFirst(t *testing.T) {
 	d := diagnoseMetadata(t)
-	want := []actions.ID{
+	want := []actions.Kind{
 		actions.CheckNodesOnline, actions.CheckSnapshotRepository, actions.TrimLogs, actions.RepeatTrim,
 		actions.VerifyLogsTrimmed, actions.CompactStorage,
 	}
@@ -75,9 +75,9 @@ func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
 	s := d.Evidence().Snapshot
 	plan := d.Plan(
-		remediation.Request{Needs: actions.Needs{remediation.TrimNeed(s, 2)}},
-		remediation.Request{Needs: actions.Needs{remediation.TrimNeed(s, 0), actions.MoveLogWrites.For(message.Logs(0))}},
-		remediation.Request{Needs: actions.Needs{remediation.TrimNeed(s, 2)}, Stage: remediation.Later},
+		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 2)}},
+		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 0), actions.MoveLogWrites.For(message.Logs(0))}},
+		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 2)}, Stage: remediation.Later},
 	)
 	planned := actionsOf(plan.Steps)
 	move, trim := slices.Index(planned, actions.MoveLogWrites), slices.Index(planned, actions.TrimLogs)
@@ -93,7 +93,7 @@ func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
 		t.Errorf("a need that is already met has the steps %v", actionsOf(plan.LaterSteps))
 	}
 	withoutMove := slices.Delete(slices.Clone(planned), move, move+1)
-	for request, want := range [][]actions.ID{withoutMove, planned, withoutMove} {
+	for request, want := range [][]actions.Kind{withoutMove, planned, withoutMove} {
 		if got := actionsOf(plan.Part(request)); !slices.Equal(got, want) {
 			t.Errorf("request %d has the part %v, want %v", request, got, want)
 		}
@@ -128,11 +128,11 @@ func TestPlan_KeepsAStepAfterItsPrerequisite(t *testing.T) {
 }
 
 func TestPlan_LimitsItsLength(t *testing.T) {
-	var needs actions.Needs
+	var list actions.List
 	for i := range 500 {
-		needs = append(needs, actions.Inspect.Described("Inspect part {}.", i))
+		list = append(list, actions.Inspect.Described("Inspect part {}.", i))
 	}
-	steps := stepsFor(diagnoseMetadata(t), needs...)
+	steps := stepsFor(diagnoseMetadata(t), list...)
 	if len(steps) > 60 || steps[len(steps)-1].Action != actions.CaptureAgain {
 		t.Errorf("the plan has %d steps, and ends with %s", len(steps), steps[len(steps)-1].Action)
 	}
@@ -140,15 +140,15 @@ func TestPlan_LimitsItsLength(t *testing.T) {
 
 func TestPlan_SaysWhichStepsAreUntested(t *testing.T) {
 	d, untested := diagnoseCapture(t), 0
-	for _, id := range remediation.ActionIDs() {
-		for _, step := range stepsFor(d, id.For(message.Nodes(1))) {
-			if step.Action != id || id == actions.StartStandIn { // that depends on the node
+	for _, kind := range remediation.ActionKinds() {
+		for _, step := range stepsFor(d, kind.For(message.Nodes(1))) {
+			if step.Action != kind || kind == actions.StartStandIn { // that depends on the node
 				continue
 			}
-			if strings.Contains(step.Do.String(), "untested") != remediation.IsUntested(id) {
-				t.Errorf("%s is untested: %t. Its step says: %s", id, remediation.IsUntested(id), step.Do)
+			if strings.Contains(step.Do.String(), "untested") != remediation.IsUntested(kind) {
+				t.Errorf("%s is untested: %t. Its step says: %s", kind, remediation.IsUntested(kind), step.Do)
 			}
-			if remediation.IsUntested(id) {
+			if remediation.IsUntested(kind) {
 				untested++
 			}
 		}
@@ -201,9 +201,9 @@ func TestPlan_StartsStandInOnlyIfEveryRecordHasACopy(t *testing.T) {
 func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 	d := diagnoseSegment(t, 3, [3]string{"read-write", "gone", "read-write"}, 2)
 	planned := actionsOf(stepsFor(d, actions.StartNodes.For(message.Nodes(2)), actions.TrimLogs.For(message.Logs(0))))
-	want := []actions.ID{actions.StartNodes, actions.RemoveMetadataMember, actions.AllowEmptyDisk,
+	want := []actions.Kind{actions.StartNodes, actions.RemoveMetadataMember, actions.AllowEmptyDisk,
 		actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore, actions.TrimLogs}
-	if got := slices.DeleteFunc(slices.Clone(planned), func(id actions.ID) bool { return !slices.Contains(want, id) }); !slices.Equal(got, want) {
+	if got := slices.DeleteFunc(slices.Clone(planned), func(kind actions.Kind) bool { return !slices.Contains(want, kind) }); !slices.Equal(got, want) {
 		t.Errorf("the plan is %v", planned)
 	}
 }
@@ -211,10 +211,10 @@ func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 // N2 cannot leave the metadata store while two other members are down, so it cannot start empty.
 func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
 	d := diagnoseSegment(t, 2, [3]string{"read-write", "data-loss", "read-write"}, 4, 5)
-	planned := actionsOf(stepsFor(d, remediation.LostDataNeeds(&d.Status, nil, 2)...))
-	for _, id := range []actions.ID{actions.AllowEmptyDisk, actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore} {
-		if slices.Contains(planned, id) {
-			t.Errorf("the plan has %s: %v", id, planned)
+	planned := actionsOf(stepsFor(d, remediation.LostDataActions(&d.Status, nil, 2)...))
+	for _, kind := range []actions.Kind{actions.AllowEmptyDisk, actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore} {
+		if slices.Contains(planned, kind) {
+			t.Errorf("the plan has %s: %v", kind, planned)
 		}
 	}
 }
@@ -247,7 +247,7 @@ func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 	ban := actions.NoKnownRepair.Described("The metadata is damaged.")
 	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), actions.RiskRestart, message.New("Do not start N2.")
 	planned := actionsOf(stepsFor(diagnoseMetadata(t), actions.StartNodes.For(message.Nodes(2)), ban))
-	if !slices.Equal(planned, []actions.ID{actions.NoKnownRepair}) {
+	if !slices.Equal(planned, []actions.Kind{actions.NoKnownRepair}) {
 		t.Errorf("the plan is %v", planned)
 	}
 }
@@ -278,8 +278,8 @@ func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
 		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar")
-		if needs := remediation.CompactNeeds(s, remediation.TrimNeed(s, 0)); needs.Has(actions.CompactStorage) != want {
-			t.Errorf("%s: got %+v", release, needs)
+		if list := remediation.CompactActions(s, remediation.TrimAction(s, 0)); list.Has(actions.CompactStorage) != want {
+			t.Errorf("%s: got %+v", release, list)
 		}
 	}
 }
@@ -310,10 +310,10 @@ func withLostRecords(t *testing.T, applied cluster.LSN) *snapshots.Snapshot {
 }
 
 func TestProtectDataNeeds_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
-	for applied, want := range map[cluster.LSN]actions.ID{150: actions.CreateMissingSnapshots, 50: actions.NoKnownRepair} {
-		needs := remediation.ProtectDataNeeds(sim.NewEvidence(withLostRecords(t, applied)), 0)
-		if len(needs) != 1 || needs[0].Action != want || !slices.Equal(needs[0].Args.Partitions, []cluster.PartitionID{0}) {
-			t.Errorf("with LSN %d applied: got %+v, want %s", applied, needs, want)
+	for applied, want := range map[cluster.LSN]actions.Kind{150: actions.CreateMissingSnapshots, 50: actions.NoKnownRepair} {
+		list := remediation.ProtectDataActions(sim.NewEvidence(withLostRecords(t, applied)), 0)
+		if len(list) != 1 || list[0].Kind != want || !slices.Equal(list[0].Args.Partitions, []cluster.PartitionID{0}) {
+			t.Errorf("with LSN %d applied: got %+v, want %s", applied, list, want)
 		}
 	}
 }

@@ -19,12 +19,12 @@ import (
 // harm. Its functions get the model before the step, and the arguments of the step.
 type precondition struct {
 	holds func(m *model, args message.Args) sim.Tristate
-	// establish returns the needs that make a failed precondition hold, or none if no repair is known.
+	// establish returns the actions that make a failed precondition hold, or none if no repair is known.
 	// It may be nil.
-	establish func(m *model, args message.Args) actions.Needs
+	establish func(m *model, args message.Args) actions.List
 	// check is the action that has the operator confirm a precondition that is unknown. It is empty
 	// if holds never returns Unknown.
-	check actions.ID
+	check actions.Kind
 	// obstacle returns a sentence that states what cannot be done, and why.
 	obstacle func(m *model, args message.Args) message.Message
 	// mayPass is true if other steps can remove the obstacle, although the model does not show that.
@@ -38,7 +38,7 @@ type unmetPrecondition struct {
 }
 
 // firstUnmet returns the first precondition of the action that does not hold, or the zero value.
-func (a *action) firstUnmet(m *model, args message.Args) unmetPrecondition {
+func (a *definition) firstUnmet(m *model, args message.Args) unmetPrecondition {
 	for _, p := range a.requires {
 		if value := p.holds(m, args); value != sim.Yes {
 			return unmetPrecondition{p, value}
@@ -47,23 +47,23 @@ func (a *action) firstUnmet(m *model, args message.Args) unmetPrecondition {
 	return unmetPrecondition{}
 }
 
-// remedy returns the needs that establish or check the precondition.
-func (u unmetPrecondition) remedy(m *model, args message.Args) actions.Needs {
+// remedy returns the actions that establish or check the precondition.
+func (u unmetPrecondition) remedy(m *model, args message.Args) actions.List {
 	switch {
 	case u.value == sim.Unknown:
-		return actions.Needs{{Action: u.check}}
+		return actions.List{{Kind: u.check}}
 	case u.establish != nil:
 		return u.establish(m, args)
 	}
 	return nil
 }
 
-// remainder returns the need that takes the place of a step whose precondition cannot be established.
-func (u unmetPrecondition) remainder(m *model, args message.Args) *actions.Need {
+// unrepaired returns the action that takes the place of a step whose precondition cannot be established.
+func (u unmetPrecondition) unrepaired(m *model, args message.Args) *actions.Action {
 	if u.mayPass || m.hasDone(actions.AwaitStartup) { // a node that is still starting may remove any obstacle
-		return &actions.Need{Action: actions.CaptureAgain, Do: u.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
+		return &actions.Action{Kind: actions.CaptureAgain, Do: u.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
 	}
-	return &actions.Need{Action: actions.NoKnownRepair, Do: u.obstacle(m, args)}
+	return &actions.Action{Kind: actions.NoKnownRepair, Do: u.obstacle(m, args)}
 }
 
 func requires(all ...*precondition) []*precondition { return all }
@@ -77,8 +77,8 @@ func says(sentence message.Template) func(*model, message.Args) message.Message 
 }
 
 // needing returns a function that establishes a precondition by one action without arguments.
-func needing(id actions.ID) func(*model, message.Args) actions.Needs {
-	return func(*model, message.Args) actions.Needs { return actions.Needs{{Action: id}} }
+func needing(kind actions.Kind) func(*model, message.Args) actions.List {
+	return func(*model, message.Args) actions.List { return actions.List{{Kind: kind}} }
 }
 
 func yesIf(condition bool) sim.Tristate {
@@ -126,7 +126,7 @@ var metadataIsWritable = &precondition{
 		}
 		return sim.Yes
 	},
-	establish: func(m *model, _ message.Args) actions.Needs {
+	establish: func(m *model, _ message.Args) actions.List {
 		return m.restoreEnough(m.repairableNodes(m.progress, actions.Downtime{}), func(restored []cluster.NodeID) bool {
 			return m.scenarios(restored...).Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
 		})
@@ -140,21 +140,21 @@ var restartIsAllowed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(len(m.restartHazards(args.Nodes)) == 0 && !slices.ContainsFunc(m.deadEnds, forbidding(args.Nodes)))
 	},
-	establish: func(m *model, args message.Args) actions.Needs { return m.restartHazards(args.Nodes) },
+	establish: func(m *model, args message.Args) actions.List { return m.restartHazards(args.Nodes) },
 	obstacle:  says("The steps that restart nodes are left out, because a restart is not safe until the metadata is repaired."),
 }
 
-// restartHazards returns the needs that have no step yet, and that must be met before nodes restart.
+// restartHazards returns the actions that have no step yet, and that must be met before nodes restart.
 // They come from the cluster's conditions, and from the start of nodeset members, which the
 // precondition of a later step may ask for. An empty list of nodes means any node.
-func (m *model) restartHazards(nodes []cluster.NodeID) actions.Needs {
-	needs := startNeeds(m.status.Evidence(), m.downMembers()...)
-	for _, request := range m.requests() {
-		needs = append(needs, request.Needs...)
+func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
+	list := startActions(m.status.Evidence(), m.downMembers()...)
+	for _, goal := range m.goals() {
+		list = append(list, goal.Actions...)
 	}
-	return filter(needs, func(need actions.Need) bool {
+	return filter(list, func(action actions.Action) bool {
 		// snapshotsMatchLogs is the precondition for abandoning snapshots, which restarts nodes too
-		return need.Action != actions.AbandonSnapshots && forbidding(nodes)(need) && !m.hasMet(&need)
+		return action.Kind != actions.AbandonSnapshots && forbidding(nodes)(action) && !m.hasMet(&action)
 	})
 }
 
@@ -167,10 +167,12 @@ func (m *model) downMembers() []cluster.NodeID {
 	})
 }
 
-// forbidding returns a function that reports whether a need forbids the restart of one of nodes.
+// forbidding returns a function that reports whether an action forbids the restart of one of nodes.
 // An empty list means any node.
-func forbidding(nodes []cluster.NodeID) func(actions.Need) bool {
-	return func(need actions.Need) bool { return forbidsRestart(need.Action, need.Risk, need.Args.Nodes, nodes) }
+func forbidding(nodes []cluster.NodeID) func(actions.Action) bool {
+	return func(action actions.Action) bool {
+		return forbidsRestart(action.Kind, action.Risk, action.Args.Nodes, nodes)
+	}
 }
 
 // peersAreStarted requires that the plan has started the nodes that are down, if that makes the
@@ -186,7 +188,7 @@ var peersAreStarted = &precondition{
 		}
 		return yesIf(m.harm(m.stateAfter(started.progress), restart) >= m.harm(m.stateAfter(m.progress), restart))
 	},
-	establish: func(m *model, _ message.Args) actions.Needs { return m.starts },
+	establish: func(m *model, _ message.Args) actions.List { return m.starts },
 	obstacle:  says("The steps that restart nodes are left out, because other nodes are down."),
 	mayPass:   true,
 }
@@ -197,8 +199,8 @@ var snapshotsMatchLogs = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate {
 		return yesIf(len(m.snapshotsAhead()) == 0 || m.hasDone(actions.AbandonSnapshots))
 	},
-	establish: func(m *model, _ message.Args) actions.Needs {
-		return actions.AbandonSnapshots.IfAny(message.Partitions(m.snapshotsAhead()...))
+	establish: func(m *model, _ message.Args) actions.List {
+		return actions.AbandonSnapshots.UnlessEmpty(message.Partitions(m.snapshotsAhead()...))
 	},
 	obstacle: says("Some snapshots are newer than their logs."),
 }
@@ -216,11 +218,11 @@ var repositoryIsShared = &precondition{
 		}
 		return yesIf(m.destinations == durability.SharedDestination)
 	},
-	establish: func(m *model, _ message.Args) actions.Needs {
+	establish: func(m *model, _ message.Args) actions.List {
 		if m.destinations != durability.DifferentDestinations && len(m.status.DataRisks) == 0 {
-			return actions.Needs{{Action: actions.ConfigureSnapshots}}
+			return actions.List{{Kind: actions.ConfigureSnapshots}}
 		}
-		return actions.Needs{{Action: actions.ShareSnapshotRepository}}
+		return actions.List{{Kind: actions.ShareSnapshotRepository}}
 	},
 	check:    actions.CheckSnapshotRepository,
 	obstacle: says("The workers do not share a snapshot repository."),
@@ -269,7 +271,7 @@ func segmentPrecondition(obstacle message.Template, hasQuorum func(*model, *sim.
 	}
 	return &precondition{
 		holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(blocked(m, args)) == 0) },
-		establish: func(m *model, args message.Args) actions.Needs {
+		establish: func(m *model, args message.Args) actions.List {
 			var members []cluster.NodeID
 			for _, segment := range blocked(m, args) {
 				members = append(members, segment.Placement.Nodeset...)
@@ -331,14 +333,14 @@ var segmentCanBePlaced = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate {
 		return yesIf(!m.isAssessed() || m.hasLogServers || m.canPlaceSegment(nil))
 	},
-	establish: func(m *model, _ message.Args) actions.Needs {
+	establish: func(m *model, _ message.Args) actions.List {
 		servers := m.nodes().Registered(func(n *snapshots.Node) bool {
 			return n.HasRole(cluster.RoleLogServer) && !has(m.drained, n.ID) && !n.StorageState.IsRetired() && !n.StorageState.IsDraining()
 		})
-		if needs := m.restoreEnough(nodeIDs(servers), m.canPlaceSegment); needs != nil {
-			return needs
+		if list := m.restoreEnough(nodeIDs(servers), m.canPlaceSegment); list != nil {
+			return list
 		}
-		return actions.Needs{{Action: actions.AddLogServer}}
+		return actions.List{{Kind: actions.AddLogServer}}
 	},
 	obstacle: says("No log can get a new segment, because there are too few log servers."),
 }
@@ -379,11 +381,11 @@ var workersSuffice = &precondition{
 		})
 		return yesIf(cluster.SelectReplicas(workers, replication).Possible())
 	},
-	establish: func(m *model, args message.Args) actions.Needs {
+	establish: func(m *model, args message.Args) actions.List {
 		if args.Replication.Copies() > 0 || len(m.drainedWorkers) > 0 {
-			return actions.Needs{{Action: actions.AddWorker}}
+			return actions.List{{Kind: actions.AddWorker}}
 		}
-		return WorkerShortageNeeds(m.nodes(), m.snapshot().EffectiveMetadata().Partitions.Replication, args.Nodes...)
+		return WorkerShortageActions(m.nodes(), m.snapshot().EffectiveMetadata().Partitions.Replication, args.Nodes...)
 	},
 	obstacle: says("Too few workers would remain."),
 }
@@ -392,8 +394,8 @@ var workersSuffice = &precondition{
 // drained, down or removed.
 var workersAreLeaving = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.activeWorkers(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.Needs {
-		return actions.DrainWorker.IfAny(message.Nodes(m.activeWorkers(args.Nodes)...))
+	establish: func(m *model, args message.Args) actions.List {
+		return actions.DrainWorker.UnlessEmpty(message.Nodes(m.activeWorkers(args.Nodes)...))
 	},
 	obstacle: says("The partitions cannot be moved off {nodes}."),
 }
@@ -410,8 +412,8 @@ func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
 // placementIsFree requires that no partition with a replica on Args.Nodes has a frozen placement.
 var placementIsFree = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.frozenOn(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.Needs {
-		return actions.UnfreezePlacement.IfAny(message.Partitions(m.frozenOn(args.Nodes)...))
+	establish: func(m *model, args message.Args) actions.List {
+		return actions.UnfreezePlacement.UnlessEmpty(message.Partitions(m.frozenOn(args.Nodes)...))
 	},
 	obstacle: says("The placement of some partitions is frozen on {nodes}."),
 }
@@ -431,8 +433,8 @@ func (m *model) frozenOn(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
 // gives up its replica before the new one has started, and its store may be the last usable copy.
 var partitionsCanBeRebuilt = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate { return yesIf(len(m.unprotectedPartitions()) == 0) },
-	establish: func(m *model, _ message.Args) actions.Needs {
-		return ProtectDataNeeds(m.status.Evidence(), m.unprotectedPartitions()...)
+	establish: func(m *model, _ message.Args) actions.List {
+		return ProtectDataActions(m.status.Evidence(), m.unprotectedPartitions()...)
 	},
 	obstacle: func(m *model, _ message.Args) message.Message {
 		return message.Partitions(m.unprotectedPartitions()...).Format(nil,
@@ -455,12 +457,12 @@ var localSegmentsAreTrimmed = &precondition{
 		logs := m.localSegments().Logs()
 		return yesIf(len(logs) == 0 || m.trimmed.includes(logs...))
 	},
-	establish: func(m *model, _ message.Args) (needs actions.Needs) {
+	establish: func(m *model, _ message.Args) (list actions.List) {
 		local := m.localSegments()
 		if m.snapshot().Logs.ReplicatedProvider().Replication.Copies() == 0 {
-			needs = actions.Needs{ReplicateLogsNeed(len(m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)))}
+			list = actions.List{ReplicateLogsAction(len(m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)))}
 		}
-		return slices.Concat(needs, actions.MoveLogWrites.IfAny(message.Logs(local.Filter(noderefs.Open).Logs()...)),
+		return slices.Concat(list, actions.MoveLogWrites.UnlessEmpty(message.Logs(local.Filter(noderefs.Open).Logs()...)),
 			logsAreTrimmed.establish(m, message.Logs(local.Logs()...)))
 	},
 	obstacle: says("No worker may be added or drained, because other nodes cannot read the local log segments."),
@@ -493,8 +495,8 @@ func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
 // Once Args.Nodes count as empty, a record that no running node has is permanently lost.
 var otherCopiesAreReadable = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.downLogServers(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.Needs {
-		return append(startNeeds(m.status.Evidence(), m.downLogServers(args.Nodes)...), actions.Need{Action: actions.VerifyNodesOnline})
+	establish: func(m *model, args message.Args) actions.List {
+		return append(startActions(m.status.Evidence(), m.downLogServers(args.Nodes)...), actions.Action{Kind: actions.VerifyNodesOnline})
 	},
 	obstacle: says("{nodes} must not start with an empty disk while other log servers are down."),
 }
@@ -514,18 +516,18 @@ func (m *model) downLogServers(except []cluster.NodeID) []cluster.NodeID {
 // Otherwise a log server exits, and a metadata server stays on standby while it counts as a member.
 var mayRejoinEmpty = &precondition{
 	holds:     func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.beforeEmptyStart(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.Needs { return m.beforeEmptyStart(args.Nodes) },
+	establish: func(m *model, args message.Args) actions.List { return m.beforeEmptyStart(args.Nodes) },
 	obstacle:  says("{nodes} cannot start with an empty disk."),
 }
 
-// beforeEmptyStart returns the needs that are left until the nodes ids may rejoin with empty disks.
-func (m *model) beforeEmptyStart(ids []cluster.NodeID) actions.Needs {
+// beforeEmptyStart returns the actions that are left until the nodes ids may rejoin with empty disks.
+func (m *model) beforeEmptyStart(ids []cluster.NodeID) actions.List {
 	ids = filter(ids, func(id cluster.NodeID) bool { return m.nodes().Get(id) != nil })
 	return slices.Concat(
-		actions.RemoveMetadataMember.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+		actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
 			return m.nodes().Get(id).IsMetadataMember() && !has(m.leftMetadata, id)
 		})...)),
-		actions.AllowEmptyDisk.IfAny(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+		actions.AllowEmptyDisk.UnlessEmpty(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
 			return !m.nodes().Get(id).StorageState.IsProvisioning() && !has(m.mayStartEmpty, id)
 		})...)),
 	)
@@ -536,7 +538,7 @@ var nodesAreRunning = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(!slices.ContainsFunc(args.Nodes, m.isDown))
 	},
-	establish: func(m *model, args message.Args) actions.Needs { return m.restoreNeeds(filter(args.Nodes, m.isDown)) },
+	establish: func(m *model, args message.Args) actions.List { return m.restoreActions(filter(args.Nodes, m.isDown)) },
 	obstacle:  says("No step starts {any}."),
 }
 
@@ -557,8 +559,8 @@ var nodesAreUnused = &precondition{
 // logsAreTrimmed requires that a step has trimmed Args.Logs.
 var logsAreTrimmed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
-	establish: func(m *model, args message.Args) actions.Needs {
-		return followedBy(actions.TrimLogs, actions.RepeatTrim, actions.VerifyLogsTrimmed)(m, TrimNeed(m.snapshot(), args.Logs...).Args)
+	establish: func(m *model, args message.Args) actions.List {
+		return followedBy(actions.TrimLogs, actions.RepeatTrim, actions.VerifyLogsTrimmed)(m, TrimAction(m.snapshot(), args.Logs...).Args)
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }
@@ -599,9 +601,9 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 // maxRestored limits the missing nodes that restoreEnough considers.
 const maxRestored = 16
 
-// restoreEnough returns the needs that bring back as few of candidates as make suffices true, by
+// restoreEnough returns the actions that bring back as few of candidates as make suffices true, by
 // the least drastic remedies. It returns nil if not even all of them suffice.
-func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) actions.Needs {
+func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) actions.List {
 	chosen := filter(candidates, func(id cluster.NodeID) bool { return m.remedyFor(id) != noRemedy })
 	slices.SortStableFunc(chosen, func(a, b cluster.NodeID) int { return cmp.Compare(m.remedyFor(a), m.remedyFor(b)) })
 	if chosen = chosen[:min(len(chosen), maxRestored)]; len(chosen) == 0 || !suffices(chosen) {
@@ -613,29 +615,29 @@ func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restore
 			chosen = fewer
 		}
 	}
-	return m.restoreNeeds(sortedUnique(chosen))
+	return m.restoreActions(sortedUnique(chosen))
 }
 
-// restoreNeeds returns the needs that bring back the nodes ids, which must be in ascending order.
-func (m *model) restoreNeeds(ids []cluster.NodeID) (needs actions.Needs) {
+// restoreActions returns the actions that bring back the nodes ids, which must be in ascending order.
+func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 	with := func(remedy nodeRemedy) []cluster.NodeID {
 		return filter(ids, func(id cluster.NodeID) bool { return m.remedyFor(id) == remedy })
 	}
 	for _, impaired := range m.status.Impaired {
 		if slices.Contains(with(repairNode), impaired.Node) {
-			needs = append(needs, faultNeed(m.status, impaired.Fault, impaired.Node))
+			list = append(list, faultAction(m.status, impaired.Fault, impaired.Node))
 		}
 	}
 	if down := with(startNode); len(down) > 0 {
-		needs = append(append(needs, startNeeds(m.status.Evidence(), down...)...), recreateNeed(down))
+		list = append(append(list, startActions(m.status.Evidence(), down...)...), recreateAction(down))
 	}
 	if lost := with(emptyNode); len(lost) > 0 {
-		needs = slices.Concat(needs, actions.Needs{actions.StartEmpty.For(message.Nodes(lost...))}, rejoinNeeds(m, message.Nodes(lost...)))
+		list = slices.Concat(list, actions.List{actions.StartEmpty.For(message.Nodes(lost...))}, rejoinActions(m, message.Nodes(lost...)))
 	}
 	if renamed := with(recreateNode); len(renamed) > 0 {
-		needs = append(needs, recreateNeed(renamed))
+		list = append(list, recreateAction(renamed))
 	}
-	return append(needs, actions.StartStandIn.IfAny(message.Nodes(with(standIn)...))...)
+	return append(list, actions.StartStandIn.UnlessEmpty(message.Nodes(with(standIn)...))...)
 }
 
 func intersect[T comparable](a, b []T) bool {

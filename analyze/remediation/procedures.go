@@ -13,20 +13,20 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// This file has the needs that conditions, rules and preconditions share.
+// This file has the actions that conditions, rules and preconditions share.
 
-// startNeeds returns the needs that start unresponsive nodes. A node that may be running behind a
+// startActions returns the actions that start unresponsive nodes. A node that may be running behind a
 // network partition is probed first, and a hung process is killed. ids must be in ascending order.
-func startNeeds(e *sim.Evidence, ids ...cluster.NodeID) actions.Needs {
-	exited, needs := prepareStart(e, ids)
-	return append(needs, actions.StartNodes.IfAny(message.Nodes(exited...))...)
+func startActions(e *sim.Evidence, ids ...cluster.NodeID) actions.List {
+	exited, list := prepareStart(e, ids)
+	return append(list, actions.StartNodes.UnlessEmpty(message.Nodes(exited...))...)
 }
 
-// prepareStart returns those of the unresponsive nodes that can simply be started, and the needs
+// prepareStart returns those of the unresponsive nodes that can simply be started, and the actions
 // of nodes that logged a fatal error, or whose processes may be hung or running behind a network
 // partition.
-func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, needs actions.Needs) {
-	needs, ids = exitErrorNeeds(e.Snapshot, ids)
+func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
+	list, ids = exitErrorActions(e.Snapshot, ids)
 	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
 		node := e.Node(id)
 		return node != nil && node.Running == sim.Unknown
@@ -38,17 +38,17 @@ func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeI
 	})
 	displaced := filter(exited, func(id cluster.NodeID) bool { return e.Node(id) != nil && e.Node(id).AddressHeldByUnjoinedServer })
 	return exited, slices.Concat(
-		needs,
-		actions.StopUnjoinedServer.IfAny(message.Nodes(displaced...)),
-		actions.KillHungProcess.IfAny(message.Nodes(possiblyHung...)),
-		actions.ProbeNodes.IfAny(message.Nodes(possiblyRunning...)),
-		actions.StartIfExited.IfAny(message.Nodes(possiblyRunning...)),
+		list,
+		actions.StopUnjoinedServer.UnlessEmpty(message.Nodes(displaced...)),
+		actions.KillHungProcess.UnlessEmpty(message.Nodes(possiblyHung...)),
+		actions.ProbeNodes.UnlessEmpty(message.Nodes(possiblyRunning...)),
+		actions.StartIfExited.UnlessEmpty(message.Nodes(possiblyRunning...)),
 	)
 }
 
-// TrimNeed returns the need to trim logs, which must be in ascending order. All logs are trimmed if
+// TrimAction returns the action to trim logs, which must be in ascending order. All logs are trimmed if
 // logs is empty or the captured log metadata is incomplete.
-func TrimNeed(s *snapshots.Snapshot, logs ...cluster.LogID) actions.Need {
+func TrimAction(s *snapshots.Snapshot, logs ...cluster.LogID) actions.Action {
 	if !s.IsFullyCaptured(documents.BifrostConfig) {
 		logs = nil
 	}
@@ -59,133 +59,133 @@ func TrimNeed(s *snapshots.Snapshot, logs ...cluster.LogID) actions.Need {
 	return actions.TrimLogs.For(message.Args{Logs: logs, Partitions: sortedUnique(partitions)})
 }
 
-// CompactNeeds returns the need to free the disk space after a trim, unless the release of the
+// CompactActions returns the action to free the disk space after a trim, unless the release of the
 // cluster cannot.
-func CompactNeeds(s *snapshots.Snapshot, trim actions.Need) actions.Needs {
+func CompactActions(s *snapshots.Snapshot, trim actions.Action) actions.List {
 	if !s.Release().MayHave(cluster.NodeTables) {
 		return nil
 	}
-	return actions.Needs{actions.CompactStorage.For(message.Logs(trim.Args.Logs...))}
+	return actions.List{actions.CompactStorage.For(message.Logs(trim.Args.Logs...))}
 }
 
-// RetireNeeds returns the needs that take segments out of their chains: the logs whose open
+// RetireActions returns the actions that take segments out of their chains: the logs whose open
 // segment is among them get a new one, and all their logs are trimmed.
-func RetireNeeds(s *snapshots.Snapshot, segments noderefs.Segments) actions.Needs {
+func RetireActions(s *snapshots.Snapshot, segments noderefs.Segments) actions.List {
 	if len(segments) == 0 {
 		return nil
 	}
-	return append(actions.MoveLogWrites.IfAny(message.Logs(segments.Filter(noderefs.Open).Logs()...)), TrimNeed(s, segments.Logs()...))
+	return append(actions.MoveLogWrites.UnlessEmpty(message.Logs(segments.Filter(noderefs.Open).Logs()...)), TrimAction(s, segments.Logs()...))
 }
 
-// LostDataNeeds returns the needs of the log servers ids, which lost their data. Either their old
-// disks are restored, if those have records that are still needed, or the needs retire are met and
+// LostDataActions returns the actions of the log servers ids, which lost their data. Either their old
+// disks are restored, if those have records that are still needed, or the actions retire are met and
 // the nodes rejoin with empty disks.
-func LostDataNeeds(status *health.Status, retire actions.Needs, ids ...cluster.NodeID) actions.Needs {
+func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.NodeID) actions.List {
 	marked := filter(ids, func(id cluster.NodeID) bool {
 		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
 	})
-	needs := slices.Concat(retire, emptyDiskNeeds(status, ids)).In(actions.DiskLost)
+	list := slices.Concat(retire, emptyDiskActions(status, ids)).In(actions.DiskLost)
 	if intersect(marked, status.Details().DataLoss.Nodes) {
-		needs = append(needs, actions.Need{Action: actions.RestoreOldDisk, Args: message.Nodes(marked...), Branch: actions.DiskKept})
+		list = append(list, actions.Action{Kind: actions.RestoreOldDisk, Args: message.Nodes(marked...), Branch: actions.DiskKept})
 	}
-	return needs
+	return list
 }
 
-// emptyDiskNeeds returns the needs that let nodes that lost their data rejoin with an empty disk.
-func emptyDiskNeeds(status *health.Status, ids []cluster.NodeID) actions.Needs {
+// emptyDiskActions returns the actions that let nodes that lost their data rejoin with an empty disk.
+func emptyDiskActions(status *health.Status, ids []cluster.NodeID) actions.List {
 	members := filter(ids, func(id cluster.NodeID) bool { return status.Evidence().EffectiveNodes.Get(id).IsMetadataMember() })
-	return append(actions.RemoveMetadataMember.IfAny(message.Nodes(members...)), actions.StartEmpty.For(message.Nodes(ids...)))
+	return append(actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(members...)), actions.StartEmpty.For(message.Nodes(ids...)))
 }
 
-// rejoinNeeds returns the needs that put Args.Nodes back into use once they run with an empty disk.
-func rejoinNeeds(m *model, args message.Args) actions.Needs {
+// rejoinActions returns the actions that put Args.Nodes back into use once they run with an empty disk.
+func rejoinActions(m *model, args message.Args) actions.List {
 	voters := filter(args.Nodes, func(id cluster.NodeID) bool {
 		// a node that has already been removed from the store has to rejoin too
 		node := m.nodes().Get(id)
 		return node != nil && (node.IsMetadataMember() || node.HasRole(cluster.RoleMetadataServer) && m.status.Metadata.Members > 0)
 	})
-	return slices.Concat(actions.Needs{actions.AwaitWritable.For(args)}, actions.JoinMetadataStore.IfAny(message.Nodes(voters...)),
-		actions.UseAllLogServers.IfAny(message.Logs(allLogs(m.snapshot())...)))
+	return slices.Concat(actions.List{actions.AwaitWritable.For(args)}, actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...)),
+		actions.UseAllLogServers.UnlessEmpty(message.Logs(allLogs(m.snapshot())...)))
 }
 
-// RepairDocumentNeeds returns the needs for a corrupt document in the metadata store, whose only
+// RepairDocumentActions returns the actions for a corrupt document in the metadata store, whose only
 // valid version may be the copy cached by the running nodes.
-func RepairDocumentNeeds(kind documents.Kind) actions.Needs {
-	return actions.Needs{actions.SaveCachedMetadata.For(message.Args{Document: kind}),
+func RepairDocumentActions(kind documents.Kind) actions.List {
+	return actions.List{actions.SaveCachedMetadata.For(message.Args{Document: kind}),
 		actions.RepairStoredDocument.For(message.Args{Document: kind})}
 }
 
-// RenameNeeds returns the needs for a server that runs as renamed at the address of original, which
+// RenameActions returns the actions for a server that runs as renamed at the address of original, which
 // is down. A capture does not show whether the data of original still exists, so there are two
 // branches, unless the operator has already drained original.
-func RenameNeeds(original, renamed *snapshots.Node) actions.Needs {
+func RenameActions(original, renamed *snapshots.Node) actions.List {
 	if original.Lifecycle() == snapshots.Drained {
-		return actions.Needs{actions.ContinueRemoval.For(message.Nodes(original.ID))}
+		return actions.List{actions.ContinueRemoval.For(message.Nodes(original.ID))}
 	}
 	args := message.Args{Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID}}
-	return actions.Needs{
-		{Action: actions.RestoreNodeName, Args: args, Branch: actions.DiskKept},
-		{Action: actions.RemoveReplacedNode, Args: message.Nodes(original.ID), Branch: actions.DiskLost},
+	return actions.List{
+		{Kind: actions.RestoreNodeName, Args: args, Branch: actions.DiskKept},
+		{Kind: actions.RemoveReplacedNode, Args: message.Nodes(original.ID), Branch: actions.DiskLost},
 	}
 }
 
-// RemovalNeeds returns the needs that remove all references to a node, so that other nodes lead and
+// RemovalActions returns the actions that remove all references to a node, so that other nodes lead and
 // run its partitions and no log segment depends on it. refs is the node's entry in index.
-func RemovalNeeds(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) actions.Needs {
+func RemovalActions(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) actions.List {
 	replicas := sortedUnique(slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf))
-	needs := slices.Concat(
-		actions.UnpinLeader.IfAny(message.Partitions(refs.PinnedLeaderOf...)),
-		actions.UnfreezeLeadership.IfAny(message.Partitions(refs.FrozenLeaderOf...)),
-		actions.MoveLogWrites.IfAny(message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...)),
+	list := slices.Concat(
+		actions.UnpinLeader.UnlessEmpty(message.Partitions(refs.PinnedLeaderOf...)),
+		actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(refs.FrozenLeaderOf...)),
+		actions.MoveLogWrites.UnlessEmpty(message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...)),
 	)
 	if len(replicas) > 0 {
-		needs = append(needs, actions.AwaitPartitionsMoved.For(message.Nodes(refs.ID)))
+		list = append(list, actions.AwaitPartitionsMoved.For(message.Nodes(refs.ID)))
 	}
 	if logs := slices.Concat(refs.Nodesets, index.LocalSegments).Logs(); len(logs) > 0 {
-		needs = append(needs, TrimNeed(s, logs...))
+		list = append(list, TrimAction(s, logs...))
 	}
-	return needs
+	return list
 }
 
-// RepositoryNeeds returns the need to give all workers one snapshot repository, or no need unless
+// RepositoryActions returns the action to give all workers one snapshot repository, or no action unless
 // the capture shows that they lack one. A trim gets that step anyway. A caller asks for it only to
 // have the restarts done earlier.
-func (d *Diagnosis) RepositoryNeeds() actions.Needs {
+func (d *Diagnosis) RepositoryActions() actions.List {
 	if m := d.capturedModel(); repositoryIsShared.holds(&m, message.Args{}) == sim.No {
 		return repositoryIsShared.establish(&m, message.Args{})
 	}
 	return nil
 }
 
-// WorkerShortageNeeds returns the need of a cluster whose active workers, apart from the leaving
+// WorkerShortageActions returns the action of a cluster whose active workers, apart from the leaving
 // ones, cannot satisfy the partition replication. The replication is lowered only if it was too high
 // in any case, and never to a single replica in a cluster of several nodes.
-func WorkerShortageNeeds(nodes *snapshots.NodesConfiguration, replication cluster.Replication, leaving ...cluster.NodeID) actions.Needs {
+func WorkerShortageActions(nodes *snapshots.NodesConfiguration, replication cluster.Replication, leaving ...cluster.NodeID) actions.List {
 	active := nodeIDs(nodes.Registered(nodes.ReplicaCandidateFilter()))
 	drained := excluding(nodeIDs(nodes.Registered((*snapshots.Node).IsWorkerLeaving)), leaving)
 	lower, canLower := cluster.LowerForPartitions(replication, nodes.Members(active))
 	switch {
 	case intersect(active, leaving):
 	case len(drained) > 0 && cluster.SelectReplicas(nodes.Members(slices.Concat(active, drained)), replication).Possible():
-		return actions.Needs{actions.ReactivateWorker.For(message.Nodes(drained...))}
+		return actions.List{actions.ReactivateWorker.For(message.Nodes(drained...))}
 	case canLower && (lower.Copies() > 1 || len(nodes.Registered(func(*snapshots.Node) bool { return true })) == 1):
-		return actions.Needs{actions.LowerPartitionReplication.For(message.Args{Replication: lower})}
+		return actions.List{actions.LowerPartitionReplication.For(message.Args{Replication: lower})}
 	}
-	return actions.Needs{{Action: actions.AddWorker}}
+	return actions.List{{Kind: actions.AddWorker}}
 }
 
-// ReplicateLogsNeed returns the need to switch to replicated logs, with two copies if there are that
+// ReplicateLogsAction returns the action to switch to replicated logs, with two copies if there are that
 // many logServers.
-func ReplicateLogsNeed(logServers int) actions.Need {
+func ReplicateLogsAction(logServers int) actions.Action {
 	if logServers < 2 {
 		return actions.ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 1}})
 	}
 	return actions.ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 2}})
 }
 
-// recreateNeed returns the need to recreate one of equally suitable nodes, of which there must be
+// recreateAction returns the action to recreate one of equally suitable nodes, of which there must be
 // at least one. The command names a single node, because each recreation loses copies.
-func recreateNeed(candidates []cluster.NodeID) actions.Need {
+func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Args{Nodes: candidates[:1], OtherNodes: candidates[1:]})
 }
 

@@ -25,8 +25,8 @@ func ForbidsRestartOf(s actions.Step, id cluster.NodeID) bool {
 
 // forbidsRestart reports whether an action with the given risk, applied to the nodes own, forbids
 // the restart of one of the nodes restarted. An empty list means any node.
-func forbidsRestart(id actions.ID, risk actions.Risk, own, restarted []cluster.NodeID) bool {
-	a := entryOf(id)
+func forbidsRestart(kind actions.Kind, risk actions.Risk, own, restarted []cluster.NodeID) bool {
+	a := definitionOf(kind)
 	if a.forbidsRestart == ofOwnNodes || risk == actions.RiskRestart && len(own) > 0 {
 		return len(restarted) == 0 || intersect(own, restarted)
 	}

@@ -15,11 +15,11 @@ import (
 // A variant adapts an action to the cluster m and to the arguments of one step. a and args are
 // copies, so it may replace their templates, and set the Text that fills {}. It returns sentences
 // that follow the instruction, or nil.
-type variant func(a *action, m *model, args *message.Args) message.Message
+type variant func(a *definition, m *model, args *message.Args) message.Message
 
 // instructionIf returns the variant that replaces the instruction for some arguments.
 func instructionIf(applies func(*message.Args) bool, instruction message.Template) variant {
-	return func(a *action, _ *model, args *message.Args) message.Message {
+	return func(a *definition, _ *model, args *message.Args) message.Message {
 		if applies(args) {
 			a.do = instruction
 		}
@@ -29,7 +29,7 @@ func instructionIf(applies func(*message.Args) bool, instruction message.Templat
 
 // appendIf returns the variant that extends the instruction for some arguments.
 func appendIf(applies func(*message.Args) bool, sentences message.Template) variant {
-	return func(_ *action, m *model, args *message.Args) message.Message {
+	return func(_ *definition, m *model, args *message.Args) message.Message {
 		if applies(args) {
 			return args.Expand(sentences, m.nodes())
 		}
@@ -44,7 +44,7 @@ func hasLogs(args *message.Args) bool         { return len(args.Logs) > 0 }
 
 // varyStart orders two groups of nodes, and does not forbid the empty disk that an earlier plan may
 // have allowed.
-func varyStart(a *action, m *model, args *message.Args) message.Message {
+func varyStart(a *definition, m *model, args *message.Args) message.Message {
 	if hasOtherNodes(args) {
 		a.do = "Start {nodes} first, then {other nodes}, with their existing data directories."
 	}
@@ -64,7 +64,7 @@ func varyStart(a *action, m *model, args *message.Args) message.Message {
 }
 
 // varyVerifyOnline drops the warning if no node has to keep running.
-func varyVerifyOnline(a *action, _ *model, args *message.Args) message.Message {
+func varyVerifyOnline(a *definition, _ *model, args *message.Args) message.Message {
 	if len(args.Nodes) == 0 {
 		a.warning = ""
 	}
@@ -72,7 +72,7 @@ func varyVerifyOnline(a *action, _ *model, args *message.Args) message.Message {
 }
 
 // varyReachability names the broken link, or else the address of the node.
-func varyReachability(a *action, m *model, args *message.Args) message.Message {
+func varyReachability(a *definition, m *model, args *message.Args) message.Message {
 	if len(args.OtherNodes) > 0 {
 		a.do = "Find out why the connection between {other nodes} fails. Check the network link and the advertised-address of both nodes."
 	} else if len(args.Nodes) == 1 && safeAddress(m.nodes(), args.Nodes[0]) != "" {
@@ -82,7 +82,7 @@ func varyReachability(a *action, m *model, args *message.Args) message.Message {
 }
 
 // varyPreviousRelease names the release of a node that exited before it registered its new one.
-func varyPreviousRelease(a *action, m *model, args *message.Args) message.Message {
+func varyPreviousRelease(a *definition, m *model, args *message.Args) message.Message {
 	if node := m.nodes().Get(first(args.Nodes)); len(args.Nodes) == 1 && node != nil && isOtherRelease(node.Release, m.snapshot().ExitError(node.ID)) {
 		a.do, args.Text = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time.", node.Release.String()
 	}
@@ -90,7 +90,7 @@ func varyPreviousRelease(a *action, m *model, args *message.Args) message.Messag
 }
 
 // varyClusterName names the cluster.
-func varyClusterName(a *action, m *model, args *message.Args) message.Message {
+func varyClusterName(a *definition, m *model, args *message.Args) message.Message {
 	if nodes := m.nodes(); nodes != nil && nodes.ClusterName != "" {
 		args.Text = ", " + nodes.ClusterName.Quoted()
 	}
@@ -98,7 +98,7 @@ func varyClusterName(a *action, m *model, args *message.Args) message.Message {
 }
 
 // varyUnjoinedServer lists the names of the nodes.
-func varyUnjoinedServer(_ *action, m *model, args *message.Args) message.Message {
+func varyUnjoinedServer(_ *definition, m *model, args *message.Args) message.Message {
 	var names []string
 	for _, id := range args.Nodes {
 		if node := m.nodes().Get(id); node != nil && node.Name != "" {
@@ -112,7 +112,7 @@ func varyUnjoinedServer(_ *action, m *model, args *message.Args) message.Message
 }
 
 // varyNodeName fills in the name of the original node.
-func varyNodeName(_ *action, m *model, args *message.Args) message.Message {
+func varyNodeName(_ *definition, m *model, args *message.Args) message.Message {
 	if original := m.nodes().Get(first(args.OtherNodes)); original != nil {
 		args.Text = original.Name.TOMLString()
 	}
@@ -120,7 +120,7 @@ func varyNodeName(_ *action, m *model, args *message.Args) message.Message {
 }
 
 // varyProbe repeats the command for each node, or drops it if none has a usable address.
-func varyProbe(a *action, m *model, args *message.Args) message.Message {
+func varyProbe(a *definition, m *model, args *message.Args) message.Message {
 	if args.Text = probeAddresses(m.nodes(), args.Nodes); args.Text == "" {
 		a.command = ""
 	}
@@ -128,7 +128,7 @@ func varyProbe(a *action, m *model, args *message.Args) message.Message {
 }
 
 // varyHungProcess is varyProbe, and does not ask for another machine if all nodes are on one.
-func varyHungProcess(a *action, m *model, args *message.Args) message.Message {
+func varyHungProcess(a *definition, m *model, args *message.Args) message.Message {
 	if varyProbe(a, m, args); a.command != "" && m.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
 		a.do = "Check whether {any} is hung: the other nodes get no response from {it|them}. " + killHungInstruction
 	}
@@ -136,7 +136,7 @@ func varyHungProcess(a *action, m *model, args *message.Args) message.Message {
 }
 
 // varyLeadershipCommand selects the name of the subcommand for the release of the cluster.
-func varyLeadershipCommand(_ *action, m *model, args *message.Args) message.Message {
+func varyLeadershipCommand(_ *definition, m *model, args *message.Args) message.Message {
 	if args.Text = "leadership"; !m.snapshot().Release().MayHave(cluster.LeadershipCommand) {
 		args.Text = "leader"
 	}
@@ -144,13 +144,13 @@ func varyLeadershipCommand(_ *action, m *model, args *message.Args) message.Mess
 }
 
 // varyKillInvocations repeats the command for each invocation.
-func varyKillInvocations(_ *action, _ *model, args *message.Args) message.Message {
+func varyKillInvocations(_ *definition, _ *model, args *message.Args) message.Message {
 	args.Text = strings.Join(args.Invocations, " && "+killInvocationCommand)
 	return nil
 }
 
 // varyProvision adds the address that the capture used.
-func varyProvision(_ *action, m *model, args *message.Args) message.Message {
+func varyProvision(_ *definition, m *model, args *message.Args) message.Message {
 	if manifest := m.snapshot().Manifest; manifest != nil && len(manifest.Addresses) > 0 && message.IsShellSafeAddress(string(manifest.Addresses[0])) {
 		args.Text = " --address " + string(manifest.Addresses[0])
 	}
@@ -158,19 +158,19 @@ func varyProvision(_ *action, m *model, args *message.Args) message.Message {
 }
 
 // varyFirstNode puts only the first of the nodes into the command.
-func varyFirstNode(_ *action, _ *model, args *message.Args) message.Message {
+func varyFirstNode(_ *definition, _ *model, args *message.Args) message.Message {
 	args.Text = first(args.Nodes).String()
 	return nil
 }
 
 // varyFirstPartition puts only the first of the partitions into the command.
-func varyFirstPartition(_ *action, _ *model, args *message.Args) message.Message {
+func varyFirstPartition(_ *definition, _ *model, args *message.Args) message.Message {
 	args.Text = fmt.Sprint(first(args.Partitions))
 	return nil
 }
 
 // varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps.
-func varySnapshotWarning(a *action, m *model, args *message.Args) message.Message {
+func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Message {
 	switch {
 	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return slices.Contains(m.unprotectedPartitions(), id) }):
 		a.warning = ""
@@ -182,13 +182,13 @@ func varySnapshotWarning(a *action, m *model, args *message.Args) message.Messag
 }
 
 // varyStandIn marks the step as untested for an id that has no tombstone.
-func varyStandIn(a *action, m *model, args *message.Args) message.Message {
+func varyStandIn(a *definition, m *model, args *message.Args) message.Message {
 	a.isUntested = slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return m.nodes().Class(id) != cluster.Removed })
 	return nil
 }
 
 // varyRepositoryCheck adds the query for the setting, unless the release lacks its table.
-func varyRepositoryCheck(a *action, m *model, _ *message.Args) message.Message {
+func varyRepositoryCheck(a *definition, m *model, _ *message.Args) message.Message {
 	if m.snapshot().Release().MayHave(cluster.NodeTables) {
 		a.command = `restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`
 	}
@@ -196,7 +196,7 @@ func varyRepositoryCheck(a *action, m *model, _ *message.Args) message.Message {
 }
 
 // varyTrim adds a warning if some records have lost a copy, or may have.
-func varyTrim(a *action, m *model, _ *message.Args) message.Message {
+func varyTrim(a *definition, m *model, _ *message.Args) message.Message {
 	if loss := &m.status.Details().DataLoss; len(loss.Logs)+len(loss.PossiblyWiped) > 0 || slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
 		a.warning = keepLogServersWarning
 	}
@@ -204,7 +204,7 @@ func varyTrim(a *action, m *model, _ *message.Args) message.Message {
 }
 
 // varyEmptyDisk states what the old records of the nodes are still needed for.
-func varyEmptyDisk(a *action, m *model, args *message.Args) message.Message {
+func varyEmptyDisk(a *definition, m *model, args *message.Args) message.Message {
 	switch loss := &m.status.Details().DataLoss; {
 	case !intersect(loss.Nodes, args.Nodes) && m.status.IsDataIntact():
 		a.do, a.warning, a.risk = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records.", "", ""
@@ -216,7 +216,7 @@ func varyEmptyDisk(a *action, m *model, args *message.Args) message.Message {
 }
 
 // varyStartEmpty has the operator stop the nodes that still run.
-func varyStartEmpty(a *action, m *model, args *message.Args) message.Message {
+func varyStartEmpty(a *definition, m *model, args *message.Args) message.Message {
 	if slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return !m.status.IsUnresponsive(id) || has(m.repaired, id) }) {
 		a.do = "Stop {nodes}, move {its|their} data {directory|directories} aside, and start the {node|nodes} with {an empty one|empty ones}."
 	}
@@ -224,7 +224,7 @@ func varyStartEmpty(a *action, m *model, args *message.Args) message.Message {
 }
 
 // varyJoin explains the step where it does not conclude the start of an empty node.
-func varyJoin(a *action, m *model, _ *message.Args) message.Message {
+func varyJoin(a *definition, m *model, _ *message.Args) message.Message {
 	if !m.hasDone(actions.StartEmpty) {
 		a.do = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
 	}
@@ -232,9 +232,9 @@ func varyJoin(a *action, m *model, _ *message.Args) message.Message {
 }
 
 // varyLowerReplication warns if the copies are no longer spread over zones.
-func varyLowerReplication(a *action, m *model, args *message.Args) message.Message {
+func varyLowerReplication(a *definition, m *model, args *message.Args) message.Message {
 	before := m.snapshot().Logs.ReplicatedProvider().Replication
-	if table := m.snapshot().Partitions; a.id == actions.LowerPartitionReplication && table != nil {
+	if table := m.snapshot().Partitions; a.kind == actions.LowerPartitionReplication && table != nil {
 		before = table.Replication
 	}
 	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
@@ -244,7 +244,7 @@ func varyLowerReplication(a *action, m *model, args *message.Args) message.Messa
 }
 
 // varyNoKnownRepair completes the statement of what remains.
-func varyNoKnownRepair(_ *action, m *model, _ *message.Args) message.Message {
+func varyNoKnownRepair(_ *definition, m *model, _ *message.Args) message.Message {
 	if m.hasDone(actions.NoKnownRepair) {
 		return message.New("No tested repair is known for that either.")
 	}

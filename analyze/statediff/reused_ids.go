@@ -104,9 +104,9 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 			open = append(open, r.Log)
 		}
 	}
-	trim := remediation.TrimNeed(state.snapshot, slices.Compact(logs)...)
+	trim := remediation.TrimAction(state.snapshot, slices.Compact(logs)...)
 	trim.Warning = message.New("Do not remove any log server until the logs are trimmed: some records may have only one copy left.")
-	needs := append(actions.MoveLogWrites.IfAny(message.Logs(open...)), trim)
+	list := append(actions.MoveLogWrites.UnlessEmpty(message.Logs(open...)), trim)
 	f := &lint.Finding{
 		Rule: reusedIDRule, Subject: lint.Subject{Node: new(node.ID), NodeName: node.Name, Part: "segments"},
 		Title: fmt.Sprintf("%s still %s %v, whose id was reused by another server", wording.Capitalize(segments.String()),
@@ -114,7 +114,7 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 		Observed: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation),
 		Expected: "an id that no segment references for a new server",
 		Why:      "Unless the server runs on the disk of its predecessor, it counts as a member without having the older records.",
-		Pos:      node.Pos, Steps: state.diagnosis.Plan(remediation.Request{Needs: needs}).Steps,
+		Pos:      node.Pos, Steps: state.diagnosis.Plan(remediation.Goal{Actions: list}).Steps,
 	}
 	f.SetAffected(segments)
 	analyze.AssignFingerprints(f)

@@ -23,7 +23,7 @@ import (
 // newerPatchID is the id of the warning that a target is judged as an older patch.
 const newerPatchID = "newer-patch"
 
-// ErrUnknownRelease is returned by Evaluate if neither the capture nor the request shows which
+// ErrUnknownRelease is returned by Evaluate if neither the capture nor the goal shows which
 // release the cluster runs.
 var ErrUnknownRelease = errors.New("the capture does not show which release the cluster runs. " +
 	"Add nodes_config or a .cluster-marker to the capture, or use --from")
@@ -49,8 +49,8 @@ type evaluator struct {
 	// upgradeEndsOutage is set if the cluster is down because its releases cannot read the schema
 	// registry, and the target release can.
 	upgradeEndsOutage bool
-	// changes are the requests of the upgrade or rollback itself, as opposed to those of its findings.
-	changes []remediation.Request
+	// changes are the goals of the upgrade or rollback itself, as opposed to those of its findings.
+	changes []remediation.Goal
 }
 
 // Evaluate decides whether the cluster in s can be upgraded or rolled back as requested. checks are
@@ -58,7 +58,7 @@ type evaluator struct {
 // report header.
 //
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
-// the request is neither an upgrade nor a rollback of this cluster.
+// the goal is neither an upgrade nor a rollback of this cluster.
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
 	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
 	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
@@ -94,7 +94,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 }
 
 // determineReleases determines the release of each node. Nodes report it since Restate 1.6. For
-// older nodes it uses the oldest of Request.From and the cluster markers, or infers it from the
+// older nodes it uses the oldest of Goal.From and the cluster markers, or infers it from the
 // cluster fingerprint.
 func (e *evaluator) determineReleases() {
 	fallback := e.request.From
@@ -149,7 +149,7 @@ func maxRelease(a, b cluster.Release) cluster.Release {
 	return a
 }
 
-// validateRequest returns an error if the request names no release, upgrades to an older release,
+// validateRequest returns an error if the goal names no release, upgrades to an older release,
 // or rolls back to a newer one. If the nodes are too far apart for a direct upgrade, the older ones
 // may upgrade to an intermediate release.
 func (e *evaluator) validateRequest() error {
@@ -206,7 +206,7 @@ func (e *evaluator) checkNewerPatches() {
 	}
 }
 
-// checkCompleteness applies Request.RequireComplete. Call it after all other checks, and before
+// checkCompleteness applies Goal.RequireComplete. Call it after all other checks, and before
 // adding steps.
 func (e *evaluator) checkCompleteness() {
 	if e.request.RequireComplete && e.report.Has(Undecided) {
@@ -219,7 +219,7 @@ func (e *evaluator) checkCompleteness() {
 func (e *evaluator) checkClusterStatus() {
 	now := e.status
 	item := newFinding(upgradeBlockedID, "health", now.Headline.String())
-	item.requests, item.Source = now.Requests(), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
+	item.goals, item.Source = now.Goals(), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
 	if len(e.unneeded) > 0 {
 		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
 			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
@@ -238,11 +238,11 @@ func (e *evaluator) checkClusterStatus() {
 		e.report.add(Unknown, item) // its steps repeat the failed requests
 	case now.Has(health.ExternalStoreAssumed):
 		item.Title, item.Source = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
-		item.requests, item.Needs = nil, actions.Needs{actions.CaptureAgain.Described(
+		item.goals, item.Actions = nil, actions.List{actions.CaptureAgain.Described(
 			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")}
 		e.report.add(Unknown, item)
 	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
-		item.Needs = captureAgain
+		item.Actions = captureAgain
 		e.report.add(Unknown, item)
 	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
 		e.report.addUndecided(item, "sql/nodes, sql/partition_state")
@@ -268,8 +268,8 @@ func (e *evaluator) checkClusterStatus() {
 		e.reportGate(&gate{
 			id: "leadership-frozen", isBlocker: true,
 			message: "A partition's leadership is frozen. When its leader restarts, no other node takes over.",
-			needs: actions.Needs{actions.UnfreezeLeadership.For(message.Partitions(partitions...)), {
-				Action: actions.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
+			plannedActions: actions.List{actions.UnfreezeLeadership.For(message.Partitions(partitions...)), {
+				Kind: actions.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
 			}},
 			evidence: "Restate release notes 1.7.0; restatedev/restate #4576",
 		}, upgradeBlockedID, frozen)
@@ -280,7 +280,7 @@ func (e *evaluator) checkClusterStatus() {
 // the first position in each of their files.
 func (g *gate) finding(rule string, a detection) Finding {
 	f := newFinding(rule, g.id, g.message)
-	f.Observed, f.Needs, f.Source = wording.JoinAnd(a.observed), g.needs, g.evidence
+	f.Observed, f.Actions, f.Source = wording.JoinAnd(a.observed), g.plannedActions, g.evidence
 	f.oldestAllowed, f.isFollowUp = g.oldestAllowed, g.isFollowUp
 	files := slices.CompactFunc(slices.Clone(a.positions), func(a, b text.Position) bool { return a.File == b.File })
 	for _, at := range files[:min(len(files), maxLocations)] {
@@ -303,7 +303,7 @@ func (e *evaluator) reportGate(g *gate, check string, a detection) {
 	case len(a.observed) > 0:
 		e.report.add(Warning, item)
 	case a.missing != "" && (g.isBlocker || check == noRollbackID):
-		item.Needs = nil
+		item.Actions = nil
 		e.report.addUndecided(item, a.missing)
 	}
 }
@@ -341,13 +341,13 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 		before[p.Causes[0].Fingerprint] = p.Severity
 	}
-	requests := atTarget.Requests()
+	goals := atTarget.Goals()
 	for i, p := range atTarget.Problems {
 		f := p.Causes[0]
 		stopsReplica := slices.ContainsFunc(p.Findings(), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
-		item := Finding{Finding: *f, requests: requests[i], isOptional: isWeakness(p)}
-		item.Needs = nil // the requests include them
+		item := Finding{Finding: *f, goals: goals[i], isOptional: isWeakness(p)}
+		item.Actions = nil // the goals include them
 		if more := len(p.Causes) - 1; more > 0 {
 			item.Title += fmt.Sprintf(" (restate-lint check lists %d more)", more)
 		}
@@ -360,8 +360,8 @@ func (e *evaluator) checkRules(target cluster.Release) {
 			e.report.add(Warning, item)
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
-			item.isOptional, item.Needs = false, captureAgain
-			item.requests = slices.Concat(e.status.Requests(), requests[i]) // as in the plan of check
+			item.isOptional, item.Actions = false, captureAgain
+			item.goals = slices.Concat(e.status.Goals(), goals[i]) // as in the plan of check
 			e.report.add(Blocker, item)
 		case p.Severity == lint.Warning && worse:
 			e.report.add(Warning, item)
@@ -422,7 +422,7 @@ func (e *evaluator) evaluateUpgrade() {
 		})
 		return
 	case e.upgradeEndsOutage:
-		e.changes = e.status.Requests()
+		e.changes = e.status.Goals()
 	// partitions might not start on that release
 	case !e.CanReadSchema(next), e.report.Has(Unknown):
 		return
@@ -436,8 +436,8 @@ func (e *evaluator) evaluateUpgrade() {
 		e.schedule(remediation.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.isFollowUp })
 	}
 	if next != to {
-		e.addChange(remediation.FollowUp, actions.Need{
-			Action:  actions.CaptureAgain,
+		e.addChange(remediation.FollowUp, actions.Action{
+			Kind:    actions.CaptureAgain,
 			Do:      message.New("Capture the cluster again, and check the next upgrade."),
 			Command: message.New("restate-lint upgrade --to {} CAPTURE", to),
 		})
@@ -477,7 +477,7 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 	e.reportGate(&gate{
 		id: "marker-refused", isBlocker: true, evidence: "cluster_marker.rs",
 		message: fmt.Sprintf("Restate %v refuses to start on a data directory, because of its cluster marker.", target),
-		needs: actions.Needs{{Action: actions.Inspect, Do: message.New("Find the node that uses this data directory. " +
+		plannedActions: actions.List{{Kind: actions.Inspect, Do: message.New("Find the node that uses this data directory. " +
 			"Run a release on it that accepts the marker, and upgrade one minor release at a time.")}},
 	}, upgradeBlockedID, refused)
 }
@@ -501,22 +501,22 @@ func (e *evaluator) schedule(stage remediation.Stage, match func(*Finding) bool)
 	}
 }
 
-// addChange adds needs of the upgrade or rollback itself to a stage of the plan.
-func (e *evaluator) addChange(stage remediation.Stage, needs ...actions.Need) {
-	e.changes = append(e.changes, remediation.Request{Needs: needs, Stage: stage})
+// addChange adds actions of the upgrade or rollback itself to a stage of the plan.
+func (e *evaluator) addChange(stage remediation.Stage, list ...actions.Action) {
+	e.changes = append(e.changes, remediation.Goal{Actions: list, Stage: stage})
 }
 
 // plan has the engine plan the change together with the findings, each in its stage.
 func (e *evaluator) plan() {
-	var list analyze.RequestList
-	for _, request := range e.changes {
-		list.Add(request)
+	var list analyze.GoalList
+	for _, goal := range e.changes {
+		list.Add(goal)
 	}
 	for i := range e.report.Findings {
 		f := &e.report.Findings[i]
-		for _, request := range append(slices.Clip(f.requests), remediation.Request{Needs: f.Needs}) {
-			request.Stage = f.stage
-			list.Add(request, &f.Finding)
+		for _, goal := range append(slices.Clip(f.goals), remediation.Goal{Actions: f.Actions}) {
+			goal.Stage = f.stage
+			list.Add(goal, &f.Finding)
 		}
 	}
 	e.report.Steps = list.Plan(e.status).Steps
@@ -526,7 +526,7 @@ func (e *evaluator) plan() {
 	}
 }
 
-// evaluateRollback evaluates a rollback from the running releases to Request.RollbackTo.
+// evaluateRollback evaluates a rollback from the running releases to Goal.RollbackTo.
 func (e *evaluator) evaluateRollback() {
 	target := e.request.RollbackTo
 	e.checkRollback()
@@ -536,15 +536,15 @@ func (e *evaluator) evaluateRollback() {
 	e.schedule(remediation.Repair, (*Finding).preventsGo)
 	if !e.report.Has(Blocker) && !e.report.Has(Unknown) && !e.isComplete() {
 		e.schedule(remediation.Prepare, func(f *Finding) bool { return f.Class == Warning })
-		e.addChange(remediation.Change, e.vqueuesNeeds(target)...)
+		e.addChange(remediation.Change, e.vqueuesActions(target)...)
 		e.addRestartStep(target)
 	}
 }
 
-// vqueuesNeeds returns the needs that let target, if it is a patch of Restate 1.7, run partitions
+// vqueuesActions returns the actions that let target, if it is a patch of Restate 1.7, run partitions
 // that have migrated to vqueues. The option for that also starts the migration of all other
 // partitions, which cannot be undone, so it is required only where the migration is certain.
-func (e *evaluator) vqueuesNeeds(target cluster.Release) actions.Needs {
+func (e *evaluator) vqueuesActions(target cluster.Release) actions.List {
 	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 ||
 		e.newestEver.Has(cluster.VqueuesByDefault) && !e.IsFullyCaptured(documents.LiveConfig)
 	// without the features of the partitions, only a cluster whose leaders all run 1.8 is certain
@@ -554,13 +554,13 @@ func (e *evaluator) vqueuesNeeds(target cluster.Release) actions.Needs {
 	case !compat.IsSameMinor(target, compat.Release(7, 0)) || !mayLackOption:
 		return nil
 	case isMigrated:
-		return actions.Needs{enableVqueues}
+		return actions.List{enableVqueues}
 	}
-	return actions.Needs{checkVqueues}
+	return actions.List{checkVqueues}
 }
 
-// checkRollback checks whether the cluster can return to Request.RollbackTo after running its
-// newest release, or Request.To.
+// checkRollback checks whether the cluster can return to Goal.RollbackTo after running its
+// newest release, or Goal.To.
 func (e *evaluator) checkRollback() {
 	target, newest := e.request.RollbackTo, maxRelease(e.newestEver, e.request.To)
 	e.checkKnownRelease(noRollbackID, newest)
@@ -570,9 +570,9 @@ func (e *evaluator) checkRollback() {
 			id: "too-far-back", isBlocker: true, oldestAllowed: oldest,
 			evidence: "cluster_marker.rs: min_forward_compatible_version, by the newest release that ever ran",
 			message:  fmt.Sprintf("Restate %v is too old for a rollback. It refuses to start on the data. Use %v or newer.", target, oldest),
-			needs: actions.Needs{{
-				Action: actions.ChooseRelease,
-				Do:     message.New("Choose {} as the rollback target.", maxRelease(oldest, compat.Lookup(oldest).LatestPatch)),
+			plannedActions: actions.List{{
+				Kind: actions.ChooseRelease,
+				Do:   message.New("Choose {} as the rollback target.", maxRelease(oldest, compat.Lookup(oldest).LatestPatch)),
 			}},
 		}
 		if !isEnforced {
@@ -588,8 +588,8 @@ func (e *evaluator) checkRollback() {
 		if target.Compare(g.since) >= 0 || g.since.Compare(newest) > 0 {
 			continue
 		}
-		if g.needs == nil {
-			g.needs, g.oldestAllowed = stayOn(g.since), g.since
+		if g.plannedActions == nil {
+			g.plannedActions, g.oldestAllowed = stayOn(g.since), g.since
 		}
 		e.reportGate(&g, noRollbackID, e.detectOrDeclared(&g))
 	}
@@ -605,15 +605,15 @@ func (e *evaluator) checkRollback() {
 func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 	if !compat.IsKnown(release) {
 		e.reportUnknown(check, e.runningReleases(), &gate{
-			id:      "unknown-release",
-			message: fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.", release.Major, release.Minor),
-			needs:   actions.Needs{{Action: actions.ChooseRelease, Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
+			id:             "unknown-release",
+			message:        fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.", release.Major, release.Minor),
+			plannedActions: actions.List{{Kind: actions.ChooseRelease, Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
 		})
 	}
 }
 
 // detectOrDeclared runs the gate's detector and merges in what the operator declared in
-// Request.UsedFeatures.
+// Goal.UsedFeatures.
 func (e *evaluator) detectOrDeclared(g *gate) detection {
 	a := g.detect(e.Snapshot)
 	if e.declares(g.id) {

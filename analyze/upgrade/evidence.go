@@ -19,7 +19,7 @@ var requiredDocuments = []documents.Kind{
 	documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
 }
 
-var captureAgain = actions.Needs{actions.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade.")}
+var captureAgain = actions.List{actions.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade.")}
 
 // isFailedEvidence reports whether gap is a required document whose request failed or returned
 // only a part.
@@ -57,7 +57,7 @@ func (e *evaluator) checkEvidence() {
 		}
 	}
 	e.reportUnknown(upgradeBlockedID, failed, &gate{
-		id: "failed-evidence", needs: captureAgain,
+		id: "failed-evidence", plannedActions: captureAgain,
 		message: "A part of the capture is missing or unreadable, so it may hide a blocker.",
 	})
 }

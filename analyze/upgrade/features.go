@@ -198,7 +198,7 @@ func (e *evaluator) checkOptionVariables() {
 		e.reportUnknown(upgradeBlockedID, found, &gate{
 			id:      "option-value-unknown",
 			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.", text.Untrusted(name)),
-			needs: actions.Needs{{Action: actions.Recapture, Do: message.New("Copy the compose file or Kubernetes manifest that sets {} "+
+			plannedActions: actions.List{{Kind: actions.Recapture, Do: message.New("Copy the compose file or Kubernetes manifest that sets {} "+
 				"into the capture's config directory, or unset the variable.", variable.String())}},
 		})
 	}
@@ -249,7 +249,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 	for _, u := range slices.Concat(e.features, e.optionUsages(newest)) {
 		g := gate{id: u.limit.ID, evidence: u.limit.Evidence(target), oldestAllowed: u.limit.Oldest()}
 		if !g.oldestAllowed.IsZero() {
-			g.needs = stayOn(g.oldestAllowed)
+			g.plannedActions = stayOn(g.oldestAllowed)
 		}
 		support := u.limit.Support(target)
 		switch {
@@ -257,14 +257,14 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 			e.reportUnknown(check, u.detection, &gate{
 				id:      "unknown-feature",
 				message: fmt.Sprintf("The cluster uses %v. This version of restate-lint does not know which releases support it.", u),
-				needs: actions.Needs{{Action: actions.Inspect, Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
+				plannedActions: actions.List{{Kind: actions.Inspect, Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
 					u.names[0])}},
 			})
 		// Only the source code promises support, and the cluster does not demonstrate it.
 		case support == compat.Supported && u.limit.Support(compat.JudgedAs(target)) != compat.Supported &&
 			(target.Compare(newest) < 0 || u.limit.Support(e.newest) != compat.Supported):
 			g.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v supports it.", u, target)
-			g.needs, g.oldestAllowed = nil, cluster.Release{}
+			g.plannedActions, g.oldestAllowed = nil, cluster.Release{}
 			e.reportUnknown(check, u.detection, &g)
 		case target.Compare(newest) >= 0 && (u.kind == compat.Option || support == compat.Unknown):
 			// The cluster already runs with it, and target is no older.
@@ -282,7 +282,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 				g.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the order of the "+
 					"migrations, which a capture does not show.", u, target)
 				if e.mayBeNewStore(u.names) {
-					g.oldestAllowed, g.needs = cluster.Release{}, actions.Needs{{Action: actions.Inspect, Do: message.New("If no option for these migrations "+
+					g.oldestAllowed, g.plannedActions = cluster.Release{}, actions.List{{Kind: actions.Inspect, Do: message.New("If no option for these migrations "+
 						"was ever enabled, rerun with --uses {}. Otherwise stay on {} or newer.", NoFeature, g.oldestAllowed)}}
 				}
 			}
@@ -304,8 +304,8 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 		if failure := compat.UpgradeFailure(name, e.oldest, target); failure != "" {
 			e.reportGate(&gate{
 				id: "option-not-upgradable", isBlocker: true, evidence: failure,
-				message: fmt.Sprintf("Restate %v cannot continue with data that %v wrote with %s.", target, e.oldest, name),
-				needs:   actions.Needs{actions.NoKnownRepair.Described("A cluster that uses {} cannot be migrated.", name)},
+				message:        fmt.Sprintf("Restate %v cannot continue with data that %v wrote with %s.", target, e.oldest, name),
+				plannedActions: actions.List{actions.NoKnownRepair.Described("A cluster that uses {} cannot be migrated.", name)},
 			}, upgradeBlockedID, options[name])
 		}
 	}
@@ -329,7 +329,7 @@ func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
 			id: "option-not-startable", isBlocker: true, evidence: failure,
 			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, and the capture does not show that all partitions "+
 				"have applied it.", target, known.Name),
-			needs: actions.Needs{{Action: actions.ChooseRelease, Do: message.New("Choose a newer patch than {}.", target)}},
+			plannedActions: actions.List{{Kind: actions.ChooseRelease, Do: message.New("Choose a newer patch than {}.", target)}},
 		}
 		if e.Document(documents.LiveProcessors) == nil {
 			e.reportUnknown(check, found, g)
@@ -418,9 +418,9 @@ func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.L
 	return limit.Support(target) != compat.Supported
 }
 
-// stayOn returns the need for a limit that only a newer target avoids.
-func stayOn(oldest cluster.Release) actions.Needs {
-	return actions.Needs{{Action: actions.ChooseRelease, Do: message.New("Stay on {} or newer.", strings.TrimSuffix(oldest.String(), ".0"))}}
+// stayOn returns the action for a limit that only a newer target avoids.
+func stayOn(oldest cluster.Release) actions.List {
+	return actions.List{{Kind: actions.ChooseRelease, Do: message.New("Stay on {} or newer.", strings.TrimSuffix(oldest.String(), ".0"))}}
 }
 
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending

@@ -46,7 +46,7 @@ type Finding struct {
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
-	requests      []remediation.Request // those that check makes for the same fault; Needs adds to them
+	goals         []remediation.Goal // those that check makes for the same fault; Needs adds to them
 	stage         remediation.Stage
 	isOptional    bool            // the steps are advice, and no part of the change
 	isFollowUp    bool            // the steps are taken after the restarts
@@ -73,7 +73,7 @@ func (r *Report) Has(class Class) bool {
 
 // add inserts f as the last finding of class. Its steps stay outside the plan until it is scheduled.
 func (r *Report) add(class Class, f Finding) {
-	f.Class, f.stage = class, remediation.Aside
+	f.Class, f.stage = class, remediation.Unnumbered
 	if f.Gate != "" {
 		f.Subject = lint.Subject{Document: string(gateCategory), Part: f.Gate}
 	}

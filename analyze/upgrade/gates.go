@@ -22,13 +22,13 @@ var rollbackConditions = map[int]string{
 
 // preparations has what is needed before the first node runs the minor release 1.x, keyed by
 // x.
-var preparations = map[int]actions.Needs{
-	8: {{Action: actions.EditConfiguration, Do: message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.")}},
+var preparations = map[int]actions.List{
+	8: {{Kind: actions.EditConfiguration, Do: message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.")}},
 }
 
 // enableVqueues is required before rolling back to Restate 1.7 once a partition has migrated.
-var enableVqueues = actions.Need{
-	Action: actions.EditConfiguration,
+var enableVqueues = actions.Action{
+	Kind: actions.EditConfiguration,
 	Do: message.New("Set experimental-enable-vqueues = true in restate.toml on all nodes, because Restate 1.8 has migrated partitions to " +
 		"vqueues. If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."),
 	Warning: message.New("Do not start Restate 1.7 without this setting."),
@@ -36,8 +36,8 @@ var enableVqueues = actions.Need{
 
 // checkVqueues replaces enableVqueues while no partition is known to have migrated. A node
 // on 1.8 migrates each partition that it comes to lead, so that can change until it has stopped.
-var checkVqueues = actions.Need{
-	Action: actions.CheckVqueues,
+var checkVqueues = actions.Action{
+	Kind: actions.CheckVqueues,
 	Do: message.New("Whenever you have stopped a node that ran 1.8, check whether a partition has the feature vqueues. " +
 		"Only if one has, set experimental-enable-vqueues = true in restate.toml on all nodes."),
 	Warning: message.New("Do not set this option otherwise. It starts the migration to vqueues, which cannot be undone."),
@@ -54,7 +54,7 @@ type gate struct {
 	message   string
 	detect    detector
 	// for a rollback gate, nil means that the only remedy is to stay on the release since
-	needs actions.Needs
+	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
 	isFollowUp    bool
 	evidence      string
@@ -66,38 +66,38 @@ var upgradeGates = []gate{
 	{
 		id: "local-metadata-store", since: compat.Release(6, 0), isBlocker: true, detect: dataDirContains("local-metadata-store"),
 		message: "A data directory still contains the old local metadata store. Restate 1.6 does not start with that store.",
-		needs: actions.Needs{
-			{Action: actions.ChooseRelease, Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
+		plannedActions: actions.List{
+			{Kind: actions.ChooseRelease, Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
 				"This migrates the metadata.")},
-			{Action: actions.EditConfiguration, Do: message.New("Move the local-metadata-store directory out of the data directory.")},
+			{Kind: actions.EditConfiguration, Do: message.New("Move the local-metadata-store directory out of the data directory.")},
 		},
 		evidence: "restatedev/restate #4040, #4041; not measured",
 	},
 	{
 		id: "snapshots-to-files", since: compat.Release(6, 0), isBlocker: true,
-		detect:   settingContains("worker.snapshots.destination", "file://"),
-		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
-		needs:    actions.Needs{{Action: actions.EditConfiguration, Do: message.New("Set worker.snapshots.destination to an object store in restate.toml.")}},
-		evidence: "Restate release notes 1.6.0; not measured",
+		detect:         settingContains("worker.snapshots.destination", "file://"),
+		message:        "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Set worker.snapshots.destination to an object store in restate.toml.")}},
+		evidence:       "Restate release notes 1.6.0; not measured",
 	},
 	{
 		id: "retention-kept", since: compat.Release(7, 0), detect: detectRetentionDefaults, isFollowUp: true,
-		message:  "Services that were registered on 1.6 keep a retention of one day, whatever the default settings of 1.7 say.",
-		needs:    actions.Needs{{Action: actions.ManageServices, Do: message.New("Check the retention of each service, and set it where one day is too short.")}},
-		evidence: "observed in an upgrade from 1.6.2 to 1.7.12",
+		message:        "Services that were registered on 1.6 keep a retention of one day, whatever the default settings of 1.7 say.",
+		plannedActions: actions.List{{Kind: actions.ManageServices, Do: message.New("Check the retention of each service, and set it where one day is too short.")}},
+		evidence:       "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectUnmigratedPartitions,
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
 			"The partition is unavailable during the migration, which takes long if it stores many invocations.",
-		needs: actions.Needs{
+		plannedActions: actions.List{
 			{
-				Action:  actions.Inspect,
+				Kind:    actions.Inspect,
 				Do:      message.New("Count the invocations to migrate."),
 				Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
 			},
 			{
-				Action: actions.ManageServices,
+				Kind: actions.ManageServices,
 				Do: message.New("If a partition has more than 10 million invocations, upgrade in two stages. " +
 					"First run 1.7.11 or newer with experimental-enable-vqueues = true and " +
 					"experimental-enable-vqueues-migration-skip-completed = true on all nodes. " +
@@ -111,28 +111,28 @@ var upgradeGates = []gate{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
 		message: "The migration drops state changes from the admin API that are still waiting for a locked virtual object. " +
 			"No table lists them beforehand, so make no state changes until the upgrade is complete.",
-		needs: actions.Needs{{Action: actions.ManageServices, Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
+		plannedActions: actions.List{{Kind: actions.ManageServices, Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
 			"and repeat the state change for each object that is named.")}},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
 		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration,
-		message:  "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, and without last_failure.",
-		needs:    actions.Needs{{Action: actions.EditConfiguration, Do: message.New("Change alerts and queries that look for backing-off to use the table sys_vqueues.")}},
-		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
+		message:        "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, and without last_failure.",
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Change alerts and queries that look for backing-off to use the table sys_vqueues.")}},
+		evidence:       "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
 		id: "invocations-limit", since: compat.Release(8, 0), detect: detectCustomInvocationLimit,
 		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node instead of each partition.",
-		needs: actions.Needs{{Action: actions.EditConfiguration, Do: message.New("Multiply the limit by the number of partitions on a node, or remove the setting. " +
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Multiply the limit by the number of partitions on a node, or remove the setting. " +
 			"The default is 24000.")}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{
 		id: "old-protocols", since: compat.Release(8, 0), detect: detectOldProtocols,
 		message: "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
-		needs: actions.Needs{{
-			Action:  actions.ManageServices,
+		plannedActions: actions.List{{
+			Kind:    actions.ManageServices,
 			Do:      message.New("List the invocations that use service protocol 3 or older. Wait for them to complete, or cancel them."),
 			Command: message.New(`restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`),
 		}},
@@ -141,29 +141,29 @@ var upgradeGates = []gate{
 	{
 		id: "grace-period", since: compat.Release(8, 2), detect: detectReplicatedPartitions,
 		message: "When a node fails, its partitions get new replicas after 5 minutes instead of within seconds.",
-		needs: actions.Needs{{Action: actions.EditConfiguration, Do: message.New("If you need new replicas immediately, set admin.reconfiguration-grace-period = " +
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("If you need new replicas immediately, set admin.reconfiguration-grace-period = " +
 			"\"0s\" in restate.toml.")}},
 		evidence: "restatedev/restate #5667; not measured",
 	},
 	{
 		id: "journal-v1-option", since: compat.Release(8, 2), detect: settingEnabled("experimental-enable-retire-journal-v1"),
-		message:  "With experimental-enable-retire-journal-v1, " + journalV1Consequence,
-		needs:    drainOldInvocations,
-		evidence: "restatedev/restate #3184; not measured",
+		message:        "With experimental-enable-retire-journal-v1, " + journalV1Consequence,
+		plannedActions: drainOldInvocations,
+		evidence:       "restatedev/restate #3184; not measured",
 	},
 	{
 		id: "journal-v1", since: compat.Release(9, 0), detect: detectOldProtocols,
-		message:  "On 1.9, " + journalV1Consequence,
-		needs:    drainOldInvocations,
-		evidence: "restatedev/restate #3184; not measured",
+		message:        "On 1.9, " + journalV1Consequence,
+		plannedActions: drainOldInvocations,
+		evidence:       "restatedev/restate #3184; not measured",
 	},
 }
 
 const journalV1Consequence = "every unfinished invocation that started with service protocol 3 or older is permanently terminated."
 
-var drainOldInvocations = actions.Needs{{
-	Action: actions.ManageServices,
-	Do:     message.New("List the affected invocations. Wait for them to complete, or cancel them."),
+var drainOldInvocations = actions.List{{
+	Kind: actions.ManageServices,
+	Do:   message.New("List the affected invocations. Wait for them to complete, or cancel them."),
 	Command: message.New(`restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation ` +
 		`WHERE status != 'completed' AND pinned_service_protocol_version < 4"`),
 }}
@@ -185,15 +185,15 @@ var rollbackGates = []gate{
 		id: "kafka-clusters", since: compat.Release(7, 0), detect: detectRegisteredKafkaClusters,
 		message: "Older releases ignore Kafka clusters that were created through the admin API, so their subscriptions stop. " +
 			"The next change to the schema registry erases these Kafka clusters permanently.",
-		needs: actions.Needs{{Action: actions.EditConfiguration, Do: message.New("Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] " +
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] " +
 			"in the restate.toml that the older release will use.")}},
 		evidence: "observed in a rollback from 1.7.12 to 1.6.2",
 	},
 	{
 		id: "partition-policies", since: compat.Release(7, 3), detect: detectPartitionPolicies,
 		message: "Partition leaders or replicas are frozen or pinned. Older releases discard these policies.",
-		needs: actions.Needs{{
-			Action:  actions.Inspect,
+		plannedActions: actions.List{{
+			Kind:    actions.Inspect,
 			Do:      message.New("Write down the partition policies, and set them again after the next upgrade."),
 			Command: message.New("restatectl partitions list"),
 		}},
@@ -207,8 +207,8 @@ var rollbackGates = []gate{
 	{
 		id: "schema-in-bilrost-soon", since: compat.Release(8, 0), isBlocker: true, detect: detectPendingCompactSchema,
 		message: "The next change to the schema registry will store it in the encoding of 1.8, which older releases cannot read.",
-		needs: actions.Needs{
-			{Action: actions.RestartWithChange, Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes.")},
+		plannedActions: actions.List{
+			{Kind: actions.RestartWithChange, Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes.")},
 			captureAgain[0],
 		},
 		evidence: "Restate release notes 1.8.0; not measured",

@@ -54,18 +54,18 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
 		message: fmt.Sprintf("Restate %v cannot replay a log that contains concurrency rules, even deleted ones. "+
 			"Existing replicas keep running, but a new or moved replica does not start.", target),
-		needs: actions.Needs{{
-			Action: actions.TrimLogs,
-			Do:     message.New("Stop changing concurrency rules. Then create snapshots and trim the logs."),
+		plannedActions: actions.List{{
+			Kind: actions.TrimLogs,
+			Do:   message.New("Stop changing concurrency rules. Then create snapshots and trim the logs."),
 		}, {
-			Action:  actions.CaptureAgain,
+			Kind:    actions.CaptureAgain,
 			Do:      message.New("Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
 			Command: message.New("restate-lint upgrade --rollback-to {} --uses {} CAPTURE", target, rulesTrimmed),
 		}},
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.
 	if len(e.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })) == 1 {
-		g.isBlocker, g.needs = false, actions.Needs{{Action: actions.EditConfiguration, Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
+		g.isBlocker, g.plannedActions = false, actions.List{{Kind: actions.EditConfiguration, Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
 			"Trim the logs past the last change of the rules before you add a worker.")}}
 		untrimmed.merge(undecided)
 		undecided = detection{}

@@ -114,18 +114,18 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		if !fault.Affects(target) {
 			continue
 		}
-		needs := fault.Workaround
+		list := fault.Workaround
 		if compat.IsSameMinor(fault.Fixed, target) {
-			needs = append(actions.Needs{actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, needs...)
+			list = append(actions.List{actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, list...)
 		}
 		if observed := fault.Exposure(pass); observed != "" {
-			warn(fault, target, Finding{Finding: lint.Finding{Observed: observed, Needs: needs}, isOptional: true})
+			warn(fault, target, Finding{Finding: lint.Finding{Observed: observed, Actions: list}, isOptional: true})
 		}
 	}
 	for _, fault := range knownfaults.OfMixedReleases() {
 		if workers := e.exposedWorkers(fault, target); len(workers) > 0 && (fault.Exposure == nil || fault.Exposure(pass) != "") {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
-			warn(fault, workers[0].Release, Finding{Finding: lint.Finding{Observed: observed, Needs: fault.Workaround}})
+			warn(fault, workers[0].Release, Finding{Finding: lint.Finding{Observed: observed, Actions: fault.Workaround}})
 		}
 	}
 }
@@ -155,8 +155,8 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 		ordering += fmt.Sprintf(" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	e.addChange(remediation.Change, actions.Need{
-		Action: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: message.New("restatectl status"),
+	e.addChange(remediation.Change, actions.Action{
+		Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: message.New("restatectl status"),
 	})
 	if e.status.FaultTolerance != health.ToleratesNone && !e.report.Has(Blocker) {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)

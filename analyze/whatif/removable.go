@@ -208,10 +208,10 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	}
 	switch removal.Steps = []actions.Step{}; {
 	case node != nil && node.Unreadable:
-		lookUp := actions.Need{
-			Action: actions.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
+		lookUp := actions.Action{
+			Kind: actions.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
 		}
-		removal.Steps = r.status.Plan(remediation.Request{Needs: actions.Needs{lookUp}}).Steps
+		removal.Steps = r.status.Plan(remediation.Goal{Actions: actions.List{lookUp}}).Steps
 	case registered || removal.Verdict == RemovedTooEarly:
 		removal.Steps = r.planRemoval([]*NodeRemoval{&removal}, nil)
 	}

@@ -84,11 +84,11 @@ func (r *removalChecker) recordMissingDataEvidence(ids []cluster.NodeID) {
 	}
 }
 
-// dataNeeds returns what must be done before node leaves, if it is a worker.
-func (r *removalChecker) dataNeeds(node *snapshots.Node) actions.Needs {
+// dataActions returns what must be done before node leaves, if it is a worker.
+func (r *removalChecker) dataActions(node *snapshots.Node) actions.List {
 	if !node.HasRole(cluster.RoleWorker) {
 		return nil
 	}
-	needs := remediation.ProtectDataNeeds(r.status.Evidence(), slices.Sorted(slices.Values(slices.Concat(r.data.unrebuildable, r.data.unproven)))...)
-	return append(needs, actions.AwaitActiveReplicas.IfAny(message.Partitions(r.awaitedPartitions(node.ID)...))...)
+	list := remediation.ProtectDataActions(r.status.Evidence(), slices.Sorted(slices.Values(slices.Concat(r.data.unrebuildable, r.data.unproven)))...)
+	return append(list, actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(r.awaitedPartitions(node.ID)...))...)
 }

@@ -17,40 +17,40 @@ import (
 // removal, and gives each node its part. joint are the blockers that arise only because the nodes
 // leave together.
 //
-// The needs of all nodes are merged, so that every node is read-only before the logs are
+// The actions of all nodes are merged, so that every node is read-only before the logs are
 // reconfigured. Measured with Restate 1.8.1: when the steps for two nodes were done one node after
 // the other, the reconfiguration for the first placed a new segment on the second.
 func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) []actions.Step {
 	var all, leaving analyze.NodeList
 	var own []Blocker
-	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Request, len(removals))
+	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Goal, len(removals))
 	for i, removal := range removals {
-		needs := remediation.RemovalNeeds(r.snapshot, r.references, r.references.Lookup(removal.Node))
+		list := remediation.RemovalActions(r.snapshot, r.references, r.references.Lookup(removal.Node))
 		if all = append(all, removal.Node); removal.Class == cluster.Registered {
 			leaving, own = append(leaving, removal.Node), append(own, removal.Blockers...)
-			needs = append(needs, r.drainNeeds(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)
+			list = append(list, r.drainActions(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)
 		}
-		perNode[i].Needs, trims, isBlocked = needs, trims || needs.Has(actions.TrimLogs), isBlocked || removal.Verdict != RemovalSafe
+		perNode[i].Actions, trims, isBlocked = list, trims || list.Has(actions.TrimLogs), isBlocked || removal.Verdict != RemovalSafe
 	}
-	shared := slices.Concat(capacityNeeds(joint), capacityNeeds(own), r.metadataReplacements(leaving))
+	shared := slices.Concat(capacityActions(joint), capacityActions(own), r.metadataReplacements(leaving))
 	// The restarts do the least harm before a drain. If the node is down, they wait for its replacement.
 	if trims && slices.ContainsFunc(leaving, r.status.IsUp) {
-		shared = append(shared, r.status.RepositoryNeeds()...)
+		shared = append(shared, r.status.RepositoryActions()...)
 	}
 	if isBlocked && r.status.Service == health.Outage { // nothing is drained during an outage
-		shared, perNode = nil, make([]remediation.Request, len(removals))
+		shared, perNode = nil, make([]remediation.Goal, len(removals))
 	}
 	if !isBlocked {
 		running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
-		shared = slices.Concat(shared, actions.StopNodes.IfAny(message.Nodes(running...)), actions.RemoveNodes.IfAny(message.Nodes(leaving...)))
+		shared = slices.Concat(shared, actions.StopNodes.UnlessEmpty(message.Nodes(running...)), actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...)))
 	} else if len(leaving) > 0 { // a node that is ready waits for the others
 		shared = append(shared, actions.RecheckRemovable.For(message.Nodes(all...)))
 	}
-	first := r.status.RequestsBeforeRemoval(leaving...)
+	first := r.status.GoalsBeforeRemoval(leaving...)
 	if isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
-		first = r.status.Requests()
+		first = r.status.Goals()
 	}
-	common := slices.Concat(first, []remediation.Request{{Needs: shared}})
+	common := slices.Concat(first, []remediation.Goal{{Actions: shared}})
 	plan := r.status.Plan(slices.Concat(common, perNode)...)
 	indexes := make([]int, len(common)+1)
 	for i := range indexes {
@@ -63,33 +63,33 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	return plan.Steps
 }
 
-// drainNeeds returns the needs that take a registered node out of service. blockers are its own.
-func (r *removalChecker) drainNeeds(node *snapshots.Node, blockers []Blocker) actions.Needs {
-	needs, thisNode := r.dataNeeds(node), message.Nodes(node.ID)
+// drainActions returns the actions that take a registered node out of service. blockers are its own.
+func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) actions.List {
+	list, thisNode := r.dataActions(node), message.Nodes(node.ID)
 	for _, b := range blockers {
 		switch b.Kind {
 		case BlockedByDefaultProvider:
 			others := r.snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && n.ID != node.ID })
-			needs = append(needs, remediation.ReplicateLogsNeed(len(others)))
+			list = append(list, remediation.ReplicateLogsAction(len(others)))
 		case BlockedByStorageState:
 			if node.HasRole(cluster.RoleLogServer) {
-				needs = append(needs, actions.DrainLogServer.For(thisNode))
+				list = append(list, actions.DrainLogServer.For(thisNode))
 			} else {
-				needs = append(needs, actions.DrainFormerLogServer.For(thisNode))
+				list = append(list, actions.DrainFormerLogServer.For(thisNode))
 			}
 		case BlockedByWorkerState:
-			needs = append(needs, actions.DrainWorker.For(thisNode))
+			list = append(list, actions.DrainWorker.For(thisNode))
 		case BlockedByMetadataRole:
-			needs = append(needs, actions.DropMetadataRole.For(thisNode))
+			list = append(list, actions.DropMetadataRole.For(thisNode))
 		case BlockedByMetadataMembership:
-			needs = append(needs, actions.RemoveMetadataMember.For(thisNode))
+			list = append(list, actions.RemoveMetadataMember.For(thisNode))
 		}
 	}
-	return needs
+	return list
 }
 
-// capacityNeeds returns the need for a replacement node, if some of blockers are shortages.
-func capacityNeeds(blockers []Blocker) actions.Needs {
+// capacityActions returns the action for a replacement node, if some of blockers are shortages.
+func capacityActions(blockers []Blocker) actions.List {
 	var shortages []string
 	for _, b := range blockers {
 		isShortage := b.Kind == BlockedByLastOfRole || b.Kind == BlockedByLogCapacity || b.Kind == BlockedByPartitionCapacity
@@ -100,7 +100,7 @@ func capacityNeeds(blockers []Blocker) actions.Needs {
 	if len(shortages) == 0 {
 		return nil
 	}
-	return actions.Needs{actions.AddNode.For(message.Args{Text: strings.Join(shortages, "; ")})}
+	return actions.List{actions.AddNode.For(message.Args{Text: strings.Join(shortages, "; ")})}
 }
 
 func hasOutageBlocker(blockers []Blocker) bool {
@@ -117,9 +117,9 @@ func (r *removalChecker) needsOtherNodesBack(leaving analyze.NodeList) bool {
 // recommendedMetadataMembers is the smallest metadata cluster that tolerates a failure.
 const recommendedMetadataMembers = 3
 
-// metadataReplacements returns the needs that let standby nodes join the metadata cluster, if fewer
+// metadataReplacements returns the actions that let standby nodes join the metadata cluster, if fewer
 // than recommendedMetadataMembers would remain without the leaving nodes.
-func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) actions.Needs {
+func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) actions.List {
 	if !r.anyNodeMatches(leaving, r.isVoter) {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) actions.
 	}))
 	joining := standby[:max(0, min(len(standby), recommendedMetadataMembers-remaining, members-remaining))]
 	if remaining+len(joining) == 0 {
-		return actions.Needs{{Action: actions.AddMetadataServer}}
+		return actions.List{{Kind: actions.AddMetadataServer}}
 	}
-	return actions.AddMetadataMember.IfAny(message.Nodes(joining...))
+	return actions.AddMetadataMember.UnlessEmpty(message.Nodes(joining...))
 }

@@ -869,8 +869,8 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 // command.
 func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-1-n2-killed.txtar"), 3).Steps
-	has := func(action actions.ID) bool {
-		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == action })
+	has := func(kind actions.Kind) bool {
+		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == kind })
 	}
 	if has(actions.RemoveMetadataMember) || !has(actions.CaptureAgain) {
 		t.Errorf("the steps are %+v", steps)

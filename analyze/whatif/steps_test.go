@@ -88,7 +88,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 		}
 		for _, id := range analyze.ResponsiveNodes(s, now) {
 			after := remediation.DiagnoseEvidence(now.Evidence(), id)
-			steps := now.Plan(remediation.Request{Needs: actions.CheckSnapshotRepository.IfAny(message.Nodes(id))}).Steps
+			steps := now.Plan(remediation.Goal{Actions: actions.CheckSnapshotRepository.UnlessEmpty(message.Nodes(id))}).Steps
 			if len(steps) > 1 {
 				continue // other steps change the cluster before the restart
 			}

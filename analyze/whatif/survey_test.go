@@ -73,8 +73,8 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			has := func(action actions.ID) bool {
-				return slices.ContainsFunc(w.Before.Steps, func(step actions.Step) bool { return step.Action == action })
+			has := func(kind actions.Kind) bool {
+				return slices.ContainsFunc(w.Before.Steps, func(step actions.Step) bool { return step.Action == kind })
 			}
 			for _, step := range now.Steps {
 				// a step that is merged with that of a finding may turn out to be impossible

@@ -22,7 +22,7 @@ type Step struct {
 	// Risk classifies the warning. It is empty for most steps.
 	Risk Risk
 	// Action identifies the catalog entry.
-	Action ID
+	Action Kind
 	// Args are the nodes, logs and partitions that the action applies to.
 	Args message.Args
 	// Number is the position of the step in its plan, from 1. It is 0 for a step that only its

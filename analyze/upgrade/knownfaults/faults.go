@@ -31,7 +31,7 @@ type Fault struct {
 	// Why explains the consequences, in whole sentences.
 	Why string
 	// Workaround lists the actions that help while an affected release runs.
-	Workaround actions.Needs
+	Workaround actions.List
 	// Exposure describes the property of the cluster that makes the fault relevant, or returns "" if
 	// the cluster is not exposed. It may be nil if Beside is set.
 	Exposure func(*lint.Pass) string

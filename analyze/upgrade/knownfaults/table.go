@@ -12,8 +12,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func advice(sentence message.Template) actions.Needs {
-	return actions.Needs{actions.ManageServices.Described(sentence)}
+func advice(sentence message.Template) actions.List {
+	return actions.List{actions.ManageServices.Described(sentence)}
 }
 
 var table = []*Fault{
@@ -48,9 +48,9 @@ var table = []*Fault{
 		Issue: "4790", Since: compat.Release(7, 0), Fixed: compat.Release(7, 5), Severity: lint.Warning,
 		titleFormat: "A partition can find its own database locked on %s",
 		Why:         "The replica does not start, because the previous partition processor has not released the database.",
-		Workaround: actions.Needs{{
-			Action: actions.RestartWithChange,
-			Do:     message.New("If the replica does not become ready, restart its node."),
+		Workaround: actions.List{{
+			Kind: actions.RestartWithChange,
+			Do:   message.New("If the replica does not become ready, restart its node."),
 		}},
 		Exposure: func(pass *lint.Pass) string {
 			return describeProcessors(pass, "starting replicas: ", func(p snapshots.ProcessorStatus) bool {
@@ -62,7 +62,7 @@ var table = []*Fault{
 		Issue: "5377", Since: compat.Release(7, 8), Severity: lint.Note,
 		titleFormat: "%s can report a log as trimmed without trimming it",
 		Why:         "The trimming node does not know the log's tail yet, so old segments remain.",
-		Workaround:  actions.Needs{{Action: actions.TrimLogs}},
+		Workaround:  actions.List{{Kind: actions.TrimLogs}},
 		Exposure: func(pass *lint.Pass) string {
 			const many = 10 // a log that is trimmed regularly has fewer segments
 			return describeLogs(pass, "many segments: ", func(log *snapshots.Log) bool { return len(log.Segments) > many })
@@ -100,8 +100,8 @@ var table = []*Fault{
 		Issue: "6065", Severity: lint.Warning,
 		titleFormat: "Nodes on %s can disagree on which deployment serves a service",
 		Why:         "Two deployments provide the same revision of the service, so some new invocations go to the wrong deployment.",
-		Workaround: actions.Needs{{
-			Action:  actions.ManageServices,
+		Workaround: actions.List{{
+			Kind:    actions.ManageServices,
 			Do:      message.New("Register the deployment that should serve the service again, which gives it a new revision."),
 			Command: message.New("restate deployments register --force URI"),
 		}},
@@ -111,8 +111,8 @@ var table = []*Fault{
 		Issue: "5587", Since: compat.Release(8, 1), Severity: lint.Note,
 		titleFormat: "%s loses signals to invocations that have not started",
 		Why:         "A signal is lost if its invocation is scheduled, or is waiting for another invocation.",
-		Workaround: actions.Needs{{
-			Action:  actions.EditConfiguration,
+		Workaround: actions.List{{
+			Kind:    actions.EditConfiguration,
 			Do:      message.New("Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes."),
 			Warning: message.New("This setting makes a rollback to an older release impossible."),
 		}},

@@ -44,10 +44,10 @@ func checkStates(r *analyze.Result) (violations []string) {
 	}
 	unavailable := st.Metadata.State == health.Unavailable || len(st.Logs.Unavailable)+len(st.Partitions.Unavailable) > 0
 	unknown := st.Metadata.State == health.Unknown || len(st.Logs.Unknown)+len(st.Partitions.Unknown) > 0
-	hasOutage := slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.Kind.Topic() == health.TopicOutage && c.IsStated() })
+	hasOutage := slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.Kind.Topic() == health.TopicOutage && c.IsInHeadline() })
 	tolerant := st.FaultTolerance == health.ToleratesAnyNode
 	require(st.Service != "" && st.Data != "", "a state is not set")
-	require(slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.IsStated() }), "no condition is stated")
+	require(slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.IsInHeadline() }), "no condition is stated")
 	require(hasOutage == (st.Service == health.Outage), "the conditions and the service disagree about an outage")
 	require(!unavailable || hasOutage, "a part is unavailable without an outage")
 	require(!unknown || !isWorking(st), "the cluster is called available although a state is unknown")

@@ -51,7 +51,7 @@ func checkActions(steps []actions.Step) (violations []string) {
 	return violations
 }
 
-var actionIDs = remediation.ActionIDs()
+var actionIDs = remediation.ActionKinds()
 
 // CheckSteps returns what is wrong with a whole plan for the cluster st. It follows each branch with
 // a model of its own, which knows only conditions that are necessary for a step to succeed, and
@@ -81,14 +81,14 @@ type replay struct {
 }
 
 // did reports whether an earlier step has one of the actions.
-func (r *replay) did(ids ...actions.ID) bool {
-	return slices.ContainsFunc(r.before, func(step actions.Step) bool { return slices.Contains(ids, step.Action) })
+func (r *replay) did(kinds ...actions.Kind) bool {
+	return slices.ContainsFunc(r.before, func(step actions.Step) bool { return slices.Contains(kinds, step.Action) })
 }
 
 // didFor is like did, for a step that names the node id.
-func (r *replay) didFor(id cluster.NodeID, ids ...actions.ID) bool {
+func (r *replay) didFor(id cluster.NodeID, kinds ...actions.Kind) bool {
 	return slices.ContainsFunc(r.before, func(step actions.Step) bool {
-		return slices.Contains(ids, step.Action) && slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id)
+		return slices.Contains(kinds, step.Action) && slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id)
 	})
 }
 

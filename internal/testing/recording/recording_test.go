@@ -125,14 +125,14 @@ func TestActions_AreProvedOrMarkedUntested(t *testing.T) {
 			}
 		}
 	}
-	var unproved []actions.ID
-	for _, action := range remediation.ActionIDs() {
-		if slices.Contains(proved, string(action)) || (Step{Action: action}).IsCheck() {
+	var unproved []actions.Kind
+	for _, kind := range remediation.ActionKinds() {
+		if slices.Contains(proved, string(kind)) || (Step{Action: kind}).IsCheck() {
 			continue
 		}
-		unproved = append(unproved, action)
-		if remediation.ChangesCluster(action) && !remediation.IsUntested(action) {
-			t.Errorf("no recording has %s, and the catalog does not mark it as untested", action)
+		unproved = append(unproved, kind)
+		if remediation.ChangesCluster(kind) && !remediation.IsUntested(kind) {
+			t.Errorf("no recording has %s, and the catalog does not mark it as untested", kind)
 		}
 	}
 	t.Logf("%d actions have no proof: %v", len(unproved), unproved)

@@ -12,7 +12,7 @@ import (
 
 // A Step is a step of a JSON report, without its wording.
 type Step struct {
-	Action  actions.ID     `json:"action"`
+	Action  actions.Kind   `json:"action"`
 	Command string         `json:"command,omitempty"`
 	Args    StepArgs       `json:"args,omitzero"`
 	Branch  actions.Branch `json:"branch,omitempty"`

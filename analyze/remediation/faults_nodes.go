@@ -16,7 +16,7 @@ import (
 )
 
 // actionByFault maps each fault of an impaired node to the action that repairs it.
-var actionByFault = map[health.Fault]actions.ID{
+var actionByFault = map[health.Fault]actions.Kind{
 	health.FaultCrashLoop:             actions.DiagnoseCrashLoop,
 	health.FaultGenerationReused:      actions.RenewGeneration,
 	health.FaultConsideredDead:        actions.DiagnoseDeadVerdict,
@@ -34,15 +34,15 @@ var actionByFault = map[health.Fault]actions.ID{
 }
 
 // repairsFault reports whether an action is the remedy for a fault of an impaired node.
-func repairsFault(id actions.ID) bool {
-	return slices.Contains(faultActions, id)
+func repairsFault(kind actions.Kind) bool {
+	return slices.Contains(faultRepairs, kind)
 }
 
-var faultActions = slices.Collect(maps.Values(actionByFault))
+var faultRepairs = slices.Collect(maps.Values(actionByFault))
 
-// faultNeed returns the need that repairs a fault of the given nodes. A network partition is always
+// faultAction returns the action that repairs a fault of the given nodes. A network partition is always
 // repaired as a whole.
-func faultNeed(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) actions.Need {
+func faultAction(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) actions.Action {
 	args := message.Nodes(nodes...)
 	switch fault {
 	case health.FaultPartitioned:
@@ -53,39 +53,39 @@ func faultNeed(status *health.Status, fault health.Fault, nodes ...cluster.NodeI
 	return actionByFault[fault].For(args)
 }
 
-// repairImpairedNodes returns the needs for all faults of impaired nodes.
-func (p *triage) repairImpairedNodes() (needs actions.Needs) {
+// repairImpairedNodes returns the actions for all faults of impaired nodes.
+func (p *triage) repairImpairedNodes() (list actions.List) {
 	for _, fault := range slices.Sorted(maps.Keys(actionByFault)) {
 		switch nodes := p.status.NodesWithFault(fault); {
 		case len(nodes) == 0:
 		case fault == health.FaultCrashLoop:
 			// the others are left to remedyExitErrors
-			_, unexplained := exitErrorNeeds(p.snapshot, nodes)
-			needs = append(needs, actions.DiagnoseCrashLoop.IfAny(message.Nodes(unexplained...))...)
+			_, unexplained := exitErrorActions(p.snapshot, nodes)
+			list = append(list, actions.DiagnoseCrashLoop.UnlessEmpty(message.Nodes(unexplained...))...)
 		case fault == health.FaultUnreachable:
-			needs = append(needs, p.repairUnreachableNodes(nodes)...)
+			list = append(list, p.repairUnreachableNodes(nodes)...)
 		case fault == health.FaultMetadataStandby:
 			// Members rejoin one at a time, and only while the others form a quorum.
 			if store := p.status.Metadata; store.State != health.Unavailable && len(nodes) <= store.Members-store.Quorum {
-				needs = append(needs, faultNeed(p.status, fault, nodes[0]))
+				list = append(list, faultAction(p.status, fault, nodes[0]))
 			}
 		default:
-			needs = append(needs, faultNeed(p.status, fault, nodes...))
+			list = append(list, faultAction(p.status, fault, nodes...))
 		}
 	}
-	return needs
+	return list
 }
 
-// remedyExitErrors returns the needs for all nodes that are down or crash-looping and logged a
+// remedyExitErrors returns the actions for all nodes that are down or crash-looping and logged a
 // fatal error. Those of startNodes cover only the nodes that are down.
-func (p *triage) remedyExitErrors() actions.Needs {
-	needs, _ := exitErrorNeeds(p.snapshot, sortedUnique(slices.Concat(p.missing.startable, p.status.NodesWithFault(health.FaultCrashLoop))))
-	return needs
+func (p *triage) remedyExitErrors() actions.List {
+	list, _ := exitErrorActions(p.snapshot, sortedUnique(slices.Concat(p.missing.startable, p.status.NodesWithFault(health.FaultCrashLoop))))
+	return list
 }
 
-// repairUnreachableNodes returns the needs for nodes to which peers cannot connect: one for all
+// repairUnreachableNodes returns the actions for nodes to which peers cannot connect: one for all
 // nodes whose address contains an unexpanded placeholder, and the general advice for the others.
-func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (needs actions.Needs) {
+func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (list actions.List) {
 	var unexpanded, unexplained []cluster.NodeID
 	var placeholders []string
 	for _, id := range nodes {
@@ -97,17 +97,17 @@ func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (needs actions.N
 		unexpanded, placeholders = append(unexpanded, id), append(placeholders, serverconfig.FormatPlaceholder(placeholder))
 	}
 	slices.Sort(placeholders)
-	needs = actions.FixAddressPlaceholder.IfAny(message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
+	list = actions.FixAddressPlaceholder.UnlessEmpty(message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
 	if len(unexplained) > 0 {
-		needs = append(needs, faultNeed(p.status, health.FaultUnreachable, unexplained...))
+		list = append(list, faultAction(p.status, health.FaultUnreachable, unexplained...))
 	}
-	return needs
+	return list
 }
 
-// redirectRequests returns the needs that keep client requests away from broken links. Restate
+// redirectRequests returns the actions that keep client requests away from broken links. Restate
 // sends a request directly to the leader of its partition, never through a third node.
 // The ingress reads of the capture decide as far as they go, and otherwise the broken links do.
-func (p *triage) redirectRequests() actions.Needs {
+func (p *triage) redirectRequests() actions.List {
 	hanging := p.status.HangingIngresses()
 	var working []cluster.NodeID
 	for _, ingress := range p.status.Ingresses {
@@ -121,38 +121,38 @@ func (p *triage) redirectRequests() actions.Needs {
 	minority, majority := split(ingresses, p.evidence.IsInMinority)
 	switch {
 	case len(hanging) > 0 && len(working) > 0:
-		return actions.Needs{actions.UseWorkingIngresses.For(message.Args{Nodes: working, OtherNodes: hanging})}
+		return actions.List{actions.UseWorkingIngresses.For(message.Args{Nodes: working, OtherNodes: hanging})}
 	case len(hanging) > 0:
 		if routes := p.describeRoutes(); routes != "" {
-			return actions.Needs{actions.ExpectTimeouts.For(message.Args{Text: routes})}
+			return actions.List{actions.ExpectTimeouts.For(message.Args{Text: routes})}
 		}
 		return nil
 	case len(working) > 0 && len(working) == len(majority):
-		return actions.StopRequests.IfAny(message.Nodes(minority...))
+		return actions.StopRequests.UnlessEmpty(message.Nodes(minority...))
 	}
 	return p.redirectByLinks(filter(ingresses, func(id cluster.NodeID) bool { return !p.status.IsImpaired(id) }))
 }
 
-// redirectByLinks returns the needs that follow from the broken links alone. ingresses are the
+// redirectByLinks returns the actions that follow from the broken links alone. ingresses are the
 // nodes with an ingress that are up and not impaired.
-func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (needs actions.Needs) {
+func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (list actions.List) {
 	if len(ingresses) == 0 {
 		return nil
 	}
 	partitioned := p.status.NodesWithFault(health.FaultPartitioned)
 	if len(partitioned) > 0 && !p.status.HasOutageIn(p.details.Scenarios.Without(partitioned...)) {
 		// the others lead all partitions
-		needs = append(needs, actions.StopRequests.For(message.Nodes(partitioned...)))
+		list = append(list, actions.StopRequests.For(message.Nodes(partitioned...)))
 	}
 	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool {
 		return !p.evidence.Node(id).Flaky
 	})
 	if len(unreachable) == 0 {
-		return needs
+		return list
 	}
 	peers := p.status.UnreachablePeers(unreachable[0])
 	if len(peers) == 0 {
-		return append(needs, actions.StopRequests.For(message.Nodes(unreachable[0])))
+		return append(list, actions.StopRequests.For(message.Nodes(unreachable[0])))
 	}
 	unaffected := filter(ingresses, func(id cluster.NodeID) bool {
 		return !slices.ContainsFunc(unreachable, func(end cluster.NodeID) bool {
@@ -160,7 +160,7 @@ func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (needs actions.Need
 		})
 	})
 	args := message.Args{Nodes: unaffected, OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
-	return append(needs, actions.RedirectRequests.For(args))
+	return append(list, actions.RedirectRequests.For(args))
 }
 
 // maxRoutes is the number of groups of partitions that describeRoutes names.
@@ -200,64 +200,64 @@ func (p *triage) describeRoutes() string {
 	return strings.Join(routes, "; ")
 }
 
-// checkIngressLinks returns the need for ingresses whose reads timed out although no node has a
+// checkIngressLinks returns the action for ingresses whose reads timed out although no node has a
 // known fault. Only admin nodes report broken links, so the reads are the only sign of the others.
-func (p *triage) checkIngressLinks() actions.Needs {
+func (p *triage) checkIngressLinks() actions.List {
 	if len(p.status.Impaired)+len(p.status.Unresponsive) > 0 {
 		return nil
 	}
-	return actions.ConnectIngresses.IfAny(message.Nodes(p.status.HangingIngresses()...))
+	return actions.ConnectIngresses.UnlessEmpty(message.Nodes(p.status.HangingIngresses()...))
 }
 
-// handleUnstartableNodes returns the needs for missing nodes that cannot simply be started: those
+// handleUnstartableNodes returns the actions for missing nodes that cannot simply be started: those
 // with a disabled log server, and those whose server runs under another name.
-func (p *triage) handleUnstartableNodes() (needs actions.Needs) {
+func (p *triage) handleUnstartableNodes() (list actions.List) {
 	switch disabled := p.missing.disabled; {
 	case len(disabled) == 0:
 	case p.status.Service == health.Outage:
-		needs = append(actions.EnableLogServerReads.IfAny(message.Nodes(disabled...)).In(actions.DiskKept),
-			actions.Needs{recreateNeed(disabled)}.In(actions.DiskLost)...)
+		list = append(actions.EnableLogServerReads.UnlessEmpty(message.Nodes(disabled...)).In(actions.DiskKept),
+			actions.List{recreateAction(disabled)}.In(actions.DiskLost)...)
 	default:
-		needs = actions.RemoveDisabledNode.IfAny(message.Nodes(disabled...)).In(actions.DiskLost)
+		list = actions.RemoveDisabledNode.UnlessEmpty(message.Nodes(disabled...)).In(actions.DiskLost)
 	}
 	if len(p.missing.renamed) > 0 {
 		original := p.node(p.missing.renamed[0])
-		needs = append(needs, RenameNeeds(original, p.status.RenamedNode(original))...)
+		list = append(list, RenameActions(original, p.status.RenamedNode(original))...)
 	}
-	return append(needs, actions.RemoveLeftoverNode.IfAny(message.Nodes(p.missing.leftover...))...)
+	return append(list, actions.RemoveLeftoverNode.UnlessEmpty(message.Nodes(p.missing.leftover...))...)
 }
 
-// startNodes returns the needs that start the missing nodes that still have their data, and the
+// startNodes returns the actions that start the missing nodes that still have their data, and the
 // fallbacks in case they do not start.
-func (p *triage) startNodes() actions.Needs {
+func (p *triage) startNodes() actions.List {
 	startable := p.missing.startable
 	if len(startable) == 0 {
 		return nil
 	}
-	exited, needs := prepareStart(p.evidence, startable)
+	exited, list := prepareStart(p.evidence, startable)
 	startOrder := p.startOrder(exited)
 	if len(startOrder.OtherNodes) > 0 {
-		needs = append(needs, actions.AddMetadataAddresses.For(startOrder))
+		list = append(list, actions.AddMetadataAddresses.For(startOrder))
 	}
 	if p.status.Service != health.Outage {
-		needs = append(needs, actions.StartNodes.IfAny(startOrder)...)
-		return append(needs, actions.VerifyNodesOnline.For(message.Nodes(p.nodesToKeepRunning()...)),
+		list = append(list, actions.StartNodes.UnlessEmpty(startOrder)...)
+		return append(list, actions.VerifyNodesOnline.For(message.Nodes(p.nodesToKeepRunning()...)),
 			actions.ReplaceLostNode.For(message.Nodes(startable...)))
 	}
-	needs = append(needs, actions.Need{Action: actions.VerifyNodesOnline})
+	list = append(list, actions.Action{Kind: actions.VerifyNodesOnline})
 	if store := p.status.Metadata.State; store == health.Unavailable || store == health.Unknown || len(p.status.Logs.Unavailable) > 0 {
-		needs = append(needs, actions.Need{Action: actions.CopyDataDirs})
+		list = append(list, actions.Action{Kind: actions.CopyDataDirs})
 	}
 	// startOrder.OtherNodes may be unable to join alone.
 	if sufficient := filter(startOrder.Nodes, p.endsOutageAlone); len(sufficient) > 0 {
-		needs = append(needs, actions.StartAnyNode.For(message.Nodes(sufficient...)))
+		list = append(list, actions.StartAnyNode.For(message.Nodes(sufficient...)))
 		// of the nodes that share an address, only one can run
 		if slices.ContainsFunc(startable, func(id cluster.NodeID) bool { return !p.evidence.Node(id).AddressHeldByUnjoinedServer }) {
-			needs = append(needs, actions.StartOtherNodes.For(message.Nodes(exited...)))
+			list = append(list, actions.StartOtherNodes.For(message.Nodes(exited...)))
 		}
-		return append(needs, p.handlePermanentLoss(sufficient)...)
+		return append(list, p.handlePermanentLoss(sufficient)...)
 	}
-	return slices.Concat(needs, actions.StartNodes.IfAny(startOrder), p.handlePermanentLoss(startable))
+	return slices.Concat(list, actions.StartNodes.UnlessEmpty(startOrder), p.handlePermanentLoss(startable))
 }
 
 // startOrder returns the arguments of StartNodes. If some node is configured with only one metadata
@@ -311,11 +311,11 @@ func (p *triage) isOutageOverIn(scenarios sim.Scenarios) bool {
 	})
 }
 
-// handlePermanentLoss returns the needs that make stopped logs writable if the missing nodes are
+// handlePermanentLoss returns the actions that make stopped logs writable if the missing nodes are
 // permanently lost. If too few members of an open segment are left to find its tail, one of candidates
 // has to return with an empty disk. Otherwise a new segment can use a new node. It returns none
 // without a metadata quorum, because nothing can be reconfigured then.
-func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.Needs {
+func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 	if p.status.Metadata.State == health.Unavailable {
 		return nil
 	}
@@ -326,13 +326,13 @@ func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.Needs 
 			continue
 		}
 		if members := filter(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); len(members) > 0 {
-			return actions.Needs{recreateNeed(members)}
+			return actions.List{recreateAction(members)}
 		}
 	}
 	if len(p.status.Logs.Unavailable) == 0 {
 		return nil
 	}
-	return actions.Needs{actions.ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
+	return actions.List{actions.ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
 }
 
 // nodesToKeepRunning returns the nodes whose failure would or might cause an outage. The critical

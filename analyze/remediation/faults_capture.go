@@ -15,7 +15,7 @@ import (
 
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
 // are alternatives, each of which states when it applies.
-var actionsByCaptureFailure = map[snapshots.FailureReason][]actions.ID{
+var actionsByCaptureFailure = map[snapshots.FailureReason][]actions.Kind{
 	snapshots.ConnectionRefused: {actions.StartAllServers, actions.CaptureAtOtherAddress, actions.CopyDataDirs},
 	snapshots.TimedOut:          {actions.KillHungServer, actions.CaptureAtOtherAddress},
 	snapshots.Unprovisioned:     {actions.JoinExistingCluster, actions.ProvisionCluster},
@@ -28,62 +28,62 @@ var actionsByCaptureFailure = map[snapshots.FailureReason][]actions.ID{
 	snapshots.UnknownReason:     {actions.StartAllServers, actions.CaptureAtOtherAddress},
 }
 
-// needsWithoutCluster returns the needs for a capture from which no cluster could be assessed.
-func needsWithoutCluster(s *snapshots.Snapshot, details *health.Details) actions.Needs {
+// actionsWithoutCluster returns the actions for a capture from which no cluster could be assessed.
+func actionsWithoutCluster(s *snapshots.Snapshot, details *health.Details) actions.List {
 	switch offline := message.Nodes(details.OfflineNodes...); {
 	case details.MixedClusters:
-		return needsFor(actions.CaptureSeparately)
+		return actionsOf(actions.CaptureSeparately)
 	case details.OnlyRepository:
-		return needsFor(actions.PreserveSnapshots)
+		return actionsOf(actions.PreserveSnapshots)
 	case len(details.MembersWithoutQuorum) > 0:
-		return quorumNeeds(details.MembersWithoutQuorum)
+		return quorumActions(details.MembersWithoutQuorum)
 	case len(details.UnjoinedServers) > 0:
-		return actions.Needs{actions.JoinCluster.For(message.Args{Text: wording.JoinAnd(details.UnjoinedServers)})}
+		return actions.List{actions.JoinCluster.For(message.Args{Text: wording.JoinAnd(details.UnjoinedServers)})}
 	case len(offline.Nodes) > 0:
-		return actions.Needs{actions.ProbeNodes.For(offline), actions.StartIfExited.For(offline), {Action: actions.PreserveRemainingData}}
+		return actions.List{actions.ProbeNodes.For(offline), actions.StartIfExited.For(offline), {Kind: actions.PreserveRemainingData}}
 	case details.CaptureFailure == snapshots.NoControlPlane:
-		return needsFor(actions.StartAllServers, actions.CaptureAtOtherAddress)
+		return actionsOf(actions.StartAllServers, actions.CaptureAtOtherAddress)
 	case details.CaptureFailure != "":
-		return failedCaptureNeeds(s, details.CaptureFailure)
+		return failedCaptureActions(s, details.CaptureFailure)
 	}
 	return nil
 }
 
-// quorumNeeds returns the needs of members of the metadata store that wait for a quorum.
-func quorumNeeds(members []serverlog.Member) actions.Needs {
+// quorumActions returns the actions of members of the metadata store that wait for a quorum.
+func quorumActions(members []serverlog.Member) actions.List {
 	var absent message.Args
 	for _, member := range members {
 		if !member.IsWaiting {
 			absent.Nodes = append(absent.Nodes, member.ID)
 		}
 	}
-	return append(actions.StartOtherMembers.IfAny(absent), actions.Need{Action: actions.RestoreMemberAddresses})
+	return append(actions.StartOtherMembers.UnlessEmpty(absent), actions.Action{Kind: actions.RestoreMemberAddresses})
 }
 
-// failedCaptureNeeds returns the needs for a capture that got no metadata for the given reason. An
+// failedCaptureActions returns the actions for a capture that got no metadata for the given reason. An
 // unlisted reason is treated like a refused connection.
-func failedCaptureNeeds(s *snapshots.Snapshot, reason snapshots.FailureReason) actions.Needs {
-	ids, known := actionsByCaptureFailure[reason]
+func failedCaptureActions(s *snapshots.Snapshot, reason snapshots.FailureReason) actions.List {
+	kinds, known := actionsByCaptureFailure[reason]
 	if !known {
-		ids = actionsByCaptureFailure[snapshots.ConnectionRefused]
+		kinds = actionsByCaptureFailure[snapshots.ConnectionRefused]
 	}
 	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is
 	// damaged.
 	if slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
-		ids = filter(ids, func(id actions.ID) bool { return id != actions.ProvisionCluster })
+		kinds = filter(kinds, func(kind actions.Kind) bool { return kind != actions.ProvisionCluster })
 	}
-	return needsFor(ids...)
+	return actionsOf(kinds...)
 }
 
-// maxRepeatSteps limits the steps for repeatNeeds. If more requests failed, they have a common
+// maxRepeatSteps limits the steps for repeatActions. If more requests failed, they have a common
 // cause.
 const maxRepeatSteps = 3
 
-// repeatNeeds returns the needs that repeat failed requests. Requests that failed in the same way,
+// repeatActions returns the actions that repeat failed requests. Requests that failed in the same way,
 // or because of a known fault of the cluster, get one step, because they share their cause.
-func repeatNeeds(lost []health.LostEvidence) (needs actions.Needs) {
+func repeatActions(lost []health.LostEvidence) (list actions.List) {
 	for i, request := range lost {
-		if len(needs) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
+		if len(list) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
 			return earlier.IsExplainedByFault() && request.IsExplainedByFault() ||
 				slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
 					(request.MissingNodes != nil || earlier.Error == request.Error)
@@ -96,15 +96,15 @@ func repeatNeeds(lost []health.LostEvidence) (needs actions.Needs) {
 		} else if request.OutputLost {
 			description = request.Request + ", whose output is missing or damaged"
 		}
-		need := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
+		action := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
 		if request.IsExplainedByFault() {
-			need.Do = message.New("After the repair, run {}. When it returns full results, take a new capture.", request.Request)
+			action.Do = message.New("After the repair, run {}. When it returns full results, take a new capture.", request.Request)
 		} else if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
 			// A truncated error lacks its cause, which restatectl prints last.
-			need.Do = need.Do.Append(message.New(`The error was: "{}"`, request.Error))
+			action.Do = action.Do.Append(message.New(`The error was: "{}"`, request.Error))
 		}
-		need.Command = message.Verbatim(request.Command)
-		needs = append(needs, need)
+		action.Command = message.Verbatim(request.Command)
+		list = append(list, action)
 	}
-	return needs
+	return list
 }

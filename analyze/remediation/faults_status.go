@@ -15,23 +15,23 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// Requests returns what the conditions of the cluster need, for Diagnosis.Plan. The caller must
+// Goals returns what the conditions of the cluster need, for Diagnosis.Plan. The caller must
 // not modify the result.
-func (d *Diagnosis) Requests() []Request { return slices.Clip(d.capturedModel().requests()) }
+func (d *Diagnosis) Goals() []Goal { return slices.Clip(d.capturedModel().goals()) }
 
-// RequestsFor returns the indexes in Requests of the requests for a condition with the given topic
+// GoalsFor returns the indexes in Goals of the goals for a condition with the given topic
 // and nodes: those that name one of the nodes or, if there are none, those for the topic.
-func (d *Diagnosis) RequestsFor(topic health.Topic, nodes ...cluster.NodeID) []int {
+func (d *Diagnosis) GoalsFor(topic health.Topic, nodes ...cluster.NodeID) []int {
 	var ofTopic, ofNodes []int
-	namesNode := func(n actions.Need) bool {
-		return intersect(nodes, n.Args.Nodes) || intersect(nodes, n.Args.OtherNodes)
+	namesNode := func(action actions.Action) bool {
+		return intersect(nodes, action.Args.Nodes) || intersect(nodes, action.Args.OtherNodes)
 	}
-	for i, request := range d.Requests() {
-		if slices.ContainsFunc(request.Needs, namesNode) {
+	for i, goal := range d.Goals() {
+		if slices.ContainsFunc(goal.Actions, namesNode) {
 			ofNodes = append(ofNodes, i)
 		}
 		// Anything may be the cause of an outage. No condition asks for more redundancy.
-		if request.topic == topic || topic == health.TopicOutage || topic == health.TopicFault && request.topic == health.TopicUnknown {
+		if goal.topic == topic || topic == health.TopicOutage || topic == health.TopicFault && goal.topic == health.TopicUnknown {
 			ofTopic = append(ofTopic, i)
 		}
 	}
@@ -41,50 +41,50 @@ func (d *Diagnosis) RequestsFor(topic health.Topic, nodes ...cluster.NodeID) []i
 	return ofTopic
 }
 
-func (m *simulator) requests() []Request {
-	if m.statusRequests == nil {
-		m.statusRequests = statusRequests(m.status)
+func (m *simulator) goals() []Goal {
+	if m.statusGoals == nil {
+		m.statusGoals = statusGoals(m.status)
 	}
-	return m.statusRequests
+	return m.statusGoals
 }
 
-// statusRequests returns one request for each kind of problem that the status has. The result is
+// statusGoals returns one goal for each kind of problem that the status has. The result is
 // never nil.
-func statusRequests(status *health.Status) []Request {
-	s, details, requests := status.Evidence().Snapshot, status.Details(), []Request{}
-	add := func(topic health.Topic, lists ...actions.Needs) {
-		for _, needs := range lists {
-			if len(needs) > 0 {
-				requests = append(requests, Request{Needs: needs, topic: topic})
+func statusGoals(status *health.Status) []Goal {
+	s, details, goals := status.Evidence().Snapshot, status.Details(), []Goal{}
+	add := func(topic health.Topic, lists ...actions.List) {
+		for _, list := range lists {
+			if len(list) > 0 {
+				goals = append(goals, Goal{Actions: list, topic: topic})
 			}
 		}
 	}
-	add(health.TopicFault, StoreRepairNeeds(status.StoreDefects...))
+	add(health.TopicFault, StoreRepairActions(status.StoreDefects...))
 	if !details.Assessed {
-		add(health.TopicUnknown, needsWithoutCluster(s, details))
+		add(health.TopicUnknown, actionsWithoutCluster(s, details))
 	} else {
 		p := newTriage(status)
 		add(health.TopicFault, p.isolateForeignData(), p.startStoppedCluster(),
-			actions.CollectDataDirs.IfAny(message.Nodes(details.MissingDataDirs...)),
+			actions.CollectDataDirs.UnlessEmpty(message.Nodes(details.MissingDataDirs...)),
 			p.resumeWork(), p.repairImpairedNodes(), p.checkIngressLinks(), p.redirectRequests(), p.restoreMetadataStore(),
 			p.handleUnstartableNodes(), p.startNodes(), p.remedyExitErrors(), p.resumeLogs(), p.resumeProcedures(), p.undoDrain(),
 			p.repairRemainingOutage(), p.checkReplicas())
 		add(health.TopicData, p.restoreLostCopies(), p.protectPartitions(), p.checkPossiblyWipedNodes())
-		if len(requests) == 0 && status.Basis == health.Observed && len(status.Partitions.Unknown) > 0 && status.LostEvidence == nil {
-			add(health.TopicUnknown, actions.Needs{{Action: actions.AwaitNewLeaders}}) // a failover may be in progress
+		if len(goals) == 0 && status.Basis == health.Observed && len(status.Partitions.Unknown) > 0 && status.LostEvidence == nil {
+			add(health.TopicUnknown, actions.List{{Kind: actions.AwaitNewLeaders}}) // a failover may be in progress
 		}
 		if status.Service == health.Outage {
-			requests = append(requests, Request{topic: health.TopicOutage}) // see run.planStage
+			goals = append(goals, Goal{topic: health.TopicOutage}) // see run.planStage
 		}
 	}
 	if !status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains the failed requests
-		add(health.TopicUnknown, repeatNeeds(status.LostEvidence))
+		add(health.TopicUnknown, repeatActions(status.LostEvidence))
 	}
-	return requests
+	return goals
 }
 
 // A triage works out what the conditions of an assessed cluster need. It is not modified after
-// newTriage. Each of its methods that returns needs covers one kind of problem.
+// newTriage. Each of its methods that returns actions covers one kind of problem.
 type triage struct {
 	status   *health.Status
 	details  *health.Details
@@ -162,114 +162,114 @@ func (p *triage) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
 	return ids
 }
 
-// isolateForeignData returns the needs of servers that provisioned their own cluster, or that run on
+// isolateForeignData returns the actions of servers that provisioned their own cluster, or that run on
 // the data of another one. Any other step would put the wrong cluster into service, or spread the
 // foreign records.
-func (p *triage) isolateForeignData() actions.Needs {
+func (p *triage) isolateForeignData() actions.List {
 	if p.status.SelfProvisioned() {
 		probe := message.Args{Nodes: p.status.Unresponsive, Text: p.details.UnjoinedPeers[0]}
-		return actions.Needs{actions.ProbeOtherServers.For(probe), {Action: actions.KeepOneCluster}}
+		return actions.List{actions.ProbeOtherServers.For(probe), {Kind: actions.KeepOneCluster}}
 	}
-	return actions.StopForeignNodes.IfAny(message.Nodes(slices.Sorted(maps.Keys(p.evidence.Durability.LogStores.Foreign))...))
+	return actions.StopForeignNodes.UnlessEmpty(message.Nodes(slices.Sorted(maps.Keys(p.evidence.Durability.LogStores.Foreign))...))
 }
 
-// startStoppedCluster returns the needs of a cluster whose data directories show no defect.
-func (p *triage) startStoppedCluster() actions.Needs {
+// startStoppedCluster returns the actions of a cluster whose data directories show no defect.
+func (p *triage) startStoppedCluster() actions.List {
 	if !p.details.HealthyDataDirs || len(p.status.StoreDefects) > 0 {
 		return nil
 	}
-	return actions.Needs{actions.StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...)),
-		{Action: actions.VerifyNodesOnline}}
+	return actions.List{actions.StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...)),
+		{Kind: actions.VerifyNodesOnline}}
 }
 
-// restoreMetadataStore returns the needs for an unavailable metadata store, and for nodes that are
+// restoreMetadataStore returns the actions for an unavailable metadata store, and for nodes that are
 // still starting, which are usually waiting for it.
-func (p *triage) restoreMetadataStore() actions.Needs {
-	needs := actions.AwaitStartup.IfAny(message.Nodes(p.details.StartingNodes...))
+func (p *triage) restoreMetadataStore() actions.List {
+	list := actions.AwaitStartup.UnlessEmpty(message.Nodes(p.details.StartingNodes...))
 	if p.status.Metadata.State != health.Unavailable {
-		return needs
+		return list
 	}
 	if p.status.Metadata.Members > 0 && len(p.missing.withData) > 0 {
-		needs = append(needs, actions.Need{Action: actions.PreserveRemainingData})
+		list = append(list, actions.Action{Kind: actions.PreserveRemainingData})
 	}
 	knownCauses := len(p.details.StartingNodes) + len(p.details.UnreadableDocuments) +
 		len(p.missing.startable) + len(p.missing.dataLost) + len(p.status.Impaired)
 	switch {
-	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // StoreRepairNeeds has the step
+	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // StoreRepairActions has the step
 	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
-		needs = append(needs, actions.RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
+		list = append(list, actions.RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
 	case knownCauses == 0:
-		needs = append(needs, actions.Need{Action: actions.FindOfflineNodes})
+		list = append(list, actions.Action{Kind: actions.FindOfflineNodes})
 	}
-	return needs
+	return list
 }
 
-// resumeLogs returns the needs for logs that are sealed or whose sequencers are backing off.
-func (p *triage) resumeLogs() actions.Needs {
-	needs := actions.ConnectLogServers.IfAny(message.Nodes(p.details.IsolatedSequencers...))
-	if len(needs) == 0 {
-		needs = actions.EndSequencerBackoff.IfAny(message.Logs(p.details.BackoffLogs...))
+// resumeLogs returns the actions for logs that are sealed or whose sequencers are backing off.
+func (p *triage) resumeLogs() actions.List {
+	list := actions.ConnectLogServers.UnlessEmpty(message.Nodes(p.details.IsolatedSequencers...))
+	if len(list) == 0 {
+		list = actions.EndSequencerBackoff.UnlessEmpty(message.Logs(p.details.BackoffLogs...))
 	}
 	if p.status.Service == health.Degraded {
-		needs = append(needs, actions.ReopenLogs.IfAny(message.Logs(p.status.SealedLogs...))...)
+		list = append(list, actions.ReopenLogs.UnlessEmpty(message.Logs(p.status.SealedLogs...))...)
 	}
-	return needs
+	return list
 }
 
-// restoreLostCopies returns the needs that restore the redundancy of records whose copies were
+// restoreLostCopies returns the actions that restore the redundancy of records whose copies were
 // lost, and that let nodes without their data rejoin.
-func (p *triage) restoreLostCopies() (needs actions.Needs) {
+func (p *triage) restoreLostCopies() (list actions.List) {
 	if p.status.Metadata.State == health.Unavailable && len(p.missing.startable) > 0 {
 		return nil // no metadata can be changed until those nodes are back
 	}
 	loss, dataLost := &p.details.DataLoss, p.missing.dataLost
 	if len(loss.Logs) > 0 {
-		needs = append(actions.MoveLogWrites.IfAny(message.Logs(loss.OpenLogs...)), TrimNeed(p.snapshot))
+		list = append(actions.MoveLogWrites.UnlessEmpty(message.Logs(loss.OpenLogs...)), TrimAction(p.snapshot))
 	}
 	restored := filter(loss.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
-	needs = append(needs, actions.ReplaceRestoredNode.IfAny(message.Nodes(restored...))...)
+	list = append(list, actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...))...)
 	if len(dataLost) == 0 {
-		return needs
+		return list
 	}
 	if !isSubset(loss.Nodes, dataLost) || loss.HasUnknownMembers { // the old disks would not restore every copy
-		return append(needs, LostDataNeeds(p.status, nil, union(dataLost, p.missing.awaitingEmptyStart)...)...)
+		return append(list, LostDataActions(p.status, nil, union(dataLost, p.missing.awaitingEmptyStart)...)...)
 	}
-	return LostDataNeeds(p.status, needs, union(dataLost, p.missing.awaitingEmptyStart)...)
+	return LostDataActions(p.status, list, union(dataLost, p.missing.awaitingEmptyStart)...)
 }
 
-// protectPartitions returns the needs of partitions that cannot be rebuilt. If a replica is not
+// protectPartitions returns the actions of partitions that cannot be rebuilt. If a replica is not
 // ready, that includes those whose snapshot is unknown: a restart makes the nodes forget that there
 // is none, and a new snapshot does no harm.
-func (p *triage) protectPartitions() actions.Needs {
-	needs := ProtectDataNeeds(p.evidence, atRiskPartitions(p.status)...)
+func (p *triage) protectPartitions() actions.List {
+	list := ProtectDataActions(p.evidence, atRiskPartitions(p.status)...)
 	if len(p.details.UnreadyNodes) > 0 {
-		unknown := ProtectDataNeeds(p.evidence, p.status.SnapshotCoverage.Unknown...)
-		needs = append(needs, filter(unknown, func(need actions.Need) bool { return need.Action == actions.CreateMissingSnapshots })...)
+		unknown := ProtectDataActions(p.evidence, p.status.SnapshotCoverage.Unknown...)
+		list = append(list, filter(unknown, func(action actions.Action) bool { return action.Kind == actions.CreateMissingSnapshots })...)
 	}
-	return needs
+	return list
 }
 
-// checkReplicas returns the needs of partitions whose state was not captured, or whose replicas do
+// checkReplicas returns the actions of partitions whose state was not captured, or whose replicas do
 // not become ready.
-func (p *triage) checkReplicas() (needs actions.Needs) {
+func (p *triage) checkReplicas() (list actions.List) {
 	// A snapshot that no replica reports may exist in a repository that the nodes cannot read.
 	mayBeUnreadable := p.snapshot.Repository == nil && p.evidence.Durability.Destinations == durability.SharedDestination &&
 		slices.ContainsFunc(p.status.SnapshotCoverage.Missing, func(id cluster.PartitionID) bool {
 			return p.evidence.Durability.Partition(id).SnapshotLSN == 0
 		})
 	// otherwise the missing snapshots explain the unready replicas
-	if len(ProtectDataNeeds(p.evidence, atRiskPartitions(p.status)...)) == 0 || mayBeUnreadable {
-		needs = p.repairUnreadyReplicas()
+	if len(ProtectDataActions(p.evidence, atRiskPartitions(p.status)...)) == 0 || mayBeUnreadable {
+		list = p.repairUnreadyReplicas()
 	}
 	if p.status.PartitionsUnobserved && p.status.Service == health.ServiceUnknown && p.status.LostEvidence == nil {
-		needs = append(needs, actions.Need{Action: actions.VerifyPartitionsActive})
+		list = append(list, actions.Action{Kind: actions.VerifyPartitionsActive})
 	}
-	return needs
+	return list
 }
 
-// repairUnreadyReplicas returns the needs for the needed replicas that do not become ready: the
+// repairUnreadyReplicas returns the actions for the needed replicas that do not become ready: the
 // logged error where a server log has one, and the general advice for the other nodes.
-func (p *triage) repairUnreadyReplicas() actions.Needs {
+func (p *triage) repairUnreadyReplicas() actions.List {
 	var explained []cluster.NodeID
 	var partitions []cluster.PartitionID
 	for i := range p.snapshot.UnresolvedErrors {
@@ -280,13 +280,13 @@ func (p *triage) repairUnreadyReplicas() actions.Needs {
 		}
 	}
 	unexplained := filter(p.details.UnreadyNodes, func(id cluster.NodeID) bool { return !slices.Contains(explained, id) })
-	return append(actions.FixReplicaError.IfAny(message.Partitions(sortedUnique(partitions)...)),
-		actions.DiagnoseUnreadyReplicas.IfAny(message.Nodes(unexplained...))...)
+	return append(actions.FixReplicaError.UnlessEmpty(message.Partitions(sortedUnique(partitions)...)),
+		actions.DiagnoseUnreadyReplicas.UnlessEmpty(message.Nodes(unexplained...))...)
 }
 
-// checkPossiblyWipedNodes returns the needs for log servers that lack the records of older
+// checkPossiblyWipedNodes returns the actions for log servers that lack the records of older
 // segments. It returns none during an outage, which is more urgent.
-func (p *triage) checkPossiblyWipedNodes() actions.Needs {
+func (p *triage) checkPossiblyWipedNodes() actions.List {
 	logletsByNode := p.details.DataLoss.PossiblyWiped
 	if len(logletsByNode) == 0 || p.status.Service == health.Outage {
 		return nil
@@ -299,5 +299,5 @@ func (p *triage) checkPossiblyWipedNodes() actions.Needs {
 		}
 	}
 	locate := actions.LocateRecords.For(message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()})
-	return actions.Needs{locate, TrimNeed(p.snapshot, sortedUnique(logs)...)}
+	return actions.List{locate, TrimAction(p.snapshot, sortedUnique(logs)...)}
 }

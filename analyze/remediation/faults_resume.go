@@ -24,21 +24,21 @@ func (p *triage) awaitsEmptyStart(node *snapshots.Node) bool {
 		len(noderefs.ForNodes(p.snapshot, node.ID).Lookup(node.ID).Nodesets.Filter(noderefs.Untrimmed)) == 0
 }
 
-// resumeProcedures returns the remaining needs of removals and replacements that are under way.
-func (p *triage) resumeProcedures() actions.Needs {
-	needs := actions.ContinueRemoval.IfAny(message.Nodes(p.missing.beingRemoved...))
+// resumeProcedures returns the remaining actions of removals and replacements that are under way.
+func (p *triage) resumeProcedures() actions.List {
+	list := actions.ContinueRemoval.UnlessEmpty(message.Nodes(p.missing.beingRemoved...))
 	if len(p.missing.dataLost) > 0 {
-		return needs // restoreLostCopies covers all nodes that start with an empty disk
+		return list // restoreLostCopies covers all nodes that start with an empty disk
 	}
 	if len(p.missing.awaitingEmptyStart) > 0 {
-		return append(needs, emptyDiskNeeds(p.status, p.missing.awaitingEmptyStart)...)
+		return append(list, emptyDiskActions(p.status, p.missing.awaitingEmptyStart)...)
 	}
-	return slices.Concat(needs, p.restoreThirdMetadataMember(), p.widenNodesets())
+	return slices.Concat(list, p.restoreThirdMetadataMember(), p.widenNodesets())
 }
 
-// widenNodesets returns the need for logs that have no redundancy only because their open segment
+// widenNodesets returns the action for logs that have no redundancy only because their open segment
 // was placed while a log server was away.
-func (p *triage) widenNodesets() actions.Needs {
+func (p *triage) widenNodesets() actions.List {
 	provider := p.snapshot.Logs.ReplicatedProvider()
 	if p.status.Basis != health.Observed || p.status.Service != health.ServiceAvailable {
 		return nil
@@ -51,20 +51,20 @@ func (p *triage) widenNodesets() actions.Needs {
 			len(placement.Nodeset) == placement.Replication.Copies() &&
 			len(placement.Nodeset) < size
 	})
-	return actions.UseAllLogServers.IfAny(message.Logs(narrow...))
+	return actions.UseAllLogServers.UnlessEmpty(message.Logs(narrow...))
 }
 
-// restoreThirdMetadataMember returns the need that adds a healthy standby node to a metadata store
+// restoreThirdMetadataMember returns the action that adds a healthy standby node to a metadata store
 // of two members. Measured with Restate 1.8.1: a node that was removed from the store and then
 // started with an empty disk stayed on standby until it was added.
-func (p *triage) restoreThirdMetadataMember() actions.Needs {
+func (p *triage) restoreThirdMetadataMember() actions.List {
 	if store := p.status.Metadata; p.status.Basis != health.Observed || store.Members != 2 || store.State != health.NoRedundancy {
 		return nil
 	}
 	standby := p.nodesWhere(func(n *sim.Node) bool {
 		return n.CanJoinMetadataStore() && p.status.IsUp(n.ID) && !p.status.IsImpaired(n.ID)
 	})
-	return actions.JoinMetadataStore.IfAny(message.Nodes(standby[:min(1, len(standby))]...))
+	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(standby[:min(1, len(standby))]...))
 }
 
 // ReadOnlyServersNeeded returns the running read-only log servers, if no new log segment can be
@@ -84,10 +84,10 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 	return ids
 }
 
-// undoDrain returns the needs that make read-only log servers writable again if the logs need them,
+// undoDrain returns the actions that make read-only log servers writable again if the logs need them,
 // and that move the stopped logs to them. Without an outage, starting the nodes that are down is
 // the better remedy.
-func (p *triage) undoDrain() actions.Needs {
+func (p *triage) undoDrain() actions.List {
 	if p.status.Metadata.State == health.Unavailable || len(p.status.Logs.Unavailable) == 0 && len(p.details.MissingNodes) > 0 {
 		return nil
 	}
@@ -99,6 +99,6 @@ func (p *triage) undoDrain() actions.Needs {
 		placement := p.evidence.TailSegment(id).Placement
 		return p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
 	})
-	return append(actions.Needs{actions.RestoreWritable.For(message.Nodes(servers...))},
-		actions.MoveToWritableServers.IfAny(message.Logs(sealable...))...)
+	return append(actions.List{actions.RestoreWritable.For(message.Nodes(servers...))},
+		actions.MoveToWritableServers.UnlessEmpty(message.Logs(sealable...))...)
 }

@@ -36,13 +36,13 @@ const (
 	phaseRejoin                                 // start wiped nodes once their records are obsolete
 	phaseRemove                                 // stop and remove departing nodes
 	phaseRecapture                              // obtain the evidence that the capture lost
-	phaseRemainder                              // state what no step repairs
+	phaseUnrepaired                             // state what no step repairs
 )
 
-// An action is an entry of the catalog: the wording of a step, its place in a plan, and what it
+// A definition is an entry of the catalog: the wording of a step, its place in a plan, and what it
 // requires of the cluster and does to it.
-type action struct {
-	id    actions.ID
+type definition struct {
+	kind  actions.Kind
 	phase phase
 	index int // in the catalog
 
@@ -65,18 +65,18 @@ type action struct {
 	// isDone, if not nil, reports whether the effect already holds, so that no step is needed.
 	// Otherwise that is the case after a step of the same action that covers the arguments.
 	isDone func(*model, message.Args) bool
-	// then, if not nil, returns the needs that complete the action.
-	then           func(*model, message.Args) actions.Needs
+	// then, if not nil, returns the actions that complete the action.
+	then           func(*model, message.Args) actions.List
 	takesDown      downtimeKind
 	forbidsRestart restartScope
 
-	// isGeneral is true if the need supplies the wording.
+	// isGeneral is true if the action supplies the wording.
 	isGeneral bool
 	// isIndependent is described at AreIndependent.
 	isIndependent bool
-	// isSingular is true if a plan has the action only once, for the arguments of its first need.
+	// isSingular is true if a plan has only the first action of this kind.
 	isSingular bool
-	// isExclusive is true if any step for another need would do harm, or apply to the wrong cluster.
+	// isExclusive is true if any step for another action would do harm, or apply to the wrong cluster.
 	isExclusive bool
 	// isUntested is true if no test has run the action on a cluster. Its step says so.
 	isUntested bool
@@ -100,43 +100,45 @@ const (
 	ofOwnNodes              // Args.Nodes
 )
 
-// entries maps each id to its entry of the catalog. It is filled by init, because the catalog refers
+// definitions maps each kind to its entry of the catalog. It is filled by init, because the catalog refers
 // to functions that look actions up.
-var entries = make(map[actions.ID]*action)
+var definitions = make(map[actions.Kind]*definition)
 
 func init() {
 	for i := range catalog {
-		catalog[i].index, entries[catalog[i].id] = i, &catalog[i]
+		catalog[i].index, definitions[catalog[i].kind] = i, &catalog[i]
 	}
 }
 
-// entryOf returns the catalog entry. An id that a custom rule made up counts as Inspect.
-func entryOf(id actions.ID) *action { return cmp.Or(entries[id], entries[actions.Inspect]) }
+// definitionOf returns the catalog entry. A kind that a custom rule made up counts as Inspect.
+func definitionOf(kind actions.Kind) *definition {
+	return cmp.Or(definitions[kind], definitions[actions.Inspect])
+}
 
-// ActionIDs returns the ids of all actions, in the order of the catalog.
-func ActionIDs() (ids []actions.ID) {
+// ActionKinds returns all kinds of action, in the order of the catalog.
+func ActionKinds() (kinds []actions.Kind) {
 	for i := range catalog {
-		ids = append(ids, catalog[i].id)
+		kinds = append(kinds, catalog[i].kind)
 	}
-	return ids
+	return kinds
 }
 
 // ChangesCluster reports whether the action trims, deletes, restarts, forces a state, or changes the
 // membership, the replication or the snapshot destination. The planner checks the preconditions of
 // these actions.
-func ChangesCluster(id actions.ID) bool { return len(entryOf(id).requires) > 0 }
+func ChangesCluster(kind actions.Kind) bool { return len(definitionOf(kind).requires) > 0 }
 
 // IsUntested reports whether no test has run the action on a cluster. Its steps say so.
-func IsUntested(id actions.ID) bool { return entryOf(id).isUntested }
+func IsUntested(kind actions.Kind) bool { return definitionOf(kind).isUntested }
 
-// CommandOf returns the command of the action, for a need of another action.
-func CommandOf(id actions.ID, args message.Args) message.Message {
-	return args.Expand(entryOf(id).command, nil)
+// CommandOf returns the command of a kind, for an action of another kind.
+func CommandOf(kind actions.Kind, args message.Args) message.Message {
+	return args.Expand(definitionOf(kind).command, nil)
 }
 
-// instantiate returns the step for a need of the action, in the cluster m.
-func (a action) instantiate(m *model, need *actions.Need) actions.Step {
-	args, nodes := need.Args, m.nodes()
+// instantiate returns the step for an action of this kind, in the cluster m.
+func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
+	args, nodes := action.Args, m.nodes()
 	var addition message.Message
 	if a.vary != nil {
 		addition = a.vary(&a, m, &args)
@@ -148,13 +150,13 @@ func (a action) instantiate(m *model, need *actions.Need) actions.Step {
 		return args.Expand(template, names)
 	}
 	step := actions.Step{
-		Do:           word(need.Do, a.do, nodes).Append(addition),
-		Command:      word(need.Command, a.command, nil),
-		Warning:      word(need.Warning, a.warning, nodes),
-		Verification: word(need.Verification, a.verification, nodes),
-		Risk:         cmp.Or(need.Risk, a.risk),
-		Action:       a.id,
-		Args:         need.Args,
+		Do:           word(action.Do, a.do, nodes).Append(addition),
+		Command:      word(action.Command, a.command, nil),
+		Warning:      word(action.Warning, a.warning, nodes),
+		Verification: word(action.Verification, a.verification, nodes),
+		Risk:         cmp.Or(action.Risk, a.risk),
+		Action:       a.kind,
+		Args:         action.Args,
 		Downtime:     a.downtime(m, args.Nodes),
 	}
 	if a.isUntested {
@@ -167,7 +169,7 @@ func (a action) instantiate(m *model, need *actions.Need) actions.Step {
 	if critical := m.status.Details().MustKeepRunning; a.warnKeepRunning && len(critical) > 0 {
 		step.KeepRunning = critical
 		step.Warning = step.Warning.Append(message.Nodes(critical...).Expand(keepRunningWarning, nodes))
-	} else if a.id == actions.VerifyNodesOnline {
+	} else if a.kind == actions.VerifyNodesOnline {
 		step.KeepRunning = args.Nodes
 	}
 	m.simulateDowntime(&step)
@@ -175,7 +177,7 @@ func (a action) instantiate(m *model, need *actions.Need) actions.Step {
 }
 
 // downtime returns the nodes that the action takes down if it applies to nodes.
-func (a *action) downtime(m *model, nodes []cluster.NodeID) actions.Downtime {
+func (a *definition) downtime(m *model, nodes []cluster.NodeID) actions.Downtime {
 	switch a.takesDown {
 	case restartsNodes:
 		return restartOf(nodes...)

@@ -14,10 +14,10 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// repairRemainingOutage returns the needs for the logs and partitions that stay unavailable even
+// repairRemainingOutage returns the actions for the logs and partitions that stay unavailable even
 // after all missing and impaired nodes are repaired. It assumes that those repairs succeed. If they
 // do not, the next capture results in a different plan.
-func (p *triage) repairRemainingOutage() actions.Needs {
+func (p *triage) repairRemainingOutage() actions.List {
 	status := p.status
 	if len(status.Logs.Unavailable)+len(status.Partitions.Unavailable) == 0 &&
 		p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
@@ -31,23 +31,23 @@ func (p *triage) repairRemainingOutage() actions.Needs {
 	stoppedLogs, stoppedPartitions := status.StoppedIn(repaired)
 	stoppedDespiteLog := filter(status.Partitions.Unavailable, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
-		// StoreRepairNeeds has the needs for a rejected write
+		// StoreRepairActions has the actions for a rejected write
 		return !slices.Contains(stoppedLogs, log) && !status.MayLackTail(log) && p.snapshot.RejectedWrite(log) == nil &&
 			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
 	})
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
 	return slices.Concat(
 		p.repairUnwritableLogs(repaired, stoppedLogs),
-		actions.UnfreezePlacement.IfAny(message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
+		actions.UnfreezePlacement.UnlessEmpty(message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
 		kill,
 		p.diagnoseFailedStarts(unexplained),
 		p.restoreLeaders(unexplained),
 	)
 }
 
-// repairUnwritableLogs returns the need for an unsatisfiable log replication, or for logs that need
+// repairUnwritableLogs returns the action for an unsatisfiable log replication, or for logs that need
 // a new segment although Restate cannot open one. stopped are the logs that are unwritable in the repaired scenarios.
-func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) actions.Needs {
+func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) actions.List {
 	if len(p.details.UnreadableDocuments)+len(p.missing.dataLost) > 0 {
 		return nil // the steps for these problems come first
 	}
@@ -65,18 +65,18 @@ func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.
 		})
 		located := filter(logServers, func(m cluster.Member) bool { return m.Location.Zone != "" })
 		if !mayBeRejected && selectFrom(located).Possible() {
-			return actions.DrainUnlocatedServers.IfAny(message.Nodes(selectFrom(logServers).Unlocated...))
+			return actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(selectFrom(logServers).Unlocated...))
 		}
 		if lower, ok := cluster.LowerForLogs(provider.Replication, logServers); ok {
-			return actions.Needs{actions.LowerLogReplication.For(message.Args{Replication: lower})}
+			return actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
 		}
-		return needsFor(actions.AddLogServer)
+		return actionsOf(actions.AddLogServer)
 	}
 	if repaired.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
 		return nil
 	}
 	unsealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool { return slices.Contains(stopped, id) })
-	return actions.MoveLogWrites.IfAny(message.Logs(unsealable...))
+	return actions.MoveLogWrites.UnlessEmpty(message.Logs(unsealable...))
 }
 
 // isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
@@ -85,9 +85,9 @@ func (p *triage) isFrozenOnDownNodes(id cluster.PartitionID) bool {
 	return state.PlacementFrozen && !slices.ContainsFunc(state.Replicas, p.status.IsUp)
 }
 
-// killCrashingInvocations returns the need for those of the stopped partitions whose processors an
+// killCrashingInvocations returns the action for those of the stopped partitions whose processors an
 // invocation crashes repeatedly, according to a server log. It also returns the other partitions.
-func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (needs actions.Needs, others []cluster.PartitionID) {
+func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (list actions.List, others []cluster.PartitionID) {
 	var crashing []cluster.PartitionID
 	var invocations []string
 	for _, id := range stopped {
@@ -100,16 +100,16 @@ func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (needs a
 		}
 		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].Subject)
 	}
-	return actions.KillInvocation.IfAny(message.Args{Partitions: crashing, Invocations: invocations}), others
+	return actions.KillInvocation.UnlessEmpty(message.Args{Partitions: crashing, Invocations: invocations}), others
 }
 
-// diagnoseFailedStarts returns the needs for those of the stopped partitions that no node can
+// diagnoseFailedStarts returns the actions for those of the stopped partitions that no node can
 // start.
-func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Needs {
+func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.List {
 	s := p.snapshot
 	failing := filter(stopped, func(id cluster.PartitionID) bool {
 		gap := p.evidence.Durability.Partition(id).LastGap()
-		// see ProtectDataNeeds
+		// see ProtectDataActions
 		isExplained := gap != nil && gap.Covered == durability.No && !p.details.ForeignSnapshots
 		return p.evidence.PartitionState(id).CannotStart && !isExplained
 	})
@@ -117,27 +117,27 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Nee
 	case len(failing) == 0:
 		return nil
 	case !s.CanReadSchema(p.evidence.Release()):
-		return actions.Needs{{Action: actions.StartNewerRelease}, {Action: actions.VerifyPartitionsActive}}
+		return actions.List{{Kind: actions.StartNewerRelease}, {Kind: actions.VerifyPartitionsActive}}
 	case p.details.ForeignSnapshots:
-		return actions.Needs{{Action: actions.ChangeSnapshotDestination}}
+		return actions.List{{Kind: actions.ChangeSnapshotDestination}}
 	}
 	explained, failing := split(failing, p.hasProcessorError)
-	needs := actions.FixReplicaError.IfAny(message.Partitions(explained...))
+	list := actions.FixReplicaError.UnlessEmpty(message.Partitions(explained...))
 	if len(failing) == 0 {
-		return needs
+		return list
 	}
-	first, needs := failing[0], append(needs, actions.DiagnosePartitionStart.For(message.Partitions(failing...)))
+	first, list := failing[0], append(list, actions.DiagnosePartitionStart.For(message.Partitions(failing...)))
 	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.IsFullyCaptured(documents.BifrostConfig)
 	if neverStarted || s.Repository.HasPartition(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
 		// the partition needs no snapshot, but one may block it
-		needs = append(needs, actions.Need{Action: actions.CheckSnapshotDestination})
+		list = append(list, actions.Action{Kind: actions.CheckSnapshotDestination})
 	}
 	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
 	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != durability.Yes
 	if !neverStarted && !reportsCause && !mayLackRecords && showsNewerRelease(s) {
-		needs = append(needs, actions.Need{Action: actions.UndoDowngrade})
+		list = append(list, actions.Action{Kind: actions.UndoDowngrade})
 	}
-	return needs
+	return list
 }
 
 // showsNewerRelease reports whether a node or a cluster marker records a newer release than the
@@ -147,9 +147,9 @@ func showsNewerRelease(s *snapshots.Snapshot) bool {
 		slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.MaxRelease.Compare(m.CurrentRelease) > 0 })
 }
 
-// restoreLeaders returns the needs for those of the stopped partitions that are stalled or whose
+// restoreLeaders returns the actions for those of the stopped partitions that are stalled or whose
 // leader election is frozen.
-func (p *triage) restoreLeaders(stopped []cluster.PartitionID) actions.Needs {
+func (p *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 	var stalledNodes []cluster.NodeID
 	var frozen []cluster.PartitionID
 	for _, id := range stopped {
@@ -163,10 +163,10 @@ func (p *triage) restoreLeaders(stopped []cluster.PartitionID) actions.Needs {
 			stalledNodes = append(stalledNodes, state.Replicas...)
 		}
 	}
-	needs := actions.UnfreezeLeadership.IfAny(message.Partitions(frozen...))
+	list := actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(frozen...))
 	if len(stalledNodes) > 0 {
-		needs = append(needs, actions.Need{Action: actions.AwaitNewLeaders},
+		list = append(list, actions.Action{Kind: actions.AwaitNewLeaders},
 			actions.RestartNodes.For(message.Nodes(sortedUnique(stalledNodes)...)))
 	}
-	return needs
+	return list
 }

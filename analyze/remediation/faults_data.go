@@ -19,12 +19,12 @@ func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
 	return ids
 }
 
-// ProtectDataNeeds returns the needs that make the given partitions rebuildable, or that preserve
+// ProtectDataActions returns the actions that make the given partitions rebuildable, or that preserve
 // what is left of their data. ids must be in ascending order.
 //
 // A running replica that has the records can create a snapshot. So can a drained worker after it has
 // been recalled. Records that are only in a parked or another former replica can merely be preserved.
-func ProtectDataNeeds(e *sim.Evidence, ids ...cluster.PartitionID) actions.Needs {
+func ProtectDataActions(e *sim.Evidence, ids ...cluster.PartitionID) actions.List {
 	var needSnapshot, abandoned, stranded []cluster.PartitionID
 	var preserve message.Args
 	var drained []cluster.NodeID
@@ -53,14 +53,14 @@ func ProtectDataNeeds(e *sim.Evidence, ids ...cluster.PartitionID) actions.Needs
 		}
 	}
 	preserve.Nodes = sortedUnique(preserve.Nodes)
-	needs := slices.Concat(
-		actions.PreservePartitionStores.IfAny(preserve),
-		actions.RecallDrainedWorker.IfAny(message.Nodes(sortedUnique(drained)...)),
-		actions.AbandonSnapshots.IfAny(message.Partitions(abandoned...)),
-		actions.CreateMissingSnapshots.IfAny(message.Partitions(needSnapshot...)),
+	list := slices.Concat(
+		actions.PreservePartitionStores.UnlessEmpty(preserve),
+		actions.RecallDrainedWorker.UnlessEmpty(message.Nodes(sortedUnique(drained)...)),
+		actions.AbandonSnapshots.UnlessEmpty(message.Partitions(abandoned...)),
+		actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(needSnapshot...)),
 	)
 	if len(stranded) > 0 {
-		needs = append(needs, actions.Need{Action: actions.NoKnownRepair, Args: message.Partitions(stranded...)})
+		list = append(list, actions.Action{Kind: actions.NoKnownRepair, Args: message.Partitions(stranded...)})
 	}
-	return needs
+	return list
 }

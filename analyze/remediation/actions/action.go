@@ -1,0 +1,62 @@
+package actions
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+)
+
+// An Action is what a fault or a finding asks the operator to do, with the nodes, logs or partitions
+// that it applies to. It has no position yet: the planner turns actions into steps.
+type Action struct {
+	Kind Kind
+	Args message.Args
+	// Branch restricts the action to one outcome of the choice whether an old disk still exists.
+	Branch Branch
+	// Do, Command, Warning and Verification, where not nil, replace the wording of the catalog. A
+	// general action, such as EditConfiguration, has no wording but this.
+	Do, Command, Warning, Verification message.Message
+	// Risk classifies Warning.
+	Risk Risk
+}
+
+// List is a list of actions. Its order matters only for independent actions, which keep their position
+// beside the others of the list.
+type List []Action
+
+// For returns the action of this kind for args.
+func (kind Kind) For(args message.Args) Action { return Action{Kind: kind, Args: args} }
+
+// UnlessEmpty returns the action of this kind for args, or an empty list if args lists no node, log or
+// partition.
+func (kind Kind) UnlessEmpty(args message.Args) List {
+	if len(args.Nodes)+len(args.Logs)+len(args.Partitions) == 0 {
+		return nil
+	}
+	return List{kind.For(args)}
+}
+
+// Described returns an action of this kind with an instruction of its own. The values fill the {}
+// placeholders of instruction.
+func (kind Kind) Described(instruction message.Template, values ...any) Action {
+	return Action{Kind: kind, Do: message.New(instruction, values...)}
+}
+
+// In returns a copy of the actions, restricted to one branch.
+func (list List) In(branch Branch) List {
+	list = slices.Clone(list)
+	for i := range list {
+		list[i].Branch = branch
+	}
+	return list
+}
+
+// Has reports whether one of the actions has the given kind.
+func (list List) Has(kind Kind) bool {
+	return slices.ContainsFunc(list, func(action Action) bool { return action.Kind == kind })
+}
+
+// IsWorded reports whether the action has wording of its own.
+func (action *Action) IsWorded() bool {
+	return len(action.Do)+len(action.Command)+len(action.Warning)+len(action.Verification) > 0
+}

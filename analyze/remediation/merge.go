@@ -1,0 +1,93 @@
+package remediation
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/remediation/actions"
+)
+
+// actionsOf returns one action without arguments for each of the kinds.
+func actionsOf(kinds ...actions.Kind) (list actions.List) {
+	for _, kind := range kinds {
+		list = append(list, actions.Action{Kind: kind})
+	}
+	return list
+}
+
+// AreIndependent reports whether the actions can be met at any time, regardless of other steps,
+// because they neither change the running cluster nor depend on it. That is true of no actions.
+func AreIndependent(list actions.List) bool {
+	return !slices.ContainsFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
+}
+
+func isIndependent(action *actions.Action) bool {
+	return definitionOf(action.Kind).isIndependent && action.Risk == ""
+}
+
+// An actionKey is equal for actions that one step can meet: those that differ at most in their nodes,
+// logs and partitions. It is the only definition of "the same step".
+type actionKey struct {
+	kind actions.Kind
+	rest string
+}
+
+func keyOf(action *actions.Action) actionKey {
+	if definitionOf(action.Kind).isSingular {
+		return actionKey{kind: action.Kind}
+	}
+	rest := action.Args
+	rest.Nodes, rest.Logs, rest.Partitions = nil, nil, nil
+	if !action.IsWorded() && rest.IsZero() && rest.Text == "" && rest.Count == 0 && rest.Total == 0 { // the usual case needs no formatting
+		return actionKey{kind: action.Kind}
+	}
+	return actionKey{action.Kind, fmt.Sprint(rest, action.Do.Key(), action.Command.Key(), action.Warning.Key())}
+}
+
+// mergeActions returns one action that covers all of same, which have equal keys. An empty list of
+// logs or partitions means all of them, and prevails.
+func mergeActions(same actions.List) actions.Action {
+	merged := same[0]
+	if len(same) == 1 || definitionOf(merged.Kind).isSingular {
+		return merged
+	}
+	merged.Args.Nodes, merged.Args.Logs, merged.Args.Partitions = nil, nil, nil
+	allLogs, allPartitions := false, false
+	for i := range same {
+		args := &same[i].Args
+		merged.Args.Nodes = append(merged.Args.Nodes, args.Nodes...)
+		merged.Args.Logs = append(merged.Args.Logs, args.Logs...)
+		merged.Args.Partitions = append(merged.Args.Partitions, args.Partitions...)
+		allLogs, allPartitions = allLogs || len(args.Logs) == 0, allPartitions || len(args.Partitions) == 0
+	}
+	merged.Args.Nodes = sortedUnique(merged.Args.Nodes)
+	if merged.Args.Logs = sortedUnique(merged.Args.Logs); allLogs {
+		merged.Args.Logs = nil
+	}
+	if merged.Args.Partitions = sortedUnique(merged.Args.Partitions); allPartitions {
+		merged.Args.Partitions = nil
+	}
+	return merged
+}
+
+// covers reports whether a step for n meets other too.
+func covers(action *actions.Action, other *actions.Action) bool {
+	return action.Kind == other.Kind && keyOf(action) == keyOf(other) && (definitionOf(action.Kind).isSingular ||
+		isSubset(other.Args.Nodes, action.Args.Nodes) && includes(action.Args.Logs, other.Args.Logs) &&
+			includes(action.Args.Partitions, other.Args.Partitions))
+}
+
+// includes reports whether the ascending list ids has all of part. An empty list means all ids.
+func includes[ID ~uint32](ids, part []ID) bool {
+	return len(ids) == 0 || len(part) > 0 && !slices.ContainsFunc(part, func(id ID) bool { return !has(ids, id) })
+}
+
+// has reports whether the ascending list ids has id.
+func has[ID ~uint32](ids []ID, id ID) bool {
+	_, found := slices.BinarySearch(ids, id)
+	return found
+}
+
+func isSubset[T comparable](part, whole []T) bool {
+	return !slices.ContainsFunc(part, func(item T) bool { return !slices.Contains(whole, item) })
+}
