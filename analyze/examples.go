@@ -26,7 +26,7 @@ func (r *Result) addExamples() {
 	for i := range r.Findings {
 		findings[i] = &r.Findings[i]
 	}
-	NewLocator(&r.Health.Status).AddExamples(findings)
+	NewLocator(r.Health).AddExamples(findings)
 }
 
 // A Locator looks up the nodesets and positions of the segments that findings affect.

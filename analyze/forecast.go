@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
@@ -41,7 +40,7 @@ func (r *Result) FillLayout() {
 
 // partitionPlacements returns the state, leader, replicas and nodeset of every partition. Without a
 // partition table, it assumes one partition per log.
-func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) []PartitionPlacement {
+func partitionPlacements(s *snapshots.Snapshot, status *health.Status) []PartitionPlacement {
 	list, metadata := []PartitionPlacement{}, s.EffectiveMetadata()
 	if metadata.Partitions != nil {
 		for p := range metadata.Partitions.All() {
@@ -74,12 +73,12 @@ func partitionPlacements(s *snapshots.Snapshot, status *remediation.Diagnosis) [
 // forecastFailures simulates the failure of each responsive node, of each pair of them, and of each
 // zone and region. A pair is listed only if it causes an outage that neither node causes alone.
 // incomplete is true if the search for pairs reached its limit.
-func forecastFailures(s *snapshots.Snapshot, status *remediation.Diagnosis, responsive NodeList) (list []Forecast, incomplete bool) {
+func forecastFailures(s *snapshots.Snapshot, status *health.Status, responsive NodeList) (list []Forecast, incomplete bool) {
 	simulate := func(domain string, nodes NodeList) *health.Status {
 		after := status.Reassess(nodes...)
 		list = append(list, Forecast{domain, nodes, health.Impact{
 			Metadata:   after.Metadata.State == health.Unavailable && status.Metadata.State != health.Unavailable,
-			Partitions: subtract(unavailablePartitions(after), unavailablePartitions(&status.Status)),
+			Partitions: subtract(unavailablePartitions(after), unavailablePartitions(status)),
 		}, max(len(after.Partitions.Unknown)-len(status.Partitions.Unknown), 0)})
 		return after
 	}
@@ -111,7 +110,7 @@ const maxRestartForecasts = 100
 // forecastRestarts simulates restarting each unresponsive node with its data intact, and reports
 // which partitions become available and whether the metadata quorum is restored. It uses only the
 // first scenario, which is the view of the nodes that responded.
-func forecastRestarts(s *snapshots.Snapshot, status *remediation.Diagnosis) (list []Forecast) {
+func forecastRestarts(s *snapshots.Snapshot, status *health.Status) (list []Forecast) {
 	current := status.Evidence().Scenarios()[:1]
 	isUnavailable := func(scenarios sim.Scenarios, id cluster.PartitionID) bool {
 		return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(id) }) == sim.No

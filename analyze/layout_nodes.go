@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -14,7 +13,7 @@ import (
 
 // LayoutNodes describes the entries of the nodes configuration, followed by the unknown nodes
 // that logs reference. s must have a nodes configuration.
-func LayoutNodes(s *snapshots.Snapshot, status *remediation.Diagnosis) []NodeDescription {
+func LayoutNodes(s *snapshots.Snapshot, status *health.Status) []NodeDescription {
 	usages := countNodeUsages(s.Logs)
 	described := []NodeDescription{}
 	add := func(node NodeDescription, id cluster.NodeID) {
@@ -91,7 +90,7 @@ func countNodeUsages(logs *snapshots.Logs) map[cluster.NodeID]*NodeUsage {
 
 // NodeLiveness returns snapshots.Alive or snapshots.Dead for the node id according to status, or ""
 // if the capture has no liveness data for the node.
-func NodeLiveness(s *snapshots.Snapshot, status *remediation.Diagnosis, id cluster.NodeID) snapshots.NodeState {
+func NodeLiveness(s *snapshots.Snapshot, status *health.Status, id cluster.NodeID) snapshots.NodeState {
 	switch {
 	case status.Basis == health.MetadataOnly || s.Live.Node(id) == nil:
 		return ""

@@ -8,7 +8,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
@@ -49,9 +48,9 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 					}
 					slices.Sort(stops)
 					stops = slices.Compact(stops)
-					after := remediation.Diagnose(snapshot, a.Nodes[0], b.Nodes[0])
+					after := health.Assess(snapshot, a.Nodes[0], b.Nodes[0])
 					// A partition that the first failure leaves unknown is shown as unknown for the pair.
-					unknown := remediation.Diagnose(snapshot, a.Nodes[0]).Partitions.Unknown
+					unknown := health.Assess(snapshot, a.Nodes[0]).Partitions.Unknown
 					want := slices.DeleteFunc(slices.Clone(after.Partitions.Unavailable), func(id cluster.PartitionID) bool {
 						return a.Undecided > 0 && slices.Contains(unknown, id) && !slices.Contains(stops, id)
 					})

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -157,7 +157,7 @@ func nodesByDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map
 }
 
 // ResponsiveNodes returns the registered nodes that status does not consider unresponsive.
-func ResponsiveNodes(s *snapshots.Snapshot, status *remediation.Diagnosis) NodeList {
+func ResponsiveNodes(s *snapshots.Snapshot, status *health.Status) NodeList {
 	return NodeIDs(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }))
 }
 

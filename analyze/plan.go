@@ -3,6 +3,7 @@ package analyze
 import (
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
@@ -27,9 +28,9 @@ func (list *GoalList) Add(goal remediation.Goal, resolved ...*lint.Finding) {
 	list.goals = append(list.goals, goal)
 }
 
-// Plan plans the goals for the cluster d, and sets the Steps of each finding to its part.
-func (list *GoalList) Plan(d *remediation.Diagnosis) *remediation.Plan {
-	plan := d.Plan(list.goals...)
+// Plan plans the goals for the cluster, and sets the Steps of each finding to its part.
+func (list *GoalList) Plan(status *health.Status) *remediation.Plan {
+	plan := remediation.NewPlan(status, list.goals...)
 	for f, own := range list.byFinding {
 		f.Steps = plan.Part(own...)
 	}
@@ -47,9 +48,7 @@ func (r *Result) plan() {
 	if index.addUnrepaired(r) {
 		plan = index.Plan(r.Health)
 	}
-	diagnosis := *r.Health // other results may share r.Health
-	diagnosis.Steps, diagnosis.LaterSteps = plan.Steps, plan.LaterSteps
-	r.Health = &diagnosis
+	r.Steps, r.LaterSteps = plan.Steps, plan.LaterSteps
 }
 
 // addUnrepaired adds a goal for each rule with an error that has no step, so that the
@@ -88,7 +87,7 @@ func (r *Result) Goals() [][]remediation.Goal {
 // A goalIndex holds the goals of the conditions and the findings of one result.
 type goalIndex struct {
 	GoalList
-	diagnosis *remediation.Diagnosis
+	faults []remediation.Goal
 	// unsuppressed maps fingerprints to findings.
 	unsuppressed map[string]*lint.Finding
 	// severities has the severity of the problem for each finding that is part of one.
@@ -98,8 +97,9 @@ type goalIndex struct {
 }
 
 func newGoalIndex(r *Result) *goalIndex {
+	faults := remediation.Goals(r.Health)
 	index := &goalIndex{
-		diagnosis: r.Health, GoalList: GoalList{r.Health.Goals(), make(map[*lint.Finding][]int, len(r.Findings))},
+		faults: faults, GoalList: GoalList{faults, make(map[*lint.Finding][]int, len(r.Findings))},
 		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
 		mixesClusters: integrity.ClusterMismatch(r.Snapshot) != nil,
 	}
@@ -150,9 +150,9 @@ func (index *goalIndex) ofCondition(f *lint.Finding) []int {
 	case f.Condition == "":
 		return nil
 	case f.Subject.Node != nil:
-		return index.diagnosis.GoalsFor(f.Condition.Topic(), *f.Subject.Node)
+		return remediation.GoalsFor(index.faults, f.Condition.Topic(), *f.Subject.Node)
 	}
-	return index.diagnosis.GoalsFor(f.Condition.Topic())
+	return remediation.GoalsFor(index.faults, f.Condition.Topic())
 }
 
 // stageOf returns the stage for the actions of a finding that is part of a problem with the given

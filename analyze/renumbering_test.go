@@ -89,7 +89,7 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 		lines = append(lines, fmt.Sprint("finding ", f.Severity, " ", f.Rule, " ", subject.Key()))
 	}
 	slices.Sort(lines)
-	for _, step := range h.Steps {
+	for _, step := range r.Steps {
 		args := step.Args
 		// the command takes one of several equal nodes
 		if step.Action == actions.RecreateLostNode {
@@ -104,7 +104,7 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 // usesOrderAsAge reports whether a result rests on the fact that Restate assigns ids in ascending
 // order: of two nodes at one address the newer one is the renamed server.
 func usesOrderAsAge(r *analyze.Result) bool {
-	return slices.ContainsFunc(slices.Concat(r.Health.Steps, r.Health.LaterSteps), func(step actions.Step) bool {
+	return slices.ContainsFunc(slices.Concat(r.Steps, r.LaterSteps), func(step actions.Step) bool {
 		return step.Action == actions.RestoreNodeName || step.Action == actions.RemoveLeftoverNode
 	})
 }

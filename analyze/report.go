@@ -12,8 +12,9 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -78,7 +79,9 @@ type Result struct {
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
 	// unknown.
 	CapturedAt time.Time
-	Health     *remediation.Diagnosis
+	Health     *health.Status
+	// Steps and LaterSteps are those of the remediation.Plan for the faults and the findings.
+	Steps, LaterSteps []actions.Step
 	// Verdict summarizes Health and Findings.
 	Verdict Verdict
 	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.

@@ -146,7 +146,7 @@ const NotCheckedLabel = "NOT CHECKED"
 
 // conclude returns the verdict on the status and the problems of r.
 func (r *Result) conclude(g grouper) Verdict {
-	status := &r.Health.Status
+	status := r.Health
 	problems := slices.DeleteFunc(slices.Clone(r.Problems), func(p *Problem) bool { return p.Severity < lint.Warning })
 	incomplete := slices.ContainsFunc(r.Outcomes, func(o Outcome) bool { return o.State == Crashed }) ||
 		slices.ContainsFunc(r.Gaps, Gap.IsUnreadable)
@@ -161,7 +161,7 @@ func (r *Result) conclude(g grouper) Verdict {
 	case incomplete:
 		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.", status.Headline.String())
 		v.Severity = lint.Note
-	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Health.Steps) == 0:
+	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
 		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
 			v.Explanation, v.Conditions = v.Explanation+" "+c.Text.String(), append(v.Conditions, c.Kind)
@@ -193,7 +193,7 @@ func (g grouper) verdictTitle(findings []*lint.Finding) string {
 // verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
 // the order of Result.Problems, and must not be empty.
 func (r *Result) verdictWithProblems(g grouper, problems []*Problem) Verdict {
-	status, worst := &r.Health.Status, problems[0]
+	status, worst := r.Health, problems[0]
 	conditions := conditionsBesideProblems(status)
 	sentences := r.findingSentences(g, problems, kindsOf(conditions))
 	for i := range conditions {

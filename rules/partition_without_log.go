@@ -62,7 +62,7 @@ func stopWorkers(pass *lint.Pass) actions.Action {
 		Kind: actions.StopWorkers,
 		Do:   message.New("Stop the workers before they write to an empty log."),
 	}
-	if !pass.Health.Details().Assessed || len(workers) == 0 { // nothing can be simulated
+	if !pass.Health.IsAssessed() || len(workers) == 0 { // nothing can be simulated
 		action.Warning = message.New("No partition is available while the workers are stopped. " +
 			"If they are metadata servers, the metadata store stops too.")
 	}

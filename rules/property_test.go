@@ -306,7 +306,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 			if f.Subject.Node == nil {
 				continue
 			}
-			for o := range analyze.NewLocator(&result.Health.Status).Examples(&f, f.Affected) {
+			for o := range analyze.NewLocator(result.Health).Examples(&f, f.Affected) {
 				if _, err := analyze.ResolvePositions([]*text.Position{&o.Pos}); err != nil {
 					t.Fatal(err)
 				}

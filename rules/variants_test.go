@@ -458,7 +458,7 @@ func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
 		if addEvidence != nil {
 			addEvidence(s)
 		}
-		steps := invariant.Check(t, s, []*lint.Rule{rules.Find("partition-not-working")}, analyze.Options{}).Health.Steps
+		steps := invariant.Check(t, s, []*lint.Rule{rules.Find("partition-not-working")}, analyze.Options{}).Steps
 		advised := slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == actions.UndoDowngrade })
 		if advised != (addEvidence != nil) {
 			t.Errorf("evidence: %s; advises a newer release: %t", name, advised)

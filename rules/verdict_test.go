@@ -222,7 +222,7 @@ var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+ 
 func checkNothingIsPrintedTwice(t *testing.T, r *analyze.Result) bool {
 	report := printReport(t, r, "text", format.TextOptions{})
 	details := findingDetailPattern.FindAllStringSubmatch(report, -1)
-	steps := slices.Concat(r.Health.Steps, r.Health.LaterSteps)
+	steps := slices.Concat(r.Steps, r.LaterSteps)
 	for _, f := range r.Findings {
 		for _, step := range f.Steps {
 			if step.Number == 0 {
@@ -258,7 +258,7 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
 // Only the instruction of a step repeats the name of a node.
 func checkNodesAreNamedOnce(t *testing.T, r *analyze.Result) bool {
 	report := strings.Join(strings.Fields(printReport(t, r, "text", format.TextOptions{})), " ")
-	steps := slices.Concat(r.Health.Steps, r.Health.LaterSteps)
+	steps := slices.Concat(r.Steps, r.LaterSteps)
 	for i := range r.Findings {
 		steps = append(steps, r.Findings[i].Steps...)
 	}

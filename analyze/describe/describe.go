@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -38,7 +38,7 @@ func Capture(version string, s *snapshots.Snapshot, options Options) (*Descripti
 		d.Sources, d.Stores = describeSources(s), describeStores(s)
 	}
 	if options.Nodes && s.Nodes != nil {
-		d.Nodes = analyze.LayoutNodes(s, remediation.DiagnoseEvidence(w.evidence))
+		d.Nodes = analyze.LayoutNodes(s, health.AssessEvidence(w.evidence))
 	}
 	if options.Nodes {
 		d.Options = describeOptions(w.evidence)

@@ -138,7 +138,7 @@ type htmlCluster struct {
 // RemediationComesFirst reports whether the remediation steps precede the findings, as they do
 // during an outage.
 func (c *htmlCluster) RemediationComesFirst() bool {
-	return c.Result.Health.Service == health.Outage && len(c.Result.Health.Steps) > 0
+	return c.Result.Health.Service == health.Outage && len(c.Result.Steps) > 0
 }
 
 // FindRule returns the rule with the given id, or nil.
@@ -184,7 +184,7 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	text := &page{}
 	text.addLine(c.Subtitle).noWrap = true
 	text.addVerdict(r)
-	text.addPlan(r.Health)
+	text.addPlan(r)
 	c.PlainText = string(renderText(text))
 	if r.Timeline != nil {
 		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(maxEventsShown))

@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -143,7 +142,7 @@ func failureDomainOf(location cluster.Location) htmlDomain {
 }
 
 // setState sets State, IsDown and IsWarning from the cluster status and the node's configuration.
-func (n *htmlNode) setState(c *remediation.Diagnosis) {
+func (n *htmlNode) setState(c *health.Status) {
 	n.IsDown = n.Class != cluster.Registered || slices.Contains(c.Unresponsive, n.Node)
 	impaired := slices.IndexFunc(c.Impaired, func(w health.Impairment) bool { return w.Node == n.Node })
 	switch storage, worker := n.StorageState, n.WorkerState; {

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/analyze/upgrade"
@@ -17,7 +18,7 @@ func whatIfJSON(r *whatif.WhatIf) any {
 		Plan      []report.Step `json:"plan"`
 		After     report.Health `json:"after"`
 		PlanAfter []report.Step `json:"plan_after"`
-	}{r, healthJSON(&r.Before.Status), planJSON(r.Before), healthJSON(&r.After.Status), planJSON(r.After)}
+	}{r, healthJSON(r.Before), planJSON(r.Steps, r.LaterSteps), healthJSON(r.After), planJSON(remediation.Steps(r.After), nil)}
 }
 
 func surveyJSON(r *whatif.FailureSurvey) any {
@@ -29,8 +30,8 @@ func surveyJSON(r *whatif.FailureSurvey) any {
 		*whatif.FailureSurvey
 		Before   report.Health `json:"before"`
 		Failures []failure     `json:"failures"`
-	}{r, healthJSON(&r.Before.Status), convertAll(r.Failures, func(c whatif.FailureCase) failure {
-		return failure{c, healthJSON(&c.Status.Status)}
+	}{r, healthJSON(r.Before), convertAll(r.Failures, func(c whatif.FailureCase) failure {
+		return failure{c, healthJSON(c.Status)}
 	})}
 }
 
@@ -52,7 +53,7 @@ func removalJSON(r *whatif.RemovalReport) any {
 		Health       report.Health `json:"health"`
 		Nodes        []node        `json:"nodes"`
 		JointRemoval any           `json:"joint_removal,omitempty"`
-	}{r, healthJSON(&r.Status.Status), nodes, joint}
+	}{r, healthJSON(r.Status), nodes, joint}
 }
 
 func diffJSON(d *statediff.Diff) any {
@@ -61,7 +62,7 @@ func diffJSON(d *statediff.Diff) any {
 		Before   report.Health   `json:"before"`
 		After    report.Health   `json:"after"`
 		Findings []report.Change `json:"findings"`
-	}{d, healthJSON(&d.Before.Status), healthJSON(&d.After.Status), ChangesJSON(d.Findings)}
+	}{d, healthJSON(d.Before), healthJSON(d.After), ChangesJSON(d.Findings)}
 }
 
 func upgradeJSON(r *upgrade.Report) any {

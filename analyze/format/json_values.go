@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
@@ -28,13 +27,13 @@ func CaptureJSON(r *analyze.Result) report.Capture {
 	c := report.Capture{
 		Name: r.Name, Path: r.Path, Archive: r.Archive, ClusterName: r.ClusterName, CapturedAt: r.CapturedAt,
 		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text()},
-		Health:    healthJSON(&r.Health.Status),
+		Health:    healthJSON(r.Health),
 		Documents: analyze.OrEmpty(r.Documents),
 		Gaps:      analyze.OrEmpty(r.Gaps),
 		Coverage:  report.Coverage{Nodesets: r.Coverage.Nodesets, Unchecked: r.Coverage.Unchecked},
 		Unchecked: []report.UncheckedRule{},
 	}
-	plan := stepIndex{planJSON(r.Health), make(map[string]int)}
+	plan := stepIndex{planJSON(r.Steps, r.LaterSteps), make(map[string]int)}
 	c.Findings = convertAll(r.Findings, func(f lint.Finding) report.Finding { return findingJSON(&f, convertAll(f.Steps, plan.idOf)) })
 	c.Plan = plan.steps
 	for _, export := range r.Coverage.Missing {
@@ -116,11 +115,11 @@ func stepJSON(s actions.Step) report.Step {
 	}
 }
 
-// planJSON returns the numbered steps of d.
-func planJSON(d *remediation.Diagnosis) []report.Step {
-	steps := convertAll(slices.Concat(d.Steps, d.LaterSteps), stepJSON)
+// planJSON returns the numbered steps of a plan.
+func planJSON(repairs, later []actions.Step) []report.Step {
+	steps := convertAll(slices.Concat(repairs, later), stepJSON)
 	for i := range steps {
-		if steps[i].Stage = report.Repair; i >= len(d.Steps) {
+		if steps[i].Stage = report.Repair; i >= len(repairs) {
 			steps[i].Stage = report.Later
 		}
 	}

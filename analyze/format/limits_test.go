@@ -8,8 +8,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/statediff"
 	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/whatif"
@@ -78,7 +78,7 @@ func TestHTMLMap_SummaryCountsManySinglePointsOfFailure(t *testing.T) {
 				layout.Failures = append(layout.Failures, forecast)
 			}
 		}
-		if got := newHTMLMap(&analyze.Result{Layout: layout, Health: new(remediation.Diagnosis)}).Summary; !strings.Contains(got, want) {
+		if got := newHTMLMap(&analyze.Result{Layout: layout, Health: new(health.Status)}).Summary; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -50,7 +50,7 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 // splitBySegment returns the unsuppressed findings of r, with one finding for each affected segment.
 // Their positions have lines and columns unless their source is unreadable.
 func splitBySegment(r *analyze.Result) (findings []*lint.Finding) {
-	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(&r.Health.Status) })
+	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(r.Health) })
 	for f := range r.Unsuppressed {
 		if f.Affected.Unit != lint.SegmentUnit {
 			findings = append(findings, &lint.Finding{Rule: f.Rule, Severity: f.Severity, Subject: f.Subject, Title: f.Title, Pos: f.Pos})

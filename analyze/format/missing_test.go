@@ -5,7 +5,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -43,7 +42,7 @@ func TestCouldChangeVerdict(t *testing.T) {
 		"availability is known":   {documents.PartitionTable, unchanged, false},
 		"availability is unknown": {documents.PartitionTable, func(r *result) { r.Health.Service = health.ServiceUnknown }, true},
 	} {
-		r := &result{Health: new(remediation.Diagnosis)}
+		r := &result{Health: new(health.Status)}
 		r.Health.Basis, r.Health.Service = health.Observed, health.ServiceAvailable
 		if test.change(r); couldChangeVerdict(r, test.kind) != test.want {
 			t.Errorf("%s: got %t", name, !test.want)

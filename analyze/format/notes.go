@@ -48,9 +48,9 @@ func (n captureNote) isResult(r *analyze.Result) bool {
 // undecided rules.
 func captureNotes(r *analyze.Result) []captureNote {
 	// findings are reported with their own severity
-	severity := analyze.StatusSeverity(&r.Health.Status)
+	severity := analyze.StatusSeverity(r.Health)
 	notes := []captureNote{{statusNote, "health", "health", severity, "",
-		appendStep(r.Verdict.Text(), firstStepText(r.Health.Steps))}}
+		appendStep(r.Verdict.Text(), firstStepText(r.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",

@@ -113,7 +113,7 @@ func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
 			f := smallFinding(r, 0, 0)
 			f.Severity, f.Steps = severity, []actions.Step{{Do: message.New("Trim the log.")}}
 			addFindings(r, f)
-			r.Health.Steps = plan
+			r.Steps = plan
 			got, later := string(renderTextReport(t, format.TextOptions{}, r)), severity == lint.Warning && plan != nil
 			if strings.Contains(got, "Later:") != later || strings.Contains(got, "Fix:") == later {
 				t.Errorf("%v, plan %v:\n%s", severity, plan, got)

@@ -11,7 +11,6 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
@@ -68,21 +67,21 @@ func (p *page) addResult(r *analyze.Result) {
 	p.addInputs(r.Coverage.Inputs)
 	p.mentions = r.Inventory.Mentions()
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r.Findings)
-	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Health.Steps) > 0
+	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Steps) > 0
 	if needsAttention || hasFindings {
 		p.addBlankLine()
 	}
 	p.addVerdict(r)
-	p.hasPlan = len(r.Health.Steps) > 0
+	p.hasPlan = len(r.Steps) > 0
 	if hasFindings && p.MinSeverity == lint.Warning {
 		problems = append(problems, notesInVerdict(r)...)
 	}
-	if isUrgent(r.Health) {
-		p.addPlan(r.Health)
+	if isUrgent(r) {
+		p.addPlan(r)
 		p.addFindings(problems, suppressed)
 	} else {
 		p.addFindings(problems, suppressed)
-		p.addPlan(r.Health)
+		p.addPlan(r)
 	}
 	p.addRuleCrashes(r)
 	if p.ShowAll {
@@ -106,21 +105,21 @@ func (p *page) addResult(r *analyze.Result) {
 	}
 }
 
-// isUrgent reports whether the plan of c comes before anything else: there is an outage, or a
+// isUrgent reports whether the plan of r comes before anything else: there is an outage, or a
 // restart would cause harm until its first step is done.
-func isUrgent(c *remediation.Diagnosis) bool {
-	return c.Service == health.Outage || len(c.Steps) > 0 && c.Steps[0].Risk == actions.RiskRestart
+func isUrgent(r *analyze.Result) bool {
+	return r.Health.Service == health.Outage || len(r.Steps) > 0 && r.Steps[0].Risk == actions.RiskRestart
 }
 
-// addPlan adds the numbered steps of c.
-func (p *page) addPlan(c *remediation.Diagnosis) {
-	p.addStepsSection("Remediation", c.Steps)
-	p.addStepsSection(laterTitle(c), c.LaterSteps)
+// addPlan adds the numbered steps of r.
+func (p *page) addPlan(r *analyze.Result) {
+	p.addStepsSection("Remediation", r.Steps)
+	p.addStepsSection(laterTitle(r), r.LaterSteps)
 }
 
 // laterTitle returns the title of the steps that only warnings need.
-func laterTitle(c *remediation.Diagnosis) string {
-	if len(c.Steps) == 0 {
+func laterTitle(r *analyze.Result) string {
+	if len(r.Steps) == 0 {
 		return "Remediation"
 	}
 	return "Later, for the warnings"
@@ -241,7 +240,7 @@ func (p *page) addUnreadableSummary(r *analyze.Result) {
 
 // explainsPartialResponses reports whether the verdict already names the nodes that did not respond
 // to a query, or what is unknown without their rows.
-func explainsPartialResponses(c *remediation.Diagnosis) bool {
+func explainsPartialResponses(c *health.Status) bool {
 	return len(c.Unresponsive)+len(c.LostEvidence) > 0
 }
 

@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -17,7 +16,7 @@ import (
 func StatusLine(r *analyze.Result) string { return Sanitize(r.Name.String() + ": " + r.Verdict.Text()) }
 
 // statusRank is analyze.StatusSeverity as a number: 0 for a healthy cluster, up to 3.
-func statusRank(c *remediation.Diagnosis) int { return int(analyze.StatusSeverity(&c.Status)) }
+func statusRank(c *health.Status) int { return int(analyze.StatusSeverity(c)) }
 
 // verdictStyles is indexed by the severity of a verdict.
 var verdictStyles = [...]textStyle{greenStyle, boldMagentaStyle, boldMagentaStyle, boldRedStyle}
@@ -33,8 +32,8 @@ func styledVerdict(v analyze.Verdict) richText {
 
 // addLabelledStatus adds a line such as "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be
 // written."
-func (p *page) addLabelledStatus(label string, c *remediation.Diagnosis) *block {
-	return p.addLabelledVerdict(label, analyze.StatusVerdict(&c.Status))
+func (p *page) addLabelledStatus(label string, c *health.Status) *block {
+	return p.addLabelledVerdict(label, analyze.StatusVerdict(c))
 }
 
 // addLabelledVerdict adds v after a label. A period replaces the verdict's own colon.
@@ -92,8 +91,8 @@ func (p *page) addUnknownReasons(reasons []health.UnknownReason) {
 
 // currentStatusRows returns the status rows for the metadata store, logs, partitions and data. A
 // subsystem that was not observed running shows only its configured size.
-func currentStatusRows(c *remediation.Diagnosis) []statusRow {
-	facts := availabilityRows(&remediation.Diagnosis{}, c)
+func currentStatusRows(c *health.Status) []statusRow {
+	facts := availabilityRows(&health.Status{}, c)
 	for i, configured := range []int{c.Metadata.Members, c.Logs.Total, c.Partitions.Total} {
 		unseen := i == 2 && c.PartitionsUnobserved && len(c.Partitions.Unavailable) == 0
 		if c.Basis != health.MetadataOnly && !unseen || configured == 0 {
@@ -142,7 +141,7 @@ func describeBasis[ID ~uint32](noun string, g *health.Group[ID], observed []ID) 
 
 // availabilityRows returns the status rows for the metadata store, logs and partitions in c. Logs
 // and partitions that were already unavailable in before are listed separately.
-func availabilityRows(before, c *remediation.Diagnosis) []statusRow {
+func availabilityRows(before, c *health.Status) []statusRow {
 	state, detail := describeMetadataStore(c)
 	return []statusRow{
 		{"metadata", state, detail, c.Metadata.State},
@@ -151,7 +150,7 @@ func availabilityRows(before, c *remediation.Diagnosis) []statusRow {
 	}
 }
 
-func dataSafetyRow(c *remediation.Diagnosis) statusRow {
+func dataSafetyRow(c *health.Status) statusRow {
 	switch {
 	case c.Data == health.AtRisk:
 		return statusRow{Name: "data", State: "at risk", WorstState: health.NoRedundancy}
@@ -175,7 +174,7 @@ func dataSafetyRow(c *remediation.Diagnosis) statusRow {
 	return row
 }
 
-func describeMetadataStore(c *remediation.Diagnosis) (state, detail string) {
+func describeMetadataStore(c *health.Status) (state, detail string) {
 	m, detail := &c.Metadata, c.DescribeQuorum()
 	switch m.State {
 	case health.Available:

@@ -116,7 +116,7 @@ func TestPlan_IsTheSameInAllFormats(t *testing.T) {
 			"html":      renderAs(t, "html", newReport("1", result)),
 		} {
 			_, rest, _ := strings.Cut(html.UnescapeString(report), "Remediation")
-			for _, step := range slices.Concat(result.Health.Steps, result.Health.LaterSteps) {
+			for _, step := range slices.Concat(result.Steps, result.LaterSteps) {
 				var found bool
 				if _, rest, found = strings.Cut(rest, step.Command.String()); !found {
 					t.Errorf("%s: the %s report lacks %q, or has it too early", capture, name, step.Command)

@@ -26,10 +26,10 @@ func WhatIf(r *whatif.WhatIf) Answer {
 		}
 		p.addStatusRows(availabilityRows(r.Before, r.After))
 		p.addUnknownReasons(r.After.UnknownReasons)
-		p.addStepsSection("Remediation for the current state", r.Before.Steps)
+		p.addStepsSection("Remediation for the current state", r.Steps)
 		p.addRestartAdvice(r)
 		if r.After.Service == health.Outage && r.Before.Service != health.Outage {
-			p.addStepsSection("Remediation if the failure occurs", r.After.Steps)
+			p.addStepsSection("Remediation if the failure occurs", remediation.Steps(r.After))
 		}
 		p.addUnreadableSegments(r)
 		p.addRebuildOutlook(r.Bootstraps, r.Before)
@@ -55,7 +55,7 @@ func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 		p.addParagraph("Do not restart " + nodes + ": the metadata store cannot start a node.")
 	case r.Answer == whatif.Unknown:
 		p.addParagraph("It is unknown whether " + nodes + " can be restarted safely.")
-	case len(r.Before.Steps) > 0:
+	case len(r.Steps) > 0:
 		p.addParagraph("Complete the steps above before you restart " + nodes + ".")
 	case r.Obstacle == whatif.PredictedOutage, r.Obstacle == whatif.NoRedundancy:
 		p.addParagraph("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage." +
@@ -92,7 +92,7 @@ func (p *page) addRestartPermission(r *whatif.WhatIf) {
 	}
 	isSafe := unchecked == nil && len(r.Unreadable.Certain)+len(r.Unreadable.Possible) == 0
 	p.addLine(nodes + " can be restarted" + textIf(isSafe, " safely") + textIf(len(r.AssumedDown) > 1, " at the same time") +
-		textIf(len(r.Before.Steps) > 0, ", even before the steps above are done") +
+		textIf(len(r.Steps) > 0, ", even before the steps above are done") +
 		textIf(unchecked != nil, ", as far as the capture shows") + ".")
 	for _, line := range unchecked {
 		p.addLine(line)
@@ -118,7 +118,7 @@ func (p *page) addUnreadableSegments(r *whatif.WhatIf) {
 
 // addRebuildOutlook states whether each partition could be rebuilt if all partition stores were
 // lost: from a snapshot, from its log, or why not.
-func (p *page) addRebuildOutlook(list []health.Bootstrap, now *remediation.Diagnosis) {
+func (p *page) addRebuildOutlook(list []health.Bootstrap, now *health.Status) {
 	var sources []string
 	var impossible, unknown [][2]string
 	for _, start := range list {
@@ -151,7 +151,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 		p.addBlankLine()
 		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
 		p.addLabelledVerdict(label, v.Current).IsHeadline = v.Before.Service == health.Outage
-		p.addStepsSection("Remediation", v.Before.Steps)
+		p.addStepsSection("Remediation", remediation.Steps(v.Before))
 		p.addRebuildOutlook(v.Bootstraps, v.Before)
 		var shown []whatif.FailureCase
 		// fewest failed nodes that cause an outage, and that leave the status undecided

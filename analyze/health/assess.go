@@ -105,7 +105,7 @@ func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
 		st.Basis = Observed
 	}
 	failure := e.Sweep().Without(assumedDown...)
-	st.details.Scenarios, st.details.AssumedDown = failure.Scenarios(), assumedDown
+	st.Scenarios, st.AssumedDown = failure.Scenarios(), assumedDown
 	a := &assessor{
 		snapshot:     e.Snapshot,
 		evidence:     e,
@@ -122,7 +122,7 @@ func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
 	st.PossiblyRunning = a.nodesWhere(func(n *sim.Node) bool { return a.unresponsive[n.ID] && a.isPossiblyRunning(n) })
 	groups := filter(e.ConnectedGroups(), func(group []cluster.NodeID) bool { return slices.ContainsFunc(group, st.IsUp) })
 	for _, group := range groups {
-		st.details.Components = append(st.details.Components, filter(group, st.IsUp))
+		st.Components = append(st.Components, filter(group, st.IsUp))
 	}
 	a.isEvenSplit = len(groups) > 1 && e.CompareGroups(groups[0], groups[1]) == 0
 	return a

@@ -85,27 +85,27 @@ func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
 func TestAssess_RealClusters(t *testing.T) {
 	for _, s := range loadSamples(t, "captures") {
 		t.Run(s.name, func(t *testing.T) {
-			c := remediation.Diagnose(s.read(t, false))
+			c := health.Assess(s.read(t, false))
 			if want := s.facts["service"]; want != "" && string(c.Service) != want {
 				t.Errorf("service is %s, want %s: %s", c.Service, want, c.Headline)
 			}
 			if want := s.facts["data"]; want != "" && string(c.Data) != want {
 				t.Errorf("data is %s, want %s: %s", c.Data, want, c.Headline)
 			}
-			if c.Service == health.Outage && len(c.Steps) == 0 {
+			if c.Service == health.Outage && len(remediation.Steps(c)) == 0 {
 				t.Error("an outage without a step")
 			}
-			if want := s.facts["step"]; want != "" && (len(c.Steps) == 0 || !strings.Contains(c.Steps[0].Command.String(), want)) {
-				t.Errorf("the first step is not %q: %+v", want, c.Steps)
+			if want := s.facts["step"]; want != "" && (len(remediation.Steps(c)) == 0 || !strings.Contains(remediation.Steps(c)[0].Command.String(), want)) {
+				t.Errorf("the first step is not %q: %+v", want, remediation.Steps(c))
 			}
-			if a, b := marshalJSON(t, c), marshalJSON(t, remediation.Diagnose(s.read(t, true))); a != b {
+			if a, b := marshalJSON(t, c), marshalJSON(t, health.Assess(s.read(t, true))); a != b {
 				t.Errorf("the order of files matters:\n%s\n%s", a, b)
 			}
 		})
 	}
 }
 
-func marshalJSON(t *testing.T, c *remediation.Diagnosis) string {
+func marshalJSON(t *testing.T, c *health.Status) string {
 	t.Helper()
 	text, err := json.Marshal(c)
 	if err != nil {
@@ -128,7 +128,7 @@ func TestAssess_MatchesFailureTrials(t *testing.T) {
 				}
 				killed = append(killed, id)
 			}
-			c := remediation.Diagnose(s.read(t, false), killed...)
+			c := health.Assess(s.read(t, false), killed...)
 			stopped, undecided := strings.Trim(fmt.Sprint(c.Partitions.Unavailable), "[]"), strings.Trim(fmt.Sprint(c.Partitions.Unknown), "[]")
 			if stopped != s.facts["stopped"] || undecided != s.facts["either"] {
 				t.Errorf("partitions %s stop (undecided: %v), want %s", stopped, c.Partitions.Unknown, s.facts["stopped"])
@@ -145,14 +145,14 @@ func TestAssess_MatchesFailureTrials(t *testing.T) {
 func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 	list := loadSamples(t, "captures")
 	i := slices.IndexFunc(list, func(s sample) bool { return s.name == "faults-1.8.1-9-n3-n5-dead" })
-	c := remediation.Diagnose(list[i].read(t, false))
+	c := health.Assess(list[i].read(t, false))
 	if !slices.Equal(c.Logs.Unavailable, []cluster.LogID{0, 1}) ||
 		!slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
 	want := "Start N3 or N5 (N5 is the server named n2) with its existing data directory. Starting any one of them is enough to end the outage."
-	if len(c.Steps) == 0 || c.Steps[0].Do.String() != want || c.Steps[0].Warning.String() == "" {
-		t.Errorf("got steps %+v", c.Steps)
+	if len(remediation.Steps(c)) == 0 || remediation.Steps(c)[0].Do.String() != want || remediation.Steps(c)[0].Warning.String() == "" {
+		t.Errorf("got steps %+v", remediation.Steps(c))
 	}
 }
 
@@ -166,7 +166,7 @@ func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
 					nodes = append(nodes, node.ID)
 				}
 			}
-			diagnoses := make([]*remediation.Diagnosis, 1<<len(nodes))
+			diagnoses := make([]*health.Status, 1<<len(nodes))
 			for set := range diagnoses {
 				var assumedDown []cluster.NodeID
 				for i, id := range nodes {
@@ -174,7 +174,7 @@ func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
 						assumedDown = append(assumedDown, id)
 					}
 				}
-				diagnoses[set] = remediation.Diagnose(snapshot, assumedDown...)
+				diagnoses[set] = health.Assess(snapshot, assumedDown...)
 				for i := range nodes {
 					if set>>i&1 == 1 {
 						checkMonotonic(t, diagnoses[set&^(1<<i)], diagnoses[set])
@@ -198,10 +198,10 @@ func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 			t.Fatal(err)
 		}
 		var assumedDown []cluster.NodeID
-		before := remediation.Diagnose(snapshot)
+		before := health.Assess(snapshot)
 		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(t, "silent") {
 			assumedDown = append(assumedDown, cluster.NodeID(i))
-			after := remediation.Diagnose(snapshot, assumedDown...)
+			after := health.Assess(snapshot, assumedDown...)
 			checkMonotonic(t, before, after)
 			before = after
 		}
@@ -244,7 +244,7 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
 		if snapshot, err := load.Read("damaged", damaged, listFiles(damaged)...); err == nil {
-			if c := remediation.Diagnose(snapshot, 1); c.Headline.String() == "" {
+			if c := health.Assess(snapshot, 1); c.Headline.String() == "" {
 				t.Error("no headline")
 			}
 		}
@@ -265,7 +265,7 @@ func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := remediation.Diagnose(snapshot); c.Headline.String() != want || c.Service != health.ServiceUnknown {
+		if c := health.Assess(snapshot); c.Headline.String() != want || c.Service != health.ServiceUnknown {
 			t.Errorf("%s: %s: %s", file, c.Service, c.Headline)
 		}
 	}
@@ -293,27 +293,27 @@ func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if c := remediation.Diagnose(snapshot); c.Service == health.Outage || c.Data == health.AtRisk || len(c.Steps) > 0 {
+			if c := health.Assess(snapshot); c.Service == health.Outage || c.Data == health.AtRisk || len(remediation.Steps(c)) > 0 {
 				t.Errorf("%s cut after %d %%: %s, %s: %s", cut, part*5, c.Service, c.Data, c.Headline)
 			}
 		}
 	}
 }
 
-func BenchmarkDiagnose(b *testing.B) {
+func BenchmarkAssess(b *testing.B) {
 	generated := testcluster.Cluster{Nodes: 9, Logs: 4096, Segments: 8}
 	snapshot, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		remediation.Diagnose(snapshot, 1)
+		health.Assess(snapshot, 1)
 	}
 }
 
 // checkMonotonic fails the test if anything is better in more, which has more unresponsive nodes,
 // than in fewer.
-func checkMonotonic(t rapid.TB, fewer, more *remediation.Diagnosis) {
+func checkMonotonic(t rapid.TB, fewer, more *health.Status) {
 	t.Helper()
 	worse := []string{"available", "degraded", "unknown", "outage"}
 	states := []health.State{health.Available, health.NoRedundancy, health.Unknown, health.Unavailable}
@@ -356,7 +356,7 @@ func checkMonotonic(t rapid.TB, fewer, more *remediation.Diagnosis) {
 func TestAssess_NewReplicasNeedOldRecords(t *testing.T) {
 	all := loadSamples(t, "captures")
 	s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == "removed-node-1.7.12-0-before" })].read(t, false)
-	c := remediation.Diagnose(s, 3, 4)
+	c := health.Assess(s, 3, 4)
 	if !slices.Equal(c.Logs.Unavailable, []cluster.LogID{0}) || !slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 2}) {
 		t.Errorf("logs %v and partitions %v are stopped", c.Logs.Unavailable, c.Partitions.Unavailable)
 	}
@@ -374,7 +374,7 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
-		if c := remediation.Diagnose(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
+		if c := health.Assess(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
 			strings.Contains(c.Headline.String(), "lacks the log data of") == whole {
 			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
 		}
@@ -393,7 +393,7 @@ func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 	for _, failed := range []bool{false, true} {
 		request.Failed = failed
 		s.Manifest = &snapshots.Manifest{Requests: []snapshots.Request{request}}
-		if c := remediation.Diagnose(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Unavailable) != failed {
+		if c := health.Assess(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Unavailable) != failed {
 			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, c.Headline)
 		}
 	}
@@ -419,7 +419,7 @@ func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := remediation.Diagnose(s); c.Metadata.State != want || want == health.Unknown && c.Service != health.ServiceUnknown {
+		if c := health.Assess(s); c.Metadata.State != want || want == health.Unknown && c.Service != health.ServiceUnknown {
 			t.Errorf("with %d unreadable nodes the metadata store is %s, want %s: %s", unreadable, c.Metadata.State, want, c.Headline)
 		}
 	}
@@ -441,9 +441,9 @@ func TestAssess_MixedClustersAreUndecided(t *testing.T) {
 	}
 	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")),
 		slices.DeleteFunc(live.Files, in("restatectl/")))}
-	c := remediation.Diagnose(newSample(t, "mixed", mixed).read(t, false), 1)
+	c := health.Assess(newSample(t, "mixed", mixed).read(t, false), 1)
 	if c.Service != health.ServiceUnknown || c.FaultTolerance == health.ToleratesAnyNode ||
-		!strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
+		!strings.Contains(c.Headline.String(), "two clusters") || len(remediation.Steps(c)) != 1 {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
 }
@@ -484,7 +484,7 @@ func TestAssess_SingleRestartIsNoCrashLoop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := remediation.Diagnose(s); c.IsImpaired(3) != test.restarts {
+		if c := health.Assess(s); c.IsImpaired(3) != test.restarts {
 			t.Errorf("N3:%d, up for %s, then N3:%d: %s", test.first, test.uptime, test.last, c.Headline)
 		}
 	}

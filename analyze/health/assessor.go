@@ -42,7 +42,7 @@ type scenarioQuery = func(*sim.Scenario) sim.Tristate
 
 // isRuledOut reports whether query is false in every scenario.
 func (a *assessor) isRuledOut(query scenarioQuery) bool {
-	return a.status.details.Scenarios.Unanimous(query) == sim.No
+	return a.status.Scenarios.Unanimous(query) == sim.No
 }
 
 // nodesWhere returns the registered nodes for which match is true, in ascending order.
@@ -116,7 +116,7 @@ func (a *assessor) predictStates() {
 		}
 	}
 	// any node may be the only path between two others
-	if a.status.details.Scenarios.HasNetworkPartition() {
+	if a.status.Scenarios.HasNetworkPartition() {
 		sharedDependencies = append(sharedDependencies, a.upNodes(anyNode)...)
 	}
 	shared := a.failure.GroupNodes(sharedDependencies)
@@ -129,10 +129,10 @@ func (a *assessor) predictStates() {
 	}
 	// If quorum and placement are both known, an unknown outcome after a failure means that a
 	// partition may not be able to bootstrap. That does not count as redundancy.
-	unknownIsCritical := a.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
-		a.status.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
+	unknownIsCritical := a.status.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
+		a.status.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
 	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
-		if a.status.details.Scenarios.LogSurvivesAnyFailure(log.ID) {
+		if a.status.Scenarios.LogSurvivesAnyFailure(log.ID) {
 			a.predicted.logs.add(log.ID, Available)
 			continue
 		}
@@ -213,12 +213,12 @@ func (a *assessor) recordCritical(id cluster.NodeID, available sim.Tristate) *Im
 // predictMetadataStore sets a.predicted.metadata. It returns the members that the quorum depends on,
 // whose failure can affect every log and partition.
 func (a *assessor) predictMetadataStore() (sharedDependencies []cluster.NodeID) {
-	alive, members := a.status.details.Scenarios[0].MetadataVoters()
+	alive, members := a.status.Scenarios[0].MetadataVoters()
 	store := Metadata{State: Available, Alive: alive, Members: members}
 	if members > 0 {
 		store.Quorum = cluster.Majority(members)
 	}
-	switch hasQuorum := a.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum); {
+	switch hasQuorum := a.status.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum); {
 	case hasQuorum == sim.Unknown:
 		store.State = Unknown
 	// the failure detectors have not caught up yet
@@ -226,7 +226,7 @@ func (a *assessor) predictMetadataStore() (sharedDependencies []cluster.NodeID) 
 		store = Metadata{State: Unavailable}
 	case hasQuorum == sim.No:
 		store.State = Unavailable
-	case members > 0 && (alive <= store.Quorum || a.status.details.Scenarios.HasNetworkPartition()):
+	case members > 0 && (alive <= store.Quorum || a.status.Scenarios.HasNetworkPartition()):
 		prediction := a.failure.Predict(sim.MetadataPart())
 		for _, member := range a.upNodes((*snapshots.Node).IsMetadataMember) {
 			if after := prediction.AfterLosing(member); after.Worst != sim.Yes {
@@ -244,7 +244,7 @@ func (a *assessor) predictMetadataStore() (sharedDependencies []cluster.NodeID) 
 // the whole cluster.
 func (a *assessor) isOutageOneSided() bool {
 	anyMayRun := slices.ContainsFunc(a.evidence.NodeStates, func(n sim.Node) bool { return n.Running == sim.Unknown })
-	return anyMayRun && !a.status.HasOutageIn(a.status.details.Scenarios) && a.status.HasOutageIn(a.status.details.Scenarios[:1])
+	return anyMayRun && !a.status.HasOutageIn(a.status.Scenarios) && a.status.HasOutageIn(a.status.Scenarios[:1])
 }
 
 // unlocatedLogServers returns the read-write log servers that lack the location which the default
@@ -358,7 +358,7 @@ func (a *assessor) findImpairedNodes() {
 	inOpenNodeset := sync.OnceValue(a.membersOfOpenNodesets)
 	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
 	for i := range a.evidence.NodeStates {
-		if node := &a.evidence.NodeStates[i]; !slices.Contains(a.status.details.AssumedDown, node.ID) {
+		if node := &a.evidence.NodeStates[i]; !slices.Contains(a.status.AssumedDown, node.ID) {
 			for _, fault := range a.faultsOf(node, inOpenNodeset, flakyCount) {
 				a.status.Impaired = append(a.status.Impaired, Impairment{node.ID, fault})
 			}
@@ -396,7 +396,7 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	case node.UnreachableFromClient:
 		return []Fault{FaultUnreachableFromClient}
 	// a network partition would explain the failure
-	case node.UnexplainedFailure && len(a.status.details.Components) < 2:
+	case node.UnexplainedFailure && len(a.status.Components) < 2:
 		return []Fault{FaultUnexplained}
 	}
 	return faults
@@ -405,7 +405,7 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 // causeOfIsolation returns the most specific reason why peers cannot work with a node, or "" if
 // they can.
 func (a *assessor) causeOfIsolation(node *sim.Node) Fault {
-	switch components := a.status.details.Components; {
+	switch components := a.status.Components; {
 	case node.CrashLooping:
 		return FaultCrashLoop
 	case node.GenerationReused:

@@ -21,7 +21,7 @@ func (a *assessor) addOutages() {
 		st.add(Condition{Kind: NoPartitions})
 	}
 	if st.Basis == SingleObserver {
-		logs, partitions := st.StoppedIn(st.details.Scenarios[:1])
+		logs, partitions := st.StoppedIn(st.Scenarios[:1])
 		st.add(Condition{Kind: OneSidedOutage, Logs: logs, Partitions: partitions})
 	}
 	if len(st.Partitions.Unavailable) > 0 {

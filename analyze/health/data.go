@@ -25,7 +25,7 @@ func (a *assessor) assessData() {
 	}
 	loss.HasUnknownMembers, loss.OpenLogs, loss.Logs = copies.hasUnknownMembers, copies.openLogs, copies.damagedLogs
 	st.withoutWriteQuorum = sync.OnceValue(func() []LogPlacement {
-		return copies.withoutQuorum(st.details.Scenarios, len(st.Unresponsive)+len(st.Impaired) == 0, (*sim.Scenario).HasWriteQuorum)
+		return copies.withoutQuorum(st.Scenarios, len(st.Unresponsive)+len(st.Impaired) == 0, (*sim.Scenario).HasWriteQuorum)
 	})
 	if len(a.evidence.EffectivePartitions) > 0 { // otherwise a log may belong to no partition
 		for _, partition := range a.evidence.Durability.Partitions() {

@@ -14,9 +14,6 @@ import (
 // Details are the results of an assessment that reports do not include, but that remediation is
 // planned from. Lists of ids are in ascending order. Callers must not modify them.
 type Details struct {
-	// Assessed is true if the capture has a complete nodes configuration of a single cluster.
-	// Otherwise only the five fields from MixedClusters to OfflineNodes can be set.
-	Assessed bool
 	// MixedClusters is true if the capture contains documents of two clusters.
 	MixedClusters bool
 	// OnlyRepository is true if the capture contains only partition snapshots.
@@ -32,13 +29,6 @@ type Details struct {
 	// CaptureFailure is snapshots.NoControlPlane.
 	OfflineNodes []cluster.NodeID
 
-	// Scenarios are the states of nodes and links that fit the evidence, with the failures that
-	// the caller assumed.
-	Scenarios sim.Scenarios
-	// AssumedDown are the nodes that the caller assumed to have failed, in the caller's order.
-	AssumedDown []cluster.NodeID
-	// Components are the nodes that are up, grouped by network connectivity, the largest first.
-	Components [][]cluster.NodeID
 	// BrokenLink holds the two nodes that cannot connect to each other, if that link is the only
 	// reason for FaultUnreachable. Otherwise it is nil.
 	BrokenLink []cluster.NodeID
@@ -91,7 +81,7 @@ type DataLoss struct {
 }
 
 // Details returns the results that remediation is planned from. The other methods in this file
-// require Details().Assessed.
+// require IsAssessed().
 func (st *Status) Details() *Details { return &st.details }
 
 // IsUp reports whether a registered node is known to be running and is not crash-looping.
@@ -115,7 +105,7 @@ func (st *Status) NodesWithFault(fault Fault) (nodes []cluster.NodeID) {
 // broken, in either direction. It returns nil if the node is not up.
 func (st *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
 	peers := st.evidence.UnreachablePeers(id)
-	for _, component := range st.details.Components {
+	for _, component := range st.Components {
 		if len(peers) > 0 && slices.Contains(component, id) {
 			return filter(peers, func(other cluster.NodeID) bool { return slices.Contains(component, other) })
 		}
@@ -144,7 +134,7 @@ func (st *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
 // in one of the scenarios.
 func (st *Status) MayLackTail(log cluster.LogID) bool {
 	return st.Logs.State(log) == Unknown &&
-		slices.ContainsFunc(st.Details().Scenarios, func(s *sim.Scenario) bool { return s.MayLackTail(log) })
+		slices.ContainsFunc(st.Scenarios, func(s *sim.Scenario) bool { return s.MayLackTail(log) })
 }
 
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
@@ -176,7 +166,6 @@ func (st *Status) HasOutageIn(scenarios sim.Scenarios) bool {
 // recordDetails fills in the details that depend on the finished assessment.
 func (a *assessor) recordDetails() {
 	d := &a.status.details
-	d.Assessed = true
 	d.BrokenLink = a.singleBrokenLink()
 	d.MissingNodes = a.missingNodes()
 	d.MissingDataDirs = a.missingDataDirs()

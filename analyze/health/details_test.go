@@ -9,7 +9,6 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
@@ -37,7 +36,7 @@ func TestRenamedNode_NeedsRunningNodeAtSameKnownAddress(t *testing.T) {
 [{"plain_node_id":"N1","gen_node_id":"N1:1","state":"dead"},{"plain_node_id":"N2","gen_node_id":"N2:1","state":%q},
  {"plain_node_id":"N3","gen_node_id":"N3:1","state":"alive"}]
 `, test.oldAddress, test.name, test.address, test.state)))
-		if got := remediation.Diagnose(s).RenamedNode(s.Nodes.Get(1)); (got != nil) != test.want {
+		if got := health.Assess(s).RenamedNode(s.Nodes.Get(1)); (got != nil) != test.want {
 			t.Errorf("%+v: got %v", test, got)
 		}
 	}
@@ -59,7 +58,7 @@ func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
 [{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
  {"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"%s\"]"}]
 `, test.autoProvision, snapshots.SettingMetadataAddresses, test.address)))
-		if got := remediation.Diagnose(s).SelfProvisioned(); got != test.want {
+		if got := health.Assess(s).SelfProvisioned(); got != test.want {
 			t.Errorf("%+v: got %t", test, got)
 		}
 	}

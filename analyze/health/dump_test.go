@@ -13,7 +13,6 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -66,9 +65,9 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			dumped := remediation.Diagnose(loadAsDump(t, testdump.Dump{Simultaneous: true}, capture))
+			dumped := health.Assess(loadAsDump(t, testdump.Dump{Simultaneous: true}, capture))
 			dumped.Observed = nil // only the dump has samples
-			if got, want := marshalJSON(t, dumped), marshalJSON(t, remediation.Diagnose(same)); got != want {
+			if got, want := marshalJSON(t, dumped), marshalJSON(t, health.Assess(same)); got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
 		})
@@ -90,7 +89,7 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 		"stopped":            {testdump.Dump{RecordsWritten: 1}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c := remediation.Diagnose(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Unavailable, test.stopped) {
+			if c := health.Assess(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Unavailable, test.stopped) {
 				t.Errorf("%v are stopped: %s", c.Partitions.Unavailable, c.Headline)
 			}
 		})
@@ -119,7 +118,7 @@ func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := remediation.Diagnose(s, test.without...).Metadata; got.State != test.want {
+		if got := health.Assess(s, test.without...).Metadata; got.State != test.want {
 			t.Errorf("%v do not answer, without %v: %+v", test.silent, test.without, got)
 		}
 	}
@@ -142,7 +141,7 @@ func TestAssess_MemoryIsLinearInDisconnectedNodes(t *testing.T) {
 		}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		c := remediation.Diagnose(s)
+		c := health.Assess(s)
 		runtime.ReadMemStats(&after)
 		if len(c.Impaired) < nodes/2 {
 			t.Errorf("%d of %d nodes are impaired", len(c.Impaired), nodes)

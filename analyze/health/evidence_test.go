@@ -30,9 +30,9 @@ var (
 // not make the cluster look healthy, or cause a running node to be started or killed.
 func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 	for _, s := range loadSamples(t, "network") {
-		known := remediation.Diagnose(s.read(t, false))
+		known := health.Assess(s.read(t, false))
 		changed := false
-		c := remediation.Diagnose(networkSample(t, s.name, func(files fstest.MapFS) {
+		c := health.Assess(networkSample(t, s.name, func(files fstest.MapFS) {
 			files["capture.json"].Data = errorFieldPattern.ReplaceAllFunc(files["capture.json"].Data, func(errorField []byte) []byte {
 				changed = true
 				return []byte(`"error":"` +
@@ -42,7 +42,7 @@ func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 		if changed && known.Service != health.ServiceAvailable && c.Service == health.ServiceAvailable {
 			t.Errorf("%s: %s\nand with unknown reasons: %s", s.name, known.Headline, c.Headline)
 		}
-		for _, step := range c.Steps {
+		for _, step := range remediation.Steps(c) {
 			touches := step.Action == actions.StartNodes || step.Action == actions.StartAnyNode ||
 				step.Action == actions.KillHungProcess
 			if touches && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return !known.IsUnresponsive(id) }) {
@@ -55,7 +55,7 @@ func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 // N3 and N4 are running behind a network partition. A timeout of the capture script does not show
 // that they accepted a connection.
 func TestAssess_TimedOutNodesMayBeRunning(t *testing.T) {
-	c := remediation.Diagnose(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
+	c := health.Assess(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
 		files["capture.json"].Data = errorFieldPattern.ReplaceAllFunc(files["capture.json"].Data, func(errorField []byte) []byte {
 			if partialResultPattern.Match(errorField) {
 				return errorField
@@ -63,14 +63,14 @@ func TestAssess_TimedOutNodesMayBeRunning(t *testing.T) {
 			return []byte(`"error":"no answer within 5 seconds"`)
 		})
 	}))
-	if !slices.Equal(c.PossiblyRunning, []cluster.NodeID{3, 4}) || c.Steps[0].Action != actions.ProbeNodes {
+	if !slices.Equal(c.PossiblyRunning, []cluster.NodeID{3, 4}) || remediation.Steps(c)[0].Action != actions.ProbeNodes {
 		t.Errorf("%v may run: %s", c.PossiblyRunning, renderDiagnosis(c))
 	}
 }
 
 func TestAssess_NodeThatServedMetadataIsRunning(t *testing.T) {
 	const answer = `{"command":"restatectl --single-address http://n3/ metadata get --key nodes_config","at":"2026-12-23T04:00:00Z","through":"N3","exit":0,"seconds":0},`
-	c := remediation.Diagnose(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
+	c := health.Assess(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
 		files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answer), 1)
 	}))
 	if !slices.Equal(c.Unresponsive, []cluster.NodeID{4}) {
@@ -84,7 +84,7 @@ func TestAssess_MetadataServerReportsStandby(t *testing.T) {
  N1    Member   v3       N1      [N1,N2,N3]  83       83         3     83          0           0 B
  N3    Standby  v0       -       []          0        0          0     0           0           0 B
 `
-	c := remediation.Diagnose(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+	c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
 	if !slices.Equal(c.Impaired, []health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || c.FaultTolerance == health.ToleratesAnyNode {
@@ -102,7 +102,7 @@ func TestAssess_UnparsableStandbyDoesNotVote(t *testing.T) {
 		" N3:1     узел  12s     Standby   admin\n":        true,
 		" N3:1     a much longer name 12s Standby admin\n": false,
 	} {
-		c := remediation.Diagnose(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+		c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 			files["restatectl/status.txt"] = &fstest.MapFile{Data: []byte(head + row)}
 			delete(files, "restatectl/metadata-servers.txt")
 		}))
@@ -115,7 +115,7 @@ func TestAssess_UnparsableStandbyDoesNotVote(t *testing.T) {
 // N1 considers all peers dead, although it can connect to them and they consider it alive. Its
 // process may have paused briefly, so no partition is known to be unavailable.
 func TestAssess_IsolatedViewProvesNoOutage(t *testing.T) {
-	c := remediation.Diagnose(networkSample(t, "one-way-and-dead", func(files fstest.MapFS) {
+	c := health.Assess(networkSample(t, "one-way-and-dead", func(files fstest.MapFS) {
 		seen := files["restatectl/seen-by-N1.json"]
 		seen.Data = regexp.MustCompile(`("N[2-4]:\d+","state":)"alive"`).ReplaceAll(seen.Data, []byte(`$1"dead"`))
 		// remove the evidence that all partitions make progress
@@ -131,7 +131,7 @@ func TestAssess_IsolatedViewProvesNoOutage(t *testing.T) {
 // must still be subtracted from its votes.
 func TestAssess_FailedNodesDoNotVote(t *testing.T) {
 	s := networkSample(t, "loss-everywhere", func(fstest.MapFS) {})
-	if store := remediation.Diagnose(s, 1, 2).Metadata; store.State != health.Unavailable || store.Alive != 1 {
+	if store := health.Assess(s, 1, 2).Metadata; store.State != health.Unavailable || store.Alive != 1 {
 		t.Errorf("with one node left, the metadata store is %+v", store)
 	}
 }
@@ -153,9 +153,9 @@ func TestAssess_FrozenPartitionLosesLeaderOnRestart(t *testing.T) {
 	archive.Files = slices.DeleteFunc(archive.Files, func(f txtar.File) bool {
 		return f.Name == "capture.json" || f.Name == "restatectl/status.txt"
 	})
-	c := remediation.Diagnose(newSample(t, path, archive).read(t, false))
+	c := health.Assess(newSample(t, path, archive).read(t, false))
 	if len(c.Unresponsive) > 0 || !slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{1, 2, 3}) ||
-		c.Steps[0].Action != actions.UnfreezeLeadership {
+		remediation.Steps(c)[0].Action != actions.UnfreezeLeadership {
 		t.Errorf("partitions %v stop: %s", c.Partitions.Unavailable, renderDiagnosis(c))
 	}
 }
@@ -163,7 +163,7 @@ func TestAssess_FrozenPartitionLosesLeaderOnRestart(t *testing.T) {
 // The error for N3 is unrecognized, and nothing else explains the failure. On the real cluster, two
 // partitions became unavailable without N2.
 func TestAssess_UnexplainedFailureIsNotRedundant(t *testing.T) {
-	c := remediation.Diagnose(networkSample(t, "one-way-1-asked-n1", func(files fstest.MapFS) {
+	c := health.Assess(networkSample(t, "one-way-1-asked-n1", func(files fstest.MapFS) {
 		files["capture.json"].Data = regexp.MustCompile(`"error":"(\\.|[^"])*"`).ReplaceAll(files["capture.json"].Data,
 			[]byte(`"error":"something new"`))
 	}))
@@ -179,9 +179,9 @@ func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 		for _, table := range []string{"nodes", "partition_state", "loglet_workers"} {
 			s := networkSample(t, name, func(files fstest.MapFS) { delete(files, "restatectl/sql-"+table+".json") })
 			s.Markers = []*disks.Marker{{}}
-			c := remediation.Diagnose(s)
+			c := health.Assess(s)
 			if slices.ContainsFunc(c.Evidence().NodeStates, func(n sim.Node) bool { return n.ClockLead > time.Hour }) ||
-				slices.ContainsFunc(c.Steps, func(step actions.Step) bool { return step.Action == actions.CollectDataDirs }) {
+				slices.ContainsFunc(remediation.Steps(c), func(step actions.Step) bool { return step.Action == actions.CollectDataDirs }) {
 				t.Errorf("%s without %s: %s", name, table, c.Headline)
 			}
 		}
@@ -190,10 +190,10 @@ func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 
 // The warning of a step about one node lists all critical nodes, except those that need a restart.
 func TestDiagnosis_WarningListsCriticalNodes(t *testing.T) {
-	c := remediation.Diagnose(networkSample(t, "lossy-node-1-asked-n5", func(fstest.MapFS) {}))
+	c := health.Assess(networkSample(t, "lossy-node-1-asked-n5", func(fstest.MapFS) {}))
 	for _, node := range c.Evidence().NodeStates {
-		if c.IsCritical(node.ID) != strings.Contains(c.Steps[0].Warning.String(), node.ID.String()) {
-			t.Errorf("%v is critical: %v, but the warning is %q", node.ID, c.IsCritical(node.ID), c.Steps[0].Warning)
+		if c.IsCritical(node.ID) != strings.Contains(remediation.Steps(c)[0].Warning.String(), node.ID.String()) {
+			t.Errorf("%v is critical: %v, but the warning is %q", node.ID, c.IsCritical(node.ID), remediation.Steps(c)[0].Warning)
 		}
 	}
 }
@@ -206,20 +206,20 @@ func TestDiagnosis_NoRejoinWithMajorityOnStandby(t *testing.T) {
  N2    Standby  v0       -       []          0        0          0     0           0           0 B
  N3    Standby  v0       -       []          0        0          0     0           0           0 B
 `
-	c := remediation.Diagnose(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+	c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
-	if len(c.Impaired) != 2 || slices.ContainsFunc(c.Steps, func(step actions.Step) bool {
+	if len(c.Impaired) != 2 || slices.ContainsFunc(remediation.Steps(c), func(step actions.Step) bool {
 		return step.Action == actions.RejoinMetadataStore
 	}) {
-		t.Errorf("%s %+v", c.Headline, c.Steps)
+		t.Errorf("%s %+v", c.Headline, remediation.Steps(c))
 	}
 }
 
 // A wiped log server receives new records, whose segments are eventually sealed. Its older records
 // are still lost.
 func TestAssess_NewRecordsDoNotHideWipedLogServer(t *testing.T) {
-	c := remediation.Diagnose(networkSample(t, "log-store-emptied", func(files fstest.MapFS) {
+	c := health.Assess(networkSample(t, "log-store-emptied", func(files fstest.MapFS) {
 		table, row := files["restatectl/sql-loglet_workers.json"], regexp.MustCompile(`("gen_node_id":"N3:\d+","loglet_id":"0_1",[^}]*"local_tail":)1,`)
 		if !row.Match(table.Data) {
 			t.Fatal("N3 has no such row")
@@ -233,7 +233,7 @@ func TestAssess_NewRecordsDoNotHideWipedLogServer(t *testing.T) {
 
 func TestStatus_NonObservers(t *testing.T) {
 	for name, some := range map[string]bool{"cut-one-node-1-whole": false, "roles-worker-cut-from-log-servers": true} {
-		if ids := remediation.Diagnose(networkSample(t, name, func(fstest.MapFS) {})).NonObservers(); (len(ids) > 0) != some {
+		if ids := health.Assess(networkSample(t, name, func(fstest.MapFS) {})).NonObservers(); (len(ids) > 0) != some {
 			t.Errorf("%s: non-observers are %v", name, ids)
 		}
 	}

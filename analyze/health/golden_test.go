@@ -35,7 +35,7 @@ func TestDiagnosis_Golden(t *testing.T) {
 		var text strings.Builder
 		written := make(map[string][]renderedDiagnosis)
 		for _, s := range testcapture.FindAll(t, patterns...) {
-			all := renderAllFailures(s, func(d *remediation.Diagnosis) string {
+			all := renderAllFailures(s, func(d *health.Status) string {
 				prose := renderDiagnosis(d)
 				for line := range strings.SplitSeq(prose, "\n") {
 					printed[line] = true
@@ -43,7 +43,7 @@ func TestDiagnosis_Golden(t *testing.T) {
 				if facts.KeepsProse(string(s.Name)) {
 					return prose
 				}
-				return strings.TrimSuffix(renderStatus(d, "")+"\n- "+facts.OfSteps(d.Steps), "\n- ")
+				return strings.TrimSuffix(renderStatus(d, "")+"\n- "+facts.OfSteps(remediation.Steps(d)), "\n- ")
 			})
 			// some captures exist as both a directory and an archive
 			if slices.Equal(all, written[testcapture.FlatName(string(s.Name))]) {
@@ -71,13 +71,13 @@ type renderedDiagnosis struct{ without, text string }
 // renderAllFailures renders the diagnosis of a cluster as captured, and after the failure of each
 // responsive node. Failures with the same result share one entry, in which {} stands for the failed
 // node and {others} for the remaining ones.
-func renderAllFailures(s *snapshots.Snapshot, render func(*remediation.Diagnosis) string) []renderedDiagnosis {
-	current := remediation.Diagnose(s)
+func renderAllFailures(s *snapshots.Snapshot, render func(*health.Status) string) []renderedDiagnosis {
+	current := health.Assess(s)
 	all, living := []renderedDiagnosis{{"", render(current)}}, s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool {
 		return !current.IsUnresponsive(n.ID)
 	})
 	for _, dead := range living {
-		afterFailure := renderedDiagnosis{dead.ID.String(), render(remediation.Diagnose(s, dead.ID))}
+		afterFailure := renderedDiagnosis{dead.ID.String(), render(health.Assess(s, dead.ID))}
 		var others []string
 		for _, node := range living {
 			afterFailure.text = strings.ReplaceAll(afterFailure.text, node.String(), node.ID.String())
@@ -98,15 +98,15 @@ func renderAllFailures(s *snapshots.Snapshot, render func(*remediation.Diagnosis
 	return all
 }
 
-func renderDiagnosis(c *remediation.Diagnosis) string {
+func renderDiagnosis(c *health.Status) string {
 	text := renderStatus(c, c.Headline.String()+"\n")
-	for _, step := range c.Steps {
+	for _, step := range remediation.Steps(c) {
 		text += "\n- " + strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n  ")
 	}
 	return text
 }
 
-func renderStatus(c *remediation.Diagnosis, headline string) string {
+func renderStatus(c *health.Status, headline string) string {
 	observer := string(c.Basis)
 	if c.Observer != 0 {
 		observer += " " + c.Observer.String()

@@ -33,7 +33,7 @@ func TestAssess_MatchesMeasuredGrayFailures(t *testing.T) {
 
 func (s *sample) checkFacts(t *testing.T) {
 	snapshot := s.read(t, false)
-	c := remediation.Diagnose(snapshot)
+	c := health.Assess(snapshot)
 	s.checkPartitions(t, c, "")
 	s.checkText(t, c)
 	if want, known := s.facts["reserve"]; known && fmt.Sprint(isFullyRedundant(c)) != want {
@@ -66,7 +66,7 @@ func (s *sample) checkFacts(t *testing.T) {
 			}
 			killed = append(killed, id)
 		}
-		s.checkPartitions(t, remediation.Diagnose(snapshot, killed...), " "+fact)
+		s.checkPartitions(t, health.Assess(snapshot, killed...), " "+fact)
 	}
 }
 
@@ -74,7 +74,7 @@ func (s *sample) checkFacts(t *testing.T) {
 // "undecided" lists partitions that the capture cannot decide, because it was made on one side of a
 // network partition. The fact "unsure" lists partitions for which the measurement itself was
 // inconclusive.
-func (s *sample) checkPartitions(t *testing.T, c *remediation.Diagnosis, when string) {
+func (s *sample) checkPartitions(t *testing.T, c *health.Status, when string) {
 	t.Helper()
 	want, known := s.facts[strings.TrimSpace(cmp.Or(when, "stopped"))]
 	if !known {
@@ -102,11 +102,11 @@ func (s *sample) checkPartitions(t *testing.T, c *remediation.Diagnosis, when st
 // checkText matches the headline and the steps against the patterns in the facts: "says" must
 // match, "never" must not, and "first" must match the first step. The patterns use the node ids of
 // the file.
-func (s *sample) checkText(t *testing.T, c *remediation.Diagnosis) {
+func (s *sample) checkText(t *testing.T, c *health.Status) {
 	t.Helper()
 	first := ""
-	if len(c.Steps) > 0 {
-		first = c.Steps[0].Do.String() + " " + c.Steps[0].Command.String()
+	if len(remediation.Steps(c)) > 0 {
+		first = remediation.Steps(c)[0].Do.String() + " " + remediation.Steps(c)[0].Command.String()
 	}
 	for fact, want := range s.facts {
 		kind, _, _ := strings.Cut(fact, " ")
@@ -125,7 +125,7 @@ func checkNeverPatternsCanMatch(t *testing.T, diagnoses string) {
 	refused := &snapshots.Snapshot{Observations: snapshots.Observations{{Reason: snapshots.ConnectionRefused}}}
 	others := testcapture.FindAll(t, "../../internal/testing/testdata/outage.tar.gz", "../../rules/testdata/replication-unsatisfiable/*.txtar")
 	for _, s := range append(others, refused) {
-		fmt.Fprintln(&printed, renderDiagnosis(remediation.Diagnose(s)))
+		fmt.Fprintln(&printed, renderDiagnosis(health.Assess(s)))
 	}
 	checked := 0
 	for _, s := range slices.Concat(loadSamples(t, "gray"), loadSamples(t, "network")) {
@@ -214,7 +214,7 @@ func renumberedSample(t *testing.T, path string, offset int) *sample {
 func formatIDs(ids []cluster.PartitionID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
 
 // isFullyRedundant reports whether the diagnosis claims that any single node can fail.
-func isFullyRedundant(c *remediation.Diagnosis) bool {
+func isFullyRedundant(c *health.Status) bool {
 	return c.Metadata.State == health.Available && len(c.Logs.Unavailable)+len(c.Logs.NoRedundancy)+len(c.Logs.Unknown) == 0 &&
 		len(c.Partitions.Unavailable)+len(c.Partitions.NoRedundancy)+len(c.Partitions.Unknown) == 0 && c.FaultTolerance == health.ToleratesAnyNode
 }

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcapture"
 )
 
@@ -28,7 +28,7 @@ func TestAssess_SharedAddressDoesNotReviveTheOldNode(t *testing.T) {
 				archive.Files[i].Data, changed = bytes.ReplaceAll(file.Data, []byte(change[0]), []byte(change[1])), true
 			}
 		}
-		status := remediation.Diagnose(testcapture.ReadArchive(t, "renamed", archive))
+		status := health.Assess(testcapture.ReadArchive(t, "renamed", archive))
 		if !changed || !status.IsUnresponsive(3) || len(status.Impaired) > 0 {
 			t.Errorf("%s as %s (changed: %v): %s", change[0], change[1], changed, status.Headline)
 		}

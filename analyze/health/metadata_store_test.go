@@ -13,7 +13,6 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -58,14 +57,14 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 	s := networkSample(t, "removed-metadata-member-1-all-run", func(files fstest.MapFS) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	})
-	if now := remediation.Diagnose(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
+	if now := health.Assess(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
 		t.Errorf("the metadata store is %+v", now)
 	}
-	if headline := remediation.Diagnose(s).Headline.String(); !strings.Contains(headline,
+	if headline := health.Assess(s).Headline.String(); !strings.Contains(headline,
 		"N4 was removed, but still counts toward the metadata quorum.") {
 		t.Errorf("the headline is %q", headline)
 	}
-	if then := remediation.Diagnose(s, 3).Metadata; then.State != health.Unavailable {
+	if then := health.Assess(s, 3).Metadata; then.State != health.Unavailable {
 		t.Errorf("without N3 it is %+v", then)
 	}
 }
@@ -83,15 +82,15 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 				[]byte(`"asked":[`+answers.String()), 1)
 		})
 	}
-	if reached := remediation.Diagnose(answeredAfter("0")); reached.Headline.String() != toleratesFailureHeadline {
+	if reached := health.Assess(answeredAfter("0")); reached.Headline.String() != toleratesFailureHeadline {
 		t.Errorf("all nodes reach etcd: %s", reached.Headline)
 	}
 	s := answeredAfter("13")
-	now := remediation.Diagnose(s)
+	now := health.Assess(s)
 	if len(now.Impaired) != 1 || now.Impaired[0].Node != 1 || now.Impaired[0].Fault != health.FaultStoreUnreachable {
 		t.Errorf("impaired nodes are %+v", now.Impaired)
 	}
-	if then := remediation.Diagnose(s, 2); !slices.Equal(then.Partitions.Unavailable, []cluster.PartitionID{1, 3}) {
+	if then := health.Assess(s, 2); !slices.Equal(then.Partitions.Unavailable, []cluster.PartitionID{1, 3}) {
 		t.Errorf("without N2, partitions %v stop, and %v are undecided", then.Partitions.Unavailable, then.Partitions.Unknown)
 	}
 }
@@ -124,8 +123,8 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var c *remediation.Diagnosis
-	if made := testing.AllocsPerRun(1, func() { c = remediation.Diagnose(s) }); made > 10*nodes*nodes {
+	var c *health.Status
+	if made := testing.AllocsPerRun(1, func() { c = health.Assess(s) }); made > 10*nodes*nodes {
 		t.Errorf("it takes %.0f allocations", made)
 	}
 	if len(c.Impaired) < nodes/2 || c.Service == health.ServiceAvailable {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
 )
@@ -79,7 +79,7 @@ func TestAssess_PartialCaptures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := remediation.Diagnose(s); !strings.HasPrefix(c.Headline.String(), test.want) ||
+		if c := health.Assess(s); !strings.HasPrefix(c.Headline.String(), test.want) ||
 			wording.Join(c.Unresponsive, ",") != test.unresponsive || len(c.Impaired) > 0 {
 			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
 		}

@@ -195,9 +195,9 @@ func TestAssess_SkippedAndTimedOutReads(t *testing.T) {
 		{[]string{`N. 1`, "skipped", `N1 1`, "timed-out"}, "aAAAaa", "through N1 time out for some"},
 		{[]string{`N. 1`, "timed-out"}, "a?AAaa", "through N1, N2 and N3 time out for some"},
 	} {
-		d := remediation.Diagnose(readProgressCapture(t, "healthy", withReads(test.reads...)))
-		restarts := slices.ContainsFunc(d.Steps, func(step actions.Step) bool { return step.Action == actions.RestartNodes })
-		if got := summarizeStates(&d.Status); got != test.states || restarts || !strings.Contains(d.Headline.String(), test.headline) {
+		d := health.Assess(readProgressCapture(t, "healthy", withReads(test.reads...)))
+		restarts := slices.ContainsFunc(remediation.Steps(d), func(step actions.Step) bool { return step.Action == actions.RestartNodes })
+		if got := summarizeStates(d); got != test.states || restarts || !strings.Contains(d.Headline.String(), test.headline) {
 			t.Errorf("%v: %s, restarts: %t: %s", test.reads, got, restarts, d.Headline)
 		}
 	}
@@ -231,9 +231,9 @@ func TestPlan_RecommendsOnlyIngressesThatReachedAllLeaders(t *testing.T) {
 		"only to N3.": {`N1 0`, "timed-out", `N2 [^0]`, "failed"},
 		"These responded: partition 0 through N2 and N3; partitions 1-5 through N1.": {`N1 0`, "timed-out", `N[23] [^0]`, "failed"},
 	} {
-		d := remediation.Diagnose(readProgressCapture(t, "healthy", withReads(reads...)))
-		if !slices.ContainsFunc(d.Steps, func(step actions.Step) bool { return strings.Contains(step.Do.String(), want) }) {
-			t.Errorf("no step says %q: %+v", want, d.Steps)
+		d := health.Assess(readProgressCapture(t, "healthy", withReads(reads...)))
+		if !slices.ContainsFunc(remediation.Steps(d), func(step actions.Step) bool { return strings.Contains(step.Do.String(), want) }) {
+			t.Errorf("no step says %q: %+v", want, remediation.Steps(d))
 		}
 	}
 }
@@ -247,10 +247,10 @@ func TestPlan_RedirectsByLinksWhereReadsAreMissing(t *testing.T) {
 	archive.Files = append(archive.Files, txtar.File{
 		Name: "restatectl/ingress-reads.json", Data: []byte(`[{"plain_node_id":"N2","partition_id":0,"ingress_read":"responded"}]`),
 	})
-	d := remediation.Diagnose(testcapture.ReadArchive(t, "broken-link", archive))
-	redirects := slices.ContainsFunc(d.Steps, func(step actions.Step) bool { return step.Action == actions.RedirectRequests })
+	d := health.Assess(testcapture.ReadArchive(t, "broken-link", archive))
+	redirects := slices.ContainsFunc(remediation.Steps(d), func(step actions.Step) bool { return step.Action == actions.RedirectRequests })
 	if len(d.Ingresses) != 1 || !redirects {
-		t.Errorf("ingresses %+v, steps %+v", d.Ingresses, d.Steps)
+		t.Errorf("ingresses %+v, steps %+v", d.Ingresses, remediation.Steps(d))
 	}
 }
 
@@ -270,14 +270,14 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 		{`N1","partition_id":0`, "timed-out", health.Degraded, "aAAAaa", actions.ConnectIngresses},
 		{`N\d","partition_id":0`, "timed-out", health.Outage, "UAAAaa", actions.AwaitNewLeaders},
 	} {
-		d := remediation.Diagnose(readProgressCapture(t, "healthy", func(_ string, data []byte) []byte {
+		d := health.Assess(readProgressCapture(t, "healthy", func(_ string, data []byte) []byte {
 			return regexp.MustCompile(`(`+test.pattern+`,"ingress_read":")responded`).ReplaceAll(data, []byte("${1}"+test.result))
 		}))
 		var kind actions.Kind
-		if len(d.Steps) > 0 {
-			kind = d.Steps[0].Action
+		if len(remediation.Steps(d)) > 0 {
+			kind = remediation.Steps(d)[0].Action
 		}
-		if got := summarizeStates(&d.Status); d.Service != test.service || got != test.states || kind != test.kind {
+		if got := summarizeStates(d); d.Service != test.service || got != test.states || kind != test.kind {
 			t.Errorf("%s %s: %s, %s, first step %q: %s", test.pattern, test.result, d.Service, got, kind, d.Headline)
 		}
 	}
@@ -286,11 +286,11 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 // A read can time out while its partition changes leaders. That shows no fault of the ingress, but
 // a timeout of a partition that keeps its leader still does.
 func TestAssess_TimeoutDuringElection(t *testing.T) {
-	d := remediation.Diagnose(readProgressCapture(t, "leaders-change", unedited))
+	d := health.Assess(readProgressCapture(t, "leaders-change", unedited))
 	if d.Service != health.ServiceAvailable || len(d.HangingIngresses()) > 0 {
 		t.Errorf("%s, requests hang at %v: %s", d.Service, d.HangingIngresses(), d.Headline)
 	}
-	d = remediation.Diagnose(readProgressCapture(t, "leaders-change", func(_ string, data []byte) []byte {
+	d = health.Assess(readProgressCapture(t, "leaders-change", func(_ string, data []byte) []byte {
 		return bytes.Replace(data, []byte(`"N3","partition_id":1,"ingress_read":"responded"`),
 			[]byte(`"N3","partition_id":1,"ingress_read":"timed-out"`), 1)
 	}))
@@ -331,10 +331,10 @@ func TestAssess_TimeoutsThroughFewIngressesAreUnknown(t *testing.T) {
 }
 
 func TestPlan_RedirectsRequestsByReads(t *testing.T) {
-	d := remediation.Diagnose(readProgressCapture(t, "broken-link-1.6.2", unedited))
-	i := slices.IndexFunc(d.Steps, func(step actions.Step) bool { return step.Action == actions.UseWorkingIngresses })
-	if i < 0 || fmt.Sprint(d.Steps[i].Args.Nodes, d.Steps[i].Args.OtherNodes) != "[N1] [N3]" {
-		t.Errorf("ingresses %+v, steps %+v", d.Ingresses, d.Steps)
+	d := health.Assess(readProgressCapture(t, "broken-link-1.6.2", unedited))
+	i := slices.IndexFunc(remediation.Steps(d), func(step actions.Step) bool { return step.Action == actions.UseWorkingIngresses })
+	if i < 0 || fmt.Sprint(remediation.Steps(d)[i].Args.Nodes, remediation.Steps(d)[i].Args.OtherNodes) != "[N1] [N3]" {
+		t.Errorf("ingresses %+v, steps %+v", d.Ingresses, remediation.Steps(d))
 	}
 }
 

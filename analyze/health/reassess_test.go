@@ -56,7 +56,7 @@ func TestReassess_AgreesWithFreshAssessment(t *testing.T) {
 // With a network partition, any node may be the only path between two others.
 func TestAssess_CriticalNodesAgreeWithExhaustiveSearch(t *testing.T) {
 	st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: 9, Partitions: 9, BrokenLinks: 1}.FS()))
-	scenarios := st.Details().Scenarios
+	scenarios := st.Scenarios
 	if !scenarios.HasNetworkPartition() || len(st.CriticalNodes()) == 0 {
 		t.Fatal("the cluster has no network partition, or no critical node:", st.Headline)
 	}

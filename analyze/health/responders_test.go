@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
@@ -35,7 +36,7 @@ func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 	samples := slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray"), loadSamples(t, "trials"), loadSamples(t, "network"))
 	for _, s := range samples {
 		t.Run(s.name, func(t *testing.T) {
-			capture, c := archiveFS(t, s.path), remediation.Diagnose(s.read(t, false))
+			capture, c := archiveFS(t, s.path), health.Assess(s.read(t, false))
 			answered := make(map[string]bool)
 			for name, pattern := range responderPatterns {
 				files, err := fs.Glob(capture, path.Join("restatectl", name))
@@ -64,7 +65,7 @@ func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 				if c.IsUnresponsive(id) {
 					t.Errorf("%s responded, but is reported as dead: %s", node, c.Headline)
 				}
-				for _, step := range c.Steps {
+				for _, step := range remediation.Steps(c) {
 					if slices.Contains(killOrStartActions, step.Action) &&
 						slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id) {
 						t.Errorf("%s responded, but a step is: %s", node, step.Do)

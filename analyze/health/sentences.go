@@ -233,7 +233,7 @@ func sayFault(phrase message.Template) sentenceFunc {
 		template := "{nodes} " + phrase + "."
 		switch {
 		case c.Kind == Kind(FaultPartitioned):
-			return message.Args{Groups: st.details.Components}.Expand("{network partition} All of these nodes are running.",
+			return message.Args{Groups: st.Components}.Expand("{network partition} All of these nodes are running.",
 				st.evidence.EffectiveNodes)
 		case c.Kind == Kind(FaultClockSkew) && c.count > 0:
 			template = "The clock of {nodes} is at least {count} s ahead, so the other nodes consider {ids} dead."

@@ -67,7 +67,7 @@ func (a *assessor) outageProof() sim.Scenarios {
 	}) {
 		return nil
 	}
-	return st.details.Scenarios.AfterRepair(&sim.Repair{Nodes: disputed}).Without(st.details.AssumedDown...)
+	return st.Scenarios.AfterRepair(&sim.Repair{Nodes: disputed}).Without(st.AssumedDown...)
 }
 
 func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {

@@ -85,6 +85,13 @@ type Status struct {
 	StoreDefects []integrity.StoreDefect
 	// LostEvidence lists the failed requests of the capture that leave a Claim unknown.
 	LostEvidence []LostEvidence
+	// Scenarios are the states of nodes and links that fit the evidence, with the failures that
+	// the caller assumed.
+	Scenarios sim.Scenarios
+	// AssumedDown are the nodes that the caller assumed to have failed, in the caller's order.
+	AssumedDown []cluster.NodeID
+	// Components are the nodes that are up, grouped by network connectivity, the largest first.
+	Components [][]cluster.NodeID
 
 	evidence           *sim.Evidence
 	facts              *captureFacts
@@ -166,6 +173,10 @@ func (st *Status) ImpactOfLosing(id cluster.NodeID) (impact Impact) {
 	}
 	return impact
 }
+
+// IsAssessed reports whether the capture has a complete nodes configuration of a single cluster.
+// Otherwise the status has no scenarios, and its conditions say why.
+func (st *Status) IsAssessed() bool { return st.Scenarios != nil }
 
 // Evidence returns the evidence that the status was derived from.
 func (st *Status) Evidence() *sim.Evidence { return st.evidence }

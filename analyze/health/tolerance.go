@@ -181,7 +181,7 @@ func (a *assessor) criticalZone() string {
 		return ""
 	}
 	for _, zone := range slices.SortedFunc(maps.Keys(zones), cluster.Location.Compare) {
-		if a.status.HasOutageIn(a.status.details.Scenarios.Without(zones[zone]...)) {
+		if a.status.HasOutageIn(a.status.Scenarios.Without(zones[zone]...)) {
 			return zone.String()
 		}
 	}

@@ -44,7 +44,7 @@ var ruleReleaseTooOld = &sim.Rule{
 // explainUnknownPredictions adds the reasons why the model leaves states unknown to
 // Status.UnknownReasons.
 func (a *assessor) explainUnknownPredictions() {
-	scenarios := a.status.details.Scenarios
+	scenarios := a.status.Scenarios
 	record := func(reasons []sim.Reason, addPart func(*UnknownReason)) {
 		for _, reason := range reasons {
 			addPart(a.status.unknownReason(reason.Rule, reason.Nodes))

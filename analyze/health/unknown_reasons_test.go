@@ -19,7 +19,7 @@ func TestAssess_EveryUnknownStateHasAReason(t *testing.T) {
 				t.Errorf("%s: %s %v is unknown, and the reasons are %v", s.Name, part, id, st.UnknownReasons)
 			}
 		}
-		if st.Details().Assessed && st.Metadata.State == health.Unknown {
+		if st.IsAssessed() && st.Metadata.State == health.Unknown {
 			check("the metadata", "quorum", func(r health.UnknownReason) bool { return r.Metadata })
 		}
 		for _, id := range st.Logs.Unknown {

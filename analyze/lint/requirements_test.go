@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -44,11 +43,11 @@ func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 // A rule that declares a fault must not lose it by reporting nothing.
 func TestCheck_ReportsEachUnwritableLogThatRuleOmits(t *testing.T) {
 	s := testcapture.FindAll(t, "../../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead")[0]
-	diagnosis := remediation.Diagnose(s)
+	diagnosis := health.Assess(s)
 	diagnosis.Conditions = []health.Condition{{Kind: health.LogsUnwritable, Logs: []cluster.LogID{1, 3}, Text: message.New("Stopped.")}}
 	rule := &lint.Rule{ID: "silent", Reports: map[health.Kind]lint.Severity{health.LogsUnwritable: lint.Error}, Run: func(*lint.Pass) {}}
 	var logs []cluster.LogID
-	for _, f := range rule.Check(s, &diagnosis.Status, lint.Request{}).Findings {
+	for _, f := range rule.Check(s, diagnosis, lint.Request{}).Findings {
 		logs = append(logs, *f.Subject.Log)
 	}
 	if !slices.Equal(logs, []cluster.LogID{1, 3}) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
@@ -37,7 +38,7 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 func TestCatalog_RendersSentences(t *testing.T) {
 	sentences := regexp.MustCompile("^[A-Z`][^{}?]*\\.$")
 	label := regexp.MustCompile(`\b(Warning|Run|Verify):`)
-	m := Diagnose(new(snapshots.Snapshot)).capturedModel()
+	m := capturedModel(health.Assess(new(snapshots.Snapshot)))
 	for _, a := range catalog {
 		if a.isGeneral {
 			continue

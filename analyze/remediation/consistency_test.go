@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
@@ -43,7 +44,7 @@ func TestPlan_StepsAreConsistent(t *testing.T) {
 	}
 	for _, s := range testcapture.FindAll(t, "../../internal/testing/testdata/exports",
 		"../../internal/testing/testdata/series/*.txtar", "../../internal/testing/testdata/health/*/*.txtar", "../../rules/testdata/*/*.txtar") {
-		diagnosis := remediation.Diagnose(s)
+		diagnosis := health.Assess(s)
 		checkStepsConsistent(t, s, diagnosis)
 		if s.EffectiveMetadata().Nodes == nil {
 			continue
@@ -51,7 +52,7 @@ func TestPlan_StepsAreConsistent(t *testing.T) {
 		for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool {
 			return !diagnosis.IsUnresponsive(n.ID)
 		}) {
-			checkStepsConsistent(t, s, remediation.Diagnose(s, node.ID))
+			checkStepsConsistent(t, s, health.Assess(s, node.ID))
 		}
 	}
 }
@@ -60,7 +61,7 @@ func TestPlan_ConnectivityPrecedesRestarts(t *testing.T) {
 	for _, restart := range restartActions {
 		for _, first := range connectivityActions {
 			args := message.Args{Nodes: []cluster.NodeID{1}, OtherNodes: []cluster.NodeID{2}}
-			if steps := stepsFor(remediation.Diagnose(new(snapshots.Snapshot)), restart.For(args), first.For(args)); steps[0].Action != first {
+			if steps := stepsFor(health.Assess(new(snapshots.Snapshot)), restart.For(args), first.For(args)); steps[0].Action != first {
 				t.Errorf("action %s restarts nodes, but precedes action %s", restart, first)
 			}
 		}
@@ -69,23 +70,23 @@ func TestPlan_ConnectivityPrecedesRestarts(t *testing.T) {
 
 // checkStepsConsistent fails the test if a step names something that does not exist, or contradicts
 // another step.
-func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) {
+func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *health.Status) {
 	t.Helper()
 	fail := func(step *actions.Step, why string) {
 		t.Errorf("%s without %v: %s: %q\n%s", s.Name, diagnosis.Unresponsive, why, step.Do,
-			strings.Join(actions.FormatSteps(diagnosis.Steps, "# "), "\n"))
+			strings.Join(actions.FormatSteps(remediation.Steps(diagnosis), "# "), "\n"))
 	}
-	for _, violation := range invariant.CheckSteps(&diagnosis.Status, diagnosis.Steps) {
+	for _, violation := range invariant.CheckSteps(diagnosis, remediation.Steps(diagnosis)) {
 		t.Errorf("%s without %v: %s", s.Name, diagnosis.Unresponsive, violation)
 	}
-	for i := range diagnosis.Steps {
-		step := &diagnosis.Steps[i]
+	for i := range remediation.Steps(diagnosis) {
+		step := &remediation.Steps(diagnosis)[i]
 		if missing := findUnknownReference(t, s, step); missing != "" && !slices.Contains(standInActions, step.Action) &&
 			!strings.Contains(diagnosis.Headline.String(), missing) {
 			fail(step, "there is no "+missing)
 		}
-		for k := range diagnosis.Steps {
-			other := &diagnosis.Steps[k]
+		for k := range remediation.Steps(diagnosis) {
+			other := &remediation.Steps(diagnosis)[k]
 			switch {
 			case slices.Contains(startActions, step.Action) && slices.Contains(retireActions, other.Action) &&
 				haveCommonNode(step.Args.Nodes, other.Args.Nodes):
@@ -133,7 +134,7 @@ func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *actions.Step)
 func TestStep_EqualComparesArguments(t *testing.T) {
 	healthy := new(snapshots.Snapshot)
 	step := func(kind actions.Kind, args message.Args) actions.Step {
-		steps := stepsFor(remediation.Diagnose(healthy), kind.For(args))
+		steps := stepsFor(health.Assess(healthy), kind.For(args))
 		return steps[len(steps)-1]
 	}
 	reopen, wait := step(actions.ReopenLogs, message.Logs(1, 2)), step(actions.EndSequencerBackoff, message.Logs(1, 2))
@@ -153,6 +154,6 @@ func TestStep_EqualComparesArguments(t *testing.T) {
 }
 
 // stepsFor returns the plan for actions alone.
-func stepsFor(d *remediation.Diagnosis, list ...actions.Action) []actions.Step {
-	return d.Plan(remediation.Goal{Actions: list}).Steps
+func stepsFor(d *health.Status, list ...actions.Action) []actions.Step {
+	return remediation.NewPlan(d, remediation.Goal{Actions: list}).Steps
 }

@@ -33,8 +33,6 @@ type simulator struct {
 	work   int
 	// states caches the results of stateAfter, because many findings have the same steps.
 	states []*clusterState
-	// statusGoals caches the result of requests. It is nil before the first call.
-	statusGoals []Goal
 }
 
 // A clusterState is the cluster at one point of a list of steps.
@@ -79,7 +77,7 @@ func (m *simulator) stateAfter(done progress) *clusterState {
 			return state
 		}
 	}
-	state := &clusterState{progress: done, scenarios: m.status.Details().Scenarios, losses: make(map[cluster.NodeID]loss)}
+	state := &clusterState{progress: done, scenarios: m.status.Scenarios, losses: make(map[cluster.NodeID]loss)}
 	if m.spendWork(m.status.Logs.Total) && len(done.repaired)+len(done.leftMetadata) > 0 {
 		state.scenarios = m.withoutFormerMembers(state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired}), done)
 	}
@@ -209,7 +207,7 @@ func (m *simulator) availabilityAfterMove(
 		return func(scenarioQuery) sim.Tristate { return sim.No }
 	}
 	capacity := min(meanwhile.Unanimous((*sim.Scenario).CanPlaceSegment), meanwhile.Unanimous((*sim.Scenario).HasMetadataQuorum))
-	withFullNodesets := m.status.Details().Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(state.repaired, down)}).Without(id)
+	withFullNodesets := m.status.Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(state.repaired, down)}).Without(id)
 	return func(query scenarioQuery) sim.Tristate { return min(capacity, withFullNodesets.Unanimous(query)) }
 }
 

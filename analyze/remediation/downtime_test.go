@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
@@ -16,7 +17,7 @@ func TestJointLoss_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
 		0:                 "",
 		maxSimulationWork: "While the nodes are stopped, part of the cluster may be unavailable.",
 	} {
-		m := Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar")).capturedModel()
+		m := capturedModel(health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar")))
 		state := m.stateAfter(m.progress)
 		m.work = work
 		if got := describeJointly(m.interruption(state, actions.Downtime{Nodes: []cluster.NodeID{5}, Together: true})).String(); got != want {
@@ -28,7 +29,7 @@ func TestJointLoss_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
 // N5 is down, and log 0 got a new segment. That does not keep partition 0 available while the other
 // nodes are stopped.
 func TestJointLoss_IncludesPartitionsOfMovedLogs(t *testing.T) {
-	m := Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar"), 5).capturedModel()
+	m := capturedModel(health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar"), 5))
 	m.movedLogs = []cluster.LogID{0}
 	if lost := m.jointLoss(m.stateAfter(m.progress), []cluster.NodeID{1, 2, 3, 4}); !slices.Contains(lost.partitions, 0) {
 		t.Errorf("the loss is %+v", lost)

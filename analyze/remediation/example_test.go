@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"log"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/load"
 )
 
-func ExampleDiagnose() {
+func ExampleSteps() {
 	captures, err := load.Find("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
@@ -18,8 +19,8 @@ func ExampleDiagnose() {
 		log.Fatal(err)
 	}
 
-	diagnosis := remediation.Diagnose(snapshot, 3) // assume that N3 has failed
-	for _, step := range diagnosis.Steps {
+	diagnosis := health.Assess(snapshot, 3) // assume that N3 has failed
+	for _, step := range remediation.Steps(diagnosis) {
 		fmt.Println(step.Action)
 	}
 	// Output:

@@ -46,7 +46,7 @@ func faultAction(status *health.Status, fault health.Fault, nodes ...cluster.Nod
 	args := message.Nodes(nodes...)
 	switch fault {
 	case health.FaultPartitioned:
-		args = message.Args{Nodes: status.NodesWithFault(fault), Groups: status.Details().Components}
+		args = message.Args{Nodes: status.NodesWithFault(fault), Groups: status.Components}
 	case health.FaultUnreachable:
 		args.OtherNodes = status.Details().BrokenLink
 	}
@@ -140,7 +140,7 @@ func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (list actions.List)
 		return nil
 	}
 	partitioned := p.status.NodesWithFault(health.FaultPartitioned)
-	if len(partitioned) > 0 && !p.status.HasOutageIn(p.details.Scenarios.Without(partitioned...)) {
+	if len(partitioned) > 0 && !p.status.HasOutageIn(p.status.Scenarios.Without(partitioned...)) {
 		// the others lead all partitions
 		list = append(list, actions.StopRequests.For(message.Nodes(partitioned...)))
 	}
@@ -281,7 +281,7 @@ const maxStartCandidates = 6
 // It is always false during a network partition, and if the outcome is unknown or rests on lost
 // evidence.
 func (p *triage) endsOutageAlone(id cluster.NodeID) bool {
-	candidates, scenarios := len(p.missing.startable), p.details.Scenarios
+	candidates, scenarios := len(p.missing.startable), p.status.Scenarios
 	lacksEvidence := slices.ContainsFunc(p.status.LostEvidenceFor(health.ClaimFaultTolerant), func(lost health.LostEvidence) bool {
 		return !lost.IsExplainedByFault()
 	})
@@ -322,7 +322,7 @@ func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 	for _, log := range union(p.status.Logs.Unavailable, p.status.Logs.Unknown) {
 		placement := p.evidence.TailSegment(log).Placement
 		findsTail := func(s *sim.Scenario) bool { return s.CanFindTail(placement) == sim.Yes }
-		if p.evidence.QuorumChecker(placement) == nil || slices.ContainsFunc(p.details.Scenarios, findsTail) {
+		if p.evidence.QuorumChecker(placement) == nil || slices.ContainsFunc(p.status.Scenarios, findsTail) {
 			continue
 		}
 		if members := filter(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); len(members) > 0 {
@@ -342,7 +342,7 @@ func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 // If the cluster is too large to simulate every failure, the result is all nodes that are up.
 func (p *triage) nodesToKeepRunning() []cluster.NodeID {
 	nodes, up := p.status.CriticalNodes(), p.nodesWhere(func(n *sim.Node) bool { return p.status.IsUp(n.ID) })
-	failure := p.evidence.Sweep().Without(p.details.AssumedDown...)
+	failure := p.evidence.Sweep().Without(p.status.AssumedDown...)
 	others := failure.GroupNodes(filter(up, func(id cluster.NodeID) bool { return !p.status.IsCritical(id) }))
 	for _, partition := range p.evidence.EffectivePartitions {
 		prediction := failure.Predict(sim.PartitionWithLogPart(partition.ID))

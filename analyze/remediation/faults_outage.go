@@ -20,11 +20,11 @@ import (
 func (p *triage) repairRemainingOutage() actions.List {
 	status := p.status
 	if len(status.Logs.Unavailable)+len(status.Partitions.Unavailable) == 0 &&
-		p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
+		p.status.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
 		return nil
 	}
 	impaired := p.nodesWhere(func(n *sim.Node) bool { return status.IsImpaired(n.ID) })
-	repaired := p.details.Scenarios.AfterRepair(&sim.Repair{
+	repaired := p.status.Scenarios.AfterRepair(&sim.Repair{
 		Nodes: slices.Concat(p.missing.withData, impaired),
 		Logs:  status.Logs.Unavailable,
 	})

@@ -70,8 +70,8 @@ func (p *triage) restoreThirdMetadataMember() actions.List {
 // ReadOnlyServersNeeded returns the running read-only log servers, if no new log segment can be
 // written now and one could be if they were read-write. Otherwise it returns nil.
 func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
-	scenarios := status.Details().Scenarios
-	if !status.Details().Assessed || scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
+	scenarios := status.Scenarios
+	if !status.IsAssessed() || scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
 		return nil
 	}
 	ids = nodeIDs(status.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool {
@@ -97,7 +97,7 @@ func (p *triage) undoDrain() actions.List {
 	}
 	sealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool {
 		placement := p.evidence.TailSegment(id).Placement
-		return p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
+		return p.status.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
 	})
 	return append(actions.List{actions.RestoreWritable.For(message.Nodes(servers...))},
 		actions.MoveToWritableServers.UnlessEmpty(message.Logs(sealable...))...)

@@ -15,18 +15,14 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// Goals returns what the conditions of the cluster need, for Diagnosis.Plan. The caller must
-// not modify the result.
-func (d *Diagnosis) Goals() []Goal { return slices.Clip(d.capturedModel().goals()) }
-
 // GoalsFor returns the indexes in Goals of the goals for a condition with the given topic
 // and nodes: those that name one of the nodes or, if there are none, those for the topic.
-func (d *Diagnosis) GoalsFor(topic health.Topic, nodes ...cluster.NodeID) []int {
+func GoalsFor(goals []Goal, topic health.Topic, nodes ...cluster.NodeID) []int {
 	var ofTopic, ofNodes []int
 	namesNode := func(action actions.Action) bool {
 		return intersect(nodes, action.Args.Nodes) || intersect(nodes, action.Args.OtherNodes)
 	}
-	for i, goal := range d.Goals() {
+	for i, goal := range goals {
 		if slices.ContainsFunc(goal.Actions, namesNode) {
 			ofNodes = append(ofNodes, i)
 		}
@@ -41,16 +37,9 @@ func (d *Diagnosis) GoalsFor(topic health.Topic, nodes ...cluster.NodeID) []int 
 	return ofTopic
 }
 
-func (m *simulator) goals() []Goal {
-	if m.statusGoals == nil {
-		m.statusGoals = statusGoals(m.status)
-	}
-	return m.statusGoals
-}
-
-// statusGoals returns one goal for each kind of problem that the status has. The result is
+// Goals returns one goal for each kind of problem that the status has. The result is
 // never nil.
-func statusGoals(status *health.Status) []Goal {
+func Goals(status *health.Status) []Goal {
 	s, details, goals := status.Evidence().Snapshot, status.Details(), []Goal{}
 	add := func(topic health.Topic, lists ...actions.List) {
 		for _, list := range lists {
@@ -60,7 +49,7 @@ func statusGoals(status *health.Status) []Goal {
 		}
 	}
 	add(health.TopicFault, StoreRepairActions(status.StoreDefects...))
-	if !details.Assessed {
+	if !status.IsAssessed() {
 		add(health.TopicUnknown, actionsWithoutCluster(s, details))
 	} else {
 		p := newTriage(status)

@@ -29,7 +29,7 @@ func TestPlan_NeverProvisionsAUsedCluster(t *testing.T) {
 `
 	)
 	for files, want := range map[string]bool{manifest: true, manifest + marker: false} {
-		steps := remediation.Diagnose(testcapture.ReadArchive(t, "capture", txtar.Parse([]byte(files)))).Steps
+		steps := remediation.Steps(health.Assess(testcapture.ReadArchive(t, "capture", txtar.Parse([]byte(files)))))
 		if len(steps) == 0 || suggestsProvisioning(steps) != want {
 			t.Errorf("the steps for\n%sare %v", files, steps)
 		}
@@ -37,15 +37,15 @@ func TestPlan_NeverProvisionsAUsedCluster(t *testing.T) {
 }
 
 func TestPlan_ForbidsRestartsFirstIfTheStoreLacksADocument(t *testing.T) {
-	d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/metadata-store-unusable/partition-table-absent.txtar"))
-	if len(d.Steps) == 0 || d.Steps[0].Risk != actions.RiskRestart || suggestsProvisioning(d.Steps) {
-		t.Errorf("the steps are %v", d.Steps)
+	d := health.Assess(testcapture.ReadFile(t, "../../rules/testdata/metadata-store-unusable/partition-table-absent.txtar"))
+	if len(remediation.Steps(d)) == 0 || remediation.Steps(d)[0].Risk != actions.RiskRestart || suggestsProvisioning(remediation.Steps(d)) {
+		t.Errorf("the steps are %v", remediation.Steps(d))
 	}
 }
 
 func TestPlan_EndsMetadataMigration(t *testing.T) {
-	d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/role-missing/metadata-migration.txtar"))
-	if d.Service != health.Outage || findStep(d, actions.EndMetadataMigration).Do == nil {
-		t.Errorf("the service is %s, and the steps are %v", d.Service, d.Steps)
+	d := health.Assess(testcapture.ReadFile(t, "../../rules/testdata/role-missing/metadata-migration.txtar"))
+	if d.Service != health.Outage || findStep(remediation.Steps(d), actions.EndMetadataMigration).Do == nil {
+		t.Errorf("the service is %s, and the steps are %v", d.Service, remediation.Steps(d))
 	}
 }

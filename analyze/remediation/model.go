@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -68,11 +69,8 @@ func (s selection[ID]) includes(ids ...ID) bool {
 }
 
 // capturedModel returns the model before the first step.
-func (d *Diagnosis) capturedModel() model {
-	if d.simulator == nil {
-		d.simulator = &simulator{status: &d.Status}
-	}
-	return model{simulator: d.simulator, destinations: d.Evidence().Durability.Destinations}
+func capturedModel(status *health.Status) model {
+	return model{simulator: &simulator{status: status}, destinations: status.Evidence().Durability.Destinations}
 }
 
 // expect records those actions of a stage that the preconditions of its other actions depend on. It
@@ -112,7 +110,7 @@ func (m *model) snapshot() *snapshots.Snapshot { return m.status.Evidence().Snap
 
 func (m *model) nodes() *snapshots.NodesConfiguration { return m.snapshot().EffectiveMetadata().Nodes }
 
-func (m *model) isAssessed() bool { return m.status.Details().Assessed }
+func (m *model) isAssessed() bool { return m.status.IsAssessed() }
 
 // hasDone reports whether a step so far has one of the actions.
 func (m *model) hasDone(kinds ...actions.Kind) bool {
@@ -154,7 +152,7 @@ func (m *model) remainingOutage() message.Message {
 	if !m.isAssessed() || m.isOpenEnded {
 		return nil
 	}
-	scenarios := m.status.Details().Scenarios.AfterRepair(&sim.Repair{
+	scenarios := m.status.Scenarios.AfterRepair(&sim.Repair{
 		Nodes: m.repaired, Logs: m.status.Logs.Unavailable, Unfrozen: union(m.freeLeaders, m.freePlacements),
 		LogReplication: m.hasLogServers, PartitionReplication: m.hasWorkers,
 	})

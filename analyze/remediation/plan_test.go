@@ -123,10 +123,10 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 // the warnings of the steps, and that service is restored at the end.
 func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) {
 	t.Helper()
-	diagnosis := remediation.Diagnose(s, assumedDown...)
+	diagnosis := health.Assess(s, assumedDown...)
 	checkStepsConsistent(t, s, diagnosis)
 	repair, isConclusive := sim.Repair{}, true
-	for _, step := range diagnosis.Steps {
+	for _, step := range remediation.Steps(diagnosis) {
 		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
 		if step.Action == actions.StartAnyNode {
 			for _, id := range nodes {
@@ -138,7 +138,7 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 		if step.Action == actions.VerifyNodesOnline && len(step.KeepRunning) > 0 {
 			for _, id := range responsiveNodes(s, diagnosis) {
 				if !slices.Contains(step.KeepRunning, id) &&
-					remediation.Diagnose(s, append(slices.Clone(assumedDown), id)...).Service == health.Outage {
+					health.Assess(s, append(slices.Clone(assumedDown), id)...).Service == health.Outage {
 					t.Errorf("without %v, no warning states that %v must keep running: %s", assumedDown, id, step.Warning)
 				}
 			}
@@ -172,12 +172,12 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 	}
 	for _, id := range diagnosis.Logs.Unavailable {
 		if !repairedState.isLogWritable(id) {
-			t.Errorf("without %v, log %d is still unwritable after the last step: %+v", assumedDown, id, diagnosis.Steps)
+			t.Errorf("without %v, log %d is still unwritable after the last step: %+v", assumedDown, id, remediation.Steps(diagnosis))
 		}
 	}
 	for _, id := range diagnosis.Partitions.Unavailable {
 		if !repairedState.isPartitionAvailable(id) {
-			t.Errorf("without %v, partition %d is still unavailable after the last step: %+v", assumedDown, id, diagnosis.Steps)
+			t.Errorf("without %v, partition %d is still unavailable after the last step: %+v", assumedDown, id, remediation.Steps(diagnosis))
 		}
 	}
 }
@@ -197,7 +197,7 @@ func isFullyAvailable(s *snapshots.Snapshot, c *repairedCluster) bool {
 	return c.hasMetadataQuorum()
 }
 
-func responsiveNodes(s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) (ids []cluster.NodeID) {
+func responsiveNodes(s *snapshots.Snapshot, diagnosis *health.Status) (ids []cluster.NodeID) {
 	for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !diagnosis.IsUnresponsive(n.ID) }) {
 		ids = append(ids, node.ID)
 	}
@@ -214,7 +214,7 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 	full := regexp.MustCompile(`("plain_node_id":"N1".*"accepting_writes":)true`).ReplaceAll(data, []byte("${1}false"))
 	snapshot := testcapture.ReadArchive(t, path, txtar.Parse(full))
 	simulatePlan(t, snapshot)
-	steps := remediation.Diagnose(snapshot).Steps
+	steps := remediation.Steps(health.Assess(snapshot))
 	if len(steps) != 2 || steps[0].Action != actions.CreateMissingSnapshots || steps[1].Action != actions.FreeDiskSpace {
 		t.Fatalf("the steps are %q", actions.FormatSteps(steps, ""))
 	}
@@ -232,8 +232,8 @@ func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
 	}
 	older := regexp.MustCompile(`("gen_node_id":"N2:3".*"local_tail":)4(\d\d,.*"sequencer":"N2:2")`).ReplaceAll(data, []byte("${1}1${2}"))
 	for text, want := range map[string]bool{string(data): false, string(older): true} {
-		steps := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse([]byte(text)))).Steps
-		if got := findStep(&remediation.Diagnosis{Steps: steps}, actions.ReplaceRestoredNode).Do != nil; got != want {
+		steps := remediation.Steps(health.Assess(testcapture.ReadArchive(t, path, txtar.Parse([]byte(text)))))
+		if got := findStep(steps, actions.ReplaceRestoredNode).Do != nil; got != want {
 			t.Errorf("a step to replace N2: %t, want %t: %+v", got, want, steps)
 		}
 	}
@@ -249,18 +249,18 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 	}
 	lost := testcapture.ReadArchive(t, path, txtar.Parse(data))
 	emptied := sim.NewEvidence(lost).Durability.LogStores.Damaged
-	if len(emptied) != 1 || remediation.Diagnose(lost).Data != health.AtRisk {
-		t.Fatalf("wiped log servers are %v, data is %s", emptied, remediation.Diagnose(lost).Data)
+	if len(emptied) != 1 || health.Assess(lost).Data != health.AtRisk {
+		t.Fatalf("wiped log servers are %v, data is %s", emptied, health.Assess(lost).Data)
 	}
 	for id := range emptied {
 		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
-		c := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse(others)))
-		asks := slices.ContainsFunc(c.Steps, func(s actions.Step) bool {
+		c := health.Assess(testcapture.ReadArchive(t, path, txtar.Parse(others)))
+		asks := slices.ContainsFunc(remediation.Steps(c), func(s actions.Step) bool {
 			return slices.Equal(s.Args.Nodes, []cluster.NodeID{id}) &&
 				strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
 		})
 		if c.Data != health.DataUnknown || !asks {
-			t.Errorf("data is %s: %+v", c.Data, c.Steps)
+			t.Errorf("data is %s: %+v", c.Data, remediation.Steps(c))
 		}
 	}
 }
@@ -270,15 +270,15 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar")
 	s.Live.Settings = []snapshots.Setting{{Node: 2, Key: snapshots.SettingSnapshotDestination, Value: "null"}}
-	diagnosis := remediation.Diagnose(s, 1)
+	diagnosis := health.Assess(s, 1)
 	critical := diagnosis.CriticalNodes()
 	if len(diagnosis.Details().DataLoss.PossiblyWiped) == 0 || len(critical) == 0 {
 		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis.Headline)
 	}
-	if step := findStep(diagnosis, actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
+	if step := findStep(remediation.Steps(diagnosis), actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
 	}
-	alone := findStep(&remediation.Diagnosis{Steps: stepsFor(diagnosis, actions.Action{Kind: actions.ConfigureSnapshots})}, actions.ConfigureSnapshots)
+	alone := findStep(stepsFor(diagnosis, actions.Action{Kind: actions.ConfigureSnapshots}), actions.ConfigureSnapshots)
 	if !slices.Equal(alone.Interruption.Nodes, critical) {
 		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone.Warning)
 	}
@@ -292,7 +292,7 @@ func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
 		if hasUnknownMembers {
 			status.Details().DataLoss.Logs = []cluster.LogID{0}
 		}
-		trim := findStep(planFor(status), actions.TrimLogs)
+		trim := findStep(remediation.Steps(status), actions.TrimLogs)
 		if trim.Command == nil || (len(trim.Args.Partitions) == 0) != hasUnknownMembers {
 			t.Errorf("unknown members: %t, command: %q", hasUnknownMembers, trim.Command)
 		}
@@ -312,8 +312,8 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 		for _, id := range test.unexpanded {
 			s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
 		}
-		diagnosis := planFor(status)
-		fix, general := findStep(diagnosis, actions.FixAddressPlaceholder), findStep(diagnosis, actions.FixNodeReachability)
+		diagnosis := status
+		fix, general := findStep(remediation.Steps(diagnosis), actions.FixAddressPlaceholder), findStep(remediation.Steps(diagnosis), actions.FixNodeReachability)
 		if !slices.Equal(fix.Args.Nodes, test.unexpanded) || strings.Count(fix.Do.String(), "$HOST_") != len(test.unexpanded) {
 			t.Errorf("with placeholders on %v, the step for them is %q", test.unexpanded, fix.Do)
 		}
@@ -323,16 +323,9 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 	}
 }
 
-// planFor returns the diagnosis for a status that a test has changed.
-func planFor(status *health.Status) *remediation.Diagnosis {
-	d := &remediation.Diagnosis{Status: *status}
-	d.Steps = d.Plan(d.Goals()...).Steps
-	return d
-}
-
 // findStep returns the step of the plan with the given action, or the zero Step if there is none.
-func findStep(diagnosis *remediation.Diagnosis, kind actions.Kind) actions.Step {
-	for _, step := range diagnosis.Steps {
+func findStep(steps []actions.Step, kind actions.Kind) actions.Step {
+	for _, step := range steps {
 		if step.Action == kind {
 			return step
 		}
@@ -348,9 +341,8 @@ func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := stepsFor(remediation.Diagnose(s), actions.RestartWithChange.Described("Restart."), actions.StopWorkers.Described("Stop."))
-	diagnosis := &remediation.Diagnosis{Steps: steps}
-	restart, stop := findStep(diagnosis, actions.RestartWithChange), findStep(diagnosis, actions.StopWorkers)
+	steps := stepsFor(health.Assess(s), actions.RestartWithChange.Described("Restart."), actions.StopWorkers.Described("Stop."))
+	restart, stop := findStep(steps, actions.RestartWithChange), findStep(steps, actions.StopWorkers)
 	if restart.Do == nil || restart.Warning != nil || !slices.Contains(stop.Interruption.Partitions, 0) {
 		t.Errorf("the warning is %q for one node at a time, and %q for all workers together", restart.Warning, stop.Warning)
 	}
@@ -385,10 +377,10 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 		m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
 		m.Process.Node.ID = 1
 		s.UnresolvedErrors, status.Details().UnreadyNodes = []serverlog.Message{m}, test.unready
-		d := planFor(status)
-		if !slices.Equal(findStep(d, actions.FixReplicaError).Args.Partitions, test.explained) ||
-			!slices.Equal(findStep(d, actions.DiagnoseUnreadyReplicas).Args.Nodes, test.unexplained) {
-			t.Errorf("%s: the steps are %+v", name, d.Steps)
+		d := status
+		if !slices.Equal(findStep(remediation.Steps(d), actions.FixReplicaError).Args.Partitions, test.explained) ||
+			!slices.Equal(findStep(remediation.Steps(d), actions.DiagnoseUnreadyReplicas).Args.Nodes, test.unexplained) {
+			t.Errorf("%s: the steps are %+v", name, remediation.Steps(d))
 		}
 	}
 }
@@ -397,7 +389,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 func TestPlan_StartsServersIfNoControlPlaneResponds(t *testing.T) {
 	status := health.Assess(new(snapshots.Snapshot))
 	status.Details().CaptureFailure = snapshots.NoControlPlane
-	if got := actionsOf(planFor(status).Steps); !slices.Equal(got, []actions.Kind{"start-all-servers", "capture-at-other-address"}) {
+	if got := actionsOf(remediation.Steps(status)); !slices.Equal(got, []actions.Kind{"start-all-servers", "capture-at-other-address"}) {
 		t.Errorf("the plan is %v", got)
 	}
 }
@@ -432,9 +424,9 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		node := status.Evidence().EffectiveNodes.Get(5)
 		node.StorageState, node.MetadataServerState = cluster.StorageProvisioning, "standby"
 		test.change(node, status)
-		d := planFor(status)
-		if got := slices.ContainsFunc(d.Goals(), func(r remediation.Goal) bool { return r.Actions.Has(actions.StartEmpty) }); got != test.want {
-			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d.Headline, d.Service, d.Data, actionsOf(d.Steps))
+		d := status
+		if got := slices.ContainsFunc(remediation.Goals(d), func(r remediation.Goal) bool { return r.Actions.Has(actions.StartEmpty) }); got != test.want {
+			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d.Headline, d.Service, d.Data, actionsOf(remediation.Steps(d)))
 		}
 	}
 }
@@ -449,7 +441,7 @@ func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
 		}
 		status := health.Assess(s, 9)
 		status.RedundancyIncomplete = isIncomplete
-		got := findStep(planFor(status), actions.VerifyNodesOnline).Args.Nodes
+		got := findStep(remediation.Steps(status), actions.VerifyNodesOnline).Args.Nodes
 		if slices.Equal(got, []cluster.NodeID{1, 2, 3, 4, 5, 6, 7, 8}) != isIncomplete {
 			t.Errorf("incomplete: %t. The nodes to keep running are %v", isIncomplete, got)
 		}
@@ -481,8 +473,8 @@ func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
 		if want == "" { // the only partition that responded has no route if it is unavailable
 			status.Partitions.Unavailable = []cluster.PartitionID{0}
 		}
-		d := planFor(status)
-		step := findStep(d, actions.ExpectTimeouts)
+		d := status
+		step := findStep(remediation.Steps(d), actions.ExpectTimeouts)
 		if len(d.HangingIngresses()) == 0 || (step.Do == nil) != (want == "") || !strings.HasSuffix(step.Args.Text, want) {
 			t.Errorf("%v: requests hang at %v, and the step is %q", reads, d.HangingIngresses(), step.Do)
 		}

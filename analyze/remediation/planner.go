@@ -37,7 +37,7 @@ const (
 	Unnumbered
 )
 
-// A Plan is the result of Diagnosis.Plan. Its steps are numbered from 1, through both lists.
+// A Plan is the result of NewPlan. Its steps are numbered from 1, through both lists.
 type Plan struct {
 	// Steps are those of the stages before Later. The list is never nil.
 	Steps []actions.Step
@@ -48,7 +48,7 @@ type Plan struct {
 }
 
 // Part returns, in order, the steps that meet the actions of the given goals, with the steps that
-// they depend on. Goals are given by their index in the call of Diagnosis.Plan. The result is
+// they depend on. Goals are given by their index in the call of NewPlan. The result is
 // never nil.
 func (p *Plan) Part(goals ...int) []actions.Step {
 	var placed []*placedStep
@@ -69,7 +69,7 @@ type placedStep struct {
 	position int // among all steps, including those without a number
 }
 
-// Plan merges and orders the actions of the goals, and runs them on a model of the cluster.
+// NewPlan merges and orders the actions of the goals, and runs them on a model of the cluster.
 //
 // Within a stage, actions are ordered by the phases of their kinds. A step whose precondition fails
 // in the model is preceded by the steps that establish it, and one whose precondition is unknown by
@@ -77,10 +77,10 @@ type placedStep struct {
 // action NoKnownRepair that states what remains. Actions that earlier steps have met get no step.
 //
 // To include what the conditions of the cluster need, pass the result of Goals.
-func (d *Diagnosis) Plan(goals ...Goal) *Plan {
+func NewPlan(status *health.Status, goals ...Goal) *Plan {
 	plan := &Plan{Steps: []actions.Step{}, parts: make([][]*placedStep, len(goals))}
 	goals = withExclusiveActions(goals)
-	runs := []*run{{model: d.capturedModel(), branch: actions.DiskLost}}
+	runs := []*run{{model: capturedModel(status), branch: actions.DiskLost}}
 	if slices.ContainsFunc(goals, func(r Goal) bool { return slices.ContainsFunc(r.Actions, usesKeptDisk) }) {
 		runs = []*run{{model: runs[0].model, branch: actions.DiskKept}, runs[0]}
 	}

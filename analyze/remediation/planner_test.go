@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
@@ -27,20 +28,20 @@ func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
 }
 
 // diagnoseMetadata returns the diagnosis for the metadata of a healthy cluster.
-func diagnoseMetadata(t *testing.T) *remediation.Diagnosis {
+func diagnoseMetadata(t *testing.T) *health.Status {
 	t.Helper()
 	c := testcluster.Cluster{Nodes: 4, Logs: 4, Segments: 2, NodesetSize: 3}
 	s, err := load.Read("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return remediation.Diagnose(s)
+	return health.Assess(s)
 }
 
 // diagnoseCapture returns the diagnosis for a full capture of a healthy cluster.
-func diagnoseCapture(t *testing.T) *remediation.Diagnosis {
+func diagnoseCapture(t *testing.T) *health.Status {
 	t.Helper()
-	return remediation.Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar"))
+	return health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar"))
 }
 
 // A custom rule can state any action, and the planner runs outside the guard that isolates rules.
@@ -48,7 +49,7 @@ func TestPlan_AcceptsAnyArguments(t *testing.T) {
 	absent := message.Args{
 		Nodes: []cluster.NodeID{77}, OtherNodes: []cluster.NodeID{78}, Logs: []cluster.LogID{79}, Partitions: []cluster.PartitionID{80},
 	}
-	for _, d := range []*remediation.Diagnosis{remediation.Diagnose(new(snapshots.Snapshot)), diagnoseMetadata(t), diagnoseCapture(t)} {
+	for _, d := range []*health.Status{health.Assess(new(snapshots.Snapshot)), diagnoseMetadata(t), diagnoseCapture(t)} {
 		for _, kind := range append(remediation.ActionKinds(), "made-up") {
 			for _, args := range []message.Args{{}, absent} {
 				for _, step := range stepsFor(d, kind.For(args)) {
@@ -74,7 +75,7 @@ func TestPlan_ChecksUnknownPreconditionsFirst(t *testing.T) {
 func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
 	s := d.Evidence().Snapshot
-	plan := d.Plan(
+	plan := remediation.NewPlan(d,
 		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 2)}},
 		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 0), actions.MoveLogWrites.For(message.Logs(0))}},
 		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 2)}, Stage: remediation.Later},
@@ -161,7 +162,7 @@ func TestPlan_SaysWhichStepsAreUntested(t *testing.T) {
 // diagnoseSegment returns the diagnosis for one log, whose open segment has the given number of
 // copies on N1 to N3, and N3 as its sequencer. N4 and N5 are healthy. states are the storage states
 // of N1 to N3, or "removed".
-func diagnoseSegment(t *testing.T, copies int, states [3]string, assumedDown ...cluster.NodeID) *remediation.Diagnosis {
+func diagnoseSegment(t *testing.T, copies int, states [3]string, assumedDown ...cluster.NodeID) *health.Status {
 	t.Helper()
 	var nodes []string
 	for i, state := range append(states[:], "read-write", "read-write") {
@@ -174,7 +175,7 @@ func diagnoseSegment(t *testing.T, copies int, states [3]string, assumedDown ...
 		nodes = append(nodes, fmt.Sprintf("[%d,%s]", i+1, entry))
 	}
 	params := fmt.Sprintf(`{"loglet_id":0,"sequencer":"N3:2","replication":{"node":%d},"nodeset":[1,2,3]}`, copies)
-	return remediation.Diagnose(testcapture.ReadArchive(t, "segment", &txtar.Archive{Files: []txtar.File{
+	return health.Assess(testcapture.ReadArchive(t, "segment", &txtar.Archive{Files: []txtar.File{
 		{Name: "nodes_config.json", Data: fmt.Appendf(nil, `{"version":9,"cluster_name":"test","name_lookup":{},"nodes":[%s]}`, strings.Join(nodes, ","))},
 		{Name: "bifrost_config.json", Data: fmt.Appendf(nil, `{"version":9,"config":{"default_provider":{"replicated":`+
 			`{"replication_property":"{node: 2}","target_nodeset_size":0}}},"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":%q}]]}]]}`, params)},
@@ -211,7 +212,7 @@ func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 // N2 cannot leave the metadata store while two other members are down, so it cannot start empty.
 func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
 	d := diagnoseSegment(t, 2, [3]string{"read-write", "data-loss", "read-write"}, 4, 5)
-	planned := actionsOf(stepsFor(d, remediation.LostDataActions(&d.Status, nil, 2)...))
+	planned := actionsOf(stepsFor(d, remediation.LostDataActions(d, nil, 2)...))
 	for _, kind := range []actions.Kind{actions.AllowEmptyDisk, actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore} {
 		if slices.Contains(planned, kind) {
 			t.Errorf("the plan has %s: %v", kind, planned)
@@ -255,7 +256,7 @@ func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 // Restate discards a new snapshot while the repository has one with a higher LSN.
 func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 	for name, want := range map[string]bool{"restored": true, "at-the-tail": false} {
-		d := remediation.Diagnose(testcapture.ReadFile(t, "../../rules/testdata/snapshot-ahead-of-log/"+name+".txtar"))
+		d := health.Assess(testcapture.ReadFile(t, "../../rules/testdata/snapshot-ahead-of-log/"+name+".txtar"))
 		planned := actionsOf(stepsFor(d, actions.TrimLogs.For(message.Logs(0))))
 		abandon, trim := slices.Index(planned, actions.AbandonSnapshots), slices.Index(planned, actions.TrimLogs)
 		if (abandon >= 0) != want || trim <= abandon {
@@ -267,9 +268,9 @@ func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 // Restate 1.7.3 renamed the subcommand.
 func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 	for release, want := range map[string]string{"1.6.2": "partitions leader unfreeze", "1.7.12": "partitions leadership unfreeze"} {
-		d := remediation.Diagnose(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar"))
-		d.Steps = stepsFor(d, actions.UnfreezeLeadership.For(message.Partitions(0)))
-		if got := findStep(d, actions.UnfreezeLeadership).Command.String(); !strings.Contains(got, want) {
+		d := health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar"))
+		steps := stepsFor(d, actions.UnfreezeLeadership.For(message.Partitions(0)))
+		if got := findStep(steps, actions.UnfreezeLeadership).Command.String(); !strings.Contains(got, want) {
 			t.Errorf("%s: want %q in %q", release, want, got)
 		}
 	}
@@ -289,10 +290,10 @@ func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
 	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/renamed.txtar")
 	placement := s.EffectiveMetadata().Logs.Get(0).Tail().Placement
 	placement.Nodeset, placement.Replication = []cluster.NodeID{1, 3}, cluster.Replication{Node: 2}
-	d := remediation.Diagnose(s)
-	d.Steps = stepsFor(d, actions.TrimLogs.For(message.Logs(0)))
-	if !slices.Equal(findStep(d, actions.RecreateLostNode).Args.Nodes, []cluster.NodeID{3}) || findStep(d, actions.StartNodes).Do != nil {
-		t.Errorf("the plan is %v", actionsOf(d.Steps))
+	d := health.Assess(s)
+	steps := stepsFor(d, actions.TrimLogs.For(message.Logs(0)))
+	if !slices.Equal(findStep(steps, actions.RecreateLostNode).Args.Nodes, []cluster.NodeID{3}) || findStep(steps, actions.StartNodes).Do != nil {
+		t.Errorf("the plan is %v", actionsOf(steps))
 	}
 }
 
@@ -320,7 +321,7 @@ func TestProtectDataNeeds_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
 
 // The store of the worker may be the last usable copy of the partition.
 func TestPlan_DoesNotDrainWorkerIfAPartitionCannotBeRebuilt(t *testing.T) {
-	d := remediation.Diagnose(withLostRecords(t, 50))
+	d := health.Assess(withLostRecords(t, 50))
 	steps := stepsFor(d, actions.DrainWorker.For(message.Nodes(2)))
 	explains := func(step actions.Step) bool {
 		return strings.Contains(step.Do.String(), "partition 0 cannot be rebuilt on another node")

@@ -149,7 +149,7 @@ var restartIsAllowed = &precondition{
 // precondition of a later step may ask for. An empty list of nodes means any node.
 func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
 	list := startActions(m.status.Evidence(), m.downMembers()...)
-	for _, goal := range m.goals() {
+	for _, goal := range Goals(m.status) {
 		list = append(list, goal.Actions...)
 	}
 	return filter(list, func(action actions.Action) bool {
@@ -478,7 +478,7 @@ func (m *model) localSegments() noderefs.Segments {
 var quorumSurvivesRemoval = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(!m.isAssessed() || m.takesOverMetadata(args.Nodes) ||
-			m.status.Details().Scenarios.AfterRemoval(union(m.leftMetadata, args.Nodes)...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes)
+			m.status.Scenarios.AfterRemoval(union(m.leftMetadata, args.Nodes)...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes)
 	},
 	obstacle: says("{nodes} cannot leave the metadata store yet, because the remaining members may have no quorum."),
 	mayPass:  true,

@@ -150,8 +150,8 @@ func RemovalActions(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs
 // RepositoryActions returns the action to give all workers one snapshot repository, or no action unless
 // the capture shows that they lack one. A trim gets that step anyway. A caller asks for it only to
 // have the restarts done earlier.
-func (d *Diagnosis) RepositoryActions() actions.List {
-	if m := d.capturedModel(); repositoryIsShared.holds(&m, message.Args{}) == sim.No {
+func RepositoryActions(status *health.Status) actions.List {
+	if m := capturedModel(status); repositoryIsShared.holds(&m, message.Args{}) == sim.No {
 		return repositoryIsShared.establish(&m, message.Args{})
 	}
 	return nil

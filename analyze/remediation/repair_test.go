@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -14,7 +13,7 @@ import (
 func TestRepair_EmptyRepairChangesNothing(t *testing.T) {
 	for _, s := range findSamples(t, "captures", "trials", "gray") {
 		snapshot := s.read(t)
-		now, later := remediation.Diagnose(snapshot), applyRepair(sim.Repair{}, snapshot)
+		now, later := health.Assess(snapshot), applyRepair(sim.Repair{}, snapshot)
 		for log := range snapshot.EffectiveMetadata().Logs.All() {
 			if stopped := slices.Contains(now.Logs.Unavailable, log.ID); later.isLogWritable(log.ID) == stopped {
 				t.Errorf("%s: log %d stopped: %t", s.name, log.ID, stopped)

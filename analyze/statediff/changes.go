@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
@@ -259,7 +258,7 @@ func (e Event) healthDecline() int {
 // rule outcomes. The result has no Chains.
 func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []Record) *State {
 	return &State{
-		Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, diagnosis: state.diagnosis,
+		Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, status: state.status,
 		recentRestart: state.recentRestart, Unchecked: state.Unchecked,
 	}
 }
@@ -296,9 +295,9 @@ func (state *State) DurableState() *State {
 type Diff struct {
 	analyze.Header
 	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
-	BeforeName text.Untrusted         `json:"before_name"`
-	Before     *remediation.Diagnosis `json:"-"`
-	After      *remediation.Diagnosis `json:"-"`
+	BeforeName text.Untrusted `json:"before_name"`
+	Before     *health.Status `json:"-"`
+	After      *health.Status `json:"-"`
 	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
 	BeforeVerdict analyze.Verdict `json:"-"`
 	AfterVerdict  analyze.Verdict `json:"-"`

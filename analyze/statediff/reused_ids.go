@@ -114,7 +114,7 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 		Observed: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation),
 		Expected: "an id that no segment references for a new server",
 		Why:      "Unless the server runs on the disk of its predecessor, it counts as a member without having the older records.",
-		Pos:      node.Pos, Steps: state.diagnosis.Plan(remediation.Goal{Actions: list}).Steps,
+		Pos:      node.Pos, Steps: remediation.NewPlan(state.status, remediation.Goal{Actions: list}).Steps,
 	}
 	f.SetAffected(segments)
 	analyze.AssignFingerprints(f)

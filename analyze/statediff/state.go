@@ -14,7 +14,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -39,8 +38,8 @@ type State struct {
 	outcomes map[string]analyze.Outcome
 	// snapshot is the capture, or nil for a State from a golden file.
 	snapshot *snapshots.Snapshot
-	// diagnosis is that of the snapshot, and nil without one.
-	diagnosis *remediation.Diagnosis
+	// status is that of the snapshot, and nil without one.
+	status *health.Status
 	// storedNodes is the nodes configuration from the metadata store, or nil if it was not captured
 	// completely.
 	storedNodes *snapshots.NodesConfiguration
@@ -110,8 +109,8 @@ const configuredServiceFact = "service by configuration"
 
 // addStatus records availability, data safety and redundancy. Observed availability and
 // availability inferred from the configuration are separate facts.
-func (state *State) addStatus(s *snapshots.Snapshot, c *remediation.Diagnosis) {
-	state.diagnosis = c
+func (state *State) addStatus(s *snapshots.Snapshot, c *health.Status) {
+	state.status = c
 	facts, service := state.factsFor(healthEntity), serviceFact
 	if c.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // that no server responds is an observation
 		service = configuredServiceFact
@@ -179,7 +178,7 @@ func registeredNodes(nodes *snapshots.NodesConfiguration) []*snapshots.Node {
 	return nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
-func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration, c *remediation.Diagnosis) {
+func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration, c *health.Status) {
 	for _, node := range registeredNodes(nodes) {
 		facts := state.factsFor(analyze.NumberedEntity("node", node.ID))
 		if node.Unreadable {

@@ -32,7 +32,7 @@ var ErrUnknownRelease = errors.New("the capture does not show which release the 
 type evaluator struct {
 	*snapshots.Snapshot
 	checker *analyze.Checker
-	status  *remediation.Diagnosis
+	status  *health.Status
 	request Request
 	report  *Report
 	// nodes are the registered nodes that take part in the change: all but the unneeded ones.
@@ -219,7 +219,7 @@ func (e *evaluator) checkCompleteness() {
 func (e *evaluator) checkClusterStatus() {
 	now := e.status
 	item := newFinding(upgradeBlockedID, "health", now.Headline.String())
-	item.goals, item.Source = now.Goals(), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
+	item.goals, item.Source = remediation.Goals(now), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
 	if len(e.unneeded) > 0 {
 		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
 			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
@@ -361,7 +361,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
 			item.isOptional, item.Actions = false, captureAgain
-			item.goals = slices.Concat(e.status.Goals(), goals[i]) // as in the plan of check
+			item.goals = slices.Concat(remediation.Goals(e.status), goals[i]) // as in the plan of check
 			e.report.add(Blocker, item)
 		case p.Severity == lint.Warning && worse:
 			e.report.add(Warning, item)
@@ -422,7 +422,7 @@ func (e *evaluator) evaluateUpgrade() {
 		})
 		return
 	case e.upgradeEndsOutage:
-		e.changes = e.status.Goals()
+		e.changes = remediation.Goals(e.status)
 	// partitions might not start on that release
 	case !e.CanReadSchema(next), e.report.Has(Unknown):
 		return

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sebdah/goldie/v2"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
@@ -58,7 +59,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 	places, known := make(map[string]string), compat.KnownReleases()
 	for _, s := range all {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
-		diagnosis := remediation.Diagnose(s)
+		diagnosis := health.Assess(s)
 		for i, release := range known {
 			for _, request := range []Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
 				report, err := Evaluate("test", s, rules.All(), request)
@@ -89,7 +90,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 
 // summarizeReport returns a compact text form of r. It abbreviates the remediation steps of the
 // cluster status, which have their own golden files.
-func summarizeReport(r *Report, now *remediation.Diagnosis, withProse bool) string {
+func summarizeReport(r *Report, now *health.Status, withProse bool) string {
 	var text strings.Builder
 	for mark, items := range [][]Finding{r.OfClass(Blocker), r.OfClass(Warning), r.OfClass(Unknown)} {
 		for _, item := range items {
@@ -113,8 +114,8 @@ func summarizeReport(r *Report, now *remediation.Diagnosis, withProse bool) stri
 		fmt.Fprintf(&text, "  rollback: %s\n", r.RollbackOutlook)
 	}
 	steps := r.Steps
-	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, actions.Step.Equal) {
-		steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now.Steps):])
+	if len(remediation.Steps(now)) > 0 && len(steps) >= len(remediation.Steps(now)) && slices.EqualFunc(steps[:len(remediation.Steps(now))], remediation.Steps(now), actions.Step.Equal) {
+		steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[len(remediation.Steps(now)):])
 	}
 	for i, step := range steps {
 		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n     "))

@@ -109,7 +109,7 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		}
 		reported[fault.ID()] = true
 	}
-	pass := &lint.Pass{Snapshot: e.Snapshot, Health: &e.status.Status}
+	pass := &lint.Pass{Snapshot: e.Snapshot, Health: e.status}
 	for _, fault := range knownfaults.OfReleases() {
 		if !fault.Affects(target) {
 			continue

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/invariant"
@@ -549,7 +549,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		if got := findingIDs(report.OfClass(Blocker)); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", capture, got, want)
 		}
-		for _, violation := range invariant.CheckSteps(&report.checked.Health.Status, report.Steps) {
+		for _, violation := range invariant.CheckSteps(report.checked.Health, report.Steps) {
 			t.Errorf("%s: %s", capture, violation)
 		}
 		for i, step := range report.Steps {
@@ -651,7 +651,7 @@ func TestEvaluate_ListsOnlyCrashedRules(t *testing.T) {
 func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
 	s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
 	for _, isIncomplete := range []bool{false, true} {
-		e := &evaluator{Snapshot: s, status: remediation.Diagnose(s), nodes: registeredNodes(s), report: new(Report)}
+		e := &evaluator{Snapshot: s, status: health.Assess(s), nodes: registeredNodes(s), report: new(Report)}
 		e.status.RedundancyIncomplete = isIncomplete
 		e.checkClusterStatus()
 		warns := slices.ContainsFunc(e.report.OfClass(Warning), func(f Finding) bool {

@@ -35,7 +35,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
-			status := remediation.Diagnose(s)
+			status := health.Assess(s)
 			checkRemovalsAgree(t, s, status)
 			checkLogsAgree(t, s, status)
 			checkLayoutAgrees(t, s, status)
@@ -46,14 +46,14 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 
 // checkRemovalsAgree fails if removing a node is reported as safe although its loss causes an
 // outage.
-func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
+func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
 	t.Helper()
 	answer, err := whatif.NewRemovalReport("", s, nil)
 	if err != nil {
 		return // the stored nodes configuration was not captured
 	}
 	for _, node := range answer.Nodes {
-		without := remediation.Diagnose(s, node.Node)
+		without := health.Assess(s, node.Node)
 		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||
 			len(without.Partitions.Unavailable) > len(status.Partitions.Unavailable) || without.Metadata.State == health.Unavailable
 		if node.Verdict == whatif.RemovalSafe && stops {
@@ -66,7 +66,7 @@ var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) d
 
 // checkStepsAgree fails if a finding or a removal plan calls a possibly running node dead, starts
 // or kills such a node, or restarts nodes during a suspected network partition.
-func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
+func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
 	t.Helper()
 	var plans [][]actions.Step
 	for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{}).Findings {
@@ -93,13 +93,13 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Di
 				slices.ContainsFunc(node.Steps, func(step actions.Step) bool { return step.Action == actions.RemoveNodes }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
-			if node.Class == cluster.Registered && slices.ContainsFunc(status.Steps, investigatesNetwork) &&
+			if node.Class == cluster.Registered && slices.ContainsFunc(remediation.Steps(status), investigatesNetwork) &&
 				!investigatesNetwork(node.Steps[0]) {
 				t.Errorf("a network partition is suspected, and to remove %v the first step is: %s", node.Node, node.Steps[0].Do)
 			}
 		}
 	}
-	for _, step := range slices.Concat(append(plans, status.Steps)...) {
+	for _, step := range slices.Concat(append(plans, remediation.Steps(status))...) {
 		for _, id := range step.Args.Nodes {
 			touches := step.Action == actions.StartNodes || step.Action == actions.StartAnyNode ||
 				step.Action == actions.KillHungProcess
@@ -112,7 +112,7 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Di
 
 // checkLogsAgree fails if the described write quorum of a log's open segment contradicts the log's
 // health.
-func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
+func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
 	t.Helper()
 	for log := range s.Logs.All() {
 		tail := log.Tail()
@@ -146,7 +146,7 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Dia
 
 // checkLayoutAgrees fails if the layout's partition states differ from the health status, or if the
 // layout forecasts an outage for a node failure that the status tolerates.
-func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
+func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
 	t.Helper()
 	result := &analyze.Result{Snapshot: s, Health: status}
 	result.FillLayout()
@@ -179,7 +179,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 	r := invariant.Check(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems[0].Causes[0]
-	output := strings.Join(append(actions.FormatSteps(slices.Concat(r.Health.Steps, cause.Steps), ""), cause.Title), "\n")
+	output := strings.Join(append(actions.FormatSteps(slices.Concat(r.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
 		!strings.Contains(output, "send client requests only to N3") {
 		t.Error(output)

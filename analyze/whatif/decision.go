@@ -89,7 +89,7 @@ func (w *WhatIf) isRestartForbidden(findings []lint.Finding) bool {
 	running := slices.DeleteFunc(slices.Clone(w.AssumedDown), w.Before.IsUnresponsive)
 	return slices.ContainsFunc(findings, func(f lint.Finding) bool { return forbidsRestart(&f, w.AssumedDown) }) ||
 		slices.ContainsFunc(running, func(id cluster.NodeID) bool {
-			return slices.ContainsFunc(w.Before.Steps, func(step actions.Step) bool { return remediation.ForbidsRestartOf(step, id) })
+			return slices.ContainsFunc(w.Steps, func(step actions.Step) bool { return remediation.ForbidsRestartOf(step, id) })
 		})
 }
 

@@ -30,7 +30,7 @@ func TestDecide_NoRedundancyOnlyWithoutFault(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := whatif.Decide(&one.After.Status, &both.After.Status, false); got.Obstacle != whatif.PredictedOutage {
+	if got := whatif.Decide(one.After, both.After, false); got.Obstacle != whatif.PredictedOutage {
 		t.Errorf("with a node down: %+v", got)
 	}
 }

@@ -104,8 +104,8 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 	result := invariant.Check(t, s, rules.All(), analyze.Options{})
 	repeats := func(step actions.Step) bool { return step.Action == actions.RepeatRequest }
 	if !result.Health.Inconclusive || hasErrorFinding(result) || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
-		!slices.ContainsFunc(result.Health.Steps, repeats) {
-		t.Errorf("%s\n%v", result.Verdict.Text(), result.Health.Steps)
+		!slices.ContainsFunc(result.Steps, repeats) {
+		t.Errorf("%s\n%v", result.Verdict.Text(), result.Steps)
 	}
 	for id, answer := range answersFor(s).restart {
 		if answer == whatif.Yes {

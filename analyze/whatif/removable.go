@@ -37,7 +37,7 @@ const (
 // A RemovalReport states which nodes of a cluster can be removed.
 type RemovalReport struct {
 	analyze.Header
-	Status *remediation.Diagnosis `json:"-"`
+	Status *health.Status `json:"-"`
 	// Manifest is nil unless a manifest selected the nodes.
 	Manifest *ManifestMatch `json:"manifest,omitempty"`
 	// Nodes has the verdict for each node, assuming that it is the only one removed.
@@ -102,12 +102,12 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 func newRemovalChecker(s *snapshots.Snapshot, ids []cluster.NodeID) *removalChecker {
 	r := &removalChecker{
 		snapshot:   s,
-		status:     remediation.Diagnose(s),
+		status:     health.Assess(s),
 		undecided:  analyze.UndecidedParts{},
 		references: noderefs.ForNodes(s, ids...),
 	}
 	r.scenarios = r.status.Evidence().Scenarios()
-	r.data = newPartitionData(&r.status.Status)
+	r.data = newPartitionData(r.status)
 	r.recordMissingEvidence()
 	r.recordMissingDataEvidence(ids)
 	return r
@@ -211,7 +211,7 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 		lookUp := actions.Action{
 			Kind: actions.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
 		}
-		removal.Steps = r.status.Plan(remediation.Goal{Actions: actions.List{lookUp}}).Steps
+		removal.Steps = remediation.NewPlan(r.status, remediation.Goal{Actions: actions.List{lookUp}}).Steps
 	case registered || removal.Verdict == RemovedTooEarly:
 		removal.Steps = r.planRemoval([]*NodeRemoval{&removal}, nil)
 	}

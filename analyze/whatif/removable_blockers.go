@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
@@ -59,7 +58,7 @@ type Blocker struct {
 // simulating the remaining cluster.
 type removalChecker struct {
 	snapshot   *snapshots.Snapshot
-	status     *remediation.Diagnosis
+	status     *health.Status
 	scenarios  sim.Scenarios
 	undecided  analyze.UndecidedParts
 	references *noderefs.Index

@@ -35,7 +35,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	shared := slices.Concat(capacityActions(joint), capacityActions(own), r.metadataReplacements(leaving))
 	// The restarts do the least harm before a drain. If the node is down, they wait for its replacement.
 	if trims && slices.ContainsFunc(leaving, r.status.IsUp) {
-		shared = append(shared, r.status.RepositoryActions()...)
+		shared = append(shared, remediation.RepositoryActions(r.status)...)
 	}
 	if isBlocked && r.status.Service == health.Outage { // nothing is drained during an outage
 		shared, perNode = nil, make([]remediation.Goal, len(removals))
@@ -46,12 +46,12 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	} else if len(leaving) > 0 { // a node that is ready waits for the others
 		shared = append(shared, actions.RecheckRemovable.For(message.Nodes(all...)))
 	}
-	first := r.status.GoalsBeforeRemoval(leaving...)
+	first := remediation.GoalsBeforeRemoval(r.status, leaving...)
 	if isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
-		first = r.status.Goals()
+		first = remediation.Goals(r.status)
 	}
 	common := slices.Concat(first, []remediation.Goal{{Actions: shared}})
-	plan := r.status.Plan(slices.Concat(common, perNode)...)
+	plan := remediation.NewPlan(r.status, slices.Concat(common, perNode)...)
 	indexes := make([]int, len(common)+1)
 	for i := range indexes {
 		indexes[i] = i

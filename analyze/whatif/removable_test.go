@@ -18,6 +18,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
@@ -801,7 +802,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 				fmt.Fprintf(&text, "  %s\n", removal.RemainingRisk.Warning)
 			}
 			steps := removal.Steps
-			if now := answer.Status.Steps; len(now) > 0 && len(steps) >= len(now) &&
+			if now := remediation.Steps(answer.Status); len(now) > 0 && len(steps) >= len(now) &&
 				slices.EqualFunc(steps[:len(now)], now, actions.Step.Equal) {
 				steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now):])
 			}

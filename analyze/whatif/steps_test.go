@@ -48,15 +48,15 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 	claims := 0
 	for _, path := range realCapturePaths(t) {
 		s := testcapture.ReadFile(t, path)
-		now := remediation.Diagnose(s)
-		if !now.Details().Assessed || now.Details().Scenarios.HasNetworkPartition() || now.Partitions.Total > 24 {
+		now := health.Assess(s)
+		if !now.IsAssessed() || now.Scenarios.HasNetworkPartition() || now.Partitions.Total > 24 {
 			continue // the plan makes no such claim during a network partition
 		}
 		up := analyze.ResponsiveNodes(s, now)
 		predictions := make(map[cluster.NodeID]*whatif.WhatIf)
 		for i, first := range up {
 			for _, second := range up[i+1:] {
-				for _, step := range remediation.DiagnoseEvidence(now.Evidence(), first, second).Steps {
+				for _, step := range remediation.Steps(health.AssessEvidence(now.Evidence(), first, second)) {
 					for started, stillDown := range map[cluster.NodeID]cluster.NodeID{first: second, second: first} {
 						if step.Action != actions.StartAnyNode || !slices.Contains(step.Args.Nodes, started) {
 							continue
@@ -82,13 +82,13 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 	for _, path := range realCapturePaths(t) {
 		s := testcapture.ReadFile(t, path)
-		now := remediation.Diagnose(s)
-		if !now.Details().Assessed || now.Partitions.Total == 0 || len(now.StoreDefects) > 0 || len(now.Evidence().NodeStates) == 1 {
+		now := health.Assess(s)
+		if !now.IsAssessed() || now.Partitions.Total == 0 || len(now.StoreDefects) > 0 || len(now.Evidence().NodeStates) == 1 {
 			continue
 		}
 		for _, id := range analyze.ResponsiveNodes(s, now) {
-			after := remediation.DiagnoseEvidence(now.Evidence(), id)
-			steps := now.Plan(remediation.Goal{Actions: actions.CheckSnapshotRepository.UnlessEmpty(message.Nodes(id))}).Steps
+			after := health.AssessEvidence(now.Evidence(), id)
+			steps := remediation.NewPlan(now, remediation.Goal{Actions: actions.CheckSnapshotRepository.UnlessEmpty(message.Nodes(id))}).Steps
 			if len(steps) > 1 {
 				continue // other steps change the cluster before the restart
 			}
@@ -111,9 +111,9 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
 	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/renamed.txtar")
 	postponed := 0
-	for _, id := range analyze.ResponsiveNodes(s, remediation.Diagnose(s)) {
+	for _, id := range analyze.ResponsiveNodes(s, health.Assess(s)) {
 		var order []string
-		for _, step := range remediation.Diagnose(s, id).Steps {
+		for _, step := range remediation.Steps(health.Assess(s, id)) {
 			if step.Action == actions.StartNodes || step.Action == actions.RestoreNodeName {
 				order = append(order, string(step.Action))
 			}

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
@@ -74,16 +75,15 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Fatal(err)
 			}
 			has := func(kind actions.Kind) bool {
-				return slices.ContainsFunc(w.Before.Steps, func(step actions.Step) bool { return step.Action == kind })
+				return slices.ContainsFunc(w.Steps, func(step actions.Step) bool { return step.Action == kind })
 			}
-			for _, step := range now.Steps {
+			for _, step := range remediation.Steps(now) {
 				// a step that is merged with that of a finding may turn out to be impossible
 				if !has(step.Action) && !has(actions.NoKnownRepair) {
-					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Before.Steps)
+					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Steps)
 				}
 			}
-			w.Before.Steps, w.Before.LaterSteps = now.Steps, nil // ignore the additional steps that come from findings
-			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After.Status, loss.Status.Status) {
+			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After, loss.Status) {
 				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Status)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot

@@ -11,7 +11,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -22,10 +21,11 @@ type WhatIf struct {
 	analyze.Header
 	// AssumedDown are the selected nodes, in ascending order.
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
-	// Before is the status as captured. Its steps are the plan of check, which includes the
-	// repairs that must precede a restart.
-	Before *remediation.Diagnosis `json:"-"`
-	After  *remediation.Diagnosis `json:"-"`
+	// Before is the status as captured.
+	Before *health.Status `json:"-"`
+	After  *health.Status `json:"-"`
+	// Steps and LaterSteps are the plan of check, which includes the repairs that must precede a restart.
+	Steps, LaterSteps []actions.Step `json:"-"`
 	// Current is the verdict of check on the capture, for human-readable output.
 	Current analyze.Verdict `json:"-"`
 	Decision
@@ -56,7 +56,7 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 	evidence := result.Health.Evidence()
 	w := &WhatIf{
 		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),
-		Before: result.Health, After: remediation.DiagnoseEvidence(evidence, down...), Gaps: analyze.ListGaps(s),
+		Before: result.Health, After: health.AssessEvidence(evidence, down...), Gaps: analyze.ListGaps(s),
 	}
 	w.Unreadable, w.Bootstraps = w.After.UnreadableSegments(), w.After.Bootstraps()
 	for _, epoch := range s.EffectiveMetadata().Epochs {
@@ -64,14 +64,14 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 			w.PausedPartitions = append(w.PausedPartitions, epoch.Partition)
 		}
 	}
-	w.Current = result.Verdict
-	w.Decision = Decide(&w.Before.Status, &w.After.Status, w.isRestartForbidden(result.Findings))
+	w.Current, w.Steps, w.LaterSteps = result.Verdict, result.Steps, result.LaterSteps
+	w.Decision = Decide(w.Before, w.After, w.isRestartForbidden(result.Findings))
 	return w, nil
 }
 
 // HasUndecidedParts reports whether the capture leaves the availability of the metadata store, or
 // of any log or partition, undecided.
-func HasUndecidedParts(c *remediation.Diagnosis) bool {
+func HasUndecidedParts(c *health.Status) bool {
 	return c.Service == health.ServiceUnknown || c.Metadata.State == health.Unknown ||
 		c.Logs.Total == 0 || len(c.Logs.Unknown) > 0 || c.Partitions.Total == 0 || len(c.Partitions.Unknown) > 0
 }
@@ -80,8 +80,8 @@ func HasUndecidedParts(c *remediation.Diagnosis) bool {
 type FailureSurvey struct {
 	analyze.Header
 	// AssumedDown are the nodes that are assumed to have failed before each simulated failure.
-	AssumedDown []cluster.NodeID       `json:"assumed_down"`
-	Before      *remediation.Diagnosis `json:"-"`
+	AssumedDown []cluster.NodeID `json:"assumed_down"`
+	Before      *health.Status   `json:"-"`
 	// Current is the verdict on Before, for human-readable output. It includes the findings unless
 	// nodes are assumed to be down.
 	Current analyze.Verdict `json:"-"`
@@ -104,8 +104,7 @@ type FailureCase struct {
 	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
-	// Status has no steps.
-	Status *remediation.Diagnosis `json:"-"`
+	Status *health.Status   `json:"-"`
 }
 
 // surveyWorkBudget limits the number of simulated failures multiplied by the size of the cluster.
@@ -132,7 +131,7 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 		Gaps:        base.Gaps,
 	}
 	if v.Current = base.Current; len(v.AssumedDown) > 0 {
-		v.Current = analyze.StatusVerdict(&v.Before.Status)
+		v.Current = analyze.StatusVerdict(v.Before)
 	}
 	living := analyze.ResponsiveNodes(s, v.Before)
 	work := 1 + len(living) + v.Before.Logs.Total + v.Before.Partitions.Total
@@ -144,7 +143,7 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 	budget := surveyWorkBudget / work
 	var fatal []analyze.NodeList
 	try := func(domain string, nodes analyze.NodeList) {
-		after := &remediation.Diagnosis{Status: *v.Before.Reassess(slices.Concat(v.AssumedDown, nodes)...), Steps: []actions.Step{}}
+		after := v.Before.Reassess(slices.Concat(v.AssumedDown, nodes)...)
 		v.Failures = append(v.Failures, FailureCase{Domain: domain, Nodes: nodes, Status: after})
 		if after.Service == health.Outage && domain == "" {
 			fatal = append(fatal, nodes)

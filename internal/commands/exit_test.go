@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 )
@@ -62,7 +61,7 @@ func TestExitCodeFor_Findings(t *testing.T) {
 	}
 	for _, test := range tests {
 		result := &analyze.Result{
-			Health:   &remediation.Diagnosis{},
+			Health:   &health.Status{},
 			Findings: []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}},
 		}
 		if test.worst > 0 {
@@ -92,7 +91,7 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 		{health.ServiceUnknown, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnknown},
 		{health.Outage, health.DataUnknown, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
 	} {
-		result := &analyze.Result{Health: &remediation.Diagnosis{Status: health.Status{Service: test.service, Data: test.data}}}
+		result := &analyze.Result{Health: &health.Status{Service: test.service, Data: test.data}}
 		if got := test.t.exitCodeFor(result); got != test.want {
 			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
 		}

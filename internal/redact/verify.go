@@ -79,7 +79,7 @@ func reportLines(s *snapshots.Snapshot, originals *strings.Replacer) (lines []st
 	capture := format.CaptureJSON(report)
 	for i := range capture.Findings { // the ids of separate steps depend on the order of the names
 		capture.Findings[i].Steps = slices.DeleteFunc(capture.Findings[i].Steps, func(id int) bool {
-			return id > len(report.Health.Steps)+len(report.Health.LaterSteps)
+			return id > len(report.Steps)+len(report.LaterSteps)
 		})
 	}
 	// The HTML page also shows the layout and the timeline. All three are always encodable.

@@ -36,8 +36,8 @@ type factSheet struct{ strings.Builder }
 func OfResult(r *analyze.Result) string {
 	s := new(factSheet)
 	fmt.Fprintf(&s.Builder, "verdict %s\n", r.Verdict.Label)
-	s.addStatus(&r.Health.Status)
-	s.addSteps("step ", r.Health.Steps)
+	s.addStatus(r.Health)
+	s.addSteps("step ", r.Steps)
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		fmt.Fprintf(&s.Builder, "%s %s%s\n", f.Severity, f.Fingerprint, listed("caused by", f.CausedBy))

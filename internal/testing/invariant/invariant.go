@@ -36,7 +36,7 @@ func isWorking(st *health.Status) bool {
 
 // checkStates compares the fields of the status with each other and with its conditions.
 func checkStates(r *analyze.Result) (violations []string) {
-	st := &r.Health.Status
+	st := r.Health
 	require := func(holds bool, violation string) {
 		if !holds {
 			violations = append(violations, violation)
@@ -89,7 +89,7 @@ func Statements(r *analyze.Result) string {
 func checkClaims(r *analyze.Result) (violations []string) {
 	statements := Statements(r)
 	for _, claim := range Claims {
-		if strings.Contains(statements, claim.Phrase) && !claim.isSupported(&r.Health.Status) {
+		if strings.Contains(statements, claim.Phrase) && !claim.isSupported(r.Health) {
 			violations = append(violations, fmt.Sprintf("the status does not support %q", claim.Phrase))
 		}
 	}
@@ -125,7 +125,7 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 // checkFaultsAreFindings requires a finding for each stated fault whose rule is selected.
 func checkFaultsAreFindings(r *analyze.Result, selected []*lint.Rule) (violations []string) {
 	for _, rule := range selected {
-		if rule.HasFaultIn(&r.Health.Status) &&
+		if rule.HasFaultIn(r.Health) &&
 			!slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Rule == rule.ID && f.Condition != "" }) {
 			violations = append(violations, "a stated fault has no finding of "+rule.ID)
 		}

@@ -18,8 +18,8 @@ import (
 // checkPlan requires that a result has one plan, of which each finding shows a part, and that every
 // error has steps.
 func checkPlan(r *analyze.Result) (violations []string) {
-	plan := slices.Concat(r.Health.Steps, r.Health.LaterSteps)
-	violations = CheckSteps(&r.Health.Status, plan)
+	plan := slices.Concat(r.Steps, r.LaterSteps)
+	violations = CheckSteps(r.Health, plan)
 	for i := range r.Findings {
 		f, previous := &r.Findings[i], 0
 		for _, step := range f.Steps {
@@ -152,7 +152,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 // members that it has fewer than it needs copies, and no earlier step has brought them back.
 func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 	s := r.Evidence().Snapshot
-	if !r.Details().Assessed {
+	if !r.IsAssessed() {
 		return false
 	}
 	isLost := func(m cluster.Member) bool {

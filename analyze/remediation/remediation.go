@@ -1,7 +1,7 @@
 // Package remediation plans the steps that an operator takes to repair a cluster.
 //
 // The conditions of a cluster, the findings of rules and the commands call for actions: entries of a
-// catalog, with the nodes, logs or partitions that they apply to. Diagnosis.Plan merges and orders
+// catalog, with the nodes, logs or partitions that they apply to. NewPlan merges and orders
 // them into one Plan, of which each of them gets its part.
 //
 // Each action that can do harm declares its preconditions and its effect. The planner runs the plan
@@ -15,39 +15,12 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/sim"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-// A Diagnosis is the status of a cluster together with its remediation plan.
-type Diagnosis struct {
-	health.Status
-	// Steps and LaterSteps are those of a Plan. Diagnose plans for the conditions of the status, and
-	// package analyze adds the findings.
-	Steps      []actions.Step
-	LaterSteps []actions.Step
-
-	simulator *simulator // nil until the first plan
-}
-
-// Diagnose assesses a capture as health.Assess does, with the nodes assumedDown treated as failed,
-// and plans the remediation.
-func Diagnose(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Diagnosis {
-	return newDiagnosis(health.Assess(s, assumedDown...))
-}
-
-// DiagnoseEvidence is like Diagnose, but reuses the evidence that was already derived from a
-// capture.
-func DiagnoseEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Diagnosis {
-	return newDiagnosis(health.AssessEvidence(e, assumedDown...))
-}
-
-func newDiagnosis(status *health.Status) *Diagnosis {
-	d := &Diagnosis{Status: *status}
-	d.Steps = d.Plan(d.Goals()...).Steps
-	return d
-}
+// Steps returns the plan for the faults of a status for which no rules were run, such as a simulated
+// one. The result is never nil.
+func Steps(status *health.Status) []actions.Step { return NewPlan(status, Goals(status)...).Steps }
 
 // GoalsBeforeRemoval returns the part of Goals that must be met before the leaving nodes are
 // removed, which may require restarts of other nodes: ruling out a network partition, and repairing
@@ -55,8 +28,8 @@ func newDiagnosis(status *health.Status) *Diagnosis {
 //
 // A metadata server on standby is repaired even if it is the one leaving. The others cannot restart
 // without its vote, and it would join again after being taken out of the store.
-func (d *Diagnosis) GoalsBeforeRemoval(leaving ...cluster.NodeID) (goals []Goal) {
-	for _, goal := range d.Goals() {
+func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals []Goal) {
+	for _, goal := range Goals(status) {
 		goals = append(goals, Goal{Actions: filter(goal.Actions, func(action actions.Action) bool {
 			return definitionOf(action.Kind).forbidsRestart == ofAnyNode || action.Kind == actions.RejoinMetadataStore ||
 				(repairsFault(action.Kind) || remediesExit(action.Kind)) && !isSubset(action.Args.Nodes, leaving)
